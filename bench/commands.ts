@@ -4,7 +4,7 @@
  */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { temporaryFolder } from "../test/harness/cleanup.ts";
+import { makeTempDir } from "../test/harness/cleanup.ts";
 import { freePorts } from "../test/harness/free-ports.ts";
 import { goTools } from "../test/harness/go-tools.ts";
 import { bareEnvironment, runCommand, start } from "../test/harness/run-command.ts";
@@ -38,7 +38,7 @@ function sizeOf(folder: string): number {
 
 const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 
-const folder = temporaryFolder("commands");
+const folder = makeTempDir("commands");
 const tarball = await packTarball();
 const binDir = await INSTALLERS.npm(tarball, folder);
 const size = sizeOf(join(folder, "node_modules"));

@@ -2,7 +2,7 @@
 import type { Cluster } from "../test/harness/cluster.ts";
 import { goTools } from "../test/harness/go-tools.ts";
 import { bareEnvironment, runCommand } from "../test/harness/run-command.ts";
-import { asBystander } from "./scheduling.ts";
+import { asBackground } from "./scheduling.ts";
 import { type Load, runLoad } from "./load.ts";
 
 const TIMEOUT_MS = 180_000;
@@ -10,18 +10,18 @@ const PUTS_PER_TXN = 100;
 export const KEY_BYTES = 16;
 
 /** Runs etcdctl as a background process (see scheduling.ts). Throws an error with its stderr if it fails. */
-export async function etcdctlElsewhere(endpoints: string, ...args: string[]): Promise<string> {
+export async function backgroundEtcdctl(endpoints: string, ...args: string[]): Promise<string> {
   const tools = await goTools("etcdctl");
   if (tools.skip !== false) throw new Error(tools.skip);
   const flags = [`--endpoints=${endpoints}`, "--command-timeout=2m"];
-  const [program = "", ...argv] = asBystander([tools.path.etcdctl, ...flags, ...args]);
+  const [program = "", ...argv] = asBackground([tools.path.etcdctl, ...flags, ...args]);
   const options = { env: bareEnvironment(), timeoutMs: TIMEOUT_MS };
   const result = await runCommand(program, argv, options);
   if (result.code !== 0) throw new Error(`${program} ${argv.join(" ")}: ${result.stderr}`);
   return result.stdout;
 }
 
-export interface Fill {
+export interface FillOptions {
   readonly keys: number;
   /** Total number of puts. With more puts than keys, each key is written several times. */
   readonly puts: number;
@@ -29,7 +29,10 @@ export interface Fill {
 }
 
 /** Writes the keys in transactions of 100 puts each. The keys match those of `benchmark put`. */
-export async function fill(cluster: Cluster, { keys, puts, valueBytes }: Fill): Promise<void> {
+export async function fill(
+  cluster: Cluster,
+  { keys, puts, valueBytes }: FillOptions,
+): Promise<void> {
   const load: Load = {
     tool: "benchmark",
     conns: 10,

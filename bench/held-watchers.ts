@@ -4,33 +4,33 @@ import { once } from "node:events";
 import { goTools } from "../test/harness/go-tools.ts";
 import { start } from "../test/harness/run-command.ts";
 
-export class HeldWatchers {
+export class IdleWatchers {
   readonly #child: ChildProcess;
   readonly #closed: Promise<unknown[]>;
-  #said = "";
+  #stderr = "";
 
   private constructor(child: ChildProcess) {
     this.#child = child;
     this.#closed = once(child, "close");
-    child.stderr?.on("data", (chunk: Buffer) => (this.#said += String(chunk)));
+    child.stderr?.on("data", (chunk: Buffer) => (this.#stderr += String(chunk)));
   }
 
   /**
    * Resolves when all watchers exist. They are spread over `streams` streams, each with its own connection.
    */
-  static async create(endpoints: string, watchers: number, streams: number): Promise<HeldWatchers> {
+  static async create(endpoints: string, watchers: number, streams: number): Promise<IdleWatchers> {
     const tools = await goTools("load");
     if (tools.skip !== false) throw new Error(tools.skip);
     const flags = [`--watchers=${watchers}`, `--conns=${streams}`];
     const child = start(tools.path.load, ["hold", `--endpoints=${endpoints}`, ...flags]);
-    const held = new HeldWatchers(child);
-    await Promise.race([once(child.stdout!, "data"), held.#closed]);
-    if (child.exitCode !== null) throw new Error(`load hold failed:\n${held.#said}`);
-    return held;
+    const idle = new IdleWatchers(child);
+    await Promise.race([once(child.stdout!, "data"), idle.#closed]);
+    if (child.exitCode !== null) throw new Error(`load hold failed:\n${idle.#stderr}`);
+    return idle;
   }
 
   /** Closes the connections. */
-  async end(): Promise<void> {
+  async close(): Promise<void> {
     this.#child.stdin?.end();
     await this.#closed;
   }

@@ -6,8 +6,8 @@
 import { Cluster } from "../test/harness/cluster.ts";
 import type { ServerKind } from "../test/harness/server-kind.ts";
 import { type Load, runLoad } from "./load.ts";
-import { cpuSeconds, endedChildrenCpuSeconds, peakMiB, resetPeak } from "./process-usage.ts";
-import { type Goal, KINDS, noSamples, type Pace, type Row, type Sample } from "./row.ts";
+import { cpuSeconds, exitedChildrenCpuSeconds, peakMiB, resetPeak } from "./process-usage.ts";
+import { type Goal, KINDS, emptySamples, type RunConfig, type Row, type Sample } from "./row.ts";
 
 export interface LoadRowOptions {
   readonly name: string;
@@ -25,7 +25,7 @@ export interface LoadRowOptions {
   readonly prepare?: (endpoints: string) => Promise<void>;
 }
 
-interface Contestant {
+interface Target {
   readonly cluster: Cluster;
   readonly total: number;
 }
@@ -35,32 +35,36 @@ const FLAGS = { "quota-backend-bytes": String(8 * 1024 ** 3) };
 
 export function loadRow(options: LoadRowOptions): Row {
   const { name, title, goals, load, unit = "op/s" } = options;
-  const run = async (pace: Pace) => {
-    const samples = noSamples();
-    const contestants = new Map<ServerKind, Contestant>();
+  const run = async (config: RunConfig) => {
+    const samples = emptySamples();
+    const targets = new Map<ServerKind, Target>();
     try {
-      for (const kind of KINDS) contestants.set(kind, await warmUp(kind, options, pace));
-      for (let round = 0; round < pace.rounds; round++) {
-        for (const [kind, { cluster, total }] of contestants) {
+      for (const kind of KINDS) targets.set(kind, await warmUp(kind, options, config));
+      for (let round = 0; round < config.rounds; round++) {
+        for (const [kind, { cluster, total }] of targets) {
           samples[kind].push(perEvent(await measureLoad(cluster, load, total), options));
         }
       }
     } finally {
-      for (const { cluster } of contestants.values()) await cluster.dispose();
+      for (const { cluster } of targets.values()) await cluster.dispose();
     }
     return [{ title, unit, goals, samples }];
   };
   return { name, run };
 }
 
-async function warmUp(kind: ServerKind, options: LoadRowOptions, pace: Pace): Promise<Contestant> {
+async function warmUp(
+  kind: ServerKind,
+  options: LoadRowOptions,
+  config: RunConfig,
+): Promise<Target> {
   const { members: size = 1, load, warmUp: operations = DEFAULT_WARM_UP } = options;
   const cluster = await Cluster.start({ size, kind, flags: FLAGS });
   await options.prepare?.(cluster.endpoints);
   await runLoad(load, cluster.endpoints, operations);
   const half = Math.ceil(operations / 2);
   const { seconds } = await runLoad(load, cluster.endpoints, half);
-  return { cluster, total: Math.ceil((half / seconds) * pace.seconds) };
+  return { cluster, total: Math.ceil((half / seconds) * config.seconds) };
 }
 
 /** Runs the load once against a cluster and measures throughput, latency, CPU time and memory. */
@@ -68,12 +72,12 @@ export async function measureLoad(cluster: Cluster, load: Load, total: number): 
   const pids = cluster.members.map((member) => member.pid);
   resetPeak(pids);
   const before = cpuSeconds(pids);
-  const loadBefore = endedChildrenCpuSeconds();
+  const loadBefore = exitedChildrenCpuSeconds();
   const { operations, seconds, p50Ms, p99Ms } = await runLoad(load, cluster.endpoints, total);
   return {
     value: operations / seconds,
     cpuMicros: ((cpuSeconds(pids) - before) * 1e6) / total,
-    loadCpuMicros: ((endedChildrenCpuSeconds() - loadBefore) * 1e6) / total,
+    loadCpuMicros: ((exitedChildrenCpuSeconds() - loadBefore) * 1e6) / total,
     peakMiB: peakMiB(pids),
     p50Ms,
     p99Ms,

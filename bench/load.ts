@@ -43,10 +43,10 @@ export async function runLoad(load: Load, endpoints: string, total: number): Pro
       `${load.tool} ${command} failed:\n${result.stdout.slice(-2000)}${result.stderr}`,
     );
   }
-  return readReport(result.stdout);
+  return parseReport(result.stdout);
 }
 
-function numbersBehind(text: string, label: RegExp): number[] {
+function numbersAfter(text: string, label: RegExp): number[] {
   return [...text.matchAll(label)].map((match) => Number(match[1]));
 }
 
@@ -54,12 +54,12 @@ function numbersBehind(text: string, label: RegExp): number[] {
  * Parses the last report in the output. If a load reports reads and writes separately, they ran concurrently,
  * so their operations are summed and the higher latency is used.
  */
-export function readReport(text: string): LoadReport {
-  const isApart = text.includes("Total Read Ops");
-  const last = <T>(list: T[]): T[] => (isApart ? list : list.slice(-1));
-  const seconds = last(numbersBehind(text, /Total:\s*([\d.e+-]+) secs/g));
-  const rates = last(numbersBehind(text, /Requests\/sec:\s*([\d.e+-]+)/g));
-  const worst = (label: RegExp): number => Math.max(...last(numbersBehind(text, label))) * 1000;
+export function parseReport(text: string): LoadReport {
+  const isSplit = text.includes("Total Read Ops");
+  const last = <T>(list: T[]): T[] => (isSplit ? list : list.slice(-1));
+  const seconds = last(numbersAfter(text, /Total:\s*([\d.e+-]+) secs/g));
+  const rates = last(numbersAfter(text, /Requests\/sec:\s*([\d.e+-]+)/g));
+  const worst = (label: RegExp): number => Math.max(...last(numbersAfter(text, label))) * 1000;
   if (seconds.length === 0) throw new Error(`no report in:\n${text.slice(-2000)}`);
   return {
     operations: seconds.reduce((sum, each, at) => sum + each * (rates[at] ?? 0), 0),

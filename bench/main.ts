@@ -16,11 +16,11 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { markdownReport, terminalTable, writtenSection } from "./report.ts";
 import { type RowResult, Results, thisMachine } from "./results.ts";
-import type { Pace, Row } from "./row.ts";
+import type { RunConfig, Row } from "./row.ts";
 import { rows } from "./rows.ts";
 
-const QUICK: Pace = { rounds: 3, seconds: 2 };
-const FULL: Pace = { rounds: 5, seconds: 6 };
+const QUICK: RunConfig = { rounds: 3, seconds: 2 };
+const FULL: RunConfig = { rounds: 5, seconds: 6 };
 
 const { values: options } = parseArgs({
   options: {
@@ -33,10 +33,10 @@ const { values: options } = parseArgs({
 });
 
 const root = join(import.meta.dirname, "..");
-const paceName = options.quick ? "quick" : "full";
-const pace = options.quick ? QUICK : FULL;
+const mode = options.quick ? "quick" : "full";
+const config = options.quick ? QUICK : FULL;
 
-function wantedRows(): readonly Row[] {
+function selectedRows(): readonly Row[] {
   const unknown = options.row.filter((name) => !rows.some((row) => row.name === name));
   if (unknown.length > 0) throw new Error(`no such row: ${unknown.join(", ")}; see --list`);
   if (options.row.length > 0) return rows.filter((row) => options.row.includes(row.name));
@@ -45,9 +45,9 @@ function wantedRows(): readonly Row[] {
 
 async function measure(row: Row): Promise<RowResult> {
   console.error(`measuring ${row.name} …`);
-  const figures = await row.run(pace);
-  const paceText = `${pace.rounds} × ${pace.seconds} s`;
-  return { name: row.name, pace: paceText, measuredAt: new Date().toISOString(), figures };
+  const figures = await row.run(config);
+  const configText = `${config.rounds} × ${config.seconds} s`;
+  return { name: row.name, pace: configText, measuredAt: new Date().toISOString(), figures };
 }
 
 function openResults(name: "quick" | "full"): Results {
@@ -67,16 +67,16 @@ function isPresent(result: RowResult | undefined): result is RowResult {
   return result !== undefined;
 }
 
-async function measureAll(wanted: readonly Row[]): Promise<void> {
-  const results = openResults(paceName);
+async function measureAll(selected: readonly Row[]): Promise<void> {
+  const results = openResults(mode);
   if (options.fresh) results.clear();
-  for (const row of wanted) {
+  for (const row of selected) {
     if (options.row.length === 0 && results.get(row.name) !== undefined) continue;
     const result = await measure(row);
     results.set(result);
     console.error(terminalTable([result]));
   }
-  console.log(terminalTable(wanted.map((row) => results.get(row.name)).filter(isPresent)));
+  console.log(terminalTable(selected.map((row) => results.get(row.name)).filter(isPresent)));
   if (!options.quick && options.row.length === 0) writeReport();
 }
 
@@ -85,6 +85,6 @@ if (options.list) {
 } else if (options.report) {
   writeReport();
 } else {
-  await measureAll(wantedRows());
+  await measureAll(selectedRows());
 }
 process.exit(0);

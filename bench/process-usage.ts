@@ -25,7 +25,7 @@ export function cpuSeconds(pids: readonly number[]): number {
 }
 
 /** Returns the total CPU time of this process's exited children. */
-export function endedChildrenCpuSeconds(): number {
+export function exitedChildrenCpuSeconds(): number {
   const fields = statFields("self");
   const ticks = Number(fields[CHILDREN_USER_TICKS]) + Number(fields[CHILDREN_SYSTEM_TICKS]);
   return ticks / TICKS_PER_SECOND;

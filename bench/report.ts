@@ -1,7 +1,7 @@
 /** The table of results, for terminals and for docs/benchmarks.md. */
 import type { ServerKind } from "../test/harness/server-kind.ts";
 import { type Machine, type RowResult } from "./results.ts";
-import type { Figure, Sample } from "./row.ts";
+import type { Metric, Sample } from "./row.ts";
 import { goalText, missedGoals, spreadIn } from "./goals.ts";
 import { noiseOf } from "./statistics.ts";
 
@@ -29,7 +29,7 @@ function shown(value: number): string {
   return value.toPrecision(value >= 1 ? 3 : 2);
 }
 
-function headline(figure: Figure, kind: ServerKind): string {
+function headline(figure: Metric, kind: ServerKind): string {
   const found = spreadIn(figure, kind, "value");
   if (found === undefined) return "–";
   const text = `${shown(found.typical)} ${figure.unit}`;
@@ -37,7 +37,7 @@ function headline(figure: Figure, kind: ServerKind): string {
 }
 
 /** The medians of etcd and Kvorum side by side. */
-function pair(figure: Figure, of: keyof Sample): string {
+function pair(figure: Metric, of: keyof Sample): string {
   const etcd = spreadIn(figure, "etcd", of);
   const kvorum = spreadIn(figure, "kvorum", of);
   return etcd === undefined || kvorum === undefined
@@ -45,12 +45,12 @@ function pair(figure: Figure, of: keyof Sample): string {
     : `${shown(etcd.typical)} / ${shown(kvorum.typical)}`;
 }
 
-export function ratioOf(figure: Figure, of: keyof Sample): number {
+export function ratioOf(figure: Metric, of: keyof Sample): number {
   const etcd = spreadIn(figure, "etcd", of)?.typical ?? Number.NaN;
   return (spreadIn(figure, "kvorum", of)?.typical ?? Number.NaN) / etcd;
 }
 
-function cells(figure: Figure): string[] {
+function cells(figure: Metric): string[] {
   const kinds = ["etcd", "kvorum"] as const;
   const isNoisy = kinds.some((kind) => {
     const found = spreadIn(figure, kind, "value");
@@ -158,7 +158,7 @@ function shortfalls(machine: Machine, results: readonly RowResult[]): string[] {
 const CONTINUED = "… ";
 
 /** A title that begins with "…" belongs to the last one before it that does not. */
-function wholeTitle({ title }: Figure, figures: readonly Figure[]): string {
+function wholeTitle({ title }: Metric, figures: readonly Metric[]): string {
   if (!title.startsWith(CONTINUED)) return title;
   const before = figures.slice(
     0,
@@ -169,7 +169,7 @@ function wholeTitle({ title }: Figure, figures: readonly Figure[]): string {
 }
 
 /** The ratio that a server without any cost would reach, because the load runs on the same cores. */
-function ceiling({ cores }: Machine, figure: Figure): string | undefined {
+function ceiling({ cores }: Machine, figure: Metric): string | undefined {
   // Only a rate has a limit of this kind.
   if (!figure.unit.endsWith("/s")) return undefined;
   const micros = spreadIn(figure, "kvorum", "loadCpuMicros")?.typical;

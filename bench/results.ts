@@ -5,14 +5,14 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
 import { dirname } from "node:path";
-import type { Figure } from "./row.ts";
+import type { Metric } from "./row.ts";
 
 export interface RowResult {
   readonly name: string;
   readonly pace: string;
   /** ISO 8601. */
   readonly measuredAt: string;
-  readonly figures: readonly Figure[];
+  readonly figures: readonly Metric[];
 }
 
 export interface Machine {

@@ -26,7 +26,7 @@ export interface Goal {
 }
 
 /** One line of the results table. */
-export interface Figure {
+export interface Metric {
   readonly title: string;
   readonly unit: string;
   readonly goals: readonly Goal[];
@@ -39,7 +39,7 @@ export interface Figure {
   readonly baseName?: string;
 }
 
-export interface Pace {
+export interface RunConfig {
   /** Number of runs per server. The servers alternate. */
   readonly rounds: number;
   /** Target duration of one run. */
@@ -51,11 +51,11 @@ export interface Row {
   /** True if the row takes minutes. `--quick` skips it. */
   readonly heavy?: boolean;
   /** Measures both servers, alternating between them. */
-  readonly run: (pace: Pace) => Promise<Figure[]>;
+  readonly run: (config: RunConfig) => Promise<Metric[]>;
 }
 
 export const KINDS: readonly ServerKind[] = ["etcd", "kvorum"];
 
-export function noSamples(): Samples {
+export function emptySamples(): Samples {
   return { etcd: [], kvorum: [] };
 }

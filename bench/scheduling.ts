@@ -16,54 +16,54 @@ import { existsSync, mkdtempSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 
-const MEMORY = "/dev/shm";
+const RAM_DISK = "/dev/shm";
 
 const cpus = availableParallelism();
-const ELSEWHERE: readonly string[] = ["taskset", "--cpu-list", `${cpus >> 1}-${cpus - 1}`];
+const UPPER_HALF_CPUS: readonly string[] = ["taskset", "--cpu-list", `${cpus >> 1}-${cpus - 1}`];
 /**
  * Linux's SCHED_IDLE policy: runs only while no other process needs the CPU. Under the normal policy, even a
  * process with the highest nice value gets full time slices.
  */
-const LAST: readonly string[] = ["chrt", "--idle", "0"];
+const IDLE_POLICY: readonly string[] = ["chrt", "--idle", "0"];
 /** Linux's real-time policy, which preempts normal processes. Requires privileges. */
-const FIRST: readonly string[] = ["chrt", "--rr", "1"];
+const REALTIME_POLICY: readonly string[] = ["chrt", "--rr", "1"];
 
 /** Returns the first wrapper command that works on this host. */
-function firstAllowed(...ways: readonly (readonly string[])[]): readonly string[] {
+function firstAllowed(...wrappers: readonly (readonly string[])[]): readonly string[] {
   const isAllowed = ([program = "", ...args]: readonly string[]): boolean =>
     spawnSync(program, [...args, "true"], { stdio: "ignore" }).status === 0;
-  return ways.find(isAllowed) ?? [];
+  return wrappers.find(isAllowed) ?? [];
 }
 
-const bystander = firstAllowed([...ELSEWHERE, ...LAST], ["nice", "-n", "19"]);
-const observer = firstAllowed([...ELSEWHERE, ...FIRST]);
+const backgroundWrapper = firstAllowed([...UPPER_HALF_CPUS, ...IDLE_POLICY], ["nice", "-n", "19"]);
+const realtimeWrapper = firstAllowed([...UPPER_HALF_CPUS, ...REALTIME_POLICY]);
 
 /** Wraps a command so that it runs only when a CPU is free. */
-export function asBystander(command: readonly string[]): string[] {
-  return [...bystander, ...command];
+export function asBackground(command: readonly string[]): string[] {
+  return [...backgroundWrapper, ...command];
 }
 
 /** Wraps a command so that it runs at real-time priority, if the system permits it. */
-export function asObserver(command: readonly string[]): string[] {
-  return [...observer, ...command];
+export function asRealtime(command: readonly string[]): string[] {
+  return [...realtimeWrapper, ...command];
 }
 
 /** Moves a background process to the normal scheduling policy. */
-export function endModesty(pid: number): void {
+export function restoreNormalPriority(pid: number): void {
   spawnSync("chrt", ["--all-tasks", "--other", "--pid", "0", String(pid)], { stdio: "ignore" });
 }
 
 /** Creates a temporary directory, on a RAM disk if there is one. The caller removes it. */
-export function bystandersFolder(): string {
-  return mkdtempSync(join(existsSync(MEMORY) ? MEMORY : tmpdir(), "kvorum-bench-"));
+export function makeRamDiskDir(): string {
+  return mkdtempSync(join(existsSync(RAM_DISK) ? RAM_DISK : tmpdir(), "kvorum-bench-"));
 }
 
 /** Keeps every CPU busy for `timeout` milliseconds with idle-priority spin loops. */
 export async function keepCpusBusy(timeout: number): Promise<void> {
-  const [command = "", ...args] = asBystander([process.execPath, "-e", "for (;;);"]);
-  const ends: Promise<unknown>[] = [];
+  const [command = "", ...args] = asBackground([process.execPath, "-e", "for (;;);"]);
+  const exits: Promise<unknown>[] = [];
   for (let cpu = 0; cpu < availableParallelism(); cpu++) {
-    ends.push(once(spawn(command, args, { stdio: "ignore", timeout }), "close"));
+    exits.push(once(spawn(command, args, { stdio: "ignore", timeout }), "close"));
   }
-  await Promise.all(ends);
+  await Promise.all(exits);
 }

@@ -9,27 +9,27 @@ import { launcher } from "../test/harness/server-kind.ts";
 /** The longest stalls in a time interval. */
 export interface Stalls {
   /** CPU time that the thread used without returning to the event loop. */
-  readonly ownMs: number;
+  readonly cpuMs: number;
   /** Timer delay in wall-clock time, including time spent waiting for a CPU. */
   readonly wallMs: number;
 }
 
-interface Noted {
+interface StallRecord {
   readonly atMs: number;
   readonly ms: number;
   readonly ranMs: number;
 }
 
 /** Replaces a cluster member with a copy that preloads the probe. Does not start the copy. */
-export function probed(cluster: Cluster, member: Member): Member {
+export function withStallProbe(cluster: Cluster, member: Member): Member {
   const probe = pathToFileURL(join(import.meta.dirname, "stall-probe.mjs"));
   probe.searchParams.set("file", stallFile(member));
   const [node = "", ...script] = launcher("kvorum");
   const command = [node, `--import=${probe.href}`, ...script];
   const { name, flags, clientPort, peerPort, dataDir } = member;
-  const twin = new Member({ name, command, flags, clientPort, peerPort, dataDir });
-  cluster.members[cluster.members.indexOf(member)] = twin;
-  return twin;
+  const copy = new Member({ name, command, flags, clientPort, peerPort, dataDir });
+  cluster.members[cluster.members.indexOf(member)] = copy;
+  return copy;
 }
 
 function stallFile({ dataDir }: Member): string {
@@ -40,12 +40,12 @@ function stallFile({ dataDir }: Member): string {
 export function stallsSince(member: Member, sinceMs: number): Stalls {
   const file = stallFile(member);
   const lines = existsSync(file) ? readFileSync(file, "utf8").trim().split("\n") : [];
-  const noted = lines
+  const records = lines
     .filter((line) => line !== "")
-    .map((line) => JSON.parse(line) as Noted)
+    .map((line) => JSON.parse(line) as StallRecord)
     .filter(({ atMs, ms }) => atMs - ms >= sinceMs);
   return {
-    ownMs: Math.max(0, ...noted.map(({ ms, ranMs }) => Math.min(ms, ranMs))),
-    wallMs: Math.max(0, ...noted.map(({ ms }) => ms)),
+    cpuMs: Math.max(0, ...records.map(({ ms, ranMs }) => Math.min(ms, ranMs))),
+    wallMs: Math.max(0, ...records.map(({ ms }) => ms)),
   };
 }

@@ -15,9 +15,9 @@ export function spreadOf(values: readonly number[]): Spread {
 }
 
 /** Returns the given quantile, where `fraction` is from 0 to 1. `values` must not be empty. */
-export function percentile(values: readonly number[], share: number): number {
+export function percentile(values: readonly number[], fraction: number): number {
   const sorted = [...values].sort((a, b) => a - b);
-  return sorted[Math.floor(share * (sorted.length - 1))] ?? Number.NaN;
+  return sorted[Math.floor(fraction * (sorted.length - 1))] ?? Number.NaN;
 }
 
 /** Returns the range of the runs as a fraction of their typical value. */

@@ -7,8 +7,8 @@ import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { goTools } from "../test/harness/go-tools.ts";
 import { start } from "../test/harness/run-command.ts";
-import { type LoadReport, readReport } from "./load.ts";
-import { asObserver } from "./scheduling.ts";
+import { type LoadReport, parseReport } from "./load.ts";
+import { asRealtime } from "./scheduling.ts";
 
 export const STEADY_RATE = 500;
 export const STEADY_WATCHERS = 50;
@@ -41,7 +41,7 @@ export class SteadyPuts {
     if (tools.skip !== false) throw new Error(tools.skip);
     const flags = [`--rate=${STEADY_RATE}`, `--watchers=${STEADY_WATCHERS}`, `--conns=${CONNS}`];
     const command = [tools.path.load, "steady", `--endpoints=${endpoints}`, ...flags];
-    const [program = "", ...args] = asObserver(command);
+    const [program = "", ...args] = asRealtime(command);
     return new SteadyPuts(start(program, args));
   }
 
@@ -54,7 +54,7 @@ export class SteadyPuts {
       Number(new RegExp(`${label}: (\\d+)`).exec(output)?.[1]);
     const lost = count("Lost") + count("Missed");
     return {
-      ...readReport(output),
+      ...parseReport(output),
       failed: count("Failed"),
       lost,
       latenciesMs: latenciesIn(output),

@@ -11,8 +11,8 @@ import protobuf from "protobufjs";
 
 type Field = protobuf.Field;
 
-const protoFolder = join(import.meta.dirname, "../packages/proto/proto");
-const genFolder = join(import.meta.dirname, "../packages/proto/src/gen");
+const protoDir = join(import.meta.dirname, "../packages/proto/proto");
+const genDir = join(import.meta.dirname, "../packages/proto/src/gen");
 const HEADER = "// Written by scripts/generate-proto.ts. Do not edit: change the .proto file.\n";
 
 interface Kind {
@@ -140,7 +140,7 @@ function writeTag(field: Field, wire: number): string {
 }
 
 /** Returns code that estimates a message's size from its potentially large fields. */
-function sizeGuess(type: protobuf.Type, value: string): string {
+function sizeEstimate(type: protobuf.Type, value: string): string {
   const parts = fieldsInOrder(type).flatMap((field) => {
     if (field.repeated) return [`${value}.${localName(field)}.length * 32`];
     const isLarge = field.type === "bytes" && field.partOf === null;
@@ -153,7 +153,7 @@ function writeSingle(field: Field, value: string, indent: string): string {
   const lines: string[] = [];
   if (isMessage(field)) {
     const type = field.resolvedType as protobuf.Type;
-    lines.push(writeTag(field, 2), `const mark = w.fork(${sizeGuess(type, value)});`);
+    lines.push(writeTag(field, 2), `const mark = w.fork(${sizeEstimate(type, value)});`);
     lines.push(`${callTo(field, "write")}(${value}, w);`, "w.join(mark);");
   } else {
     const kind = kindOf(field);
@@ -336,17 +336,17 @@ function emit(object: protobuf.ReflectionObject): string {
 }
 
 /** Returns the imports for the names that `code` uses from other generated files. */
-function importsOf(code: string, file: string, homes: Map<string, string>): string {
-  const wanted = new Map<string, string[]>();
+function importsOf(code: string, file: string, fileByName: Map<string, string>): string {
+  const namesByFile = new Map<string, string[]>();
   const bare = code.replace(/"[^"]*"|\/\*\*.*?\*\//gs, "");
-  for (const [name, home] of homes) {
-    if (home !== file && new RegExp(`\\b${name}\\b`).test(bare)) {
-      wanted.set(home, [...(wanted.get(home) ?? []), name]);
+  for (const [name, definingFile] of fileByName) {
+    if (definingFile !== file && new RegExp(`\\b${name}\\b`).test(bare)) {
+      namesByFile.set(definingFile, [...(namesByFile.get(definingFile) ?? []), name]);
     }
   }
-  return [...wanted]
-    .map(([home, names]) => {
-      const path = `./${basename(home, ".proto")}.ts`;
+  return [...namesByFile]
+    .map(([definingFile, names]) => {
+      const path = `./${basename(definingFile, ".proto")}.ts`;
       const list = names.map((name) =>
         new RegExp(`\\b${name}(\\.(read|write)\\(| as MessageType|,)`).test(bare)
           ? name
@@ -369,38 +369,38 @@ function wireImports(code: string): string {
 
 function loadSchema(files: readonly string[]): protobuf.Root {
   const root = new protobuf.Root();
-  root.resolvePath = (_origin, target) => join(protoFolder, basename(target));
+  root.resolvePath = (_origin, target) => join(protoDir, basename(target));
   root.loadSync([...files], { keepCase: true, alternateCommentMode: true });
   root.resolveAll();
   return root;
 }
 
 function generate(): void {
-  const files = readdirSync(protoFolder)
+  const files = readdirSync(protoDir)
     .filter((name) => name.endsWith(".proto"))
     .sort();
   const root = loadSchema(files);
-  const homes = new Map<string, string>();
+  const fileByName = new Map<string, string>();
   for (const file of files) {
     for (const object of definitionsOf(file, root)) {
       const name = object instanceof protobuf.Service ? object.name : typeName(object);
-      if (homes.has(name)) {
-        throw new Error(`${name} is defined in ${homes.get(name)} and in ${file}`);
+      if (fileByName.has(name)) {
+        throw new Error(`${name} is defined in ${fileByName.get(name)} and in ${file}`);
       }
-      homes.set(name, file);
+      fileByName.set(name, file);
     }
   }
-  rmSync(genFolder, { recursive: true, force: true });
-  mkdirSync(genFolder, { recursive: true });
+  rmSync(genDir, { recursive: true, force: true });
+  mkdirSync(genDir, { recursive: true });
   for (const file of files) {
     // Services come last, because they use the messages' constants when the module loads.
     const definitions = definitionsOf(file, root);
     const services = definitions.filter((object) => object instanceof protobuf.Service);
     const types = definitions.filter((object) => !(object instanceof protobuf.Service));
     const code = [...types, ...services].map(emit).join("\n");
-    const header = readFileSync(join(protoFolder, file), "utf8").match(/^\/\/ (.*)/)?.[1];
-    const top = `${HEADER}// ${header}\n${wireImports(code)}${importsOf(code, file, homes)}\n`;
-    writeFileSync(join(genFolder, `${basename(file, ".proto")}.ts`), top + code);
+    const header = readFileSync(join(protoDir, file), "utf8").match(/^\/\/ (.*)/)?.[1];
+    const top = `${HEADER}// ${header}\n${wireImports(code)}${importsOf(code, file, fileByName)}\n`;
+    writeFileSync(join(genDir, `${basename(file, ".proto")}.ts`), top + code);
   }
 }
 

@@ -11,7 +11,7 @@
 import { parseArgs } from "node:util";
 import { bundlePrograms } from "./harness/bundled-programs.ts";
 import { goTools } from "./harness/go-tools.ts";
-import { NODE_MAJORS, nodeRelease, OWN_MAJOR } from "./harness/node-releases.ts";
+import { NODE_MAJORS, nodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
 import { type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
 import { allSuites, ON_EVERY_NODE, ON_NEWEST_NODE, tierOf, UNIT } from "./suites.ts";
 
@@ -71,7 +71,7 @@ async function onNode(major: number, suites: readonly Suite[]): Promise<Suite[]>
 
 async function nodeMatrix(): Promise<Suite[]> {
   const suites: Suite[] = [];
-  const others = NODE_MAJORS.filter((major) => major !== OWN_MAJOR);
+  const others = NODE_MAJORS.filter((major) => major !== CURRENT_MAJOR);
   for (const major of others) {
     const isNewest = major === others.at(-1);
     const unit = isLong && isNewest ? [UNIT] : [];

@@ -15,13 +15,13 @@ import { limitEachTest, runTestFiles, testThatAllIsClosed } from "./harness/run-
 
 const root = join(import.meta.dirname, "..");
 const args = process.argv.slice(2);
-const wantsSlow = args.includes("--slow");
-const wanted = args.filter((arg) => arg !== "--slow");
+const runSlow = args.includes("--slow");
+const filters = args.filter((arg) => arg !== "--slow");
 /** The longest test takes ten seconds on a busy machine. */
 const TEST_TIMEOUT_MS = 60_000;
 
-function testFiles(folder: string): string[] {
-  return readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
+function testFiles(dir: string): string[] {
+  return readdirSync(join(root, dir), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && /\.test\.tsx?$/.test(entry.name))
     .map((entry) => join(entry.parentPath, entry.name))
     .sort();
@@ -33,11 +33,11 @@ const files = [
     .filter((name) => name.endsWith(".test.ts"))
     .map((name) => join(root, "test", name)),
 ].filter((file) => {
-  if (wanted.length > 0) return wanted.some((part) => file.includes(part));
-  return file.includes(".slow.test.") === wantsSlow;
+  if (filters.length > 0) return filters.some((part) => file.includes(part));
+  return file.includes(".slow.test.") === runSlow;
 });
 
-if (files.length === 0) throw new Error(`no test file matches: ${wanted.join(" ")}`);
+if (files.length === 0) throw new Error(`no test file matches: ${filters.join(" ")}`);
 limitEachTest(TEST_TIMEOUT_MS);
 // Shrinking a counterexample can take minutes. Limit the time, and report the smallest one found so far.
 configureGlobal({ interruptAfterTimeLimit: TEST_TIMEOUT_MS / 2, markInterruptAsFailure: true });

@@ -36,7 +36,7 @@ const head = {
 const keys = Array.from({ length: 100_000 }, (_none, at) => `k/${(at * 2_654_435_761) % 2 ** 32}`);
 
 const index = new TreeIndex();
-for (const [place, each] of keys.entries()) index.getOrCreate(each).put(place + 2, 0);
+for (const [position, each] of keys.entries()) index.getOrCreate(each).put(position + 2, 0);
 const group = new Group(head);
 const slabs = blockSlabs();
 let pending = new PendingChanges(slabs);
@@ -80,24 +80,28 @@ const BENCHMARKS: Readonly<Record<string, () => unknown>> = {
 
 let sink: unknown;
 
-function runs(action: () => unknown, count: number): number {
-  const begin = performance.now();
+function timeRuns(action: () => unknown, count: number): number {
+  const start = performance.now();
   for (let i = 0; i < count; i++) sink = action();
-  return performance.now() - begin;
+  return performance.now() - start;
 }
 
 function measure(action: () => unknown): { nanoseconds: number; bytes: number } {
   let count = 1000;
-  for (let took = runs(action, count); took < ROUND_MS; took = runs(action, count)) {
-    count = Math.ceil(count * Math.min(10, (ROUND_MS * 1.2) / Math.max(took, 0.01)));
+  for (
+    let elapsed = timeRuns(action, count);
+    elapsed < ROUND_MS;
+    elapsed = timeRuns(action, count)
+  ) {
+    count = Math.ceil(count * Math.min(10, (ROUND_MS * 1.2) / Math.max(elapsed, 0.01)));
   }
   let best = Infinity;
-  for (let round = 0; round < ROUNDS; round++) best = Math.min(best, runs(action, count));
-  return { nanoseconds: (best * 1e6) / count, bytes: garbageOf(action) };
+  for (let round = 0; round < ROUNDS; round++) best = Math.min(best, timeRuns(action, count));
+  return { nanoseconds: (best * 1e6) / count, bytes: bytesAllocated(action) };
 }
 
 /** Returns the bytes allocated per call. Underestimates if a garbage collection runs meanwhile. */
-function garbageOf(action: () => unknown): number {
+function bytesAllocated(action: () => unknown): number {
   const count = 2000;
   globalThis.gc?.();
   const before = process.memoryUsage().heapUsed;
@@ -105,9 +109,9 @@ function garbageOf(action: () => unknown): number {
   return Math.max(0, (process.memoryUsage().heapUsed - before) / count);
 }
 
-const wanted = process.argv[2] ?? "";
+const filter = process.argv[2] ?? "";
 for (const [name, action] of Object.entries(BENCHMARKS)) {
-  if (!name.includes(wanted)) continue;
+  if (!name.includes(filter)) continue;
   at = 0;
   const { nanoseconds, bytes } = measure(action);
   console.log(

@@ -17,8 +17,8 @@ import { unary } from "../../packages/server/src/rpc/service.ts";
 import { RpcError, StatusCode } from "../../packages/server/src/rpc/status.ts";
 
 const WINDOW = 2 ** 30;
-const CALLS_A_WINDOW = 100_000;
-const STREAM_ID_AT = 5;
+const CALLS_PER_WINDOW = 100_000;
+const STREAM_ID_OFFSET = 5;
 const FRAME_HEADER_BYTES = 9;
 
 const bytes = {
@@ -34,7 +34,7 @@ const echo = {
 };
 
 /** A socket that discards all written data immediately. */
-class Wire extends Duplex {
+class NullSocket extends Duplex {
   constructor() {
     super({ writableHighWaterMark: WINDOW });
   }
@@ -48,7 +48,7 @@ class Wire extends Duplex {
   }
 }
 
-function connect(): Wire {
+function connect(): NullSocket {
   const server = new RpcServer({
     clock: nodeClock,
     methods: [unary(echo, (request) => request)],
@@ -59,14 +59,14 @@ function connect(): Wire {
     keepaliveTimeoutMs: 0,
     stopStatus: new RpcError(StatusCode.Unavailable, "stopped"),
   });
-  const wire = new Wire();
-  server.accept(wire as unknown as Socket);
+  const socket = new NullSocket();
+  server.accept(socket as unknown as Socket);
   const settings = encodeSettings([[Setting.INITIAL_WINDOW_SIZE, WINDOW]]);
-  wire.emit("data", Buffer.concat([PREFACE, settings, encodeWindowUpdate(0, WINDOW)]));
-  return wire;
+  socket.emit("data", Buffer.concat([PREFACE, settings, encodeWindowUpdate(0, WINDOW)]));
+  return socket;
 }
 
-function requestHead(): Buffer {
+function requestHeaderBlock(): Buffer {
   const headers = {
     ":method": "POST",
     ":scheme": "http",
@@ -85,21 +85,21 @@ function requestHead(): Buffer {
 export function unaryCalls(messageBytes: number): () => void {
   const message = Buffer.alloc(5 + messageBytes, 7);
   message.writeUIntBE(messageBytes, 0, 5);
-  const head = requestHead();
+  const head = requestHeaderBlock();
   const request = Buffer.concat([
     encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, 1, head),
     encodeFrame(FrameType.DATA, Flag.END_STREAM, 1, message),
   ]);
-  const dataAt = FRAME_HEADER_BYTES + head.length;
-  const wire = connect();
+  const dataOffset = FRAME_HEADER_BYTES + head.length;
+  const socket = connect();
   let calls = 0;
   return () => {
     const id = 2 * calls++ + 1;
-    request.writeUInt32BE(id, STREAM_ID_AT);
-    request.writeUInt32BE(id, dataAt + STREAM_ID_AT);
-    wire.emit("data", request);
-    if (calls % CALLS_A_WINDOW !== 0) return;
-    if (wire.writableEnded) throw new Error("the server has closed the connection");
-    wire.emit("data", encodeWindowUpdate(0, CALLS_A_WINDOW * message.length));
+    request.writeUInt32BE(id, STREAM_ID_OFFSET);
+    request.writeUInt32BE(id, dataOffset + STREAM_ID_OFFSET);
+    socket.emit("data", request);
+    if (calls % CALLS_PER_WINDOW !== 0) return;
+    if (socket.writableEnded) throw new Error("the server has closed the connection");
+    socket.emit("data", encodeWindowUpdate(0, CALLS_PER_WINDOW * message.length));
   };
 }

@@ -10,8 +10,8 @@ import { createClient } from "@kvorum/client";
 import { Cluster } from "../../test/harness/cluster.ts";
 import { runCommand } from "../../test/harness/run-command.ts";
 import { launcher, type ServerKind } from "../../test/harness/server-kind.ts";
-import { cpuSeconds, endedChildrenCpuSeconds } from "../process-usage.ts";
-import { type Figure, KINDS, noSamples, type Row, type Sample } from "../row.ts";
+import { cpuSeconds, exitedChildrenCpuSeconds } from "../process-usage.ts";
+import { type Metric, KINDS, emptySamples, type Row, type Sample } from "../row.ts";
 
 const [FEW, MANY] = [20_000, 200_000];
 const VALUE_BYTES = 1024;
@@ -43,12 +43,12 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
   const cluster = await Cluster.start({ size: 1, kind, flags });
   const client = createClient({ endpoints: [cluster.endpoints] });
   const [input = "", yaml = "", peak = ""] = ["in.jsonl", "out.yaml", "peak"].map((name) =>
-    join(cluster.folder, name),
+    join(cluster.dir, name),
   );
   const [node = "", ...program] = launcher("kvorumctl");
   const samples = new Map<string, Sample>();
   const memberCpu = (): number => cpuSeconds([cluster.member(0).pid]);
-  const cpu = (): number => memberCpu() + endedChildrenCpuSeconds();
+  const cpu = (): number => memberCpu() + exitedChildrenCpuSeconds();
   const ctl = async (title: string, ...args: string[]): Promise<void> => {
     const [before, memberBefore] = [cpu(), memberCpu()];
     const global = [`--endpoints=${cluster.endpoints}`, "--command-timeout=120s"];
@@ -89,40 +89,40 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
   } finally {
     client.close();
     await cluster.dispose();
-    rmSync(cluster.folder, { recursive: true, force: true });
+    rmSync(cluster.dir, { recursive: true, force: true });
   }
 }
 
 export const bulkCommandsRow: Row = {
   name: "bulk-commands",
   heavy: true,
-  async run(): Promise<Figure[]> {
-    const figures = new Map<string, Figure>();
+  async run(): Promise<Metric[]> {
+    const metrics = new Map<string, Metric>();
     for (const kind of KINDS) {
       const [few, many] = [await measure(kind, FEW), await measure(kind, MANY)];
       for (const [title, sample] of many) {
-        const figure: Figure = figures.get(title) ?? {
+        const metric: Metric = metrics.get(title) ?? {
           title: `kvorumctl ${title}, 200,000 keys of 1 KiB: CPU time`,
           unit: "s",
           goals: [{ of: "value", atMost: CPU_FACTOR_MAX, comparedWith: "base" }],
-          samples: noSamples(),
-          base: noSamples(),
+          samples: emptySamples(),
+          base: emptySamples(),
           baseName: "20,000 keys",
         };
-        figure.samples[kind].push({ value: sample.value });
-        figure.base?.[kind].push(few.get(title)!);
-        figures.set(title, figure);
+        metric.samples[kind].push({ value: sample.value });
+        metric.base?.[kind].push(few.get(title)!);
+        metrics.set(title, metric);
         if (sample.peakMiB === undefined) continue;
-        const memory: Figure = figures.get(`${title} memory`) ?? {
+        const memory: Metric = metrics.get(`${title} memory`) ?? {
           title: "… peak memory of kvorumctl",
           unit: "MiB",
           goals: [{ of: "value", atMost: Math.floor(MEMORY_MIB_MAX), comparedWith: "unit" }],
-          samples: noSamples(),
+          samples: emptySamples(),
         };
         memory.samples[kind].push({ value: sample.peakMiB });
-        figures.set(`${title} memory`, memory);
+        metrics.set(`${title} memory`, memory);
       }
     }
-    return [...figures.values()];
+    return [...metrics.values()];
   },
 };

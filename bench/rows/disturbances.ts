@@ -11,11 +11,11 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
-import { bystandersFolder, keepCpusBusy } from "../scheduling.ts";
-import { etcdctlElsewhere, fill } from "../control.ts";
+import { makeRamDiskDir, keepCpusBusy } from "../scheduling.ts";
+import { backgroundEtcdctl, fill } from "../control.ts";
 import { joinAndLeave } from "../join.ts";
-import { type Figure, KINDS, type Pace, type Row } from "../row.ts";
-import { probed, stallsSince } from "../stalls.ts";
+import { type Metric, KINDS, type RunConfig, type Row } from "../row.ts";
+import { withStallProbe, stallsSince } from "../stalls.ts";
 import { percentile } from "../statistics.ts";
 import { STEADY_RATE, STEADY_WATCHERS, SteadyPuts } from "../steady-puts.ts";
 
@@ -23,7 +23,7 @@ const KEYS = 200_000;
 const VALUE_BYTES = 256;
 const COMPACTED = 1_000_000;
 const READ_KEYS = 100_000;
-const BEFORE_MS = 1000;
+const LEAD_IN_MS = 1000;
 
 interface Disturbance {
   readonly name: string;
@@ -49,7 +49,7 @@ const DISTURBANCES: readonly Disturbance[] = [
     name: "ranges of 100 k keys",
     disturb: async ({ endpoints }) => {
       const flags = ["--prefix", `--limit=${READ_KEYS}`, "--write-out=simple"];
-      await etcdctlElsewhere(endpoints, "get", "", ...flags);
+      await backgroundEtcdctl(endpoints, "get", "", ...flags);
     },
     isRepeated: true,
   },
@@ -58,20 +58,20 @@ const DISTURBANCES: readonly Disturbance[] = [
     prepare: (cluster) => fill(cluster, { keys: KEYS, puts: COMPACTED, valueBytes: VALUE_BYTES }),
     disturb: async (cluster) => {
       const { revision } = await cluster.statusOf(cluster.member(0));
-      await etcdctlElsewhere(cluster.endpoints, "compaction", String(revision), "--physical");
+      await backgroundEtcdctl(cluster.endpoints, "compaction", String(revision), "--physical");
     },
   },
   {
     name: "defragment",
-    disturb: async ({ endpoints }) => void (await etcdctlElsewhere(endpoints, "defrag")),
+    disturb: async ({ endpoints }) => void (await backgroundEtcdctl(endpoints, "defrag")),
     isRepeated: true,
   },
   {
     name: "snapshot save",
     disturb: async ({ endpoints }) => {
-      const folder = bystandersFolder();
+      const folder = makeRamDiskDir();
       try {
-        await etcdctlElsewhere(endpoints, "snapshot", "save", join(folder, "backup.db"));
+        await backgroundEtcdctl(endpoints, "snapshot", "save", join(folder, "backup.db"));
       } finally {
         rmSync(folder, { recursive: true });
       }
@@ -81,7 +81,7 @@ const DISTURBANCES: readonly Disturbance[] = [
   { name: "member join", disturb: joinAndLeave, isRepeated: true },
 ];
 
-interface Measured {
+interface Measurement {
   readonly latenciesMs: readonly number[];
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -100,7 +100,7 @@ async function start(kind: ServerKind): Promise<Cluster> {
     "strict-reconfig-check": "false",
   };
   const cluster = await Cluster.create({ size: 1, kind, flags });
-  if (kind === "kvorum") probed(cluster, cluster.member(0));
+  if (kind === "kvorum") withStallProbe(cluster, cluster.member(0));
   await cluster.startAll();
   await fill(cluster, { keys: KEYS, puts: KEYS, valueBytes: VALUE_BYTES });
   return cluster;
@@ -115,54 +115,54 @@ async function measure(
   cluster: Cluster,
   { prepare, disturb, isRepeated = false }: Disturbance,
   seconds: number,
-): Promise<Measured> {
+): Promise<Measurement> {
   await prepare?.(cluster);
   const term = await termOf(cluster);
   const member = cluster.member(0);
   const puts = await SteadyPuts.start(cluster.endpoints);
-  await pause(BEFORE_MS);
+  await sleep(LEAD_IN_MS);
   const sinceMs = Date.now();
   const isOver = (): boolean => Date.now() - sinceMs >= seconds * 1000;
   do await disturb?.(cluster, seconds);
   while (isRepeated && !isOver());
-  while (!isOver()) await pause(100);
-  const { ownMs: stallMs, wallMs: lateMs } = stallsSince(member, sinceMs);
+  while (!isOver()) await sleep(100);
+  const { cpuMs: stallMs, wallMs: lateMs } = stallsSince(member, sinceMs);
   const { failed, lost, latenciesMs, p50Ms, p99Ms, slowestMs } = await puts.stop();
   const faults = failed + lost + (await termOf(cluster)) - term;
   return { latenciesMs, p50Ms, p99Ms, slowestMs, stallMs, lateMs, faults };
 }
 
-function pause(ms: number): Promise<void> {
+function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-type Found = Map<string, Record<ServerKind, Measured[]>>;
+type Measurements = Map<string, Record<ServerKind, Measurement[]>>;
 
 /** Computes p99 over the puts of all runs, because only about 30 puts determine the p99 of a single run. */
-function p99Figures(found: Found): Figure[] {
+function p99Metrics(results: Measurements): Metric[] {
   const goals = [{ of: "value", atMost: 2, comparedWith: "base" } as const];
-  const ofBoth = <T>(name: string, what: (runs: readonly Measured[]) => T) => {
-    const { etcd, kvorum } = found.get(name)!;
-    return { etcd: what(etcd), kvorum: what(kvorum) };
+  const perServer = <T>(name: string, compute: (runs: readonly Measurement[]) => T) => {
+    const { etcd, kvorum } = results.get(name)!;
+    return { etcd: compute(etcd), kvorum: compute(kvorum) };
   };
-  const p99 = (runs: readonly Measured[]): number =>
+  const p99 = (runs: readonly Measurement[]): number =>
     percentile(
       runs.flatMap((run) => run.latenciesMs),
       0.99,
     );
-  const base = ofBoth(QUIET, (runs) => [{ value: p99(runs) }]);
+  const base = perServer(QUIET, (runs) => [{ value: p99(runs) }]);
   return DISTURBANCES.map(({ name, isControl = false }) => {
     const title = `p99 latency at ${STEADY_RATE} puts/s, ${STEADY_WATCHERS} watchers: ${name}`;
-    const samples = ofBoth(name, (runs) =>
+    const samples = perServer(name, (runs) =>
       runs.map(({ p99Ms, p50Ms }) => ({ value: p99Ms, p50Ms })),
     );
-    const line = { title, unit: "ms", samples, pooled: ofBoth(name, p99) };
+    const line = { title, unit: "ms", samples, pooled: perServer(name, p99) };
     return isControl ? { ...line, goals: [] } : { ...line, goals, base, baseName: "when quiet" };
   });
 }
 
-function stallFigures(found: Found): Figure[] {
-  return [...found].map(([name, { kvorum }]) => ({
+function stallMetrics(results: Measurements): Metric[] {
+  return [...results].map(([name, { kvorum }]) => ({
     title: `… longest event-loop stall: ${name}`,
     unit: "ms",
     goals: [{ of: "value", atMost: 50, comparedWith: "unit" }],
@@ -170,9 +170,9 @@ function stallFigures(found: Found): Figure[] {
   }));
 }
 
-function faultFigure(found: Found): Figure {
+function faultMetric(results: Measurements): Metric {
   const of = (kind: ServerKind) =>
-    [...found.values()].flatMap((both) => both[kind].map(({ faults }) => ({ value: faults })));
+    [...results.values()].flatMap((both) => both[kind].map(({ faults }) => ({ value: faults })));
   return {
     title: "… leader changes, rejected or lost puts, watchers with missed events",
     unit: "",
@@ -184,16 +184,18 @@ function faultFigure(found: Found): Figure {
 export const disturbancesRow: Row = {
   name: "disturbances",
   heavy: true,
-  async run(pace: Pace): Promise<Figure[]> {
-    const found: Found = new Map(DISTURBANCES.map(({ name }) => [name, { etcd: [], kvorum: [] }]));
+  async run(config: RunConfig): Promise<Metric[]> {
+    const results: Measurements = new Map(
+      DISTURBANCES.map(({ name }) => [name, { etcd: [], kvorum: [] }]),
+    );
     const clusters = new Map<ServerKind, Cluster>();
     try {
       for (const kind of KINDS) clusters.set(kind, await start(kind));
-      for (let round = 0; round < pace.rounds; round++) {
+      for (let round = 0; round < config.rounds; round++) {
         for (const disturbance of DISTURBANCES) {
           for (const [kind, cluster] of clusters) {
-            const measured = await measure(cluster, disturbance, pace.seconds);
-            found.get(disturbance.name)![kind].push(measured);
+            const measured = await measure(cluster, disturbance, config.seconds);
+            results.get(disturbance.name)![kind].push(measured);
             const { latenciesMs, ...summary } = measured;
             console.error(`${kind}, ${disturbance.name}:`, latenciesMs.length, summary);
           }
@@ -202,9 +204,9 @@ export const disturbancesRow: Row = {
     } finally {
       for (const cluster of clusters.values()) {
         await cluster.dispose();
-        rmSync(cluster.folder, { recursive: true, force: true });
+        rmSync(cluster.dir, { recursive: true, force: true });
       }
     }
-    return [...p99Figures(found), ...stallFigures(found), faultFigure(found)];
+    return [...p99Metrics(results), ...stallMetrics(results), faultMetric(results)];
   },
 };

@@ -5,7 +5,14 @@ import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { fill, KEY_BYTES } from "../control.ts";
 import { measureLoad } from "../load-row.ts";
 import { type Load, runLoad } from "../load.ts";
-import { type Figure, KINDS, noSamples, type Pace, type Row, type Samples } from "../row.ts";
+import {
+  type Metric,
+  KINDS,
+  emptySamples,
+  type RunConfig,
+  type Row,
+  type Samples,
+} from "../row.ts";
 
 const SIZES = [10_000, 100_000, 1_000_000];
 const VALUE_BYTES = 64;
@@ -13,7 +20,7 @@ const WARM_UP = 20_000;
 
 const sizeText = (keys: number): string => (keys < 1e6 ? `${keys / 1000} k` : `${keys / 1e6} M`);
 
-interface Contestant {
+interface Target {
   readonly kind: ServerKind;
   readonly keys: number;
   readonly cluster: Cluster;
@@ -33,7 +40,7 @@ const put = (keys: number): Load => ({
   ],
 });
 
-async function start(kind: ServerKind, keys: number, seconds: number): Promise<Contestant> {
+async function start(kind: ServerKind, keys: number, seconds: number): Promise<Target> {
   const flags = { "quota-backend-bytes": String(8 * 1024 ** 3) };
   const cluster = await Cluster.start({ size: 1, kind, flags });
   await fill(cluster, { keys, puts: keys, valueBytes: VALUE_BYTES });
@@ -41,36 +48,36 @@ async function start(kind: ServerKind, keys: number, seconds: number): Promise<C
   return { kind, keys, cluster, total: Math.ceil((WARM_UP / warmUp.seconds) * seconds) };
 }
 
-function figureOf(keys: number, base: Samples): Figure {
+function metricOf(keys: number, base: Samples): Metric {
   const title = `put, 10 connections, 100 clients, ${sizeText(keys)} keys in the store`;
   if (keys === SIZES[0]) return { title, unit: "op/s", goals: [], samples: base };
   const goals = [{ of: "value", atLeast: 0.8, comparedWith: "base" } as const];
-  return { title, unit: "op/s", goals, samples: noSamples(), base, baseName: "with 10 k" };
+  return { title, unit: "op/s", goals, samples: emptySamples(), base, baseName: "with 10 k" };
 }
 
 export const growthRow: Row = {
   name: "growth",
   heavy: true,
-  async run(pace: Pace): Promise<Figure[]> {
-    const base = noSamples();
-    const found = new Map(SIZES.map((keys) => [keys, figureOf(keys, base)]));
-    const contestants: Contestant[] = [];
+  async run(config: RunConfig): Promise<Metric[]> {
+    const base = emptySamples();
+    const metrics = new Map(SIZES.map((keys) => [keys, metricOf(keys, base)]));
+    const targets: Target[] = [];
     try {
       for (const kind of KINDS) {
-        for (const keys of SIZES) contestants.push(await start(kind, keys, pace.seconds / 2));
+        for (const keys of SIZES) targets.push(await start(kind, keys, config.seconds / 2));
       }
-      for (let round = 0; round < pace.rounds; round++) {
-        for (const contestant of contestants) {
-          const { kind, keys, cluster, total } = contestant;
-          found.get(keys)!.samples[kind].push(await measureLoad(cluster, put(keys), total));
+      for (let round = 0; round < config.rounds; round++) {
+        for (const target of targets) {
+          const { kind, keys, cluster, total } = target;
+          metrics.get(keys)!.samples[kind].push(await measureLoad(cluster, put(keys), total));
         }
       }
     } finally {
-      for (const { cluster } of contestants) {
+      for (const { cluster } of targets) {
         await cluster.dispose();
-        rmSync(cluster.folder, { recursive: true, force: true });
+        rmSync(cluster.dir, { recursive: true, force: true });
       }
     }
-    return [...found.values()];
+    return [...metrics.values()];
   },
 };

@@ -7,7 +7,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, createClient } from "@kvorum/client";
 import { Cluster } from "../../test/harness/cluster.ts";
-import { type Figure, noSamples, type Row } from "../row.ts";
+import { type Metric, emptySamples, type Row } from "../row.ts";
 
 const WRITES_PER_SECOND = 100;
 const PERIOD_SECONDS = 5 * 60;
@@ -30,10 +30,10 @@ const lease: ValueOf = (write) => {
 const halfRandom: ValueOf = () => Buffer.concat([randomBytes(512), Buffer.alloc(512, "x")]);
 
 async function writePeriod(client: Client, valueOf: ValueOf): Promise<void> {
-  let left = WRITES_PER_SECOND * PERIOD_SECONDS;
+  let remaining = WRITES_PER_SECOND * PERIOD_SECONDS;
   const write = async (): Promise<void> => {
-    while (left > 0) {
-      const number = left--;
+    while (remaining > 0) {
+      const number = remaining--;
       await client.kv.put({ key: Buffer.from(`/day/${number % KEYS}`), value: valueOf(number) });
     }
   };
@@ -42,16 +42,13 @@ async function writePeriod(client: Client, valueOf: ValueOf): Promise<void> {
   await client.kv.compact({ revision: header?.revision ?? 0, physical: true });
 }
 
-async function gigabytesADay(valueOf: ValueOf): Promise<number> {
+async function gigabytesPerDay(valueOf: ValueOf): Promise<number> {
   const cluster = await Cluster.start({ size: 1, kind: "kvorum" });
   const client = createClient({ endpoints: [cluster.endpoints] });
   try {
     for (let period = 0; period < PERIODS; period++) await writePeriod(client, valueOf);
-    const folder = join(cluster.member(0).dataDir, "member/history");
-    const bytes = readdirSync(folder).reduce(
-      (sum, name) => sum + statSync(join(folder, name)).size,
-      0,
-    );
+    const dir = join(cluster.member(0).dataDir, "member/history");
+    const bytes = readdirSync(dir).reduce((sum, name) => sum + statSync(join(dir, name)).size, 0);
     return (bytes / (PERIODS * PERIOD_SECONDS)) * (DAY_SECONDS / GB);
   } finally {
     client.close();
@@ -61,18 +58,18 @@ async function gigabytesADay(valueOf: ValueOf): Promise<number> {
 
 export const historyDayRow: Row = {
   name: "history-day",
-  async run(): Promise<Figure[]> {
+  async run(): Promise<Metric[]> {
     const values = {
       "Kubernetes leases, 460 B": lease,
       "1 KiB values, half random": halfRandom,
     };
-    const figures: Figure[] = [];
+    const metrics: Metric[] = [];
     for (const [name, valueOf] of Object.entries(values)) {
-      const samples = noSamples();
-      samples.kvorum.push({ value: await gigabytesADay(valueOf) });
+      const samples = emptySamples();
+      samples.kvorum.push({ value: await gigabytesPerDay(valueOf) });
       const title = `history size per day at ${WRITES_PER_SECOND} writes/s: ${name}`;
-      figures.push({ title, unit: "GB", goals: [], samples });
+      metrics.push({ title, unit: "GB", goals: [], samples });
     }
-    return figures;
+    return metrics;
   },
 };

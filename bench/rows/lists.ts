@@ -5,7 +5,7 @@ import { runCommand } from "../../test/harness/run-command.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { loadRow, measureLoad } from "../load-row.ts";
 import type { Load } from "../load.ts";
-import { type Figure, type Goal, KINDS, noSamples, type Pace, type Row } from "../row.ts";
+import { type Metric, type Goal, KINDS, emptySamples, type RunConfig, type Row } from "../row.ts";
 
 const KEYS = 10_000;
 const PAGE_KEYS = 500;
@@ -43,15 +43,19 @@ async function start(kind: ServerKind, valueBytes: number): Promise<Cluster> {
 
 function listRow(valueBytes: number): Row {
   const size = `${valueBytes / 1024} KiB`;
-  const run = async ({ rounds, seconds }: Pace): Promise<Figure[]> => {
-    const ways = [
-      { title: `list latency, 10 k keys × ${size}, streamed`, load: list(0), samples: noSamples() },
-      { title: "… in pages of 500", load: list(PAGE_KEYS), samples: noSamples() },
+  const run = async ({ rounds, seconds }: RunConfig): Promise<Metric[]> => {
+    const modes = [
+      {
+        title: `list latency, 10 k keys × ${size}, streamed`,
+        load: list(0),
+        samples: emptySamples(),
+      },
+      { title: "… in pages of 500", load: list(PAGE_KEYS), samples: emptySamples() },
     ];
     const clusters = new Map<ServerKind, Cluster>();
     try {
       for (const kind of KINDS) clusters.set(kind, await start(kind, valueBytes));
-      for (const { load, samples } of ways) {
+      for (const { load, samples } of modes) {
         for (const cluster of clusters.values()) await measureLoad(cluster, load, WARM_UP);
         for (let round = 0; round < rounds; round++) {
           for (const [kind, cluster] of clusters) {
@@ -63,7 +67,7 @@ function listRow(valueBytes: number): Row {
     } finally {
       for (const cluster of clusters.values()) await cluster.dispose();
     }
-    return ways.map(({ title, samples }) => ({ title, unit: "ms", goals: GOALS, samples }));
+    return modes.map(({ title, samples }) => ({ title, unit: "ms", goals: GOALS, samples }));
   };
   return { name: `lists-${valueBytes / 1024}k`, run };
 }

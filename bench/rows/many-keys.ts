@@ -9,37 +9,37 @@ import { bareEnvironment, runCommand } from "../../test/harness/run-command.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { runLoad } from "../load.ts";
 import { cpuSeconds, peakMiB } from "../process-usage.ts";
-import { type Figure, type Goal, KINDS, noSamples, type Row } from "../row.ts";
+import { type Metric, type Goal, KINDS, emptySamples, type Row } from "../row.ts";
 
 const KEYS = Number(process.env["KVORUM_BENCH_KEYS"] ?? 10_000_000);
 const TXN_KEYS = 100;
 const CLIENTS = 20;
 const START_TIMEOUT_MS = 300_000;
 
-interface ManyKeys {
-  readonly fill: Figure;
-  readonly fillCpu: Figure;
-  readonly memory: Figure;
-  readonly start: Figure;
-  readonly startCpu: Figure;
+interface ManyKeysMetrics {
+  readonly fill: Metric;
+  readonly fillCpu: Metric;
+  readonly memory: Metric;
+  readonly start: Metric;
+  readonly startCpu: Metric;
 }
 
-function figures(): ManyKeys {
+function createMetrics(): ManyKeysMetrics {
   const keys = `${KEYS / 1_000_000} M new keys of 64 B in random order`;
-  const figure = (title: string, unit: string, atMost: number): Figure => {
+  const metric = (title: string, unit: string, atMost: number): Metric => {
     const goals: Goal[] = [{ of: "value", atMost }];
-    return { title, unit, goals, samples: noSamples() };
+    return { title, unit, goals, samples: emptySamples() };
   };
   return {
-    fill: figure(`${keys}, ${TXN_KEYS} a transaction`, "s", 1),
-    fillCpu: figure("… server CPU time", "s", 1),
-    memory: figure("… peak memory", "MiB", 1),
-    start: figure("… time to first read after kill -9", "s", 0.1),
-    startCpu: figure("… CPU time of that restart", "s", 0.1),
+    fill: metric(`${keys}, ${TXN_KEYS} a transaction`, "s", 1),
+    fillCpu: metric("… server CPU time", "s", 1),
+    memory: metric("… peak memory", "MiB", 1),
+    start: metric("… time to first read after kill -9", "s", 0.1),
+    startCpu: metric("… CPU time of that restart", "s", 0.1),
   };
 }
 
-async function measure(kind: ServerKind, into: ManyKeys): Promise<void> {
+async function measure(kind: ServerKind, metrics: ManyKeysMetrics): Promise<void> {
   const tools = await goTools("load");
   if (tools.skip !== false) throw new Error(tools.skip);
   const flags = { "quota-backend-bytes": String(8 * 1024 ** 3) };
@@ -54,30 +54,30 @@ async function measure(kind: ServerKind, into: ManyKeys): Promise<void> {
     };
     const before = cpuSeconds([member.pid]);
     const { seconds } = await runLoad(scatter, cluster.endpoints, KEYS);
-    into.fill.samples[kind].push({ value: seconds });
-    into.fillCpu.samples[kind].push({ value: cpuSeconds([member.pid]) - before });
-    into.memory.samples[kind].push({ value: peakMiB([member.pid]) });
+    metrics.fill.samples[kind].push({ value: seconds });
+    metrics.fillCpu.samples[kind].push({ value: cpuSeconds([member.pid]) - before });
+    metrics.memory.samples[kind].push({ value: peakMiB([member.pid]) });
     await member.kill();
-    const begin = performance.now();
+    const startMs = performance.now();
     member.spawn();
     const firstRead = ["first-read", `--endpoints=${member.endpoint}`];
     const options = { env: bareEnvironment(), timeoutMs: START_TIMEOUT_MS };
     const { code, stderr } = await runCommand(tools.path.load, firstRead, options);
     if (code !== 0) throw new Error(stderr);
-    into.start.samples[kind].push({ value: (performance.now() - begin) / 1000 });
-    into.startCpu.samples[kind].push({ value: cpuSeconds([member.pid]) });
+    metrics.start.samples[kind].push({ value: (performance.now() - startMs) / 1000 });
+    metrics.startCpu.samples[kind].push({ value: cpuSeconds([member.pid]) });
   } finally {
     await cluster.dispose();
-    rmSync(cluster.folder, { recursive: true, force: true });
+    rmSync(cluster.dir, { recursive: true, force: true });
   }
 }
 
 export const manyKeysRow: Row = {
   name: "many-keys",
   heavy: true,
-  async run(): Promise<Figure[]> {
-    const into = figures();
-    for (const kind of KINDS) await measure(kind, into);
-    return Object.values(into);
+  async run(): Promise<Metric[]> {
+    const metrics = createMetrics();
+    for (const kind of KINDS) await measure(kind, metrics);
+    return Object.values(metrics);
   },
 };

@@ -12,11 +12,11 @@ import { launcher, type ServerKind } from "../../test/harness/server-kind.ts";
 import { type Load, runLoad } from "../load.ts";
 import { residentMiB } from "../process-usage.ts";
 import {
-  type Figure,
+  type Metric,
   type Goal,
   KINDS,
-  noSamples,
-  type Pace,
+  emptySamples,
+  type RunConfig,
   type Row,
   type Sample,
 } from "../row.ts";
@@ -43,24 +43,24 @@ const fill: Load = {
 
 const atMost = (ratio: number): Goal[] => [{ of: "value", atMost: ratio }];
 
-class Figures {
-  readonly #byTitle = new Map<string, Figure>();
+class MetricSet {
+  readonly #byTitle = new Map<string, Metric>();
 
-  add(kind: ServerKind, line: Omit<Figure, "samples">, sample: Sample): void {
-    const figure = this.#byTitle.get(line.title) ?? { ...line, samples: noSamples() };
-    figure.samples[kind].push(sample);
-    this.#byTitle.set(line.title, figure);
+  add(kind: ServerKind, line: Omit<Metric, "samples">, sample: Sample): void {
+    const metric = this.#byTitle.get(line.title) ?? { ...line, samples: emptySamples() };
+    metric.samples[kind].push(sample);
+    this.#byTitle.set(line.title, metric);
   }
 
-  get all(): Figure[] {
+  get all(): Metric[] {
     return [...this.#byTitle.values()];
   }
 }
 
 async function timed(action: () => Promise<unknown>): Promise<Sample> {
-  const begin = performance.now();
+  const startMs = performance.now();
   await action();
-  return { value: (performance.now() - begin) / 1000 };
+  return { value: (performance.now() - startMs) / 1000 };
 }
 
 async function command(argv: readonly string[]): Promise<void> {
@@ -70,27 +70,27 @@ async function command(argv: readonly string[]): Promise<void> {
   if (result.code !== 0) throw new Error(`${argv.join(" ")}:\n${result.stdout}${result.stderr}`);
 }
 
-async function measure(kind: ServerKind, figures: Figures): Promise<void> {
+async function measure(kind: ServerKind, metrics: MetricSet): Promise<void> {
   const flags = { "quota-backend-bytes": String(8 * 1024 ** 3) };
   const cluster = await Cluster.start({ size: 1, kind, flags });
   try {
     const member = cluster.member(0);
     const { operations, seconds } = await runLoad(fill, cluster.endpoints, KEYS);
     const filled = { title: "1 M keys × 256 B: put, 200 clients", unit: "op/s", goals: [] };
-    figures.add(kind, filled, { value: operations / seconds });
+    metrics.add(kind, filled, { value: operations / seconds });
     await pause(SETTLE_MS);
     const goals = atMost(1);
     const resident = { title: "1 M keys × 256 B: resident memory", unit: "MiB", goals };
-    figures.add(kind, resident, { value: residentMiB([member.pid]) });
-    await restart(kind, cluster, figures);
-    await backUp(kind, cluster, figures);
+    metrics.add(kind, resident, { value: residentMiB([member.pid]) });
+    await restart(kind, cluster, metrics);
+    await backUp(kind, cluster, metrics);
   } finally {
     await cluster.dispose();
-    rmSync(cluster.folder, { recursive: true, force: true });
+    rmSync(cluster.dir, { recursive: true, force: true });
   }
 }
 
-async function restart(kind: ServerKind, cluster: Cluster, figures: Figures): Promise<void> {
+async function restart(kind: ServerKind, cluster: Cluster, metrics: MetricSet): Promise<void> {
   const tools = await goTools("load");
   if (tools.skip !== false) throw new Error(tools.skip);
   const member = cluster.member(0);
@@ -100,34 +100,34 @@ async function restart(kind: ServerKind, cluster: Cluster, figures: Figures): Pr
     await member.stop();
     const firstRead = [tools.path.load, "first-read", `--endpoints=${member.endpoint}`];
     member.spawn();
-    figures.add(kind, start, await timed(() => command(firstRead)));
+    metrics.add(kind, start, await timed(() => command(firstRead)));
     await member.ready();
   }
   await pause(SETTLE_MS);
   const line = { title: "… resident memory after a restart", unit: "MiB", goals: atMost(1) };
-  figures.add(kind, line, { value: residentMiB([member.pid]) });
+  metrics.add(kind, line, { value: residentMiB([member.pid]) });
 }
 
 /**
  * Saves both servers' snapshots with etcdctl, so that only the server differs. Each snapshot is restored with
  * the server's own tool.
  */
-async function backUp(kind: ServerKind, cluster: Cluster, figures: Figures): Promise<void> {
+async function backUp(kind: ServerKind, cluster: Cluster, metrics: MetricSet): Promise<void> {
   const tools = await goTools("etcdctl", "etcdutl");
   if (tools.skip !== false) throw new Error(tools.skip);
   const member = cluster.member(0);
-  const file = join(cluster.folder, "backup.db");
+  const file = join(cluster.dir, "backup.db");
   const endpoints = `--endpoints=${cluster.endpoints}`;
   const save = [tools.path.etcdctl, endpoints, "--command-timeout=5m", "snapshot", "save", file];
   const saved = { title: "1 M keys × 256 B: snapshot save", unit: "s", goals: atMost(1) };
   for (let round = 0; round < BACKUPS; round++) {
-    figures.add(kind, saved, await timed(() => command(save)));
+    metrics.add(kind, saved, await timed(() => command(save)));
   }
   const size = { title: "… snapshot size", unit: "MiB", goals: [] };
-  figures.add(kind, size, { value: statSync(file).size / 1024 ** 2 });
+  metrics.add(kind, size, { value: statSync(file).size / 1024 ** 2 });
   await member.stop();
   const util = kind === "etcd" ? [tools.path.etcdutl] : launcher("kvorumctl");
-  await restore(kind, cluster, figures, [...util, "snapshot", "restore", file]);
+  await restore(kind, cluster, metrics, [...util, "snapshot", "restore", file]);
 }
 
 /**
@@ -137,13 +137,13 @@ async function backUp(kind: ServerKind, cluster: Cluster, figures: Figures): Pro
 async function restore(
   kind: ServerKind,
   cluster: Cluster,
-  figures: Figures,
+  metrics: MetricSet,
   argv: readonly string[],
 ): Promise<void> {
   const tools = await goTools("load");
   if (tools.skip !== false) throw new Error(tools.skip);
   const member = cluster.member(0);
-  const founding = [
+  const bootstrapFlags = [
     `--data-dir=${member.dataDir}`,
     `--name=${member.name}`,
     `--initial-cluster=${member.name}=${member.peerUrl}`,
@@ -153,12 +153,12 @@ async function restore(
   const serving = { title: "… restore plus startup to first read", unit: "s", goals: atMost(1) };
   for (let round = 0; round < BACKUPS; round++) {
     member.wipe();
-    const first = await timed(() => command([...argv, ...founding]));
-    figures.add(kind, restored, first);
+    const first = await timed(() => command([...argv, ...bootstrapFlags]));
+    metrics.add(kind, restored, first);
     member.spawn();
     const firstRead = [tools.path.load, "first-read", `--endpoints=${member.endpoint}`];
     const second = await timed(() => command(firstRead));
-    figures.add(kind, serving, { value: first.value + second.value });
+    metrics.add(kind, serving, { value: first.value + second.value });
     await member.ready();
     await member.stop();
   }
@@ -167,9 +167,9 @@ async function restore(
 export const millionRow: Row = {
   name: "million-keys",
   heavy: true,
-  async run(_pace: Pace): Promise<Figure[]> {
-    const figures = new Figures();
-    for (const kind of KINDS) await measure(kind, figures);
-    return figures.all;
+  async run(_config: RunConfig): Promise<Metric[]> {
+    const metrics = new MetricSet();
+    for (const kind of KINDS) await measure(kind, metrics);
+    return metrics.all;
   },
 };

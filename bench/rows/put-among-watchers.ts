@@ -1,14 +1,14 @@
 /** Measures put throughput on a key with one watcher, while up to 100,000 watchers watch other keys. */
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
-import { HeldWatchers } from "../held-watchers.ts";
+import { IdleWatchers } from "../held-watchers.ts";
 import { measureLoad } from "../load-row.ts";
 import { type Load, runLoad } from "../load.ts";
 import {
-  type Figure,
+  type Metric,
   KINDS,
-  noSamples,
-  type Pace,
+  emptySamples,
+  type RunConfig,
   type Row,
   type Sample,
   type Samples,
@@ -32,27 +32,27 @@ const put: Load = {
   ],
 };
 
-interface Contestant {
+interface Target {
   readonly cluster: Cluster;
   readonly total: number;
 }
 
-async function start(kind: ServerKind, seconds: number): Promise<Contestant> {
+async function start(kind: ServerKind, seconds: number): Promise<Target> {
   const flags = { "quota-backend-bytes": String(8 * 1024 ** 3) };
   const cluster = await Cluster.start({ size: 1, kind, flags });
   const warmUp = await runLoad(put, cluster.endpoints, WARM_UP);
   return { cluster, total: Math.ceil((WARM_UP / warmUp.seconds) * seconds) };
 }
 
-async function measure({ cluster, total }: Contestant, watchers: number): Promise<Sample> {
+async function measure({ cluster, total }: Target, watchers: number): Promise<Sample> {
   const streams = Math.min(STREAMS, watchers);
-  const held = await HeldWatchers.create(cluster.endpoints, watchers, streams);
+  const idle = await IdleWatchers.create(cluster.endpoints, watchers, streams);
   const sample = await measureLoad(cluster, put, total);
-  await held.end();
+  await idle.close();
   return sample;
 }
 
-function figureOf(watchers: number, base: Samples): Figure {
+function metricOf(watchers: number, base: Samples): Metric {
   const title = `put with 1 watcher on the key, ${watchers - 1} on other keys`;
   if (watchers === COUNTS[0]) return { title, unit: "op/s", goals: [], samples: base };
   const goals = [{ of: "value", atLeast: 0.8, comparedWith: "base" } as const];
@@ -60,7 +60,7 @@ function figureOf(watchers: number, base: Samples): Figure {
     title,
     unit: "op/s",
     goals,
-    samples: noSamples(),
+    samples: emptySamples(),
     base,
     baseName: "without other watchers",
   };
@@ -69,22 +69,22 @@ function figureOf(watchers: number, base: Samples): Figure {
 export const putAmongWatchersRow: Row = {
   name: "put-among-watchers",
   heavy: true,
-  async run(pace: Pace): Promise<Figure[]> {
-    const base = noSamples();
-    const found = new Map(COUNTS.map((watchers) => [watchers, figureOf(watchers, base)]));
-    const contestants = new Map<ServerKind, Contestant>();
+  async run(config: RunConfig): Promise<Metric[]> {
+    const base = emptySamples();
+    const metrics = new Map(COUNTS.map((watchers) => [watchers, metricOf(watchers, base)]));
+    const targets = new Map<ServerKind, Target>();
     try {
-      for (const kind of KINDS) contestants.set(kind, await start(kind, pace.seconds / 2));
-      for (let round = 0; round < pace.rounds; round++) {
-        for (const [watchers, { samples }] of found) {
-          for (const [kind, contestant] of contestants) {
-            samples[kind].push(await measure(contestant, watchers));
+      for (const kind of KINDS) targets.set(kind, await start(kind, config.seconds / 2));
+      for (let round = 0; round < config.rounds; round++) {
+        for (const [watchers, { samples }] of metrics) {
+          for (const [kind, target] of targets) {
+            samples[kind].push(await measure(target, watchers));
           }
         }
       }
     } finally {
-      for (const { cluster } of contestants.values()) await cluster.dispose();
+      for (const { cluster } of targets.values()) await cluster.dispose();
     }
-    return [...found.values()];
+    return [...metrics.values()];
   },
 };

@@ -5,10 +5,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
-import { HeldWatchers } from "../held-watchers.ts";
+import { IdleWatchers } from "../held-watchers.ts";
 import { peakMiB, residentMiB, resetPeak } from "../process-usage.ts";
-import { type Figure, type Goal, KINDS, noSamples, type Pace, type Row } from "../row.ts";
-import { probed, stallsSince } from "../stalls.ts";
+import { type Metric, type Goal, KINDS, emptySamples, type RunConfig, type Row } from "../row.ts";
+import { withStallProbe, stallsSince } from "../stalls.ts";
 
 const WATCHERS = 100_000;
 const STREAMS = 100;
@@ -18,10 +18,10 @@ const ROUNDS_MAX = 3;
 
 async function start(kind: ServerKind): Promise<Cluster> {
   const cluster = await Cluster.create({ size: 1, kind });
-  if (kind === "kvorum") probed(cluster, cluster.member(0));
+  if (kind === "kvorum") withStallProbe(cluster, cluster.member(0));
   await cluster.startAll();
-  const few = await HeldWatchers.create(cluster.endpoints, WATCHERS / 100, STREAMS);
-  await few.end();
+  const few = await IdleWatchers.create(cluster.endpoints, WATCHERS / 100, STREAMS);
+  await few.close();
   await pause(SETTLE_MS);
   return cluster;
 }
@@ -42,13 +42,13 @@ async function measureMemory(kind: ServerKind): Promise<Memory> {
     resetPeak(pids);
     const before = residentMiB(pids);
     const perWatcher = (mib: number): number => ((mib - before) * KIB) / WATCHERS;
-    const held = await HeldWatchers.create(cluster.endpoints, WATCHERS, STREAMS);
+    const idle = await IdleWatchers.create(cluster.endpoints, WATCHERS, STREAMS);
     await pause(SETTLE_MS);
     const memory = {
       residentKiB: perWatcher(residentMiB(pids)),
       peakKiB: perWatcher(peakMiB(pids)),
     };
-    await held.end();
+    await idle.close();
     return memory;
   } finally {
     await cluster.dispose();
@@ -60,43 +60,43 @@ async function measureStalls(): Promise<{ readonly madeMs: number; readonly lost
   const cluster = await start("kvorum");
   try {
     const member = cluster.member(0);
-    const madeSince = Date.now();
-    const held = await HeldWatchers.create(cluster.endpoints, WATCHERS, 1);
+    const createStartMs = Date.now();
+    const idle = await IdleWatchers.create(cluster.endpoints, WATCHERS, 1);
     await pause(SETTLE_MS);
-    const { ownMs: madeMs } = stallsSince(member, madeSince);
-    const lostSince = Date.now();
-    await held.end();
+    const { cpuMs: madeMs } = stallsSince(member, createStartMs);
+    const dropStartMs = Date.now();
+    await idle.close();
     await pause(SETTLE_MS);
-    return { madeMs, lostMs: stallsSince(member, lostSince).ownMs };
+    return { madeMs, lostMs: stallsSince(member, dropStartMs).cpuMs };
   } finally {
     await cluster.dispose();
   }
 }
 
-function figure(title: string, unit: string, goal: Goal): Figure {
-  return { title, unit, goals: [goal], samples: noSamples() };
+function metric(title: string, unit: string, goal: Goal): Metric {
+  return { title, unit, goals: [goal], samples: emptySamples() };
 }
 
 export const watchersRow: Row = {
   name: "watchers-100k",
   heavy: true,
-  async run(pace: Pace): Promise<Figure[]> {
-    const noMore = { of: "value", atMost: 1 } as const;
+  async run(config: RunConfig): Promise<Metric[]> {
+    const atMostEtcd = { of: "value", atMost: 1 } as const;
     const short = { of: "value", atMost: 10, comparedWith: "unit" } as const;
-    const resident = figure("100 k watchers on distinct keys: memory", "KiB each", noMore);
-    const peak = figure("… peak during creation", "KiB each", noMore);
-    const made = figure("… created on one stream: longest stall", "ms", short);
-    const lost = figure("… dropped with their stream: longest stall", "ms", short);
-    for (let round = 0; round < Math.min(pace.rounds, ROUNDS_MAX); round++) {
+    const resident = metric("100 k watchers on distinct keys: memory", "KiB each", atMostEtcd);
+    const peak = metric("… peak during creation", "KiB each", atMostEtcd);
+    const created = metric("… created on one stream: longest stall", "ms", short);
+    const dropped = metric("… dropped with their stream: longest stall", "ms", short);
+    for (let round = 0; round < Math.min(config.rounds, ROUNDS_MAX); round++) {
       for (const kind of KINDS) {
         const { residentKiB, peakKiB } = await measureMemory(kind);
         resident.samples[kind].push({ value: residentKiB });
         peak.samples[kind].push({ value: peakKiB });
       }
       const { madeMs, lostMs } = await measureStalls();
-      made.samples.kvorum.push({ value: madeMs });
-      lost.samples.kvorum.push({ value: lostMs });
+      created.samples.kvorum.push({ value: madeMs });
+      dropped.samples.kvorum.push({ value: lostMs });
     }
-    return [resident, peak, made, lost];
+    return [resident, peak, created, dropped];
   },
 };

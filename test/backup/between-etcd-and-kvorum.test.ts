@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { restoreSnapshot } from "@kvorum/server/offline";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { Ctl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
@@ -18,7 +18,7 @@ import { statusOf } from "./files.ts";
 const tools = await goTools("etcd", "etcdctl", "etcdutl");
 const skip = tools.skip === false ? false : tools.skip;
 const path = tools.skip === false ? tools.path : { etcd: "", etcdctl: "", etcdutl: "" };
-const folder = temporaryFolder("backup");
+const dir = makeTempDir("backup");
 
 function etcdctl(member: Member): Ctl {
   return new Ctl("etcdctl", [path.etcdctl], member.endpoint);
@@ -31,7 +31,7 @@ async function etcdutl(...args: string[]): Promise<string> {
 }
 
 /** Builds up history: overwrites, deletions, leases and a compaction. */
-async function live(cluster: Cluster): Promise<void> {
+async function populate(cluster: Cluster): Promise<void> {
   const client = cluster.clientOf(cluster.member(0));
   const ctl = etcdctl(cluster.member(0));
   for (let round = 0; round < 3; round++) {
@@ -94,11 +94,11 @@ test("an etcd snapshot restores to three Kvorum members, and a fourth can join",
 }, async () => {
   const old = await Cluster.start({ size: 1, kind: "etcd" });
   after(() => old.dispose());
-  await live(old);
-  const file = join(folder, "from-etcd.db");
+  await populate(old);
+  const file = join(dir, "from-etcd.db");
   await etcdctl(old.member(0)).out("snapshot", "save", file);
   const expected = await contents(old.member(0));
-  const expectedThen = await contents(old.member(0), "--rev=500");
+  const expectedHistorical = await contents(old.member(0), "--rev=500");
 
   const cluster = await Cluster.create({ size: 3, kind: "kvorum" });
   after(() => cluster.dispose());
@@ -106,10 +106,10 @@ test("an etcd snapshot restores to three Kvorum members, and a fourth can join",
   await cluster.startAll();
   for (const member of cluster.members) {
     assert.deepEqual(await contents(member), expected, member.name);
-    assert.deepEqual(await contents(member, "--rev=500"), expectedThen, member.name);
+    assert.deepEqual(await contents(member, "--rev=500"), expectedHistorical, member.name);
   }
-  const past = await etcdctl(cluster.member(0)).run(["get", "key-1", "--rev=449"]);
-  assert.match(past.stderr, /required revision has been compacted/);
+  const historical = await etcdctl(cluster.member(0)).run(["get", "key-1", "--rev=449"]);
+  assert.match(historical.stderr, /required revision has been compacted/);
 
   const late = await cluster.newMember("late");
   const ctl = etcdctl(cluster.member(0));
@@ -128,8 +128,8 @@ test("an etcd snapshot restores to three Kvorum members, and a fourth can join",
 test("a Kvorum snapshot restores to etcd", { skip }, async () => {
   const old = await Cluster.start({ size: 1, kind: "kvorum" });
   after(() => old.dispose());
-  await live(old);
-  const file = join(folder, "from-kvorum.db");
+  await populate(old);
+  const file = join(dir, "from-kvorum.db");
   await etcdctl(old.member(0)).out("snapshot", "save", file);
   const status = await statusOf(file);
   assert.deepEqual(JSON.parse(await etcdutl("snapshot", "status", file, "-w", "json")), status);
@@ -146,8 +146,8 @@ test("a Kvorum snapshot restores to etcd", { skip }, async () => {
 test("a revision bumped by either tool is compacted, and writes continue", { skip }, async () => {
   const old = await Cluster.start({ size: 1, kind: "etcd" });
   after(() => old.dispose());
-  await live(old);
-  const file = join(folder, "bump.db");
+  await populate(old);
+  const file = join(dir, "bump.db");
   await etcdctl(old.member(0)).out("snapshot", "save", file);
   const revision = await revisionOf(old.member(0));
   const expected = await contents(old.member(0));
@@ -159,8 +159,8 @@ test("a revision bumped by either tool is compacted, and writes continue", { ski
   await cluster.startAll();
   assert.equal(await revisionOf(member), revision + 1_000_000);
   assert.deepEqual(await contents(member), expected);
-  const past = await etcdctl(member).run(["get", "key-1", `--rev=${revision}`]);
-  assert.match(past.stderr, /required revision has been compacted/);
+  const historical = await etcdctl(member).run(["get", "key-1", `--rev=${revision}`]);
+  assert.match(historical.stderr, /required revision has been compacted/);
   await member.stop();
   await member.start();
   assert.equal(await revisionOf(member), revision + 1_000_000);
@@ -169,10 +169,10 @@ test("a revision bumped by either tool is compacted, and writes continue", { ski
 
 /** Returns HashKV at the latest revision, with the revision range that it covers. */
 async function hashOf(member: Member): Promise<unknown> {
-  const [answer] = await etcdctl(member).json<{ HashKV: Record<string, unknown> }[]>(
+  const [response] = await etcdctl(member).json<{ HashKV: Record<string, unknown> }[]>(
     ...["endpoint", "hashkv"],
   );
-  const { hash, hash_revision, compact_revision } = answer!.HashKV;
+  const { hash, hash_revision, compact_revision } = response!.HashKV;
   return { hash, hash_revision, compact_revision };
 }
 
@@ -181,8 +181,8 @@ test("etcd and Kvorum hash alike after a revision bump, as does a later snapshot
 }, async () => {
   const old = await Cluster.start({ size: 1, kind: "etcd" });
   after(() => old.dispose());
-  await live(old);
-  const file = join(folder, "hashes.db");
+  await populate(old);
+  const file = join(dir, "hashes.db");
   await etcdctl(old.member(0)).out("snapshot", "save", file);
 
   const theirs = await Cluster.create({ size: 1, kind: "etcd" });
@@ -207,7 +207,7 @@ test("etcd and Kvorum hash alike after a revision bump, as does a later snapshot
   }
   const expected = await same("after a compaction");
 
-  const saved = join(folder, "hashes-again.db");
+  const saved = join(dir, "hashes-again.db");
   for (const member of members) {
     await etcdctl(member).out("snapshot", "save", `${saved}.${member.name}`);
   }

@@ -10,7 +10,7 @@ import {
   memoryBucket,
 } from "../../packages/server/src/backup/bolt/bucket-source.ts";
 import type { SnapshotStatus } from "../../packages/server/src/backup/snapshot-status.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { Ctl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
@@ -30,7 +30,7 @@ import { saveSnapshot, statusOf } from "./files.ts";
 const tools = await goTools("etcd", "etcdctl", "etcdutl");
 const skip = tools.skip === false ? false : tools.skip;
 const path = tools.skip === false ? tools.path : { etcd: "", etcdctl: "", etcdutl: "" };
-const folder = temporaryFolder("backup");
+const dir = makeTempDir("backup");
 
 async function etcdutl(...args: string[]): Promise<string> {
   const result = await runCommand(path.etcdutl, args);
@@ -42,21 +42,30 @@ async function etcdStatusOf(file: string): Promise<SnapshotStatus> {
   return JSON.parse(await etcdutl("snapshot", "status", file, "-w", "json")) as SnapshotStatus;
 }
 
-const shapes: { what: string; shape: StoreShape }[] = [
-  { what: "no key", shape: { keys: 0, valueBytes: () => 0 } },
-  { what: "one key", shape: { keys: 1, valueBytes: () => 3 } },
-  { what: "empty values", shape: { keys: 300, valueBytes: () => 0 } },
-  { what: "values of many pages", shape: { keys: 30, valueBytes: (index) => index * 9_000 } },
-  { what: "pages filled to the last byte", shape: { keys: 200, valueBytes: () => 4096 - 90 } },
-  { what: "odd sizes", shape: { keys: 3_000, valueBytes: (index) => (index * 7_919) % 2_500 } },
-  { what: "three levels", shape: { keys: 70_000, valueBytes: () => 1_500 } },
+const shapes: { description: string; shape: StoreShape }[] = [
+  { description: "no key", shape: { keys: 0, valueBytes: () => 0 } },
+  { description: "one key", shape: { keys: 1, valueBytes: () => 3 } },
+  { description: "empty values", shape: { keys: 300, valueBytes: () => 0 } },
+  {
+    description: "values of many pages",
+    shape: { keys: 30, valueBytes: (index) => index * 9_000 },
+  },
+  {
+    description: "pages filled to the last byte",
+    shape: { keys: 200, valueBytes: () => 4096 - 90 },
+  },
+  {
+    description: "odd sizes",
+    shape: { keys: 3_000, valueBytes: (index) => (index * 7_919) % 2_500 },
+  },
+  { description: "three levels", shape: { keys: 70_000, valueBytes: () => 1_500 } },
 ];
 
-for (const { what, shape } of shapes) {
-  test(`etcdutl accepts a file with ${what} and reports the same status`, {
+for (const { description, shape } of shapes) {
+  test(`etcdutl accepts a file with ${description} and reports the same status`, {
     skip,
   }, async () => {
-    const file = join(folder, "written.db");
+    const file = join(dir, "written.db");
     await saveSnapshot(etcdBuckets(shape), file);
     const status = await statusOf(file);
     assert.deepEqual(await etcdStatusOf(file), status);
@@ -76,15 +85,15 @@ test("etcdutl reads large keys, branch overflow and alarms in our files", { skip
     if (bucket.name !== "alarm") return bucket;
     return memoryBucket("alarm", [{ key: alarmKey(), value: Buffer.alloc(0) }]);
   });
-  const file = join(folder, "large-keys.db");
+  const file = join(dir, "large-keys.db");
   await saveSnapshot(buckets, file);
   assert.deepEqual(await etcdStatusOf(file), await statusOf(file));
 });
 
 /** The number of keys in the store. */
 async function countKeys(ctl: Ctl): Promise<number> {
-  const answer = await ctl.out("get", "", "--prefix", "--count-only", "-w", "fields");
-  return Number(/"Count" : (\d+)/.exec(answer)?.[1]);
+  const response = await ctl.out("get", "", "--prefix", "--count-only", "-w", "fields");
+  return Number(/"Count" : (\d+)/.exec(response)?.[1]);
 }
 
 /** Restores the file with etcdutl into the data directory of a member that has not started yet. */
@@ -101,7 +110,7 @@ test("etcd restores our file, serves its keys, compacts, defragments and restart
   skip,
 }, async () => {
   const shape: StoreShape = { keys: 4_000, valueBytes: (index) => (index * 31) % 1_200 };
-  const file = join(folder, "restored.db");
+  const file = join(dir, "restored.db");
   await saveSnapshot(etcdBuckets(shape), file);
   const cluster = await Cluster.create({ size: 1, kind: "etcd" });
   after(() => cluster.dispose());
@@ -141,7 +150,7 @@ test("Kvorum reports the same status as etcdutl for a snapshot saved by etcd", {
   const member = cluster.member(0);
   const ctl = new Ctl("etcdctl", [path.etcdctl], member.endpoint);
   const client = cluster.clientOf(member);
-  const file = join(folder, "etcd.db");
+  const file = join(dir, "etcd.db");
   const compare = async (): Promise<SnapshotStatus> => {
     await ctl.out("snapshot", "save", file);
     const status = await statusOf(file);

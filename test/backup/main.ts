@@ -11,7 +11,7 @@ import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Client, createClient, putOp } from "@kvorum/client";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import type { Member } from "../harness/member.ts";
@@ -33,12 +33,12 @@ if (tools.skip !== false) {
   process.exit(0);
 }
 const { etcdctl, etcdutl } = tools.path;
-const folder = temporaryFolder("backup-scale");
+const dir = makeTempDir("backup-scale");
 let passed = 0;
 
-function pass(what: string): void {
+function pass(description: string): void {
   passed++;
-  console.log(`ok     ${what}`);
+  console.log(`ok     ${description}`);
 }
 
 function connect(member: Member): Client {
@@ -75,7 +75,7 @@ async function fill(client: Client, first: number, count: number, lease = 0n): P
 }
 
 /** Writes, overwrites and deletes keys, grants leases, and compacts in between. */
-async function live(client: Client): Promise<void> {
+async function populate(client: Client): Promise<void> {
   await fill(client, 0, KEYS);
   for (let n = 0; n < LEASES; n++) {
     const { ID } = await client.lease.grant({ TTL: 36_000 });
@@ -88,7 +88,7 @@ async function live(client: Client): Promise<void> {
 }
 
 /** Writes continuously, so that the store changes during the backup. Returns a function that stops the writes. */
-function disturb(client: Client): () => Promise<void> {
+function startBackgroundWrites(client: Client): () => Promise<void> {
   let stopped = false;
   const done = (async (): Promise<void> => {
     for (let n = 0; !stopped; n++) await client.kv.put({ key: `load/${n}`, value: VALUE });
@@ -99,7 +99,7 @@ function disturb(client: Client): () => Promise<void> {
   };
 }
 
-function foundingFlags(member: Member): string[] {
+function bootstrapFlags(member: Member): string[] {
   const flags = ["name", "data-dir", "initial-cluster", "initial-cluster-token"];
   return [
     ...flags.map((flag) => `--${flag}=${member.flags[flag] ?? ""}`),
@@ -108,12 +108,12 @@ function foundingFlags(member: Member): string[] {
 }
 
 /** Runs the command and returns its peak RSS in MB, sampled from /proc. */
-async function peakOf(command: readonly string[]): Promise<number> {
+async function peakRssOf(command: readonly string[]): Promise<number> {
   const [program = "", ...args] = command;
   const child = spawn(program, args, { stdio: ["ignore", "ignore", "pipe"] });
-  let said = "";
+  let stderr = "";
   child.stderr.on("data", (chunk: Buffer) => {
-    said += chunk.toString();
+    stderr += chunk.toString();
   });
   let peak = 0;
   let code: number | null | undefined;
@@ -130,18 +130,18 @@ async function peakOf(command: readonly string[]): Promise<number> {
     return code !== undefined;
   };
   await waitFor(sample, "the restore to finish", { timeoutMs: 300_000, intervalMs: 20 });
-  assert.equal(code, 0, `${command.join(" ")}:\n${said}`);
+  assert.equal(code, 0, `${command.join(" ")}:\n${stderr}`);
   return peak;
 }
 
-interface Facts {
+interface StoreSummary {
   readonly revision: number;
   readonly hash: number;
   readonly count: number;
   readonly leases: number;
 }
 
-async function factsOf(member: Member, revision: number): Promise<Facts> {
+async function summarize(member: Member, revision: number): Promise<StoreSummary> {
   const client = connect(member);
   try {
     const { hash } = await client.maintenance.hashKV(member.endpoint, revision);
@@ -155,8 +155,8 @@ async function factsOf(member: Member, revision: number): Promise<Facts> {
 
 async function saveUnderLoad(member: Member, file: string): Promise<number> {
   const client = connect(member);
-  await live(client);
-  const stop = disturb(client);
+  await populate(client);
+  const stop = startBackgroundWrites(client);
   await run(etcdctl, `--endpoints=${member.endpoint}`, "snapshot", "save", file);
   await stop();
   client.close();
@@ -172,9 +172,9 @@ async function saveUnderLoad(member: Member, file: string): Promise<number> {
 
 async function fromKvorum(): Promise<void> {
   const source = await Cluster.start({ size: 1, kind: "kvorum" });
-  const file = join(folder, "kvorum.db");
+  const file = join(dir, "kvorum.db");
   const revision = await saveUnderLoad(source.member(0), file);
-  const expected = await factsOf(source.member(0), revision);
+  const expected = await summarize(source.member(0), revision);
 
   const three = await Cluster.create({ size: 3, kind: "kvorum" });
   for (const member of three.members) {
@@ -183,23 +183,23 @@ async function fromKvorum(): Promise<void> {
       "snapshot",
       "restore",
       file,
-      ...foundingFlags(member),
+      ...bootstrapFlags(member),
     ];
-    const peak = await peakOf(restore);
+    const peak = await peakRssOf(restore);
     assert.ok(peak < RESTORE_RSS_MB_MAX, `the restore used ${peak.toFixed(0)} MB`);
     console.log(`       peak restore memory: ${peak.toFixed(0)} MB`);
   }
   await three.startAll();
   for (const member of three.members) {
-    assert.deepEqual(await factsOf(member, revision), expected, member.name);
+    assert.deepEqual(await summarize(member, revision), expected, member.name);
   }
   pass(`restored into three Kvorum members: ${JSON.stringify(expected)}`);
   await three.dispose();
 
   const etcd = await Cluster.create({ size: 1, kind: "etcd" });
-  await run(etcdutl, "snapshot", "restore", file, ...foundingFlags(etcd.member(0)));
+  await run(etcdutl, "snapshot", "restore", file, ...bootstrapFlags(etcd.member(0)));
   await etcd.startAll();
-  assert.deepEqual(await factsOf(etcd.member(0), revision), expected);
+  assert.deepEqual(await summarize(etcd.member(0), revision), expected);
   pass("restored into etcd: the same keys, leases and hash");
   await etcd.dispose();
   await source.dispose();
@@ -207,14 +207,14 @@ async function fromKvorum(): Promise<void> {
 
 async function fromEtcd(): Promise<void> {
   const source = await Cluster.start({ size: 1, kind: "etcd" });
-  const file = join(folder, "etcd.db");
+  const file = join(dir, "etcd.db");
   const revision = await saveUnderLoad(source.member(0), file);
-  const expected = await factsOf(source.member(0), revision);
+  const expected = await summarize(source.member(0), revision);
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   const [member] = [cluster.member(0)];
-  await run(...launcher("kvorumctl"), "snapshot", "restore", file, ...foundingFlags(member));
+  await run(...launcher("kvorumctl"), "snapshot", "restore", file, ...bootstrapFlags(member));
   await cluster.startAll();
-  assert.deepEqual(await factsOf(member, revision), expected);
+  assert.deepEqual(await summarize(member, revision), expected);
   pass("etcd's snapshot restored into Kvorum: the same keys, leases and hash");
   await cluster.dispose();
   await source.dispose();

@@ -1,7 +1,7 @@
 /** A certificate for 127.0.0.1 and localhost. */
 import { readFileSync } from "node:fs";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 
 export interface Certificate {
   readonly key: Buffer;
@@ -12,10 +12,10 @@ export interface Certificate {
   readonly caFile: string;
 }
 
-export function makeCertificate(): Certificate {
-  const folder = temporaryFolder("certificate");
-  const authority = new TestCa();
-  const { certFile, keyFile } = authority.issueFiles(folder, "server");
-  const caFile = authority.writeFile(folder);
+export function createCertificate(): Certificate {
+  const dir = makeTempDir("certificate");
+  const ca = new TestCa();
+  const { certFile, keyFile } = ca.issueFiles(dir, "server");
+  const caFile = ca.writeFile(dir);
   return { key: readFileSync(keyFile), cert: readFileSync(certFile), certFile, keyFile, caFile };
 }

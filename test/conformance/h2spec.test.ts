@@ -9,13 +9,13 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand } from "../harness/run-command.ts";
-import { makeCertificate } from "./certificate.ts";
+import { createCertificate } from "./certificate.ts";
 import { startHttpService } from "./http-service.ts";
 
 const CASES_MIN = 140;
 
 const tools = await goTools("h2spec");
-const certificate = makeCertificate();
+const certificate = createCertificate();
 
 interface Report {
   readonly cases: number;

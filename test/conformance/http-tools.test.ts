@@ -3,22 +3,22 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
-import { makeCertificate } from "./certificate.ts";
+import { createCertificate } from "./certificate.ts";
 import { startInteropService } from "./interop-service.ts";
 
-const folder = temporaryFolder("http-tools");
+const dir = makeTempDir("http-tools");
 /** An empty message, and a method that accepts it. */
 const MESSAGE = Buffer.alloc(5);
-const message = join(folder, "message");
+const message = join(dir, "message");
 writeFileSync(message, MESSAGE);
 const PATH = "/grpc.testing.TestService/EmptyCall";
 const CALLS = 5000;
 
-const certificate = makeCertificate();
+const certificate = createCertificate();
 
-async function whyNot(tool: string, feature: RegExp): Promise<string | false> {
+async function skipReason(tool: string, feature: RegExp): Promise<string | false> {
   try {
     const { stdout } = await runCommand(tool, ["--version"]);
     return feature.test(stdout) ? false : `this ${tool} does not speak HTTP/2`;
@@ -27,9 +27,9 @@ async function whyNot(tool: string, feature: RegExp): Promise<string | false> {
   }
 }
 
-const noCurl = await whyNot("curl", /\bHTTP2\b/);
-const noNghttp = await whyNot("nghttp", /nghttp2/);
-const noH2load = await whyNot("h2load", /nghttp2/);
+const noCurl = await skipReason("curl", /\bHTTP2\b/);
+const noNghttp = await skipReason("nghttp", /nghttp2/);
+const noH2load = await skipReason("h2load", /nghttp2/);
 
 async function run(tool: string, args: readonly string[]): Promise<string> {
   const result = await runCommand(tool, args, { timeoutMs: 60_000 });
@@ -40,7 +40,7 @@ async function run(tool: string, args: readonly string[]): Promise<string> {
 const GRPC = ["-H", "content-type: application/grpc", "-H", "te: trailers"];
 
 async function curl(origin: string): Promise<void> {
-  const body = join(folder, "body");
+  const body = join(dir, "body");
   const version = origin.startsWith("https") ? "--http2" : "--http2-prior-knowledge";
   const trust = ["--cacert", certificate.caFile];
   const post = ["--data-binary", `@${message}`, ...GRPC];
@@ -49,15 +49,15 @@ async function curl(origin: string): Promise<void> {
   assert.match(headers, /^HTTP\/2 200/);
   assert.match(headers, /^grpc-status: 0/m);
   assert.deepEqual(readFileSync(body), MESSAGE);
-  const refused = await run("curl", [version, ...trust, "-sS", "-D", "-", `${origin}/`]);
-  assert.match(refused, /^HTTP\/2 415/);
+  const rejected = await run("curl", [version, ...trust, "-sS", "-D", "-", `${origin}/`]);
+  assert.match(rejected, /^HTTP\/2 415/);
 }
 
 async function nghttp(origin: string): Promise<void> {
   const args = ["-v", "-d", message, "-H", ":method: POST", ...GRPC, `${origin}${PATH}`];
-  const heard = await run("nghttp", args);
-  assert.match(heard, /:status: 200/);
-  assert.match(heard, /grpc-status: 0/);
+  const output = await run("nghttp", args);
+  assert.match(output, /:status: 200/);
+  assert.match(output, /grpc-status: 0/);
   // Send 100 requests on one connection, with padded frames and a header table size of zero.
   const odd = ["-n", "-m", "100", "-b", "255", "--header-table-size=0", "-s"];
   const many = await run("nghttp", [...odd, ...args.slice(1)]);

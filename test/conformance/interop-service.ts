@@ -158,7 +158,7 @@ function countInput(call: Call, sink: ResponseSink<InputResponse>): RequestRecei
   };
 }
 
-function converse(call: Call, sink: ResponseSink<WithPayload>): RequestReceiver<OutputRequest> {
+function fullDuplex(call: Call, sink: ResponseSink<WithPayload>): RequestReceiver<OutputRequest> {
   echoMetadata(call);
   return {
     onMessage: (request) => respond(request, call, sink),
@@ -166,7 +166,7 @@ function converse(call: Call, sink: ResponseSink<WithPayload>): RequestReceiver<
   };
 }
 
-function answerAtEnd(call: Call, sink: ResponseSink<WithPayload>): RequestReceiver<OutputRequest> {
+function halfDuplex(call: Call, sink: ResponseSink<WithPayload>): RequestReceiver<OutputRequest> {
   const requests: OutputRequest[] = [];
   return {
     onMessage: (request) => {
@@ -194,8 +194,8 @@ const METHODS: readonly MethodRegistration[] = [
     sink.end();
   }),
   bidi(inputCall, countInput),
-  bidi(duplexCall, converse),
-  bidi(halfDuplexCall, answerAtEnd),
+  bidi(duplexCall, fullDuplex),
+  bidi(halfDuplexCall, halfDuplex),
 ];
 
 export interface InteropService {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand } from "../harness/run-command.ts";
-import { makeCertificate } from "./certificate.ts";
+import { createCertificate } from "./certificate.ts";
 import { startInteropService } from "./interop-service.ts";
 
 const CASES: readonly string[] = [
@@ -32,7 +32,7 @@ const SOAK = [
 ];
 
 const tools = await goTools("interop");
-const certificate = makeCertificate();
+const certificate = createCertificate();
 
 async function run(port: number, name: string, more: readonly string[] = []): Promise<void> {
   assert.ok(tools.skip === false);

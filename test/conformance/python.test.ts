@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { openPython } from "../harness/python.ts";
 import { runCommand } from "../harness/run-command.ts";
-import { makeCertificate } from "./certificate.ts";
+import { createCertificate } from "./certificate.ts";
 import { startInteropService } from "./interop-service.ts";
 
 const script = join(import.meta.dirname, "../clients/python/conformance.py");
 
 const { skip, path: python } = await openPython();
-const certificate = makeCertificate();
+const certificate = createCertificate();
 
 async function run(args: readonly string[]): Promise<void> {
   const options = { env: process.env, timeoutMs: 90_000 };

@@ -2,30 +2,30 @@ import type { Ctl } from "../harness/ctl.ts";
 import { start } from "../harness/run-command.ts";
 
 /** A command that runs until it receives a signal. */
-export interface Background {
+export interface BackgroundCommand {
   /** Returns the stdout so far. */
   readonly output: () => string;
   readonly errors: () => string;
   /** Resolves to the exit code, or null if a signal killed the process. */
-  readonly ended: Promise<number | null>;
+  readonly exited: Promise<number | null>;
   /** Sends the signal (default SIGINT) and resolves like `exited`. */
   readonly interrupt: (signal?: NodeJS.Signals) => Promise<number | null>;
 }
 
-export function inBackground(ctl: Ctl, ...args: readonly string[]): Background {
+export function runInBackground(ctl: Ctl, ...args: readonly string[]): BackgroundCommand {
   const [program = "", ...before] = ctl.command;
   const child = start(program, [...before, `--endpoints=${ctl.endpoints}`, ...args]);
   const texts = { output: "", errors: "" };
   child.stdout?.on("data", (chunk: Buffer) => (texts.output += chunk.toString()));
   child.stderr?.on("data", (chunk: Buffer) => (texts.errors += chunk.toString()));
-  const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
+  const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
   return {
     output: () => texts.output,
     errors: () => texts.errors,
-    ended,
+    exited,
     interrupt: (signal = "SIGINT") => {
       child.kill(signal);
-      return ended;
+      return exited;
     },
   };
 }

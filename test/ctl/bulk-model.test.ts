@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { prefixRange } from "@kvorum/client";
 import { Prng } from "../../packages/server/src/lib/prng.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { start } from "../harness/run-command.ts";
 import { type Keys, type Result, startBulkCluster } from "./bulk-cluster.ts";
 import { type Command, Model } from "./bulk-model.ts";
@@ -21,7 +21,7 @@ const COMMANDS = 50;
 const { client, ctl, out, bash, command, read } = await startBulkCluster({
   "max-request-bytes": "150000",
 });
-const file = join(temporaryFolder("bulk"), "input");
+const file = join(makeTempDir("bulk"), "input");
 
 /** Returns the changes sorted, in the format of a preview. */
 function changesBetween(before: Keys, after: Keys): string[] {
@@ -69,19 +69,19 @@ async function execute(
 }
 
 async function check(model: Model, next: Command): Promise<void> {
-  const { args, input, expected, mayStay } = next;
+  const { args, input, expected, mayBeUnchanged } = next;
   const before = model.states.at(-1)!;
   const preview = await ctl([...args, "--dry-run", "-w", "json"], input);
   assert.equal((await read("none")).revision, before.revision, "the dry run wrote data");
   const isAllUnknown =
-    mayStay !== undefined && /^Error: .*(?:unknown|not known)/.test(preview.stderr);
+    mayBeUnchanged !== undefined && /^Error: .*(?:unknown|not known)/.test(preview.stderr);
   assert.equal(preview.code === 0, expected !== undefined && !isAllUnknown, preview.stderr);
   const { changes = [] } = preview.code === 0 ? JSON.parse(preview.stdout) : {};
   const planned = changes.map(({ action, key }: Record<string, string>) => `${action} ${key}`);
   const result = await execute(model, next, planned.length);
   // An interrupted undo may already have restored every restorable key. The rerun then fails on the remaining
   // ones.
-  if (!(planned.length > 300 && mayStay !== undefined && preview.stderr !== "")) {
+  if (!(planned.length > 300 && mayBeUnchanged !== undefined && preview.stderr !== "")) {
     assert.deepEqual([result.code, result.stderr], [preview.code, preview.stderr]);
   }
   const after = await read();
@@ -89,7 +89,7 @@ async function check(model: Model, next: Command): Promise<void> {
   const wrong = changesBetween(expected ?? before.keys, after.keys).filter((change) => {
     const key = change.slice(change.indexOf(" ") + 1);
     const hasStayed = after.keys.get(key) === before.keys.get(key);
-    return !(hasStayed && mayStay?.(key) && /unknown|not known/.test(result.stderr));
+    return !(hasStayed && mayBeUnchanged?.(key) && /unknown|not known/.test(result.stderr));
   });
   assert.deepEqual(wrong, []);
   model.keys = after.keys;
@@ -102,7 +102,7 @@ async function disturb(model: Model): Promise<void> {
   if (model.oneIn(6)) await ctl(["compaction", String(revision)]);
   if (!model.oneIn(10)) return;
   const isExact = model.oneIn(2);
-  const name = isExact ? model.key() : model.folder();
+  const name = isExact ? model.key() : model.randomPrefix();
   const { stderr } = await ctl(["history", "purge", name, isExact ? "--exact" : "--prefix"]);
   assert.match(stderr, /^$|neither the store nor the history has/);
   model.purges.push({ revision, covers: (key) => (isExact ? key === name : key.startsWith(name)) });

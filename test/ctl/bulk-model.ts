@@ -3,7 +3,7 @@ import type { Prng } from "../../packages/server/src/lib/prng.ts";
 import { jsonLines, type Keys } from "./bulk-cluster.ts";
 
 /** Some of these are prefixes of others, with or without a separator. */
-const FOLDERS = ["/a/", "/a/b/", "/ab/", "/c/"];
+const PREFIXES = ["/a/", "/a/b/", "/ab/", "/c/"];
 const NAMES = ["x", "x2", "y z", "é", "b"];
 const VALUES = [
   "",
@@ -26,10 +26,10 @@ export interface Command {
   /** The expected keys after the command, or undefined if it must fail. */
   readonly expected: Keys | undefined;
   /** Reports whether the key may also remain unchanged, because its history was purged. */
-  readonly mayStay?: (key: string) => boolean;
+  readonly mayBeUnchanged?: (key: string) => boolean;
 }
 
-const below = (keys: Keys, prefix: string): [string, string][] =>
+const withPrefix = (keys: Keys, prefix: string): [string, string][] =>
   [...keys].filter(([key]) => key.startsWith(prefix));
 
 export class Model {
@@ -51,12 +51,12 @@ export class Model {
     return this.#random.nextInt(count) === 0;
   }
 
-  folder(): string {
-    return this.pick(FOLDERS);
+  randomPrefix(): string {
+    return this.pick(PREFIXES);
   }
 
   key(): string {
-    return this.folder() + this.pick(NAMES);
+    return this.randomPrefix() + this.pick(NAMES);
   }
 
   next(): Command {
@@ -104,7 +104,7 @@ export class Model {
   }
 
   #import(): Command {
-    const [prefix, force] = [this.folder(), !this.oneIn(3)];
+    const [prefix, force] = [this.randomPrefix(), !this.oneIn(3)];
     const file = this.#file(prefix);
     const isOversized = this.oneIn(6);
     if (isOversized) file.set(`${prefix}large`, "x".repeat(200_000));
@@ -116,45 +116,47 @@ export class Model {
   }
 
   #apply(): Command {
-    const prefix = this.folder();
+    const prefix = this.randomPrefix();
     const file = this.#file(prefix);
     const input = this.#text(file, prefix);
     if (this.oneIn(4)) {
       return { args: ["apply", "-"], input, expected: this.#merged(this.keys, file, true) };
     }
-    const slips = ["", "/", prefix.slice(0, -1), "/elsewhere/"];
-    const scope = this.oneIn(2) ? prefix : this.pick([...slips, `${prefix}x`, `${prefix}n`]);
+    const wrongPrefixes = ["", "/", prefix.slice(0, -1), "/elsewhere/"];
+    const scope = this.oneIn(2)
+      ? prefix
+      : this.pick([...wrongPrefixes, `${prefix}x`, `${prefix}n`]);
     const kept = this.#without((key) => key.startsWith(scope));
     return {
       args: ["apply", "-", "--prune", ...(scope === prefix ? [] : ["--prefix", scope])],
       input,
-      expected: slips.includes(scope) ? undefined : this.#merged(kept, file, true),
+      expected: wrongPrefixes.includes(scope) ? undefined : this.#merged(kept, file, true),
     };
   }
 
   #copy(): Command {
     const [isMove, isPrefix, force] = [this.oneIn(2), !this.oneIn(3), this.oneIn(2)];
-    const name = (): string => (isPrefix ? this.folder() : this.key());
+    const name = (): string => (isPrefix ? this.randomPrefix() : this.key());
     const [source, destination] = [name(), name()];
     const isSource = (key: string): boolean => (isPrefix ? key.startsWith(source) : key === source);
     const targets = [...this.keys]
       .filter(([key]) => isSource(key))
       .map(([key, value]) => [destination + key.slice(source.length), value] as const);
-    const isRefused =
+    const isRejected =
       source === destination ||
       targets.some(([key]) => isSource(key)) ||
       (!isPrefix && targets.length === 0);
     const flags = [...(isPrefix ? ["--prefix"] : []), ...(force ? ["--force"] : [])];
     return {
       args: [isMove ? "mv" : "cp", ...flags, source, destination],
-      expected: isRefused
+      expected: isRejected
         ? undefined
         : this.#merged(isMove ? this.#without(isSource) : this.keys, targets, force),
     };
   }
 
   #del(): Command {
-    const [prefix, key] = [this.folder(), this.key()];
+    const [prefix, key] = [this.randomPrefix(), this.key()];
     return this.oneIn(2)
       ? {
           args: ["del", "--prefix", prefix],
@@ -164,14 +166,15 @@ export class Model {
   }
 
   #undo(): Command {
-    const [prefix, { revision, keys }] = [this.folder(), this.pick(this.states)];
+    const [prefix, { revision, keys }] = [this.randomPrefix(), this.pick(this.states)];
     return {
       args: ["undo", "--prefix", prefix, "--to", String(revision)],
       expected: new Map([
         ...this.#without((key) => key.startsWith(prefix)),
-        ...below(keys, prefix),
+        ...withPrefix(keys, prefix),
       ]),
-      mayStay: (key) => this.purges.some((purge) => purge.revision > revision && purge.covers(key)),
+      mayBeUnchanged: (key) =>
+        this.purges.some((purge) => purge.revision > revision && purge.covers(key)),
     };
   }
 }

@@ -16,7 +16,7 @@ async function put(key: string, value = "v"): Promise<string> {
   return String((await client.kv.put({ key, value })).header?.revision);
 }
 
-async function assertRefused(args: string[], message: RegExp, input = ""): Promise<void> {
+async function assertRejected(args: string[], message: RegExp, input = ""): Promise<void> {
   const { revision } = await read("none");
   const { code, stderr } = await ctl(args, input);
   assert.notEqual(code, 0, args.join(" "));
@@ -41,7 +41,7 @@ test("an oversized value is reported before anything is written, also in a dry r
     const input = jsonLines([...numbered("/size/", 300), ["/size/large", "x".repeat(bytes)]]);
     const message = new RegExp(`/size/large is too large.*--max-request-bytes of ${whose}`);
     for (const flags of [[], ["--dry-run"]]) {
-      await assertRefused(["import", "-", ...flags], message, input);
+      await assertRejected(["import", "-", ...flags], message, input);
     }
   }
   const fitting = await ctl(["import", "-"], jsonLines([["/size/large", "x".repeat(1_570_000)]]));
@@ -85,16 +85,16 @@ test("a mistyped --prefix never widens a prune", async () => {
   const prune = (prefix: string): string[] => ["apply", "-", "--prune", "--prefix", prefix];
   for (const prefix of ["", "/", "/app", "/apple/", "/app//"]) {
     if (prefix !== "/app//") {
-      await assertRefused(prune(prefix), /the file covers only \/app\//, named);
+      await assertRejected(prune(prefix), /the file covers only \/app\//, named);
     }
-    await assertRefused(prune(prefix), /--prefix/, plain);
+    await assertRejected(prune(prefix), /--prefix/, plain);
   }
   for (const prefix of ["", "/"]) {
-    await assertRefused(prune(prefix), /would reach all keys/, "A=1\n");
+    await assertRejected(prune(prefix), /would reach all keys/, "A=1\n");
   }
   const cut = await out("get", "--prefix", "/app/", "--limit=1", "-w", "json");
-  await assertRefused(prune("/app/"), /does not list all keys/, cut);
-  await assertRefused(
+  await assertRejected(prune("/app/"), /does not list all keys/, cut);
+  await assertRejected(
     ["import", "-", "--prefix", "/new/"],
     /\/app\/a is not below --prefix/,
     plain,
@@ -106,8 +106,12 @@ test("pruning a prefix broader than the file's keys requires --force", async () 
   for (const key of ["/svc/web/a", "/svc/db/password"]) await put(key);
   const prune = ["apply", "-", "--prune", "--prefix", "/svc/"];
   const web = jsonLines([["/svc/web/a", "v"]]);
-  await assertRefused(prune, /would delete \/svc\/db\/password.*only keys below \/svc\/web\//, web);
-  await assertRefused(prune, /no key of the file exists below/, "a: v\n");
+  await assertRejected(
+    prune,
+    /would delete \/svc\/db\/password.*only keys below \/svc\/web\//,
+    web,
+  );
+  await assertRejected(prune, /no key of the file exists below/, "a: v\n");
   assert.match((await ctl([...prune, "--dry-run"], "web: {a: v}\n")).stdout, /1 to delete/);
   assert.match((await ctl([...prune, "--force"], web)).stdout, /1 deleted, 1 unchanged/);
 });
@@ -115,23 +119,26 @@ test("pruning a prefix broader than the file's keys requires --force", async () 
 test("invalid flag combinations change nothing", async () => {
   await put("/flag/a", "1");
   await put("/flag/a", "2");
-  await assertRefused(["undo", "/flag/a", "--to", ""], /--to: "" is neither/);
-  await assertRefused(["undo", "--prefix", "--to", "2"], /needs a prefix/);
-  await assertRefused(["history", "purge", ""], /the name is empty/);
-  await assertRefused(["history", "purge", "--exact", "/flag", "--erase"], /neither the store nor/);
-  await assertRefused(["del", "/flag/a", "--diff"], /add --dry-run/);
-  await assertRefused(
+  await assertRejected(["undo", "/flag/a", "--to", ""], /--to: "" is neither/);
+  await assertRejected(["undo", "--prefix", "--to", "2"], /needs a prefix/);
+  await assertRejected(["history", "purge", ""], /the name is empty/);
+  await assertRejected(
+    ["history", "purge", "--exact", "/flag", "--erase"],
+    /neither the store nor/,
+  );
+  await assertRejected(["del", "/flag/a", "--diff"], /add --dry-run/);
+  await assertRejected(
     ["mv", "/flag/a", "/flag/b", "-w", "table"],
     /not supported as output format/,
   );
-  await assertRefused(["undo", "/flag/a", "-w", "fields"], /not supported as output format/);
-  await assertRefused(["cp", "--prefix", "/flag/a", ""], /would become an empty key/);
+  await assertRejected(["undo", "/flag/a", "-w", "fields"], /not supported as output format/);
+  await assertRejected(["cp", "--prefix", "/flag/a", ""], /would become an empty key/);
   for (const names of [
     ["/flag/", ""],
     ["/flag/", "/shop"],
     ["/flag", "/shop/"],
   ]) {
-    await assertRefused(["mv", "--prefix", ...names], /only one .* ends with \/.*--yes/);
+    await assertRejected(["mv", "--prefix", ...names], /only one .* ends with \/.*--yes/);
   }
 });
 
@@ -144,10 +151,10 @@ test("a key prefix given without --prefix gets a hint about the flag", async () 
       ["undo", name],
       ["history", name],
     ]) {
-      await assertRefused(args, /add --prefix/);
+      await assertRejected(args, /add --prefix/);
     }
   }
-  await assertRefused(["cp", "/folder/", "/copy/"], /add --prefix/);
+  await assertRejected(["cp", "/folder/", "/copy/"], /add --prefix/);
   assert.equal(await out("history", "/fold"), "");
   for (const name of ["ls", "tree", "du", "count", "export"]) {
     assert.equal(await out(name, "--prefix", "/folder/"), await out(name, "/folder/"));
@@ -197,11 +204,11 @@ test("purged history is not mistaken for a key that did not exist", async () => 
   for (const isCompacted of [false, true]) {
     if (isCompacted) await out("compaction", last, "--physical");
     for (const key of ["/gap/deleted", "/gap/recreated"]) {
-      await assertRefused(["undo", key, "--to", then], /unknown|not known/);
-      await assertRefused(["get", key, "--at", then], /is unknown/);
+      await assertRejected(["undo", key, "--to", then], /unknown|not known/);
+      await assertRejected(["get", key, "--at", then], /is unknown/);
     }
-    await assertRefused(["undo", "--prefix", "/gap/r", "--to", then], /not known/);
-    await assertRefused(["export", "/gap/", "--at", then], /is unknown/);
+    await assertRejected(["undo", "--prefix", "/gap/r", "--to", then], /not known/);
+    await assertRejected(["export", "/gap/", "--at", then], /is unknown/);
     const diff = await ctl(["diff", "/gap/", "--from", then]);
     assert.doesNotMatch(diff.stdout, /recreated/);
     const undo = await ctl(["undo", "--prefix", "/gap/", "--to", then, "--dry-run"]);

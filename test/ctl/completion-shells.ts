@@ -9,13 +9,13 @@ import { after, test } from "node:test";
 import { shellWord } from "../../packages/ctl/src/host/shell-word.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import { runHere } from "../golden/programs.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { bareEnvironment, runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Screen } from "./screen.ts";
 
-const folder = temporaryFolder("completion-shells");
+const dir = makeTempDir("completion-shells");
 const cluster = await startCluster({ after }, { size: 1 });
 const ODD = `/odd $x!\`"it's"\\;(*)"`;
 for (const key of ["/my dir/key", "/a:b=c@d e", "/日本 語", ODD]) {
@@ -23,9 +23,9 @@ for (const key of ["/my dir/key", "/a:b=c@d e", "/日本 語", ODD]) {
 }
 
 // A stub that delegates completion to kvorumctl and records the last argument of any other command.
-const RECORD = join(folder, "arguments");
+const RECORD = join(dir, "arguments");
 writeFileSync(
-  join(folder, "kvorumctl"),
+  join(dir, "kvorumctl"),
   `#!/bin/sh
 [ "$1" = __complete ] && exec ${launcher("kvorumctl").map(shellWord).join(" ")} "$@"
 for last; do :; done
@@ -35,20 +35,20 @@ printf '%s\\n' "$last" >>${shellWord(RECORD)}
 );
 const PATH = process.env["PATH"] ?? "";
 const env = {
-  PATH: `${folder}${delimiter}${PATH}`,
-  HOME: folder,
+  PATH: `${dir}${delimiter}${PATH}`,
+  HOME: dir,
   LANG: "C.UTF-8",
   ETCDCTL_ENDPOINTS: cluster.endpoints,
 };
-const EVALUATED = join(folder, "evaluated");
+const EVALUATED = join(dir, "evaluated");
 
-function missing(shell: string): string | false {
-  const isThere = PATH.split(delimiter).some((place) => existsSync(join(place, shell)));
-  return !isThere && `${shell} is not installed`;
+function skipReason(shell: string): string | false {
+  const isInstalled = PATH.split(delimiter).some((pathDir) => existsSync(join(pathDir, shell)));
+  return !isInstalled && `${shell} is not installed`;
 }
 
 async function scriptFor(shell: string): Promise<string> {
-  const path = join(folder, `script.${shell === "powershell" ? "ps1" : shell}`);
+  const path = join(dir, `script.${shell === "powershell" ? "ps1" : shell}`);
   writeFileSync(path, (await runHere({ args: ["completion", shell], env: {} })).stdout);
   return path;
 }
@@ -67,7 +67,7 @@ const CASES: readonly (readonly [string, string])[] = [
 
 /** Defines the test for a shell with a line editor. `setup` runs before the script is loaded. */
 export function testShell(shell: string, args: readonly string[], setup = ""): void {
-  test(`${shell} completes through quotes and escapes`, { skip: missing(shell) }, async (t) => {
+  test(`${shell} completes through quotes and escapes`, { skip: skipReason(shell) }, async (t) => {
     const screen = new Screen([shell, ...args, "-i"], { env, columns: 200 });
     t.after(() => screen.close());
     rmSync(EVALUATED, { force: true });
@@ -77,12 +77,12 @@ export function testShell(shell: string, args: readonly string[], setup = ""): v
       screen.press(keys, `echo ready-${++count}\r`);
       await screen.shows(new RegExp(`^ready-${count}\\n.*\\S`, "m"));
     };
-    await type(`cd ${folder}; ${setup}source ${await scriptFor(shell)}; `);
+    await type(`cd ${dir}; ${setup}source ${await scriptFor(shell)}; `);
     for (const [keys, expected] of CASES) {
       writeFileSync(RECORD, "");
       await type(`kvorumctl ${keys}; `);
-      const arrived = await waitFor(() => readFileSync(RECORD, "utf8"), "the command to run");
-      assert.equal(arrived, `${expected}\n`, `${keys}\n${screen.text}`);
+      const received = await waitFor(() => readFileSync(RECORD, "utf8"), "the command to run");
+      assert.equal(received, `${expected}\n`, `${keys}\n${screen.text}`);
     }
     // Ctrl-U clears the line without running it.
     const touch = "$(touch evaluated)";
@@ -94,7 +94,9 @@ export function testShell(shell: string, args: readonly string[], setup = ""): v
 }
 
 export function testPowerShell(): void {
-  test("PowerShell completes through quotes and escapes", { skip: missing("pwsh") }, async () => {
+  test("PowerShell completes through quotes and escapes", {
+    skip: skipReason("pwsh"),
+  }, async () => {
     const cases: readonly (readonly [string, string])[] = [
       ["get '/my dir/k", "/my dir/key"],
       ["get /my` dir/k", "/my dir/key"],
@@ -105,7 +107,7 @@ export function testPowerShell(): void {
       [`get "$(touch ${EVALUATED})" /my`, ""],
       ["config set ", "auto-compaction-mode"],
     ];
-    const lines = join(folder, "lines");
+    const lines = join(dir, "lines");
     writeFileSync(lines, cases.map(([line]) => `kvorumctl ${line}\n`).join(""));
     writeFileSync(RECORD, "");
     rmSync(EVALUATED, { force: true });

@@ -7,7 +7,7 @@ import { openCtl } from "../harness/ctl.ts";
 import { start } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { type Background, inBackground } from "./background.ts";
+import { type BackgroundCommand, runInBackground } from "./background.ts";
 import { compare, type Step } from "./conversation.ts";
 
 const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
@@ -34,7 +34,7 @@ for (const name of ["etcdctl", "kvorumctl"] as const) {
     const opened = await openCtl(name, cluster.endpoints);
     if (opened.skip !== false) return t.skip(opened.skip);
     const { ctl } = opened;
-    const hold = (...args: string[]): Background => inBackground(ctl, ...args);
+    const hold = (...args: string[]): BackgroundCommand => runInBackground(ctl, ...args);
     const first = hold("lock", "mine");
     await waitFor(() => /^mine\/[0-9a-f]+\n\n$/.test(first.output()), "the lock's key");
     const second = hold("lock", "mine");

@@ -55,9 +55,9 @@ describe("cluster settings", { skip }, () => {
 
   test("raising the quota lets a full cluster accept writes without a restart", async () => {
     await assert.rejects(put(cluster.member(0)), /database space exceeded/);
-    const said = await ctl.out("config", "set", QUOTA, "1GiB", "history-retention", "48h");
+    const output = await ctl.out("config", "set", QUOTA, "1GiB", "history-retention", "48h");
     assert.equal(
-      said,
+      output,
       `${QUOTA} is 1GiB for all members\nhistory-retention is 48h for all members\n`,
     );
     for (const member of cluster.members) {
@@ -80,11 +80,11 @@ describe("cluster settings", { skip }, () => {
   });
 
   test("each member is queried once for its settings", async () => {
-    const asked = async () => Promise.all(cluster.members.map(listCalls));
-    const before = await asked();
+    const queried = async () => Promise.all(cluster.members.map(listCalls));
+    const before = await queried();
     await ctl.out("config", "list");
     assert.deepEqual(
-      await asked(),
+      await queried(),
       before.map((count) => count + 1),
     );
   });
@@ -112,8 +112,8 @@ describe("cluster settings", { skip }, () => {
     await ctl.out("user", "add", "ann:pw");
     await ctl.out("auth", "enable");
     const words = ["config", "set", "max-txn-ops", "7"];
-    const refused = await ctl.run([...words, "--user=ann:pw"]);
-    assert.match(refused.stderr, /permission denied/);
+    const rejected = await ctl.run([...words, "--user=ann:pw"]);
+    assert.match(rejected.stderr, /permission denied/);
     await ctl.out(...words, "--user=root:pw");
   });
 });

@@ -81,16 +81,16 @@ test("every kind of write is rejected at another address of the cluster", async 
     "member add m9 --peer-urls=http://127.0.0.1:1",
     "member invite",
   ]) {
-    await ctl.refuses(`--endpoints=${endpoint} ${change}`, READ_ONLY);
+    await ctl.assertRejects(`--endpoints=${endpoint} ${change}`, READ_ONLY);
   }
   for (const spelling of [
     `http://${prod.endpoints}/`,
     prod.endpoints.replace("127.0.0.1", "localhost"),
     endpoint,
   ]) {
-    await ctl.refuses("put a 2", READ_ONLY, { ETCDCTL_ENDPOINTS: spelling });
-    await ctl.refuses(`make-mirror --once --dest-prefix /copy/ ${spelling}`, READ_ONLY);
-    await ctl.refuses(`make-mirror ${at(other)} ${spelling}`, READ_ONLY);
+    await ctl.assertRejects("put a 2", READ_ONLY, { ETCDCTL_ENDPOINTS: spelling });
+    await ctl.assertRejects(`make-mirror --once --dest-prefix /copy/ ${spelling}`, READ_ONLY);
+    await ctl.assertRejects(`make-mirror ${at(other)} ${spelling}`, READ_ONLY);
   }
   const { stdout, stderr } = await ctl.run(`defrag ${at(other)},${endpoint}`);
   assert.match(stdout, new RegExp(`^Finished defragmenting etcd member\\[${other.endpoints}`));
@@ -113,10 +113,10 @@ test("an explicit writable context allows writes only to its own cluster", async
   await ctl.out("put a 3", { KVORUMCTL_CONTEXT: "admin" });
   const mirror = `make-mirror --once --prefix a --dest-prefix b ${(await tunnelTo(t, prod)).endpoint}`;
   await ctl.out(`${mirror} --context=admin`);
-  await ctl.refuses(`${mirror} --context=test`, READ_ONLY);
+  await ctl.assertRejects(`${mirror} --context=test`, READ_ONLY);
   await ctl.out("context use test");
-  await ctl.refuses(`${mirror} --context=prod`, READ_ONLY);
-  await ctl.refuses(mirror, READ_ONLY);
+  await ctl.assertRejects(`${mirror} --context=prod`, READ_ONLY);
+  await ctl.assertRejects(mirror, READ_ONLY);
 });
 
 test("an unrelated cluster with the same ID is not protected", async () => {
@@ -139,11 +139,11 @@ test("the cluster ID is recorded when the cluster responds, and used while it is
     ctl.out("get a").then(() => existsSync(`${ctl.file}.ids`));
   await waitFor(hasLearned, "the cluster ID to be recorded");
   tunnel.target = "hang";
-  await ctl.refuses(`put a 1 ${at(prod)}`, READ_ONLY);
+  await ctl.assertRejects(`put a 1 ${at(prod)}`, READ_ONLY);
   await ctl.out(`put a 1 ${at(other)}`);
   // After a restore, the cluster at the same endpoints has a new ID.
   tunnel.target = other;
-  await ctl.refuses(`put a 1 ${at(other)}`, READ_ONLY);
+  await ctl.assertRejects(`put a 1 ${at(other)}`, READ_ONLY);
   await ctl.out(`put a 1 ${at(prod)}`);
   // Release 0.2.0 rejects any other field.
   assert.deepEqual(JSON.parse(readFileSync(ctl.file, "utf8")), {
@@ -151,7 +151,7 @@ test("the cluster ID is recorded when the cluster responds, and used while it is
     contexts: { prod: { endpoints: [tunnel.endpoint], "read-only": true } },
   });
   writeFileSync(`${ctl.file}.ids`, "damaged");
-  await ctl.refuses(`put a 1 ${at(other)}`, READ_ONLY);
+  await ctl.assertRejects(`put a 1 ${at(other)}`, READ_ONLY);
 });
 
 test("only writes open an extra connection, and only if a read-only context exists", async (t) => {
@@ -172,12 +172,16 @@ test("an explicit context sends nothing to endpoints outside its cluster", async
   await ctl.out(`context add down --endpoints=${(await tunnelTo(t, "refuse")).endpoint}`);
   const variable = { ETCDCTL_ENDPOINTS: stranger.endpoint };
   for (const name of ["up", "down"]) {
-    await ctl.refuses(`del a --context=${name}`, /ETCDCTL_ENDPOINTS and --context=/, variable);
+    await ctl.assertRejects(
+      `del a --context=${name}`,
+      /ETCDCTL_ENDPOINTS and --context=/,
+      variable,
+    );
   }
   assert.equal(stranger.connections, 0);
   const flag = `${at(prod)},${other.endpoints} --allow-changes`;
   const why = /^Error: --endpoints and KVORUMCTL_CONTEXT=up conflict: .* no member at [^\n]*\n$/;
-  await ctl.refuses(`del a ${flag}`, why, { KVORUMCTL_CONTEXT: "up" });
+  await ctl.assertRejects(`del a ${flag}`, why, { KVORUMCTL_CONTEXT: "up" });
   await ctl.out(`get a --context=up --endpoints=http://${prod.endpoints}/`);
 });
 
@@ -188,14 +192,14 @@ test("--endpoints may be a tunnel to an explicit context's cluster, unless that 
   await ctl.useProd(at(prod));
   const tunnel = `--endpoints=${(await tunnelTo(t, other)).endpoint}`;
   for (const name of ["up", "down"]) await ctl.out(`put a 1 --context=${name} ${tunnel}`);
-  await ctl.refuses(`put a 1 --context=down ${at(prod)}`, READ_ONLY);
+  await ctl.assertRejects(`put a 1 --context=down ${at(prod)}`, READ_ONLY);
 });
 
 test("a re-added context stays read-only", async () => {
   const ctl = new ContextRunner();
   await ctl.useProd(at(prod));
   assert.match(await ctl.out(`context add prod ${at(prod)}`), /stays read-only.*--read-only=false/);
-  await ctl.refuses("put a 1", READ_ONLY);
+  await ctl.assertRejects("put a 1", READ_ONLY);
   assert.match(await ctl.out(`context add prod ${at(prod)} --read-only=false`), /no longer/);
   await ctl.out("put a 1");
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { runHere } from "../golden/programs.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -13,7 +13,7 @@ export interface Result {
 
 /** Runs kvorumctl in this process, with its own contexts file. */
 export class ContextRunner {
-  readonly file: string = join(temporaryFolder("contexts"), "contexts.json");
+  readonly file: string = join(makeTempDir("contexts"), "contexts.json");
 
   async run(line: string, variables: Variables = {}, input = ""): Promise<Result> {
     const env = { KVORUMCTL_CONTEXTS: this.file, ...variables };
@@ -27,10 +27,10 @@ export class ContextRunner {
     return stdout;
   }
 
-  async refuses(line: string, why: RegExp, variables?: Variables): Promise<void> {
+  async assertRejects(line: string, reason: RegExp, variables?: Variables): Promise<void> {
     const { code, stdout, stderr } = await this.run(line, variables);
     assert.notEqual(code, 0, line);
-    assert.match(stderr, why, `${line}: ${stdout}${stderr}`);
+    assert.match(stderr, reason, `${line}: ${stdout}${stderr}`);
   }
 
   /** Adds the read-only context prod and makes it current. */

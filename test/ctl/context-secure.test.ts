@@ -29,9 +29,9 @@ test("a context without a saved password protects all members", async () => {
   const ctl = new ContextRunner();
   await ctl.useProd(`${at(0)} ${tls} --user=root`);
   rmSync(`${ctl.file}.ids`);
-  for (const index of [1, 2]) await ctl.refuses(`put a 1 ${at(index)} ${root}`, READ_ONLY);
+  for (const index of [1, 2]) await ctl.assertRejects(`put a 1 ${at(index)} ${root}`, READ_ONLY);
   const alias = at(0).replace("127.0.0.1", "localhost");
-  await ctl.refuses(`defrag --cluster ${alias} ${root}`, READ_ONLY);
+  await ctl.assertRejects(`defrag --cluster ${alias} ${root}`, READ_ONLY);
   await ctl.out(`put a 1 ${at(1)} ${root} --allow-changes`);
 });
 
@@ -40,7 +40,7 @@ test("an explicit context works with any member of its cluster", async () => {
   await ctl.useProd(`${at(0)} ${root}`);
   await ctl.out(`context add admin ${at(0)} ${root}`);
   await ctl.out(`put a 2 --context=admin ${at(2)}`);
-  await ctl.refuses(`put a 3 --context=prod ${at(2)}`, READ_ONLY);
+  await ctl.assertRejects(`put a 3 --context=prod ${at(2)}`, READ_ONLY);
   assert.equal(await ctl.out(`get a --print-value-only --context=prod ${at(1)}`), "2\n");
 });
 
@@ -50,8 +50,8 @@ test("the other side of diff uses only its own context's user and certificates",
   await ctl.out(`context add no-user ${at(1)} ${tls}`);
   await ctl.out(`context add no-certificate ${at(1)} --cacert=${caFile}`);
   await ctl.out(`diff a --against full --exit-code ${at(0)} ${tlsOf("root")}`);
-  await ctl.refuses(`diff a --against no-user ${at(0)} ${root}`, /permission denied/);
-  await ctl.refuses(`diff a --against no-certificate ${at(0)} ${root}`, /certificate/);
+  await ctl.assertRejects(`diff a --against no-user ${at(0)} ${root}`, /permission denied/);
+  await ctl.assertRejects(`diff a --against no-certificate ${at(0)} ${root}`, /certificate/);
 });
 
 test("the other members stay protected while the context's endpoint is down", async () => {
@@ -59,5 +59,5 @@ test("the other members stay protected while the context's endpoint is down", as
   await early.useProd(`${at(0)} ${tls}`);
   await cluster.member(0).stop();
   await late.useProd(`${at(0)} ${tls}`);
-  for (const ctl of [early, late]) await ctl.refuses(`put a 4 ${at(1)} ${root}`, READ_ONLY);
+  for (const ctl of [early, late]) await ctl.assertRejects(`put a 4 ${at(1)} ${root}`, READ_ONLY);
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { startCluster } from "../client/connect.ts";
 import { runHere } from "../golden/programs.ts";
 
@@ -13,7 +13,7 @@ interface Result {
   readonly stderr: string;
 }
 
-const home = temporaryFolder("contexts");
+const home = makeTempDir("contexts");
 const file = join(home, ".config/kvorumctl/contexts.json");
 const start = () => startCluster({ after }, { size: 1 });
 const [cluster, other] = await Promise.all([start(), start()]);
@@ -29,7 +29,7 @@ async function out(line: string, env?: Record<string, string>): Promise<string> 
   return stdout;
 }
 
-async function refusal(line: string, env?: Record<string, string>): Promise<string> {
+async function rejection(line: string, env?: Record<string, string>): Promise<string> {
   const { code, stdout, stderr } = await run(line, env);
   assert.notEqual(code, 0, line);
   assert.equal(stdout, "");
@@ -43,9 +43,9 @@ test("commands use the current context unless they specify another cluster", asy
   const variable = { HOME: home, ETCDCTL_ENDPOINTS: there };
   await out(`context add one --endpoints=${cluster.endpoints}`, variable);
   await out("context add two", variable);
-  const wrong = await refusal("context add three --endpoints=here:::");
+  const wrong = await rejection("context add three --endpoints=here:::");
   assert.match(wrong, /^Error: an endpoint has the form host:port, unlike "here:::"\n/);
-  assert.match(await refusal("context use three"), /^Error: there is no context three/);
+  assert.match(await rejection("context use three"), /^Error: there is no context three/);
   await out("context use one");
   assert.equal(await out("get where --print-value-only"), "one\n");
   assert.equal(await out("get where --print-value-only --context=two"), "two\n");
@@ -53,7 +53,7 @@ test("commands use the current context unless they specify another cluster", asy
   const named = { HOME: home, KVORUMCTL_CONTEXT: "two" };
   assert.equal(await out("get where --print-value-only", named), "two\n");
   assert.equal(await out("get where --print-value-only", variable), "two\n");
-  assert.match(await refusal("get where --context=three"), /^Error: there is no context three/);
+  assert.match(await rejection("get where --context=three"), /^Error: there is no context three/);
   assert.match(await out("context list"), /^\* one {2}\S+\n {2}two {2}\S+\n$/);
   assert.equal(await out("context remove one"), "context one removed; no context is in use\n");
 });
@@ -77,7 +77,7 @@ test("a read-only context rejects every write that is not explicitly allowed", a
     `put a 2 --endpoints=${cluster.endpoints}`,
   ];
   for (const change of changes) {
-    assert.match(await refusal(change), /context prod is read-only.*--allow-changes/, change);
+    assert.match(await rejection(change), /context prod is read-only.*--allow-changes/, change);
   }
   assert.equal(await out("get a --print-value-only"), "1\n");
   assert.equal(await out("undo a --dry-run"), "- a\n1 to delete\n");
@@ -106,7 +106,7 @@ test("a saved password is never sent to another cluster, and can be replaced", a
 
 test("a contexts file that is corrupt or readable by others gets a one-sentence error", async () => {
   chmodSync(file, 0o644);
-  const open = await refusal("get a");
+  const open = await rejection("get a");
   assert.equal(
     open,
     `Error: ${file}: it holds a password, and others may read it; close it to them: chmod 600 ${file}\n`,
@@ -121,22 +121,25 @@ test("a contexts file that is corrupt or readable by others gets a one-sentence 
     ['{"current":"b","contexts":{}}', 'no context "b"'],
   ] as const) {
     writeFileSync(file, text);
-    const said = await refusal("get a");
-    assert.ok(said.startsWith(`Error: ${file}: `) && said.includes(why), said);
-    assert.equal(said.split("\n").length, 2);
+    const output = await rejection("get a");
+    assert.ok(output.startsWith(`Error: ${file}: `) && output.includes(why), output);
+    assert.equal(output.split("\n").length, 2);
   }
   writeFileSync(file, whole);
 });
 
 test("there are no contexts if the home directory is missing or inaccessible", async () => {
   const at = `--endpoints=${cluster.endpoints}`;
-  const folder = join(home, "file");
-  writeFileSync(folder, "");
+  const dir = join(home, "file");
+  writeFileSync(dir, "");
   mkdirSync(join(home, "empty"));
-  for (const env of [{}, { HOME: "" }, { HOME: folder }, { HOME: join(home, "empty") }]) {
+  for (const env of [{}, { HOME: "" }, { HOME: dir }, { HOME: join(home, "empty") }]) {
     await out(`get a ${at}`, env);
   }
-  assert.match(await refusal(`context add a ${at}`, {}), /^Error: there is no place for contexts/);
+  assert.match(
+    await rejection(`context add a ${at}`, {}),
+    /^Error: there is no place for contexts/,
+  );
   const elsewhere = { KVORUMCTL_CONTEXTS: join(home, "new/folder/c.json") };
   await out(`context add a ${at}`, elsewhere);
   await out("get a --context=a", elsewhere);

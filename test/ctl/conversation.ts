@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { CAUSE_LINES, type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
 import { helpStructure } from "../harness/help-structure.ts";
@@ -24,9 +24,9 @@ export interface Step {
   /** Omits the harness's --endpoints flag. */
   readonly bare?: boolean;
   /** Runs the command in the side's own directory, which holds the files of earlier steps. */
-  readonly inFolder?: boolean;
+  readonly inWorkDir?: boolean;
   /** Captures parts of the output by name for later steps: the first group of each regular expression. */
-  readonly learn?: Readonly<Record<string, RegExp>>;
+  readonly capture?: Readonly<Record<string, RegExp>>;
   /** Sorts the lines before comparing, because their order depends on IDs. */
   readonly sorted?: boolean;
   /** Additional replacements that mask irrelevant differences. */
@@ -37,8 +37,8 @@ export interface Step {
 interface Side {
   readonly cluster: Cluster;
   readonly ctl: Ctl;
-  readonly known: Map<string, string>;
-  readonly folder: string;
+  readonly captured: Map<string, string>;
+  readonly workDir: string;
 }
 
 type Sides = readonly [ours: Side, theirs: Side];
@@ -46,8 +46,8 @@ type Sides = readonly [ours: Side, theirs: Side];
 const ID_DIGITS = 16;
 const hex = (id: string): string => BigInt(id).toString(16);
 
-function substitute(text: string, known: ReadonlyMap<string, string>): string {
-  return text.replaceAll(/\{(\w+)\}/g, (whole, name: string) => known.get(name) ?? whole);
+function substitute(text: string, captured: ReadonlyMap<string, string>): string {
+  return text.replaceAll(/\{(\w+)\}/g, (whole, name: string) => captured.get(name) ?? whole);
 }
 
 /** Log lines from the Go client that duplicate the error line. */
@@ -64,37 +64,37 @@ const STANDARD: readonly (readonly [RegExp, string])[] = [
   [/,\}/g, "}"],
 ];
 
-function normalise(text: string, side: Side, step: Step): string {
-  let normal = helpStructure(text);
-  for (const [name, value] of side.known) normal = normal.replaceAll(value, `{${name}}`);
+function normalize(text: string, side: Side, step: Step): string {
+  let normalized = helpStructure(text);
+  for (const [name, value] of side.captured) normalized = normalized.replaceAll(value, `{${name}}`);
   for (const [pattern, replacement] of [...STANDARD, ...(step.same ?? [])]) {
-    normal = normal.replace(pattern, replacement);
+    normalized = normalized.replace(pattern, replacement);
   }
-  return step.sorted === true ? normal.split("\n").toSorted().join("\n") : normal;
+  return step.sorted === true ? normalized.split("\n").toSorted().join("\n") : normalized;
 }
 
 async function runStep(side: Side, step: Step): Promise<RunResult> {
-  const args = step.args.map((argument) => substitute(argument, side.known));
+  const args = step.args.map((argument) => substitute(argument, side.captured));
   const env = Object.fromEntries(
     Object.entries(step.env ?? {}).map(([name, value]) => [
       name,
-      substitute(value ?? "", side.known),
+      substitute(value ?? "", side.captured),
     ]),
   );
   const options: RunOptions = {
     env,
-    ...(step.input === undefined ? {} : { input: substitute(step.input, side.known) }),
+    ...(step.input === undefined ? {} : { input: substitute(step.input, side.captured) }),
     ...(step.pty === undefined ? {} : { pty: step.pty }),
-    ...(step.inFolder === true && { cwd: side.folder }),
+    ...(step.inWorkDir === true && { cwd: side.workDir }),
   };
   const [program = "", ...before] = side.ctl.command;
   const result = await (step.bare === true
     ? runCommand(program, [...before, ...args], { ...options, env: bareEnvironment(env) })
     : side.ctl.run(args, options));
-  for (const [name, pattern] of Object.entries(step.learn ?? {})) {
+  for (const [name, pattern] of Object.entries(step.capture ?? {})) {
     const value = pattern.exec(result.stdout)?.[1];
     assert(value !== undefined, `${args.join(" ")} did not print ${name}: ${result.stdout}`);
-    side.known.set(name, value);
+    side.captured.set(name, value);
   }
   return result;
 }
@@ -118,21 +118,21 @@ async function openSide(name: CtlName): Promise<Side | string> {
   if (opened.skip !== false) return opened.skip;
   const cluster = await startCluster();
   const ctl = opened.ctl.at(cluster.endpoints);
-  const known = new Map<string, string>();
+  const captured = new Map<string, string>();
   const first = cluster.member(0);
   const { id } = await cluster.statusOf(first);
-  known.set("endpoint", first.endpoint);
-  known.set("peer", `127.0.0.1:${first.peerPort}`);
-  known.set("memberDec", id);
-  known.set("member", hex(id));
+  captured.set("endpoint", first.endpoint);
+  captured.set("peer", `127.0.0.1:${first.peerPort}`);
+  captured.set("memberDec", id);
+  captured.set("member", hex(id));
   const list = await ctl.run(["member", "list", "-w", "json"]);
   const clusterId = /"cluster_id":(\d+)/.exec(list.stdout)?.[1] ?? "";
-  known.set("clusterDec", clusterId);
-  known.set("cluster", hex(clusterId));
-  return { cluster, ctl, known, folder: temporaryFolder(`ctl-${name}`) };
+  captured.set("clusterDec", clusterId);
+  captured.set("cluster", hex(clusterId));
+  return { cluster, ctl, captured, workDir: makeTempDir(`ctl-${name}`) };
 }
 
-export interface Needs {
+export interface CompareOptions {
   /** A command that fails if the server lacks the feature under test. Its error becomes the skip reason. */
   readonly needs?: readonly string[];
 }
@@ -140,21 +140,30 @@ export interface Needs {
 const commandLine = ({ env = {}, args }: Step): string =>
   [...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...args].join(" ");
 
-function assertAlike(actual: RunResult, expected: RunResult, [ours, theirs]: Sides, step: Step) {
+function assertSameResult(
+  actual: RunResult,
+  expected: RunResult,
+  [ours, theirs]: Sides,
+  step: Step,
+) {
   if (step.args.includes("protobuf")) {
     // The IDs in the message are binary, so only compare whether there is output.
     assert.equal(actual.stdout === "", expected.stdout === "");
   } else {
-    const stdout = normalise(expected.stdout, theirs, step);
-    assert.equal(normalise(actual.stdout, ours, step), stdout);
+    const stdout = normalize(expected.stdout, theirs, step);
+    assert.equal(normalize(actual.stdout, ours, step), stdout);
   }
-  const stderr = normalise(expected.stderr, theirs, step);
-  assert.equal(normalise(actual.stderr, ours, step), stderr);
+  const stderr = normalize(expected.stderr, theirs, step);
+  assert.equal(normalize(actual.stderr, ours, step), stderr);
   assert.equal(actual.code, expected.code);
 }
 
 /** Runs the steps with both CLIs as one test. */
-export function compare(title: string, steps: readonly Step[], { needs }: Needs = {}): void {
+export function compare(
+  title: string,
+  steps: readonly Step[],
+  { needs }: CompareOptions = {},
+): void {
   test(title, async (t) => {
     const [ours, theirs] = await Promise.all([openSide("kvorumctl"), openSide("etcdctl")]);
     if (typeof ours === "string" || typeof theirs === "string") {
@@ -169,7 +178,9 @@ export function compare(title: string, steps: readonly Step[], { needs }: Needs 
     }
     for (const step of steps) {
       const [actual, expected] = await Promise.all([runStep(ours, step), runStep(theirs, step)]);
-      await t.test(commandLine(step), () => assertAlike(actual, expected, [ours, theirs], step));
+      await t.test(commandLine(step), () =>
+        assertSameResult(actual, expected, [ours, theirs], step),
+      );
     }
   });
 }

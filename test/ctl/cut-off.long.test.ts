@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { startCluster } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { type Background, inBackground } from "./background.ts";
+import { type BackgroundCommand, runInBackground } from "./background.ts";
 
 /** Appends its name to a file when it starts and when it exits. */
 const WORKER =
@@ -24,14 +24,14 @@ for (const [command, name] of COMMANDS) {
     const cluster = await startCluster(t, { size: 3 });
     const [hung, ...others] = cluster.members;
     assert.ok(hung !== undefined);
-    const file = join(temporaryFolder("cut-off"), "log");
+    const file = join(makeTempDir("cut-off"), "log");
     writeFileSync(file, "");
     const shows = (lines: string): Promise<boolean> =>
       waitFor(() => readFileSync(file, "utf8") === lines, lines, { timeoutMs: 60_000 });
-    const hold = (who: string, endpoints: readonly string[]): Background => {
+    const hold = (who: string, endpoints: readonly string[]): BackgroundCommand => {
       const ctl = kvorumctl(endpoints.join(","));
       const program = ["sh", "-c", WORKER, who, file];
-      return inBackground(
+      return runInBackground(
         ctl,
         ...command.split(" "),
         "--ttl=10",
@@ -50,7 +50,7 @@ for (const [command, name] of COMMANDS) {
     hung.pause();
     await shows("first runs\nfirst ended\nsecond runs\n");
     hung.resume();
-    assert.equal(await first.ended, 1);
+    assert.equal(await first.exited, 1);
     assert.equal(await second.interrupt(), 0);
   });
 }

@@ -28,8 +28,8 @@ export async function report(
   options: RunOptions = {},
 ): Promise<Report> {
   // On a busy host, healthy members may respond more slowly than usual.
-  const words = ["doctor", "-w", "json", "--command-timeout=60s", ...args];
-  const { stdout, stderr, code } = await kvorumctl(endpoints).run(words, {
+  const argv = ["doctor", "-w", "json", "--command-timeout=60s", ...args];
+  const { stdout, stderr, code } = await kvorumctl(endpoints).run(argv, {
     timeoutMs: 90_000,
     ...options,
   });
@@ -49,19 +49,19 @@ export async function found(...args: Parameters<typeof report>): Promise<readonl
 export async function restartWith(
   cluster: Cluster,
   member: Member,
-  more: Readonly<Record<string, string>>,
+  extraFlags: Readonly<Record<string, string>>,
   command: readonly string[] = member.command,
 ): Promise<() => Promise<void>> {
   const before = { flags: { ...member.flags }, command: member.command };
   const restart = async (flags: Readonly<Record<string, string>>): Promise<void> => {
     if (member.running) await member.stop();
-    for (const name of Object.keys(more)) delete member.flags[name];
+    for (const name of Object.keys(extraFlags)) delete member.flags[name];
     Object.assign(member.flags, flags);
     await member.start();
     await cluster.leader();
   };
   member.command = command;
-  await restart(more);
+  await restart(extraFlags);
   return async () => {
     member.command = before.command;
     await restart(before.flags);

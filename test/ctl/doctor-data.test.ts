@@ -8,7 +8,7 @@ import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { startCluster } from "../client/connect.ts";
 import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
-import { damageValue } from "../harness/damage.ts";
+import { corruptValue } from "../harness/damage.ts";
 import type { Member } from "../harness/member.ts";
 import { found, report, restartWith } from "./doctor-bench.ts";
 
@@ -27,7 +27,7 @@ test("a corrupt record that has not been read yet", async (t) => {
   for (const key of ["filler", "lost", "other"]) await ctl.out("put", key, key.padEnd(5000, "."));
   await ctl.out("defrag");
   await member.stop();
-  damageValue(member, "lost....");
+  corruptValue(member, "lost....");
   await member.start();
   assert.deepEqual(await found(cluster.endpoints), ["m0 damage"]);
 });
@@ -39,12 +39,12 @@ test("members whose data differs", async (t) => {
     ["right", "wrong"].map(async (value) => {
       const { ctl } = await start(t);
       await ctl.out("put", "key", value);
-      await ctl.out("snapshot", "save", join(cluster.folder, value));
+      await ctl.out("snapshot", "save", join(cluster.dir, value));
     }),
   );
   const restore = (file: string, { name, peerUrl, flags }: Member, dataDir: string) =>
     kvorumctl("").out(
-      ...["snapshot", "restore", join(cluster.folder, file), `--data-dir=${dataDir}`],
+      ...["snapshot", "restore", join(cluster.dir, file), `--data-dir=${dataDir}`],
       `--name=${name}`,
       `--initial-cluster=${flags["initial-cluster"]}`,
       `--initial-cluster-token=${flags["initial-cluster-token"]}`,
@@ -55,7 +55,7 @@ test("members whose data differs", async (t) => {
     await restore(member === odd ? "wrong" : "right", member, member.dataDir);
   }
   // The WAL holds the cluster ID, so pairing it with the wrong store lets that store into the cluster.
-  const donor = join(cluster.folder, "donor");
+  const donor = join(cluster.dir, "donor");
   await restore("right", odd, donor);
   cpSync(join(donor, "member/wal"), join(odd.dataDir, "member/wal"), { recursive: true });
   await cluster.startAll();
@@ -92,8 +92,8 @@ test("a database that is nearly full", async (t) => {
 test("a certificate that expires soon", async (t) => {
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   t.after(() => cluster.dispose());
-  const authority = new TestCa();
-  const { certFile, keyFile } = authority.issueFiles(cluster.folder, "short", { days: 5 });
+  const testCa = new TestCa();
+  const { certFile, keyFile } = testCa.issueFiles(cluster.dir, "short", { days: 5 });
   const member = cluster.member(0);
   const url = member.clientUrl.replace("http:", "https:");
   Object.assign(member.flags, {
@@ -103,7 +103,7 @@ test("a certificate that expires soon", async (t) => {
     "key-file": keyFile,
   });
   await cluster.startAll();
-  const ca = authority.writeFile(cluster.folder);
+  const ca = testCa.writeFile(cluster.dir);
   assert.deepEqual(await found(url, [`--cacert=${ca}`]), ["m0 certificates"]);
 });
 

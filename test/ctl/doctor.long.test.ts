@@ -29,7 +29,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
     });
     after(() => cluster.dispose());
     /** One endpoint is enough to find the others. */
-    const ask = () => found(cluster.member(0).endpoint);
+    const runDoctor = () => found(cluster.member(0).endpoint);
 
     test("a healthy cluster has no findings", async () => {
       const { stdout, stderr, code } = await kvorumctl(cluster.member(0).endpoint).run(["doctor"]);
@@ -39,7 +39,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
     test("a member that is down", async (t) => {
       await cluster.member(2).stop();
       t.after(() => cluster.member(2).start());
-      assert.deepEqual(await ask(), ["m2 down"]);
+      assert.deepEqual(await runDoctor(), ["m2 down"]);
     });
 
     test("a member with a different quota", async (t) => {
@@ -56,13 +56,13 @@ for (const kind of ["kvorum", "etcd"] as const) {
     test("a member with a low file descriptor limit", async (t) => {
       const limited = ["sh", "-c", 'ulimit -n 400; exec "$0" "$@"', ...cluster.member(2).command];
       t.after(await restartWith(cluster, cluster.member(2), {}, limited));
-      assert.deepEqual(await ask(), ["m2 files"]);
+      assert.deepEqual(await runDoctor(), ["m2 files"]);
     });
 
     test("a port on all interfaces without TLS or auth", async (t) => {
       const all = `http://0.0.0.0:${cluster.member(2).clientPort}`;
       t.after(await restartWith(cluster, cluster.member(2), { "listen-client-urls": all }));
-      assert.deepEqual(await ask(), ["m2 access"]);
+      assert.deepEqual(await runDoctor(), ["m2 access"]);
       assert.deepEqual(await found(cluster.endpoints, ["--skip=access"]), []);
     });
 
@@ -85,7 +85,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const value = "x".repeat(20_000);
       const client = cluster.clientOf(cluster.member(0));
       for (let i = 0; i < 300; i++) await client.put("watched").value(value);
-      assert.deepEqual(await ask(), ["m0 watchers"]);
+      assert.deepEqual(await runDoctor(), ["m0 watchers"]);
     });
 
     test("unused leases", async (t) => {
@@ -98,7 +98,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
         const grants = Array.from({ length: 50 }, () => leaseClient.leaseGrant({ TTL: 600 }));
         for (const { ID } of await Promise.all(grants)) ids.push(ID);
       }
-      assert.deepEqual(await ask(), ["cluster leases"]);
+      assert.deepEqual(await runDoctor(), ["cluster leases"]);
     });
 
     test("a learner that was never promoted", async () => {
@@ -109,7 +109,10 @@ for (const kind of ["kvorum", "etcd"] as const) {
       learner.flags["initial-cluster"] = others.join(",");
       learner.flags["initial-cluster-state"] = "existing";
       await learner.start();
-      await waitFor(async () => (await ask()).join() === "m3 learners", "the learner to catch up");
+      await waitFor(
+        async () => (await runDoctor()).join() === "m3 learners",
+        "the learner to catch up",
+      );
     });
   });
 }
@@ -154,7 +157,7 @@ describe("with host faults", () => {
     );
     const saving = Math.floor(Date.now() / 1000) * 1000;
     const one = kvorumctl(cluster.member(1).endpoint);
-    await one.out("snapshot", "save", join(cluster.folder, "backup.db"));
+    await one.out("snapshot", "save", join(cluster.dir, "backup.db"));
     const second = await report(cluster.endpoints, [], { env });
     assert.ok(Date.parse(second.findings[0]?.since ?? "") >= saving);
   });

@@ -4,20 +4,20 @@ import { after, describe, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { type Background, inBackground } from "./background.ts";
+import { type BackgroundCommand, runInBackground } from "./background.ts";
 
 const cluster = await startCluster({ after }, { size: 1 });
 const ctl = kvorumctl(cluster.endpoints);
 
-const shows = (command: Background, text: string): Promise<boolean> =>
+const shows = (command: BackgroundCommand, text: string): Promise<boolean> =>
   waitFor(() => command.output() === text, JSON.stringify(text));
 
 describe("kvorumctl group", () => {
   test("a member is listed until its process exits, for any reason", async () => {
-    const watch = inBackground(ctl, "group", "members", "--watch", "web");
-    const first = inBackground(ctl, "group", "join", "web/a", "10.0.0.1:80", "--ttl=3");
+    const watch = runInBackground(ctl, "group", "members", "--watch", "web");
+    const first = runInBackground(ctl, "group", "join", "web/a", "10.0.0.1:80", "--ttl=3");
     await shows(first, "web/a\n10.0.0.1:80\n");
-    const second = inBackground(ctl, "group", "join", "--sequential", "web/b");
+    const second = runInBackground(ctl, "group", "join", "--sequential", "web/b");
     await shows(second, "web/b-0000000001\n\n");
     assert.equal(
       await ctl.out("group", "members", "web"),
@@ -42,8 +42,8 @@ describe("kvorumctl group", () => {
 });
 
 test("kvorumctl semaphore admits the next waiter when a holder is killed", async () => {
-  const hold = (): Background => inBackground(ctl, "semaphore", "slots", "2", "--ttl=3");
-  const holds = (command: Background): Promise<boolean> =>
+  const hold = (): BackgroundCommand => runInBackground(ctl, "semaphore", "slots", "2", "--ttl=3");
+  const holds = (command: BackgroundCommand): Promise<boolean> =>
     waitFor(() => /^slots\/[0-9a-f]+\n\n$/.test(command.output()), "the key");
   const [first, second] = [hold(), hold()];
   await Promise.all([holds(first), holds(second)]);

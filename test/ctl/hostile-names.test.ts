@@ -12,7 +12,7 @@ import { coloured, unstyled } from "../../packages/ctl/src/host/style.ts";
 import { displayWidth } from "../../packages/ctl/src/printers/display-width.ts";
 import { run } from "../../packages/ctl/src/run.ts";
 import { connect, startCluster } from "../client/connect.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { openCtl } from "../harness/ctl.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { Screen } from "./screen.ts";
@@ -20,7 +20,7 @@ import { Screen } from "./screen.ts";
 /** None of our own styles uses blink (5). */
 const NAME = "evil\u001b[5m\u001b]0;t\u0007\r\nforged\u009b\u007f\u202e\u200f\t✅👨\u200d👩x";
 const KEY = `/k/${NAME}`;
-const OUR_COLOURS = /\p{Cc}\[(?:1|2|22|31|32|39)m/gu;
+const OUR_COLORS = /\p{Cc}\[(?:1|2|22|31|32|39)m/gu;
 const UNSAFE = /[^\P{Cc}\n\t]|\p{Bidi_Control}|^forged/mu;
 
 const cluster = await startCluster({ after }, { size: 1 });
@@ -28,7 +28,7 @@ const member = cluster.member(0);
 await member.stop();
 Object.assign(member.flags, { name: NAME, "initial-cluster": `${NAME}=${member.peerUrl}` });
 await member.start();
-const env = { KVORUMCTL_CONTEXTS: join(temporaryFolder("hostile-names"), "contexts.json") };
+const env = { KVORUMCTL_CONTEXTS: join(makeTempDir("hostile-names"), "contexts.json") };
 const at = [`--endpoints=${cluster.endpoints}`];
 
 /** Returns a command's stdout and stderr, as written to a terminal or a pipe. */
@@ -98,7 +98,7 @@ const OURS: readonly (readonly string[])[] = [
 
 function assertHarmless(text: string, args: readonly string[]): void {
   const title = `${JSON.stringify(args)}: ${JSON.stringify(text)}`;
-  const visible = text.replace(OUR_COLOURS, "");
+  const visible = text.replace(OUR_COLORS, "");
   assert.doesNotMatch(visible, UNSAFE, title);
   for (const table of visible.match(/┌[^┘]*┘/g) ?? []) {
     assert.equal(new Set(table.split("\n").map(displayWidth)).size, 1, `not aligned: ${title}`);
@@ -153,7 +153,7 @@ test("every command escapes names on a terminal and in our own formats", async (
   for (const args of OURS) await check(args, false);
   await check(["member", "remove", "nobody"], true);
   await check(["role", "revoke-permission", NAME, "--prefix", KEY], true);
-  assert.match(await printed(["status"], true), OUR_COLOURS);
+  assert.match(await printed(["status"], true), OUR_COLORS);
 });
 
 test("every screen escapes names", async (t) => {

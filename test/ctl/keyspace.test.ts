@@ -6,7 +6,7 @@ import { type Client, createClient, prefixRange, putOp, toText } from "@kvorum/c
 import { GuardedWriter, type Step } from "../../packages/ctl/src/bulk/guarded-writer.ts";
 import type { Store } from "../../packages/ctl/src/keyspace/pages.ts";
 import { readKeys } from "../../packages/ctl/src/bulk/read-keys.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
@@ -104,9 +104,9 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const lines = numbered(7100, "/i/").map((key) => JSON.stringify({ key, value: key }));
       const { revision } = (await client.kv.range({ key: "x" })).header ?? {};
       const broken = lines.with(6999, '{"key":"/i/x","value":').join("\n");
-      const refused = await ctl.run(["import", "-"], { input: broken });
+      const rejected = await ctl.run(["import", "-"], { input: broken });
       assert.deepEqual(
-        [refused.code, refused.stderr],
+        [rejected.code, rejected.stderr],
         [3, "Error: standard input:7000: not valid JSON\n"],
       );
       assert.equal((await client.kv.range({ key: "x" })).header?.revision, revision);
@@ -154,13 +154,13 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const del = [...ctl.command, `--endpoints=${ctl.endpoints}`, "del", "--prefix", "/d/"];
       const sized = 'stty rows 24 cols 90; exec "$0" "$@"';
       const child = start("sh", ["-c", sized, ...del], { pty: true });
-      let shown = "";
-      child.stdout?.on("data", (chunk: Buffer) => (shown += chunk.toString()));
+      let output = "";
+      child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
       const ended = new Promise((resolve) => child.once("close", resolve));
-      await waitFor(() => shown.includes("This deletes 101 keys. Go on? [y/N]"), "the prompt");
+      await waitFor(() => output.includes("This deletes 101 keys. Go on? [y/N]"), "the prompt");
       child.stdin?.write("n\n");
       assert.equal(await ended, 5);
-      assert.match(shown, /Error: nothing was deleted/);
+      assert.match(output, /Error: nothing was deleted/);
       assert.equal(await ctl.out("del", "--prefix", "/d/"), "101\n");
     });
 
@@ -168,7 +168,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const { client, ctl } = side;
       const { ID: lease } = await client.lease.grant({ TTL: 600 });
       await client.kv.put({ key: "/e/held", value: "old", lease });
-      const env = { EDITOR: "echo new >", TMPDIR: temporaryFolder("edit") };
+      const env = { EDITOR: "echo new >", TMPDIR: makeTempDir("edit") };
       const result = await ctl.run(["edit", "/e/held"], { env });
       assert.deepEqual([result.code, result.stdout], [0, "/e/held changed\n"]);
       const kv = await client.kv.get("/e/held");
@@ -186,7 +186,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
         "/e/conf.json",
         "theirs",
       ];
-      const env = { EDITOR: `${other.join(" ")}; echo mine >`, TMPDIR: temporaryFolder("edit") };
+      const env = { EDITOR: `${other.join(" ")}; echo mine >`, TMPDIR: makeTempDir("edit") };
       const result = await ctl.run(["edit", "/e/conf.json"], { env });
       assert.equal(result.code, 1);
       const path = /^Error: \/e\/conf\.json has been changed .* your text is in (.*)\n$/.exec(

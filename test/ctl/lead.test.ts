@@ -4,7 +4,7 @@ import { after, describe, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { type Background, inBackground } from "./background.ts";
+import { type BackgroundCommand, runInBackground } from "./background.ts";
 
 const WORK = 'echo "runs $$"; while :; do sleep 1; done';
 /** Runs until it is terminated, and prints a message when it is. */
@@ -21,7 +21,7 @@ function isRunning(pid: number): boolean {
 }
 
 /** Waits until the command has started its child `times` times. Resolves to the PID of the latest child. */
-async function program(command: Background, times = 1): Promise<number> {
+async function program(command: BackgroundCommand, times = 1): Promise<number> {
   const started = (): string[] => [...command.output().matchAll(/runs (\d+)\n/g)].map(String);
   await waitFor(() => started().length === times, "the child to start");
   return Number(/runs (\d+)\n$/.exec(command.output())?.[1]);
@@ -31,8 +31,8 @@ const cluster = await startCluster({ after }, { size: 1 });
 const ctl = kvorumctl(cluster.endpoints);
 
 describe("kvorumctl lead", () => {
-  const lead = (name: string, script: string, ...flags: string[]): Background =>
-    inBackground(ctl, "lead", name, "--grace=1", ...flags, "--", "sh", "-c", script);
+  const lead = (name: string, script: string, ...flags: string[]): BackgroundCommand =>
+    runInBackground(ctl, "lead", name, "--grace=1", ...flags, "--", "sh", "-c", script);
 
   test("when kvorumctl is killed, its child exits and the next host takes over", async () => {
     const first = lead("killed", WORKER, "--ttl=3");
@@ -56,7 +56,7 @@ describe("kvorumctl lead", () => {
       ctl.out("del", "--prefix", "lost/"),
       ctl.out("del", "--prefix", "regained/"),
     ]);
-    assert.equal(await once.ended, 1);
+    assert.equal(await once.exited, 1);
     const lost = "the lead is lost, and the program has ended";
     await waitFor(() => once.errors() === `Error: ${lost}\n`, "the error message");
     await program(again, 2);

@@ -15,7 +15,7 @@ const ids = [
 ] as const;
 
 compare("leases", [
-  line("lease grant 100", { learn: { lease: /lease ([0-9a-f]+) granted/ } }),
+  line("lease grant 100", { capture: { lease: /lease ([0-9a-f]+) granted/ } }),
   line("lease grant 100 -w json", { same: ids }),
   line("lease grant 100 -w fields", { same: ids }),
   line("lease grant 100 -w table", { same: ids }),

@@ -8,7 +8,7 @@ import { connect, startCluster } from "../client/connect.ts";
 test("a load performs the requested number of writes, using every client", async (t) => {
   const cluster = await startCluster(t, { size: 1 });
   const clients = [1, 2, 3].map(() => connect(t, cluster));
-  const told: number[] = [];
+  const reported: number[] = [];
   const stats = await runWriteLoad({
     clients,
     prefix: "load/",
@@ -17,12 +17,12 @@ test("a load performs the requested number of writes, using every client", async
     count: 30,
     perSecond: 1000,
     signal: new AbortController().signal,
-    onWrite: (done) => told.push(done),
+    onWrite: (done) => reported.push(done),
   });
   assert.equal(stats.errors.size, 0);
   assert.ok(stats.slowest > 0 && stats.stddev < stats.slowest);
   assert.deepEqual(
-    told,
+    reported,
     [...Array(30).keys()].map((i) => i + 1),
   );
   const keys = await cluster.clientOf(cluster.member(0)).getAll().prefix("load/").count();

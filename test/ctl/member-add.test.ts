@@ -20,12 +20,12 @@ test("adding a second voter prompts on a terminal, but not in a script", async (
     "--peer-urls=http://127.0.0.1:1",
   ];
   const child = start("sh", ["-c", PERSON, ...add], { pty: true });
-  let said = "";
-  child.stdout?.on("data", (chunk: Buffer) => (said += chunk.toString()));
+  let output = "";
+  child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
   const ended = new Promise((resolve) => child.once("close", resolve));
-  await waitFor(() => said.includes("[y/N]"), "the prompt");
+  await waitFor(() => output.includes("[y/N]"), "the prompt");
   assert.match(
-    said,
+    output,
     /^Until m1 runs, the cluster stops: 2 of 2 members have to run\.\r\n.*--learner/,
   );
   child.stdin?.write("n\n");

@@ -57,10 +57,10 @@ test("a hexadecimal name and an ambiguous name each get an explanation", async (
   );
   assert.match(hex.stderr, /\nError: etcdserver: member not found\n$/);
   await rename(2, "m0");
-  const twins = await ctl.run(["member", "remove", "m0"]);
-  assert.equal(twins.stdout, "");
+  const duplicates = await ctl.run(["member", "remove", "m0"]);
+  assert.equal(duplicates.stdout, "");
   assert.match(
-    twins.stderr,
+    duplicates.stderr,
     /^Error: 2 members are named m0: say which one by its id, \w+ or \w+\n$/,
   );
   assert.equal((await ctl.json<{ members: object[] }>("member", "list")).members.length, 3);
@@ -71,10 +71,10 @@ test("a member can be removed by name", async () => {
   const id = await idOf(2);
   // The cluster rejects the removal until the members have been connected for a few seconds. If the member is
   // the leader, it may exit before it responds.
-  const isGone = async (): Promise<boolean> => {
+  const isRemoved = async (): Promise<boolean> => {
     const { stdout } = await ctl.run(["member", "remove", "m2"]);
     if (stdout !== "") assert.match(stdout, new RegExp(`^Member +${id} removed from`));
     return !(await ctl.out("member", "list")).includes(id);
   };
-  await waitFor(isGone, "the removal of m2");
+  await waitFor(isRemoved, "the removal of m2");
 });

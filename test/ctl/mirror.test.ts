@@ -47,14 +47,14 @@ test("mirroring to an unresponsive destination fails within --command-timeout", 
 });
 
 test("a different cluster with the same ID is treated as different", async (t) => {
-  const twin = await Cluster.create({ size: 1 });
-  t.after(() => twin.dispose());
+  const sameIdCluster = await Cluster.create({ size: 1 });
+  t.after(() => sameIdCluster.dispose());
   const names = ["initial-advertise-peer-urls", "initial-cluster", "initial-cluster-token"];
   const { flags } = cluster.member(0);
-  for (const name of names) twin.member(0).flags[name] = flags[name] ?? "";
-  await twin.startAll();
-  const there = kvorumctl(twin.endpoints);
+  for (const name of names) sameIdCluster.member(0).flags[name] = flags[name] ?? "";
+  await sameIdCluster.startAll();
+  const there = kvorumctl(sameIdCluster.endpoints);
   assert.equal(await idOf(there), await idOf(ctl));
-  await ctl.out("make-mirror", "--once", "--prefix=a/key", twin.endpoints);
+  await ctl.out("make-mirror", "--once", "--prefix=a/key", sameIdCluster.endpoints);
   assert.equal(await there.out("get", "a/key", "--print-value-only"), "value\n");
 });

@@ -12,14 +12,14 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { startCluster } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand, type RunResult } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 
-const cwd = temporaryFolder("ctl-offline");
+const cwd = makeTempDir("ctl-offline");
 const DIGEST_BYTES = 32;
 const formats = ["simple", "json", "fields", "table", "protobuf", "yaml"];
 
@@ -43,7 +43,7 @@ const lines = [
 ];
 
 /** Drops the log lines before the error, because their format differs. */
-function essence({ code, stdout, stderr }: RunResult): unknown {
+function comparable({ code, stdout, stderr }: RunResult): unknown {
   const error = stderr.split("\n").filter((line) => line.startsWith("Error: "));
   const text = error
     .join("\n")
@@ -71,7 +71,7 @@ test("snapshot status and restore agree with etcdutl", async (t) => {
     const words = (side: string): string[] => line.replace("{new}", `${side}${i}`).split(" ");
     const theirs = await runCommand(tools.path.etcdutl, words("theirs"), { cwd });
     const ours = await runCommand(node, [program, ...words("ours")], { cwd });
-    await t.test(line, () => assert.deepEqual(essence(ours), essence(theirs)));
+    await t.test(line, () => assert.deepEqual(comparable(ours), comparable(theirs)));
   }
   return undefined;
 });
@@ -84,17 +84,17 @@ const others: [name: string, content: string, problem: string][] = [
 for (const command of ["snapshot status", "snapshot restore --data-dir=never", "hashkv"]) {
   test(`${command} explains why a file is not a snapshot`, async () => {
     const [node = "", program = ""] = launcher("kvorumctl");
-    const folder = temporaryFolder("other-files");
-    mkdirSync(join(folder, "m1.etcd", "member"), { recursive: true });
-    for (const [name, content] of others) writeFileSync(join(folder, name), content, "latin1");
+    const dir = makeTempDir("other-files");
+    mkdirSync(join(dir, "m1.etcd", "member"), { recursive: true });
+    for (const [name, content] of others) writeFileSync(join(dir, name), content, "latin1");
     const isData =
       'is the data directory of a member; give a file that "snapshot save" has written';
     for (const [name, , problem] of [...others, ["m1.etcd", "", isData] as const]) {
       const words = [program, ...command.split(" "), name];
-      const { code, stderr } = await runCommand(node, words, { cwd: folder });
+      const { code, stderr } = await runCommand(node, words, { cwd: dir });
       assert.deepEqual([code, stderr], [1, `Error: ${name} ${problem}\n`]);
     }
-    assert.equal(existsSync(join(folder, "never")), false);
+    assert.equal(existsSync(join(dir, "never")), false);
   });
 }
 
@@ -136,11 +136,11 @@ test("files that root writes into another user's data directory are owned by tha
   skip: notRoot,
 }, async (t) => {
   const SERVICE = 12_345;
-  const folder = temporaryFolder("offline-owner");
+  const dir = makeTempDir("offline-owner");
   const cluster = await startCluster(t, { size: 1, kind: "kvorum" });
   const [node = "", program = ""] = launcher("kvorumctl");
   const run = async (...args: string[]): Promise<void> => {
-    const { code, stderr } = await runCommand(node, [program, ...args], { cwd: folder });
+    const { code, stderr } = await runCommand(node, [program, ...args], { cwd: dir });
     assert.equal(code, 0, stderr);
   };
   const owners = (directory: string): Set<number> => {
@@ -148,9 +148,9 @@ test("files that root writes into another user's data directory are owned by tha
     return new Set(names.map((name) => lstatSync(join(directory, name)).uid));
   };
   // Make the directory accessible to the service user.
-  chmodSync(folder, 0o755);
-  const [existing, created] = [join(folder, "existing"), join(folder, "home", "created")];
-  for (const directory of [existing, join(folder, "home")]) {
+  chmodSync(dir, 0o755);
+  const [existing, created] = [join(dir, "existing"), join(dir, "home", "created")];
+  for (const directory of [existing, join(dir, "home")]) {
     mkdirSync(directory, { mode: 0o700 });
     chownSync(directory, SERVICE, SERVICE);
   }
@@ -161,8 +161,8 @@ test("files that root writes into another user's data directory are owned by tha
     const places = [`--data-dir=${directory}`, `--wal-dir=${walDir}`];
     await run("snapshot", "restore", "backup.db", ...places);
     assert.deepEqual(owners(directory), new Set([SERVICE]));
-    assert.deepEqual(owners(join(folder, walDir)), new Set([SERVICE]));
-    assert.equal(lstatSync(join(folder, walDir)).uid, SERVICE);
+    assert.deepEqual(owners(join(dir, walDir)), new Set([SERVICE]));
+    assert.equal(lstatSync(join(dir, walDir)).uid, SERVICE);
     await run("defrag", `--data-dir=${directory}`);
     assert.deepEqual(owners(directory), new Set([SERVICE]));
   }

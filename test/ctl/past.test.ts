@@ -89,9 +89,9 @@ test("purging a prefix's history requires confirmation on a terminal", {
   ];
   const answer = (input: string) =>
     runCommand("sh", [...shell, "history", "purge", "secret/"], { pty: true, input });
-  const refused = await answer("n\n");
-  assert.match(refused.stdout, /begin with secret\/ for good.*Go on\?[\s\S]*nothing was removed/);
-  assert.equal(refused.code, 5);
+  const rejected = await answer("n\n");
+  assert.match(rejected.stdout, /begin with secret\/ for good.*Go on\?[\s\S]*nothing was removed/);
+  assert.equal(rejected.code, 5);
   assert.match((await answer("y\n")).stdout, /\d old versions? removed\r?\nscope: /);
   assert.doesNotMatch(await ctl(["history", "--prefix", "secret/"]), /password/);
   for (const undo of [
@@ -156,8 +156,8 @@ test("a history that starts after the requested point is shown in full", { skip 
   await store.client.kv.compact({ revision, physical: true });
   await put("late/a", "3");
   const text = await waitFor(async () => {
-    const said = await ctl(["history", "late/a", "--since", "1w"]);
-    return said.includes("History begins") ? said : undefined;
+    const output = await ctl(["history", "late/a", "--since", "1w"]);
+    return output.includes("History begins") ? output : undefined;
   }, "the history to be removed");
   assert.match(text, /^\d+ .* changed +late\/a +2 → 3 .*\nHistory begins with revision \d+ .*\n$/);
 });

@@ -7,24 +7,24 @@ import { createServer } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { after, before, test } from "node:test";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type CtlName, openCtl } from "../harness/ctl.ts";
 import type { RunResult } from "../harness/run-command.ts";
 
 /** Only the proxy can resolve this host. */
 const HOST = "member.invalid";
-const folder = temporaryFolder("proxy");
-const authority = new TestCa();
-const ca = authority.writeFile(folder);
+const dir = makeTempDir("proxy");
+const testCa = new TestCa();
+const ca = testCa.writeFile(dir);
 let cluster: Cluster;
 const proxy = createServer();
 let proxyPort: number;
 /** The connections requested from the proxy, with their credentials. All are forwarded to the member. */
-const asked: string[] = [];
+const requested: string[] = [];
 
 before(async () => {
-  const { certFile, keyFile } = authority.issueFiles(folder, "member", { hosts: [HOST] });
+  const { certFile, keyFile } = testCa.issueFiles(dir, "member", { hosts: [HOST] });
   cluster = await Cluster.create({
     size: 1,
     flags: { "cert-file": certFile, "key-file": keyFile },
@@ -35,7 +35,7 @@ before(async () => {
   }
   await cluster.startAll();
   proxy.on("connect", ({ url = "", headers }, client: Socket) => {
-    asked.push(`${url} ${headers["proxy-authorization"] ?? ""}`.trim());
+    requested.push(`${url} ${headers["proxy-authorization"] ?? ""}`.trim());
     const member = connect(clientPort, "127.0.0.1");
     member.on("error", () => client.destroy());
     client.on("error", () => member.destroy());
@@ -59,17 +59,17 @@ async function put(name: CtlName, endpoint: string, env: NodeJS.ProcessEnv): Pro
 for (const name of ["kvorumctl", "etcdctl"] as const) {
   const { skip } = await openCtl(name, "");
   test(`${name} honors HTTPS_PROXY and NO_PROXY`, { skip }, async () => {
-    asked.length = 0;
+    requested.length = 0;
     const HTTPS_PROXY = `http://me:secret@127.0.0.1:${proxyPort}`;
     const through = await put(name, `https://${HOST}:2379`, { HTTPS_PROXY });
     assert.equal(through.stdout, "OK\n", through.stderr);
-    assert.deepEqual([...new Set(asked)], [`${HOST}:2379 Basic ${btoa("me:secret")}`]);
+    assert.deepEqual([...new Set(requested)], [`${HOST}:2379 Basic ${btoa("me:secret")}`]);
 
-    asked.length = 0;
+    requested.length = 0;
     const direct = await put(name, `https://${HOST}:2379`, { HTTPS_PROXY, NO_PROXY: ".invalid" });
     assert.equal(direct.code, 1);
     await put(name, `https://${cluster.endpoints}`, { HTTPS_PROXY });
-    assert.deepEqual(asked, []);
+    assert.deepEqual(requested, []);
   });
 }
 

@@ -106,7 +106,7 @@ test("purging a key affects only that key, and hides its history on all members 
   skip,
 }, async (t) => {
   const { secret, revision } = await leak("/db/password");
-  const neighbour = await leak("/db/password2");
+  const neighbor = await leak("/db/password2");
   await root.kv.deleteRange({ key: "/db/password" });
   assert.deepEqual(await ctl.json("history", "purge", "--prefix", "/db/password", "--dry-run"), {
     dryRun: true,
@@ -132,7 +132,7 @@ test("purging a key affects only that key, and hides its history on all members 
   for (const member of cluster.members) {
     const client = clientOf(member, t);
     const history = (await historyOf(client)).join("\n");
-    assert.ok(!history.includes(secret) && history.includes(neighbour.secret));
+    assert.ok(!history.includes(secret) && history.includes(neighbor.secret));
     const { kvs, unknown } = await client.history.rangeAt({ ...allKeys(), revision });
     assert.deepEqual([kvs, unknown.map(({ key }) => toText(key))], [[], ["/db/password"]]);
   }
@@ -185,8 +185,8 @@ test("a user may purge, and root's purge of compacted versions erases them", { s
     await ann.out("history", "purge", "/ann/key"),
     /^1 old version.*\nscope.*\nnot erased: .*root/,
   );
-  const refused = await ann.run(["history", "purge", "/ann/key", "--erase"]);
-  assert.deepEqual([refused.code, /role root/.test(refused.stderr)], [1, true]);
+  const rejected = await ann.run(["history", "purge", "/ann/key", "--erase"]);
+  assert.deepEqual([rejected.code, /role root/.test(rejected.stderr)], [1, true]);
   assert.notDeepEqual(holders(secret), []);
   const result = await ctl.json<Record<string, unknown>>("history", "purge", "/ann/key");
   assert.deepEqual([result["removed"], result["erased"], holders(secret)], [0, true, []]);

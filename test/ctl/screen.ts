@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import xterm from "@xterm/headless";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { bareEnvironment, start } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
@@ -46,7 +46,7 @@ export class Screen {
   constructor(command: readonly string[], options: ScreenOptions = {}) {
     const { columns = 80, rows = 24, env = {} } = options;
     this.#terminal = new xterm.Terminal({ cols: columns, rows, allowProposedApi: true });
-    this.#ttyFile = join(temporaryFolder("screen"), "tty");
+    this.#ttyFile = join(makeTempDir("screen"), "tty");
     const size = [String(rows), String(columns)];
     this.#child = start("sh", ["-c", SHELL, this.#ttyFile, ...size, ...command], {
       pty: true,

@@ -4,14 +4,14 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { bareEnvironment, runCommand, type RunResult } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 
 describe("snapshots in pipelines", () => {
-  const cwd = temporaryFolder("snapshot-streams");
+  const cwd = makeTempDir("snapshot-streams");
   const TMPDIR = join(cwd, "tmp");
   const sha256 = (bytes: Buffer): Buffer => createHash("sha256").update(bytes).digest();
   let cluster: Cluster;

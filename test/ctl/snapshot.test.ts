@@ -13,15 +13,18 @@ const same = [
 
 compare("snapshot save", [
   line("put foo bar"),
-  line("snapshot save a.db", { inFolder, same }),
-  line("snapshot save b.db", { inFolder, same, pty: true }),
+  line("snapshot save a.db", { inWorkDir: inFolder, same }),
+  line("snapshot save b.db", { inWorkDir: inFolder, same, pty: true }),
   line("snapshot save"),
   line("snapshot save a b"),
-  line("snapshot save no/such/folder/a.db", { inFolder, same }),
-  line("snapshot save a.db --endpoints={endpoint},127.0.0.1:1", { bare: true, inFolder }),
+  line("snapshot save no/such/folder/a.db", { inWorkDir: inFolder, same }),
+  line("snapshot save a.db --endpoints={endpoint},127.0.0.1:1", {
+    bare: true,
+    inWorkDir: inFolder,
+  }),
   line("snapshot save c.db --command-timeout=300ms --endpoints=127.0.0.1:1", {
     bare: true,
-    inFolder,
+    inWorkDir: inFolder,
     same,
   }),
 ]);

@@ -3,14 +3,14 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { startCluster } from "../client/connect.ts";
 import { bareEnvironment, runCommand, start } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const [node = "", program = ""] = launcher("kvorumctl");
-const directory = temporaryFolder("ctl-terminal");
+const directory = makeTempDir("ctl-terminal");
 const COLOR_TERMINAL = { TERM: "xterm-256color" };
 const ESCAPE = "\u001b[";
 const plain = (text: string): string => text.replaceAll(/\p{Cc}\[\d+m/gu, "");

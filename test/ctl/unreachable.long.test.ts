@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { TestCa, type IssuedFiles } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { goTools } from "../harness/go-tools.ts";
@@ -14,10 +14,10 @@ import { launcher, type ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const [node = "", program = ""] = launcher("kvorumctl");
-const folder = temporaryFolder("unreachable");
-const authority = new TestCa("ours");
-const stranger = new TestCa("a stranger");
-const CA = `--cacert=${authority.writeFile(folder)}`;
+const dir = makeTempDir("unreachable");
+const testCa = new TestCa("ours");
+const otherCa = new TestCa("a stranger");
+const CA = `--cacert=${testCa.writeFile(dir)}`;
 const LAST_LINE = "Error: context deadline exceeded";
 
 function withPair({ certFile, keyFile }: IssuedFiles): string[] {
@@ -42,24 +42,24 @@ function get(endpoint: string, ...flags: string[]): Promise<RunResult> {
   return runCommand(node, [program, `--endpoints=${endpoint}`, wait, ...flags, "get", "a"]);
 }
 
-async function assertSays(result: Promise<RunResult>, endpoint: string, cause: string) {
+async function assertCause(result: Promise<RunResult>, endpoint: string, cause: string) {
   const { code, stdout, stderr } = await result;
   assert.equal(stderr, `Error: ${endpoint}: ${cause}\n${LAST_LINE}\n`);
   assert.deepEqual([code, stdout], [1, ""]);
 }
 
-async function whyNot(kind: ServerKind): Promise<string | false> {
+async function failureOf(kind: ServerKind): Promise<string | false> {
   return kind === "etcd" ? (await goTools("etcd")).skip : false;
 }
 
 for (const kind of ["kvorum", "etcd"] as const) {
-  const skip = await whyNot(kind);
+  const skip = await failureOf(kind);
   describe(`an unreachable ${kind} member is reported with the reason`, {
     skip,
   }, () => {
     test("server certificates", async () => {
-      const expired = authority.issueFiles(folder, "expired", { days: 0.5 });
-      const elsewhere = authority.issueFiles(folder, "elsewhere", { hosts: ["node1.example"] });
+      const expired = testCa.issueFiles(dir, "expired", { days: 0.5 });
+      const elsewhere = testCa.issueFiles(dir, "elsewhere", { hosts: ["node1.example"] });
       const clusters = await Promise.all([
         startSecure(kind, expired),
         startSecure(kind, elsewhere),
@@ -67,36 +67,39 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await Promise.all(clusters.map((cluster) => cluster.startAll()));
       const [old = "", other = ""] = clusters.map(({ endpoints }) => endpoints);
       const date = new Date(Date.now() - 12 * 3600 * 1000).toISOString().slice(0, 10);
-      await assertSays(get(`https://${old}`, CA), old, `certificate expired on ${date}`);
+      await assertCause(get(`https://${old}`, CA), old, `certificate expired on ${date}`);
       const wrongName = "certificate is not valid for 127.0.0.1: it is valid for node1.example";
-      await assertSays(get(other, CA), other, wrongName);
+      await assertCause(get(other, CA), other, wrongName);
     });
 
     test("client certificates, CAs, and TLS on one side only", async () => {
       const [plainPort = 0] = await freePorts(1);
-      const cluster = await startSecure(kind, authority.issueFiles(folder, "good"), plainPort);
-      const ca = authority.writeFile(folder);
+      const cluster = await startSecure(kind, testCa.issueFiles(dir, "good"), plainPort);
+      const ca = testCa.writeFile(dir);
       const flags = { "trusted-ca-file": ca, "client-cert-auth": "true" };
       Object.assign(cluster.member(0).flags, flags);
       await cluster.startAll();
       const at = cluster.endpoints;
       const plain = `127.0.0.1:${plainPort}`;
-      const own = withPair(authority.issueFiles(folder, "own"));
+      const own = withPair(testCa.issueFiles(dir, "own"));
       const good = await get(`https://${at}`, CA, ...own);
       assert.deepEqual([good.code, good.stderr], [0, ""]);
 
       const untrusted =
         'certificate is signed by untrusted CA "ours"; ' +
         "give the authority's certificate by --cacert";
-      await assertSays(get(`https://${at}`), at, untrusted);
+      await assertCause(get(`https://${at}`), at, untrusted);
       const required = "the server requires a client certificate; give one by --cert and --key";
-      await assertSays(get(at, CA), at, required);
-      await assertSays(get(at), at, `the server requires TLS; use https://${at}`);
+      await assertCause(get(at, CA), at, required);
+      await assertCause(get(at), at, `the server requires TLS; use https://${at}`);
       const noTls = `the server does not use TLS; use http://${plain}`;
-      await assertSays(get(plain, CA, ...own), plain, noTls);
-      const strange = withPair(stranger.issueFiles(folder, "strange"));
-      const refused = await get(at, CA, ...strange);
-      assert.match(refused.stderr, /: the server .* client certificate.*\nError: context deadline/);
+      await assertCause(get(plain, CA, ...own), plain, noTls);
+      const strange = withPair(otherCa.issueFiles(dir, "strange"));
+      const rejected = await get(at, CA, ...strange);
+      assert.match(
+        rejected.stderr,
+        /: the server .* client certificate.*\nError: context deadline/,
+      );
     });
 
     test("no leader", async () => {
@@ -119,8 +122,8 @@ for (const kind of ["kvorum", "etcd"] as const) {
 }
 
 test("files of the wrong type for their flags", async () => {
-  const { certFile, keyFile } = authority.issueFiles(folder, "mistaken");
-  const other = authority.issueFiles(folder, "another").keyFile;
+  const { certFile, keyFile } = testCa.issueFiles(dir, "mistaken");
+  const other = testCa.issueFiles(dir, "another").keyFile;
   const mistakes: [cert: string, key: string, explanation: string, message: RegExp][] = [
     [
       keyFile,
@@ -145,7 +148,7 @@ test("files of the wrong type for their flags", async () => {
 });
 
 /** Returns the command's output on a terminal. */
-async function atTerminal(...words: string[]): Promise<RunResult> {
+async function runOnTerminal(...words: string[]): Promise<RunResult> {
   const sized = ["-c", 'stty rows 24 cols 200; exec "$0" "$@"', node, program, ...words];
   return runCommand("sh", sized, { pty: true, env: bareEnvironment() });
 }
@@ -153,16 +156,16 @@ async function atTerminal(...words: string[]): Promise<RunResult> {
 test("on a terminal, only the cause is printed", async () => {
   const [port = 0] = await freePorts(1);
   const at = `--endpoints=127.0.0.1:${port}`;
-  const { code, stdout } = await atTerminal(at, "--command-timeout=500ms", "get", "a");
-  const refused = /^Error: 127\.0\.0\.1:\d+: connection refused; .*\r\n$/;
-  assert.match(stdout, refused);
+  const { code, stdout } = await runOnTerminal(at, "--command-timeout=500ms", "get", "a");
+  const rejected = /^Error: 127\.0\.0\.1:\d+: connection refused; .*\r\n$/;
+  assert.match(stdout, rejected);
   assert.equal(code, 1);
 });
 
 test("on a terminal, server errors come with a hint", async () => {
   const cluster = await Cluster.start({ size: 1 });
   after(() => cluster.dispose());
-  const { stdout } = await atTerminal(`--endpoints=${cluster.endpoints}`, "auth", "enable");
+  const { stdout } = await runOnTerminal(`--endpoints=${cluster.endpoints}`, "auth", "enable");
   assert.equal(stdout, "Error: etcdserver: root user does not exist; make one: user add root\r\n");
 });
 

@@ -5,7 +5,7 @@ import { test, type TestContext } from "node:test";
 import { type Client, prefixRange } from "@kvorum/client";
 import type { Store } from "../../packages/ctl/src/keyspace/pages.ts";
 import { resumedWatch } from "../../packages/ctl/src/commands/watch/resume.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import type { ClusterOptions } from "../harness/cluster.ts";
 import { runCommand } from "../harness/run-command.ts";
@@ -16,7 +16,7 @@ const isEtcd = serverKind() === "etcd";
 
 class Fixture {
   readonly store: Store;
-  readonly path: string = join(temporaryFolder("watch"), "position");
+  readonly path: string = join(makeTempDir("watch"), "position");
   readonly warnings: string[] = [];
 
   constructor(client: Client) {

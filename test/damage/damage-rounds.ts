@@ -10,16 +10,16 @@ import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Etcd3 } from "etcd3";
 import { dataDirOf, type Member } from "../harness/member.ts";
-import type { Damage } from "./damages.ts";
+import type { Corruption } from "./damages.ts";
 import { type Content, contentOf, type PreparedStore, storedKey } from "./prepared-store.ts";
 
 /** A member that neither serves nor exits within this time is considered hung. */
-const START_MS = 60_000;
+const START_TIMEOUT_MS = 60_000;
 
 export type Outcome = "served" | "refused" | "read refused";
 
 export interface RoundOptions {
-  readonly atOnce: number;
+  readonly concurrency: number;
   readonly log: (line: string) => void;
 }
 
@@ -27,28 +27,28 @@ export interface RoundOptions {
  * Resolves to the count of each outcome. Rejects with a list of all cases of lost or changed data and
  * unexplained failures.
  */
-export async function tryDamages(
+export async function runCorruptionRounds(
   store: PreparedStore,
-  damages: readonly Damage[],
-  { atOnce, log }: RoundOptions,
+  corruptions: readonly Corruption[],
+  { concurrency, log }: RoundOptions,
 ): Promise<ReadonlyMap<Outcome, number>> {
   const counts = new Map<Outcome, number>();
-  const faults: string[] = [];
-  const waiting = damages.entries();
+  const failures: string[] = [];
+  const queue = corruptions.entries();
   const work = async (worker: number): Promise<void> => {
     const member = await store.cluster.newMember(`damaged${worker}`);
     member.flags["name"] = store.cluster.member(0).name;
-    for (const [at, damage] of waiting) {
-      const dataDir = dataDirOf(store.cluster.folder, `copy${at}`);
+    for (const [at, corruption] of queue) {
+      const dataDir = dataDirOf(store.cluster.dir, `copy${at}`);
       cpSync(store.dataDir, dataDir, { recursive: true, preserveTimestamps: true });
-      damage.apply(dataDir);
-      const name = `${damage.file} ${damage.what}`;
+      corruption.apply(dataDir);
+      const name = `${corruption.file} ${corruption.description}`;
       try {
-        const outcome = await outcomeOf(store, member, { damage, dataDir });
+        const outcome = await outcomeOf(store, member, { corruption, dataDir });
         counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
         log(`${outcome.padEnd(12)} ${name}`);
       } catch (error) {
-        faults.push(`${name}: ${String(error).slice(0, 1_000)}\n${member.logTail(3)}`);
+        failures.push(`${name}: ${String(error).slice(0, 1_000)}\n${member.logTail(3)}`);
         log(`FAULT        ${name}`);
       } finally {
         if (member.running) await member.kill();
@@ -56,27 +56,30 @@ export async function tryDamages(
       }
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, (_none, worker) => work(worker)));
-  assert.ok(faults.length === 0, faults.join("\n\n"));
+  await Promise.all(Array.from({ length: concurrency }, (_none, worker) => work(worker)));
+  assert.ok(failures.length === 0, failures.join("\n\n"));
   return counts;
 }
 
 async function outcomeOf(
   { content, history }: PreparedStore,
   member: Member,
-  { damage, dataDir }: { readonly damage: Damage; readonly dataDir: string },
+  { corruption, dataDir }: { readonly corruption: Corruption; readonly dataDir: string },
 ): Promise<Outcome> {
   const before = digestsOf(dataDir);
   member.flags["data-dir"] = dataDir;
   member.spawn();
-  const isServing = await member.ready(START_MS).then(
+  const isServing = await member.ready(START_TIMEOUT_MS).then(
     () => true,
     () => false,
   );
   if (isServing) return checkServed(member, content, history);
   const { code, signal } = await member.exited();
   assert.equal(code, 1, `the member exited with ${code ?? signal}`);
-  assert.ok(member.hasLogged(nameToTell(damage.file)), "the message does not name the file");
+  assert.ok(
+    member.hasLogged(expectedNameInError(corruption.file)),
+    "the message does not name the file",
+  );
   assert.deepEqual(digestsOf(dataDir), before, "the directory has changed");
   return "refused";
 }
@@ -85,24 +88,24 @@ async function outcomeOf(
  * Returns the name that the error must contain. A missing WAL segment is detected through the next segment or
  * the store, so the error names the directory.
  */
-function nameToTell(file: string): string {
+function expectedNameInError(file: string): string {
   return file.endsWith(".wal") ? "member/wal" : basename(file);
 }
 
 async function checkServed(member: Member, content: Content, history: number): Promise<Outcome> {
-  const isWhole = await withClient(member, async (client) => {
-    const lost = await lostIn(
+  const isIntact = await withClient(member, async (client) => {
+    const lost = await corruptKeysIn(
       contentOf(client, history).then((all) => assert.deepEqual(all, content)),
     );
-    await checkSound(client, content);
+    await checkIntactKeys(client, content);
     await client.kv.compact({ revision: content.revision, physical: true });
     await client.maintenance.defragment();
     return lost.length === 0;
   });
   await member.stop();
   await member.start();
-  await withClient(member, (client) => checkSound(client, content));
-  return isWhole ? "served" : "read refused";
+  await withClient(member, (client) => checkIntactKeys(client, content));
+  return isIntact ? "served" : "read refused";
 }
 
 /**
@@ -119,8 +122,8 @@ async function withClient<T>(member: Member, use: (client: Etcd3) => Promise<T>)
 }
 
 /** Verifies all keys except those that the member reports as corrupt. */
-async function checkSound(client: Etcd3, content: Content): Promise<void> {
-  const lost = await lostIn(client.getAll().exec());
+async function checkIntactKeys(client: Etcd3, content: Content): Promise<void> {
+  const lost = await corruptKeysIn(client.getAll().exec());
   const bounds = ["\0", ...lost.toSorted().flatMap((key) => [key, `${key}\0`]), "\0"];
   const found: unknown[] = [];
   for (let at = 0; at < bounds.length; at += 2) {
@@ -134,7 +137,7 @@ async function checkSound(client: Etcd3, content: Content): Promise<void> {
 }
 
 /** Returns the keys named in the error of a rejected read. */
-async function lostIn(read: Promise<unknown>): Promise<string[]> {
+async function corruptKeysIn(read: Promise<unknown>): Promise<string[]> {
   try {
     await read;
     return [];

@@ -3,49 +3,49 @@ import { readFileSync, truncateSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Random } from "../diff/random.ts";
 
-export interface Damage {
+export interface Corruption {
   readonly file: string;
-  readonly what: string;
+  readonly description: string;
   readonly apply: (dataDir: string) => void;
 }
 
-export function removals(files: readonly string[]): Damage[] {
+export function removals(files: readonly string[]): Corruption[] {
   return files.map((file) => ({
     file,
-    what: "removed",
+    description: "removed",
     apply: (dataDir) => unlinkSync(join(dataDir, file)),
   }));
 }
 
 /** Truncates each file to half its size. Skips empty files. */
-export function cuts(dataDir: string, files: readonly string[]): Damage[] {
+export function truncations(dataDir: string, files: readonly string[]): Corruption[] {
   return files.flatMap((file) => {
     const half = Math.floor(readFileSync(join(dataDir, file)).length / 2);
     if (half === 0) return [];
     const apply = (copy: string): void => truncateSync(join(copy, file), half);
-    return [{ file, what: `truncated at ${half}`, apply }];
+    return [{ file, description: `truncated at ${half}`, apply }];
   });
 }
 
 /** Returns `count` bit flips, spread evenly over the files. Skips the zero padding at the end of a log. */
-export function flips(
+export function bitFlips(
   dataDir: string,
   files: readonly string[],
   { count, seed }: { readonly count: number; readonly seed: number },
-): Damage[] {
+): Corruption[] {
   const random = new Random(seed);
   const lengths = files.map((file) => contentBytes(readFileSync(join(dataDir, file))));
-  const filled = files.filter((_file, at) => lengths[at]! > 0);
+  const nonEmpty = files.filter((_file, at) => lengths[at]! > 0);
   return Array.from({ length: count }, (_none, at) => {
-    const file = filled[at % filled.length]!;
-    const place = random.below(lengths[files.indexOf(file)]!);
+    const file = nonEmpty[at % nonEmpty.length]!;
+    const offset = random.below(lengths[files.indexOf(file)]!);
     const bit = random.below(8);
     const apply = (copy: string): void => {
       const bytes = readFileSync(join(copy, file));
-      bytes[place]! ^= 1 << bit;
+      bytes[offset]! ^= 1 << bit;
       writeFileSync(join(copy, file), bytes);
     };
-    return { file, what: `bit ${bit} flipped at ${place}`, apply };
+    return { file, description: `bit ${bit} flipped at ${offset}`, apply };
   });
 }
 

@@ -15,7 +15,7 @@ async function stoppedMember(t: TestContext, hasWalDir = false): Promise<Member>
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   t.after(() => cluster.dispose());
   const member = cluster.member(0);
-  if (hasWalDir) member.flags["wal-dir"] = join(cluster.folder, "wal");
+  if (hasWalDir) member.flags["wal-dir"] = join(cluster.dir, "wal");
   await member.start();
   await kvorumctl(member.endpoint).out("put", "key", "kept");
   await member.stop();

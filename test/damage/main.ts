@@ -5,8 +5,8 @@
  * Usage: `pnpm test:damage [--keys 600] [--flips 300] [--seed 1] [--at-once 2] [--flips-only]`
  */
 import { parseArgs } from "node:util";
-import { tryDamages } from "./damage-rounds.ts";
-import { cuts, flips, removals } from "./damages.ts";
+import { runCorruptionRounds } from "./damage-rounds.ts";
+import { truncations, bitFlips, removals } from "./damages.ts";
 import { MANY_KEYS, prepareStore } from "./prepared-store.ts";
 
 const { values } = parseArgs({
@@ -23,11 +23,14 @@ const keys = Number(values.keys);
 for (const isKilled of [false, true]) {
   const store = await prepareStore({ keys, valueBytes: keys > MANY_KEYS ? 100 : 1500, isKilled });
   const { dataDir, files } = store;
-  const places = { count: Math.ceil(Number(values.flips) / 2), seed: Number(values.seed) };
-  const others = values["flips-only"] ? [] : [...removals(files), ...cuts(dataDir, files)];
-  const damages = [...others, ...flips(dataDir, files, places)];
-  log(`${damages.length} corruptions of a member that was ${isKilled ? "killed" : "stopped"}`);
-  const counts = await tryDamages(store, damages, { atOnce: Number(values["at-once"]), log });
+  const flipOptions = { count: Math.ceil(Number(values.flips) / 2), seed: Number(values.seed) };
+  const others = values["flips-only"] ? [] : [...removals(files), ...truncations(dataDir, files)];
+  const corruptions = [...others, ...bitFlips(dataDir, files, flipOptions)];
+  log(`${corruptions.length} corruptions of a member that was ${isKilled ? "killed" : "stopped"}`);
+  const counts = await runCorruptionRounds(store, corruptions, {
+    concurrency: Number(values["at-once"]),
+    log,
+  });
   log([...counts].map(([outcome, count]) => `${count} ${outcome}`).join(", "));
   await store.cluster.dispose();
 }

@@ -50,7 +50,7 @@ export async function prepareStore({
   const client = cluster.clientOf(member);
   await client.lease(6_000, { autoKeepAlive: false }).put("leased").value("held");
   for (let round = 0; round < 3; round++) {
-    await write(client, { round, keys, valueBytes, gone: history });
+    await write(client, { round, keys, valueBytes, deleted: history });
     const { header } = await client.getAll().limit(1).exec();
     const revision = String(Number(header.revision) - 2 * history);
     await client.kv.compact({ revision, physical: true });
@@ -79,10 +79,10 @@ interface Round {
   readonly keys: number;
   readonly valueBytes: number;
   /** Number of keys that are written and then deleted. */
-  readonly gone: number;
+  readonly deleted: number;
 }
 
-async function write(client: Etcd3, { round, keys, valueBytes, gone }: Round): Promise<void> {
+async function write(client: Etcd3, { round, keys, valueBytes, deleted }: Round): Promise<void> {
   const putOf = (key: string, at: number): { request_put: IPutRequest } => {
     const letter = String.fromCharCode(97 + (at % 26));
     const value = Buffer.from(`${round} of ${at} `.padEnd(valueBytes, letter));
@@ -91,13 +91,13 @@ async function write(client: Etcd3, { round, keys, valueBytes, gone }: Round): P
   const names = Array.from({ length: keys }, (_none, at) => `key/${String(at).padStart(6, "0")}`);
   const puts = [
     ...names.map(putOf),
-    ...Array.from({ length: gone }, (_none, at) => putOf(`gone/${at}`, at)),
+    ...Array.from({ length: deleted }, (_none, at) => putOf(`gone/${at}`, at)),
   ];
   const perRevision = keys > MANY_KEYS ? 100 : 1;
   for (let start = 0; start < puts.length; start += BATCH * perRevision) {
-    const some = puts.slice(start, start + BATCH * perRevision);
-    const revisions = Array.from({ length: Math.ceil(some.length / perRevision) }, (_none, at) =>
-      client.kv.txn({ success: some.slice(at * perRevision, (at + 1) * perRevision) }),
+    const batch = puts.slice(start, start + BATCH * perRevision);
+    const revisions = Array.from({ length: Math.ceil(batch.length / perRevision) }, (_none, at) =>
+      client.kv.txn({ success: batch.slice(at * perRevision, (at + 1) * perRevision) }),
     );
     await Promise.all(revisions);
   }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { waitFor } from "../harness/wait-for.ts";
 import { type Container, ContainerHost, type Image, newVolume } from "./containers.ts";
-import { deployFolder } from "./dockerfile.ts";
+import { deployDir } from "./dockerfile.ts";
 
 interface Service {
   readonly image: string;
@@ -16,7 +16,7 @@ interface Service {
   readonly ports: readonly string[];
 }
 
-export const composeFile = join(deployFolder, "compose.yaml");
+export const composeFile = join(deployDir, "compose.yaml");
 
 export function services(): Map<string, Service> {
   const text = readFileSync(composeFile, "utf8");
@@ -34,7 +34,7 @@ export async function checkCompose(image: Image): Promise<void> {
     const run = (
       name: string,
       { entrypoint, command, environment, volumes }: Service,
-      folders: string[],
+      dirs: string[],
     ) =>
       host.run({
         name,
@@ -42,30 +42,30 @@ export async function checkCompose(image: Image): Promise<void> {
         command,
         env: environment,
         volumes: Object.fromEntries(
-          volumes.map((volume, at) => [volume.split(":")[1]!, folders[at]!]),
+          volumes.map((volume, at) => [volume.split(":")[1]!, dirs[at]!]),
         ),
       });
     const members = [...services()].map(([name, service]) => {
-      const folders = service.volumes.map(() => newVolume(image.settings.user));
-      return { name, service, folders, container: run(name, service, folders) };
+      const dirs = service.volumes.map(() => newVolume(image.settings.user));
+      return { name, service, folders: dirs, container: run(name, service, dirs) };
     });
     const containers = members.map(({ container }) => container);
-    await Promise.all(containers.map((container) => healthy(container, image)));
+    await Promise.all(containers.map((container) => waitUntilHealthy(container, image)));
     const [first, second] = members as [(typeof members)[0], (typeof members)[0]];
     await expectOutput(first.container, ["kvorumctl", "put", "a", "1"], "OK\n");
     assert.equal(await second.container.stop(), 0, second.container.log());
-    const back = run(second.name, second.service, second.folders);
-    await healthy(back, image);
-    await expectOutput(back, ["kvorumctl", "get", "a"], "a\n1\n");
+    const restarted = run(second.name, second.service, second.folders);
+    await waitUntilHealthy(restarted, image);
+    await expectOutput(restarted, ["kvorumctl", "get", "a"], "a\n1\n");
     const list = ["kvorumctl", "endpoint", "health", "--cluster"];
-    const health = await back.exec(list);
+    const health = await restarted.exec(list);
     assert.equal(health.code, 0, health.stderr);
   } finally {
-    host.end();
+    host.kill();
   }
 }
 
-export async function healthy(container: Container, { settings }: Image): Promise<void> {
+export async function waitUntilHealthy(container: Container, { settings }: Image): Promise<void> {
   await waitFor(
     async () => (await container.exec(settings.healthcheck)).code === 0,
     `${container.name} to be healthy`,

@@ -1,11 +1,11 @@
 /** Runs three members with the command lines from deploy/, in containers that use the host's root file system. */
 import { describe, test } from "node:test";
 import { checkCompose } from "./compose.ts";
-import { noContainers } from "./containers.ts";
-import { machineAsImage } from "./images.ts";
+import { containersUnavailable } from "./containers.ts";
+import { hostAsImage } from "./images.ts";
 import { checkKubernetes } from "./kubernetes.ts";
 
-describe("a three-member cluster", { skip: (await noContainers()) ?? false }, () => {
-  test("as configured in deploy/compose.yaml", () => checkCompose(machineAsImage()));
-  test("as configured in deploy/kubernetes.yaml", () => checkKubernetes(machineAsImage()));
+describe("a three-member cluster", { skip: (await containersUnavailable()) ?? false }, () => {
+  test("as configured in deploy/compose.yaml", () => checkCompose(hostAsImage()));
+  test("as configured in deploy/kubernetes.yaml", () => checkKubernetes(hostAsImage()));
 });

@@ -4,9 +4,9 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { chownSync } from "node:fs";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { bareEnvironment, runCommand, type RunResult, start } from "../harness/run-command.ts";
-import { Hopeless, waitFor } from "../harness/wait-for.ts";
+import { PermanentError, waitFor } from "../harness/wait-for.ts";
 import type { ImageSettings } from "./dockerfile.ts";
 
 /** TEST-NET-1, which is reserved for documentation and used by no real host. */
@@ -14,14 +14,14 @@ const NETWORK = "192.0.2";
 const FIRST_HOST = 10;
 
 /** Returns why this host cannot run containers, or undefined if it can. */
-export async function noContainers(): Promise<string | undefined> {
+export async function containersUnavailable(): Promise<string | undefined> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) return "needs root on Linux";
-  const trial = "ip link add kvorum type bridge && mount -t tmpfs tmpfs /run";
-  const { code } = await runCommand("unshare", ["--mount", "--net", "bash", "--norc", "-c", trial]);
+  const probe = "ip link add kvorum type bridge && mount -t tmpfs tmpfs /run";
+  const { code } = await runCommand("unshare", ["--mount", "--net", "bash", "--norc", "-c", probe]);
   return code === 0 ? undefined : "cannot create namespaces or bridges on this host";
 }
 
-const NETWORK_OF_ALL = `
+const NETWORK_SETUP = `
 set -eu
 mount -t tmpfs tmpfs /run
 ip link set lo up
@@ -34,7 +34,7 @@ exec sleep infinity
 `;
 
 /** Connects a container to the network. As in Kubernetes, a restarted container gets a new address. */
-const OUTSIDE = `
+const HOST_SIDE_SETUP = `
 set -eu
 ip netns add "c$INDEX"
 ip link add "c$INDEX" type veth peer name eth0 netns "c$INDEX"
@@ -114,30 +114,30 @@ export function commandLine(
 
 /** Creates an empty volume that the image's user can write to. */
 export function newVolume(user: string): string {
-  const folder = temporaryFolder("volume");
+  const dir = makeTempDir("volume");
   const [uid = 0, gid = 0] = user.split(":").map(Number);
-  chownSync(folder, uid, gid);
-  return folder;
+  chownSync(dir, uid, gid);
+  return dir;
 }
 
 export class ContainerHost {
   readonly #process: ChildProcess;
   /** The init process of the PID namespace. When it exits, all containers are killed, whatever their user. */
-  readonly #first: number;
+  readonly #initPid: number;
   readonly #image: Image;
   #started = 0;
 
   private constructor(process: ChildProcess, first: number, image: Image) {
     this.#process = process;
-    this.#first = first;
+    this.#initPid = first;
     this.#image = image;
   }
 
   static async start(image: Image): Promise<ContainerHost> {
-    const spaces = ["--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
-    const child = start("unshare", [...spaces, "bash", "--norc", "-c", NETWORK_OF_ALL]);
-    const said = collect(child);
-    await waitFor(() => said().includes("ready"), "the container network");
+    const namespaces = ["--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
+    const child = start("unshare", [...namespaces, "bash", "--norc", "-c", NETWORK_SETUP]);
+    const output = collect(child);
+    await waitFor(() => output().includes("ready"), "the container network");
     return new ContainerHost(child, await onlyChildOf(child.pid!), image);
   }
 
@@ -146,17 +146,17 @@ export class ContainerHost {
     const index = this.#started++;
     const address = `${NETWORK}.${FIRST_HOST + index}`;
     const user = options.user ?? settings.user;
-    const places = Object.entries({ ...mounts, ...options.volumes });
+    const allMounts = Object.entries({ ...mounts, ...options.volumes });
     const variables = Object.entries({ ...settings.env, ...options.env });
     const env = [
       ...["/usr/bin/env", "-i", "-C", settings.workdir],
       ...variables.map(([name, value]) => `${name}=${value}`),
     ];
     const argv = [...env, ...commandLine(settings, options)];
-    const into = ["-t", String(this.#first), "--mount", "--net", "--pid"];
+    const nsenterArgs = ["-t", String(this.#initPid), "--mount", "--net", "--pid"];
     const child = start(
       "nsenter",
-      [...into, "bash", "--norc", "-c", OUTSIDE, "container", ...argv],
+      [...nsenterArgs, "bash", "--norc", "-c", HOST_SIDE_SETUP, "container", ...argv],
       {
         env: bareEnvironment({
           ADDRESS: address,
@@ -164,7 +164,7 @@ export class ContainerHost {
           INDEX: String(index),
           INSIDE,
           ROOT: root,
-          MOUNTS: places.map(([to, from]) => `${from} ${to}`).join("\n"),
+          MOUNTS: allMounts.map(([to, from]) => `${from} ${to}`).join("\n"),
           NAME: options.name,
           READ_ONLY: options.isReadOnly === true ? "yes" : "",
           USER: user,
@@ -176,13 +176,13 @@ export class ContainerHost {
 
   /** Returns the HTTP status of a request from outside the containers, or 0 if there is no response in time. */
   async statusOf(url: string, timeoutMs: number): Promise<number> {
-    const answer = `fetch(${JSON.stringify(url)}, { signal: AbortSignal.timeout(${timeoutMs}) })`;
-    const ask = `${answer}.then((a) => a.status, () => 0).then(console.log)`;
-    const into = ["-t", String(this.#first), "--net", process.execPath, "-e", ask];
-    return Number((await runCommand("nsenter", into)).stdout);
+    const fetchCode = `fetch(${JSON.stringify(url)}, { signal: AbortSignal.timeout(${timeoutMs}) })`;
+    const script = `${fetchCode}.then((a) => a.status, () => 0).then(console.log)`;
+    const nsenterArgs = ["-t", String(this.#initPid), "--net", process.execPath, "-e", script];
+    return Number((await runCommand("nsenter", nsenterArgs)).stdout);
   }
 
-  end(): void {
+  kill(): void {
     this.#process.kill("SIGKILL");
   }
 }
@@ -209,10 +209,11 @@ export class Container {
   }
 
   /** Returns the host PID of the container's init process, which is nsenter's grandchild via unshare. */
-  #first(): Promise<number> {
+  #initPid(): Promise<number> {
     const { child } = this.#parts;
     return waitFor(async () => {
-      if (child.exitCode !== null) throw new Hopeless(`${this.name} has exited:\n${this.log()}`);
+      if (child.exitCode !== null)
+        throw new PermanentError(`${this.name} has exited:\n${this.log()}`);
       return onlyChildOf(await onlyChildOf(child.pid!));
     }, `container ${this.name} to start`);
   }
@@ -220,7 +221,7 @@ export class Container {
   /** Runs a command in the container as its user. */
   async exec(command: readonly string[]): Promise<RunResult> {
     const [uid = "0", gid = "0"] = this.#parts.user.split(":");
-    const spaces = [
+    const namespaces = [
       "--mount",
       "--net",
       "--pid",
@@ -231,16 +232,22 @@ export class Container {
       "--setgid",
       gid,
     ];
-    const into = ["-t", String(await this.#first()), ...spaces, ...this.#parts.env, ...command];
-    return runCommand("nsenter", into);
+    const nsenterArgs = [
+      "-t",
+      String(await this.#initPid()),
+      ...namespaces,
+      ...this.#parts.env,
+      ...command,
+    ];
+    return runCommand("nsenter", nsenterArgs);
   }
 
   /** Sends SIGTERM to the init process and resolves to its exit code. */
   async stop(): Promise<number | null> {
     const { child } = this.#parts;
-    const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
-    process.kill(await this.#first(), "SIGTERM");
-    return ended;
+    const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
+    process.kill(await this.#initPid(), "SIGTERM");
+    return exited;
   }
 }
 

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../harness/run-command.ts";
 
-export const deployFolder = join(import.meta.dirname, "../../deploy");
+export const deployDir = join(import.meta.dirname, "../../deploy");
 
 interface Instruction {
   readonly name: string;
@@ -25,7 +25,7 @@ export interface ImageSettings {
 const PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 function instructions(): Instruction[] {
-  const text = readFileSync(join(deployFolder, "Dockerfile"), "utf8")
+  const text = readFileSync(join(deployDir, "Dockerfile"), "utf8")
     .replaceAll(/^\s*#.*\n/gm, "")
     .replaceAll("\\\n", "");
   return text
@@ -59,7 +59,15 @@ export function imageSettings(): ImageSettings {
 }
 
 /** Instructions that do not change files. `imageSettings` reads the relevant ones. */
-const NO_FILES = new Set(["USER", "VOLUME", "EXPOSE", "HEALTHCHECK", "ENTRYPOINT", "CMD", "ENV"]);
+const METADATA_INSTRUCTIONS = new Set([
+  "USER",
+  "VOLUME",
+  "EXPOSE",
+  "HEALTHCHECK",
+  "ENTRYPOINT",
+  "CMD",
+  "ENV",
+]);
 
 /** Like Docker, mounts devices, resolv.conf and /proc for the duration of the build. */
 const BUILD = `
@@ -85,11 +93,11 @@ export async function buildImage(root: string, context: string): Promise<void> {
       const [from = "", to = ""] = text.split(/\s+/);
       steps.push(`mkdir -p "$ROOT"${quote(to)}`);
       steps.push(`cp -a --no-preserve=ownership "$CONTEXT"/${quote(from)}/. "$ROOT"${quote(to)}/`);
-    } else if (!NO_FILES.has(name))
+    } else if (!METADATA_INSTRUCTIONS.has(name))
       throw new Error(`unsupported Dockerfile instruction: ${name} ${text}`);
   }
   const namespaces = ["--mount", "--pid", "--fork", "--kill-child"];
-  await succeed("unshare", [...namespaces, "bash", "-c", BUILD + steps.join("\n")], {
+  await mustRun("unshare", [...namespaces, "bash", "-c", BUILD + steps.join("\n")], {
     ROOT: root,
     CONTEXT: context,
   });
@@ -103,15 +111,15 @@ async function bootstrap(root: string, image: string): Promise<void> {
   if (release === undefined) throw new Error(`cannot build ${image} with debootstrap`);
   // Use the same package mirror as the host.
   const format = ["--format", "$(REPO_URI)", "Created-By: Packages", "Origin: Debian"];
-  const [mirror = ""] = (await succeed("apt-get", ["indextargets", ...format])).split("\n");
-  await succeed("debootstrap", ["--variant=minbase", release, root, mirror]);
-  await succeed("rm", [
+  const [mirror = ""] = (await mustRun("apt-get", ["indextargets", ...format])).split("\n");
+  await mustRun("debootstrap", ["--variant=minbase", release, root, mirror]);
+  await mustRun("rm", [
     "-rf",
     ...["doc", "man", "locale", "info"].map((name) => `${root}/usr/share/${name}`),
   ]);
 }
 
-async function succeed(
+async function mustRun(
   program: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv = {},

@@ -1,6 +1,6 @@
 /** Tests a single container, started as `docker run` would start it. */
 import assert from "node:assert/strict";
-import { expectOutput, healthy } from "./compose.ts";
+import { expectOutput, waitUntilHealthy } from "./compose.ts";
 import { ContainerHost, type Image, newVolume } from "./containers.ts";
 
 /**
@@ -10,17 +10,17 @@ import { ContainerHost, type Image, newVolume } from "./containers.ts";
 export async function checkImage(image: Image): Promise<void> {
   const host = await ContainerHost.start(image);
   try {
-    const [place = ""] = image.settings.volumes;
-    const volumes = { [place]: newVolume(image.settings.user) };
+    const [mountPath = ""] = image.settings.volumes;
+    const volumes = { [mountPath]: newVolume(image.settings.user) };
     const first = host.run({ name: "kvorum", volumes });
-    await healthy(first, image);
+    await waitUntilHealthy(first, image);
     await expectOutput(first, ["kvorumctl", "put", "greeting", "hello"], "OK\n");
     assert.equal(await first.stop(), 0, first.log());
     const second = host.run({ name: "kvorum", volumes });
-    await healthy(second, image);
+    await waitUntilHealthy(second, image);
     await expectOutput(second, ["kvorumctl", "get", "greeting"], "greeting\nhello\n");
     assert.equal(await host.statusOf(`http://${second.address}:2379/version`, 5_000), 200);
   } finally {
-    host.end();
+    host.kill();
   }
 }

@@ -1,7 +1,7 @@
 /** Provides container images, built either from deploy/Dockerfile or from the host's root file system. */
 import { chmodSync, copyFileSync, mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { INSTALLERS, packTarball } from "../package/installed.ts";
 import type { Image } from "./containers.ts";
 import { buildImage, imageSettings } from "./dockerfile.ts";
@@ -9,17 +9,17 @@ import { buildImage, imageSettings } from "./dockerfile.ts";
 const root = join(import.meta.dirname, "../..");
 
 /** Uses the host's root file system, with this repository's binaries in PATH. Needs no build. */
-export function machineAsImage(): Image {
-  const programs = temporaryFolder("programs");
-  chmodSync(programs, 0o755);
-  copyFileSync(process.execPath, join(programs, "node"));
+export function hostAsImage(): Image {
+  const binDir = makeTempDir("programs");
+  chmodSync(binDir, 0o755);
+  copyFileSync(process.execPath, join(binDir, "node"));
   for (const name of ["kvorum", "kvorumctl"]) {
-    symlinkSync(`/opt/kvorum/bin/${name}`, join(programs, name));
+    symlinkSync(`/opt/kvorum/bin/${name}`, join(binDir, name));
   }
   return {
     root: "/",
     settings: imageSettings(),
-    mounts: { "/opt/kvorum": root, "/usr/local/bin": programs },
+    mounts: { "/opt/kvorum": root, "/usr/local/bin": binDir },
   };
 }
 
@@ -28,7 +28,7 @@ export function machineAsImage(): Image {
  * packages.
  */
 export async function dockerfileImage(): Promise<Image> {
-  const [context, files] = [temporaryFolder("context"), temporaryFolder("image")];
+  const [context, files] = [makeTempDir("context"), makeTempDir("image")];
   const installed = join(context, "image");
   mkdirSync(installed);
   await INSTALLERS["npm -g"](await packTarball(), installed);

@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { waitFor } from "../harness/wait-for.ts";
 import { type Container, ContainerHost, type Image, newVolume } from "./containers.ts";
-import { deployFolder } from "./dockerfile.ts";
+import { deployDir } from "./dockerfile.ts";
 import { applyFsGroup } from "./fs-group.ts";
 
-export const kubernetesFile = join(deployFolder, "kubernetes.yaml");
+export const kubernetesFile = join(deployDir, "kubernetes.yaml");
 
 interface Variable {
   readonly name: string;
@@ -111,11 +111,11 @@ export async function checkKubernetes(image: Image): Promise<void> {
     const others = Array.from({ length: spec.replicas - 1 }, (_, at) => run(at + 1));
     for (const pod of [first, ...others]) await passes("readinessProbe", pod);
     assert.equal(await others[0]!.stop(), 0, others[0]!.log());
-    const back = run(1);
-    await passes("readinessProbe", back);
-    const health = await back.exec(["kvorumctl", "endpoint", "health", "--cluster"]);
+    const restarted = run(1);
+    await passes("readinessProbe", restarted);
+    const health = await restarted.exec(["kvorumctl", "endpoint", "health", "--cluster"]);
     assert.equal(health.code, 0, health.stderr);
   } finally {
-    host.end();
+    host.kill();
   }
 }

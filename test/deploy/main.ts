@@ -7,12 +7,12 @@
  */
 import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { INSTALLERS, packTarball } from "../package/installed.ts";
-import { checkUnit, noSystemd } from "../package/systemd.ts";
+import { checkUnit, systemdUnavailable } from "../package/systemd.ts";
 import { checkCompose, composeFile } from "./compose.ts";
-import { type Image, noContainers } from "./containers.ts";
+import { type Image, containersUnavailable } from "./containers.ts";
 import { checkImage } from "./image.ts";
 import { dockerfileImage } from "./images.ts";
 import { checkKubernetes, kubernetesFile } from "./kubernetes.ts";
@@ -21,30 +21,32 @@ import { checkAlerts, checkDashboard } from "./monitoring.ts";
 interface Part {
   readonly name: string;
   /** Returns why the part cannot run on this host, or undefined if it can. */
-  readonly missing: () => Promise<string | undefined> | string | undefined;
+  readonly skipReason: () => Promise<string | undefined> | string | undefined;
   readonly run: () => Promise<void>;
 }
 
-function noProgram(name: string, debianPackage = name): string | undefined {
-  const folders = (process.env["PATH"] ?? "").split(":");
-  const isThere = folders.some((folder) => {
+function missingBinary(name: string, debianPackage = name): string | undefined {
+  const dirs = (process.env["PATH"] ?? "").split(":");
+  const isInstalled = dirs.some((dir) => {
     try {
-      accessSync(join(folder, name), constants.X_OK);
+      accessSync(join(dir, name), constants.X_OK);
       return true;
     } catch {
       return false;
     }
   });
-  return isThere ? undefined : `needs ${name} (Debian package ${debianPackage})`;
+  return isInstalled ? undefined : `needs ${name} (Debian package ${debianPackage})`;
 }
 
-const noDebian = async (): Promise<string | undefined> =>
-  (await noContainers()) ?? noProgram("apt-get", "apt") ?? noProgram("debootstrap");
+const imageBuildUnavailable = async (): Promise<string | undefined> =>
+  (await containersUnavailable()) ??
+  missingBinary("apt-get", "apt") ??
+  missingBinary("debootstrap");
 
 let image: Promise<Image> | undefined;
 const builtImage = (): Promise<Image> => (image ??= dockerfileImage());
 
-async function succeed(program: string, args: readonly string[], env = {}): Promise<void> {
+async function mustRun(program: string, args: readonly string[], env = {}): Promise<void> {
   const options = { env: { ...process.env, ...env }, timeoutMs: 300_000 };
   const { code, stdout, stderr } = await runCommand(program, args, options);
   if (code !== 0) throw new Error(`${program} ${args.join(" ")}:\n${stdout}${stderr}`);
@@ -54,41 +56,57 @@ async function succeed(program: string, args: readonly string[], env = {}): Prom
 const KUBERNETES_SCHEMAS = "kubernetes-validate==1.37.0";
 
 async function checkKubernetesSchema(): Promise<void> {
-  const folder = temporaryFolder("schemas");
-  const install = ["-m", "pip", "install", "--quiet", "--target", folder, KUBERNETES_SCHEMAS];
-  await succeed("python3", install);
+  const dir = makeTempDir("schemas");
+  const install = ["-m", "pip", "install", "--quiet", "--target", dir, KUBERNETES_SCHEMAS];
+  await mustRun("python3", install);
   const validate = ["-m", "kubernetes_validate", "--strict", kubernetesFile];
-  await succeed("python3", validate, { PYTHONPATH: folder });
+  await mustRun("python3", validate, { PYTHONPATH: dir });
 }
 
 const PARTS: readonly Part[] = [
   {
     name: "systemd",
-    missing: noSystemd,
+    skipReason: systemdUnavailable,
     run: async () => {
-      const folder = temporaryFolder("installed");
-      await INSTALLERS.npm(await packTarball(), folder);
-      await checkUnit(folder);
+      const dir = makeTempDir("installed");
+      await INSTALLERS.npm(await packTarball(), dir);
+      await checkUnit(dir);
     },
   },
-  { name: "image", missing: noDebian, run: async () => checkImage(await builtImage()) },
-  { name: "compose", missing: noDebian, run: async () => checkCompose(await builtImage()) },
+  {
+    name: "image",
+    skipReason: imageBuildUnavailable,
+    run: async () => checkImage(await builtImage()),
+  },
+  {
+    name: "compose",
+    skipReason: imageBuildUnavailable,
+    run: async () => checkCompose(await builtImage()),
+  },
   {
     name: "compose schema",
-    missing: () => noProgram("docker-compose"),
-    run: () => succeed("docker-compose", ["--file", composeFile, "config", "--quiet"]),
+    skipReason: () => missingBinary("docker-compose"),
+    run: () => mustRun("docker-compose", ["--file", composeFile, "config", "--quiet"]),
   },
-  { name: "kubernetes", missing: noDebian, run: async () => checkKubernetes(await builtImage()) },
-  { name: "kubernetes schema", missing: () => noProgram("python3"), run: checkKubernetesSchema },
-  { name: "alerts", missing: () => noProgram("promtool", "prometheus"), run: checkAlerts },
-  { name: "dashboard", missing: () => noProgram("prometheus"), run: checkDashboard },
+  {
+    name: "kubernetes",
+    skipReason: imageBuildUnavailable,
+    run: async () => checkKubernetes(await builtImage()),
+  },
+  {
+    name: "kubernetes schema",
+    skipReason: () => missingBinary("python3"),
+    run: checkKubernetesSchema,
+  },
+  { name: "alerts", skipReason: () => missingBinary("promtool", "prometheus"), run: checkAlerts },
+  { name: "dashboard", skipReason: () => missingBinary("prometheus"), run: checkDashboard },
 ];
 
-const wanted = process.argv.slice(2);
+const filters = process.argv.slice(2);
 const counts = { passed: 0, failed: 0, skipped: 0 };
-for (const { name, missing, run } of PARTS) {
-  if (wanted.length > 0 && !wanted.some((part) => name.includes(part))) continue;
-  const reason = await missing();
+for (const { name, skipReason, run } of PARTS) {
+  if (filters.length > 0 && !filters.some((part) => name.includes(part))) continue;
+  const reason = await skipReason();
   if (reason !== undefined) {
     counts.skipped += 1;
     console.log(`skipped ${name}: ${reason}`);

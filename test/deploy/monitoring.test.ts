@@ -5,21 +5,21 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { alertRules, dashboardQueries, OCCASIONAL_METRICS } from "./monitoring.ts";
+import { alertRules, dashboardQueries, CONDITIONAL_METRICS } from "./monitoring.ts";
 
 const withoutSelectors = (expr: string): string => expr.replaceAll(/\{[^}]*\}/g, "");
 
 test("members export every metric that the alerts and dashboard use", async () => {
   const exprs = [...alertRules(), ...dashboardQueries()].map(({ expr }) => withoutSelectors(expr));
-  const asked = new Set(exprs.flatMap((expr) => expr.match(/\b[a-z]+(?:_[a-z]+){2,}\b/g) ?? []));
-  for (const metric of OCCASIONAL_METRICS) asked.delete(metric);
-  assert.ok(asked.size > 30, `${asked.size} metrics`);
+  const queried = new Set(exprs.flatMap((expr) => expr.match(/\b[a-z]+(?:_[a-z]+){2,}\b/g) ?? []));
+  for (const metric of CONDITIONAL_METRICS) queried.delete(metric);
+  assert.ok(queried.size > 30, `${queried.size} metrics`);
   const cluster = await Cluster.start({ size: 3 });
   try {
     await waitFor(async () => {
       const text = await (await fetch(`${cluster.member(0).clientUrl}/metrics`)).text();
       const served = new Set(text.match(/^\w+/gm));
-      const missing = [...asked].filter((name) => !served.has(name));
+      const missing = [...queried].filter((name) => !served.has(name));
       if (missing.length > 0) throw new Error(`not served: ${missing.join(", ")}`);
       return true;
     }, "all metrics");

@@ -4,12 +4,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { parse } from "yaml";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { runCommand, start } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { deployFolder } from "./dockerfile.ts";
+import { deployDir } from "./dockerfile.ts";
 
 export interface AlertRule {
   readonly alert: string;
@@ -21,7 +21,7 @@ interface Panel {
   readonly targets?: readonly { readonly expr: string }[];
 }
 
-export const rulesFile = join(deployFolder, "prometheus-rules.yml");
+export const rulesFile = join(deployDir, "prometheus-rules.yml");
 
 export function alertRules(): AlertRule[] {
   const file = parse(readFileSync(rulesFile, "utf8")) as { groups: { rules: AlertRule[] }[] };
@@ -30,7 +30,7 @@ export function alertRules(): AlertRule[] {
 
 /** The queries of all panels, each with the panel's title. */
 export function dashboardQueries(): { title: string; expr: string }[] {
-  const text = readFileSync(join(deployFolder, "grafana-dashboard.json"), "utf8");
+  const text = readFileSync(join(deployDir, "grafana-dashboard.json"), "utf8");
   const { panels } = JSON.parse(text) as { panels: Panel[] };
   return panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ title, expr })));
 }
@@ -47,7 +47,7 @@ export async function checkAlerts(): Promise<void> {
 }
 
 /** These metrics exist only while an alarm is active, or with TLS. */
-export const OCCASIONAL_METRICS = [
+export const CONDITIONAL_METRICS = [
   "etcd_debugging_server_alarms",
   "kvorum_certificate_days_left",
 ] as const;
@@ -58,12 +58,12 @@ const RATE_INTERVAL = "10s";
 /** Checks that every dashboard query and every alert's metrics return data. */
 export async function checkDashboard(): Promise<void> {
   const cluster = await Cluster.start({ size: 3 });
-  const isOver = new AbortController();
-  const load = putAndGet(cluster, isOver.signal);
+  const abortController = new AbortController();
+  const load = putAndGet(cluster, abortController.signal);
   try {
     const url = await startPrometheus(cluster);
     const rules = alertRules().filter(({ expr }) =>
-      OCCASIONAL_METRICS.every((metric) => !expr.startsWith(metric)),
+      CONDITIONAL_METRICS.every((metric) => !expr.startsWith(metric)),
     );
     const queries = [
       ...dashboardQueries(),
@@ -91,7 +91,7 @@ export async function checkDashboard(): Promise<void> {
       throw new Error(`${String(error)}\n${empty.join("\n")}`);
     });
   } finally {
-    isOver.abort();
+    abortController.abort();
     await load;
     await cluster.dispose();
   }
@@ -112,7 +112,7 @@ async function putAndGet(cluster: Cluster, signal: AbortSignal): Promise<void> {
 
 /** Starts Prometheus and resolves to its URL. It is killed when this process exits. */
 async function startPrometheus(cluster: Cluster): Promise<string> {
-  const folder = temporaryFolder("prometheus");
+  const dir = makeTempDir("prometheus");
   const config = {
     global: { scrape_interval: `${SCRAPE_SECONDS}s`, evaluation_interval: "1s" },
     rule_files: [rulesFile],
@@ -123,25 +123,25 @@ async function startPrometheus(cluster: Cluster): Promise<string> {
       },
     ],
   };
-  const file = join(folder, "prometheus.yml");
+  const file = join(dir, "prometheus.yml");
   writeFileSync(file, JSON.stringify(config));
   const [port = 0] = await freePorts(1);
   const listen = `--web.listen-address=127.0.0.1:${port}`;
-  start("prometheus", [`--config.file=${file}`, `--storage.tsdb.path=${folder}/data`, listen]);
+  start("prometheus", [`--config.file=${file}`, `--storage.tsdb.path=${dir}/data`, listen]);
   const url = `http://127.0.0.1:${port}`;
   await waitFor(async () => (await fetch(`${url}/-/ready`)).ok, "Prometheus to be ready");
   return url;
 }
 
-interface Answer {
+interface QueryResponse {
   readonly status: string;
   readonly error?: string;
   readonly data?: { readonly result: readonly { readonly value: readonly [number, string] }[] };
 }
 
 async function hasData(url: string, query: string): Promise<boolean> {
-  const answer = await fetch(`${url}/api/v1/query?query=${encodeURIComponent(query)}`);
-  const { status, error, data } = (await answer.json()) as Answer;
+  const response = await fetch(`${url}/api/v1/query?query=${encodeURIComponent(query)}`);
+  const { status, error, data } = (await response.json()) as QueryResponse;
   assert.equal(status, "success", `${query}: ${error}`);
   return data!.result.some(({ value }) => Number.isFinite(Number(value[1])));
 }

@@ -22,7 +22,7 @@ export interface NotifySocket {
 }
 
 /** Returns why the socket cannot be opened on this host, or false if it can. */
-export async function noNotifySocket(): Promise<string | false> {
+export async function notifySocketUnavailable(): Promise<string | false> {
   const python = await runCommand("python3", ["--version"]).catch(() => undefined);
   return (process.platform !== "linux" || python?.code !== 0) && "needs python3 on Linux";
 }

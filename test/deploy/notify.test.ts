@@ -3,15 +3,15 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { findServiceManager } from "../../packages/server/src/env/service-manager.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
-import { noNotifySocket, openNotifySocket } from "./notify-socket.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { notifySocketUnavailable, openNotifySocket } from "./notify-socket.ts";
 
 const NAMES = {
-  "a path": () => join(temporaryFolder("notify"), "socket"),
+  "a path": () => join(makeTempDir("notify"), "socket"),
   "an abstract name": () => `@kvorum/${randomUUID()}`,
 };
 
-describe("NOTIFY_SOCKET", { skip: await noNotifySocket() }, () => {
+describe("NOTIFY_SOCKET", { skip: await notifySocketUnavailable() }, () => {
   for (const [kind, newName] of Object.entries(NAMES)) {
     test(`with ${kind} gets READY=1 from this process, even if its queue was full`, async (t) => {
       const name = newName();

@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
-import { noOwnNetwork, runInOwnNetwork } from "../harness/own-network.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { netnsUnavailable, runInNetns } from "../harness/own-network.ts";
 
 test("a peer certificate is checked against every PTR name of the address", {
-  skip: await noOwnNetwork(),
+  skip: await netnsUnavailable(),
 }, async () => {
   const accepted = ["*.clients.test", "*.peers.test", "*.metrics.test", "m1.peers.test"];
   const rejected = ["*.other.test", "*.eers.test", "m2.peers.test", "*.m1.peers.test"];
-  const resolvConf = join(temporaryFolder("dns"), "resolv.conf");
+  const resolvConf = join(makeTempDir("dns"), "resolv.conf");
   const script = `
     set -f
     echo "nameserver 127.0.0.1" >"${resolvConf}"
     mount --bind "${resolvConf}" /etc/resolv.conf
     "${process.execPath}" --conditions=source --import tsx ptr-probe/main.ts ${[...accepted, ...rejected].join(" ")}
   `;
-  const { code, stdout, stderr } = await runInOwnNetwork(script, { cwd: import.meta.dirname });
+  const { code, stdout, stderr } = await runInNetns(script, { cwd: import.meta.dirname });
   assert.equal(code, 0, stderr);
   assert.deepEqual(stdout.trim().split("\n"), accepted);
 });

@@ -8,14 +8,14 @@ import { after, before, describe, test, type TestContext } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
-import { noOwnNetwork } from "../harness/own-network.ts";
+import { netnsUnavailable } from "../harness/own-network.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type NotifySocket, openNotifySocket } from "./notify-socket.ts";
-import { noSeccomp, underUnitFilter } from "./seccomp.ts";
+import { seccompUnavailable, underUnitFilter } from "./seccomp.ts";
 import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
 
-const skip = await noSeccomp();
+const skip = await seccompUnavailable();
 const DENIED = /EPERM|EAFNOSUPPORT|operation not permitted/i;
 
 describe("three members with mTLS and auth under the unit's filter", { skip }, () => {
@@ -73,7 +73,7 @@ describe("three members with mTLS and auth under the unit's filter", { skip }, (
   });
 
   test("a backup runs at low priority", async () => {
-    await ctl.out("snapshot", "save", join(cluster.folder, "backup.db"));
+    await ctl.out("snapshot", "save", join(cluster.dir, "backup.db"));
     const threads = readdirSync(`/proc/${cluster.member(0).pid}/task`);
     assert.ok(threads.some((thread) => getPriority(Number(thread)) > 0));
   });
@@ -97,7 +97,7 @@ async function exerciseSingleMember(t: TestContext, sandbox: readonly string[]):
   const cluster = await Cluster.create({ size: 1, command: [...sandbox, ...launcher("kvorum")] });
   t.after(() => cluster.dispose());
   const member = cluster.member(0);
-  const logFile = join(cluster.folder, "member.log");
+  const logFile = join(cluster.dir, "member.log");
   writeFileSync(logFile, Buffer.alloc(1024 * 1024, "\n"));
   const peerUrl = `https://127.0.0.1:${member.peerPort}`;
   Object.assign(member.flags, {
@@ -113,7 +113,7 @@ async function exerciseSingleMember(t: TestContext, sandbox: readonly string[]):
   });
   await member.start();
   await waitFor(
-    () => readdirSync(cluster.folder).some((name) => name.endsWith(".gz")),
+    () => readdirSync(cluster.dir).some((name) => name.endsWith(".gz")),
     "a compressed log",
   );
   const request = async (path: string, body?: object): Promise<string> => {
@@ -147,7 +147,7 @@ async function exerciseSingleMember(t: TestContext, sandbox: readonly string[]):
   assert.match(await request("/metrics"), /^process_resident_memory_bytes [1-9]/m);
 
   const ctl = kvorumctl(member.endpoint);
-  const backup = join(cluster.folder, "backup.db");
+  const backup = join(cluster.dir, "backup.db");
   await ctl.out("snapshot", "save", backup, "--dial-timeout=25s");
   assert.equal((await member.stop()).signal, "SIGTERM", member.logTail());
   member.wipe();
@@ -173,7 +173,7 @@ test("a single member's features work under the unit's filter", { skip }, async 
 });
 
 test("the same features work without optional system calls, /proc and /sys", {
-  skip: skip || (await noOwnNetwork()),
+  skip: skip || (await netnsUnavailable()),
 }, async (t) => {
   const optional = [
     "setpriority",
@@ -197,8 +197,8 @@ test("the same features work without optional system calls, /proc and /sys", {
   ];
   const member = await exerciseSingleMember(t, sandbox);
   await member.waitForLog("cannot measure free disk space");
-  const complaints = member.log.filter(
+  const warnings = member.log.filter(
     (line) => DENIED.test(line) && !line.includes("cannot measure"),
   );
-  assert.deepEqual(complaints, []);
+  assert.deepEqual(warnings, []);
 });

@@ -5,11 +5,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../harness/run-command.ts";
-import { deployFolder } from "./dockerfile.ts";
+import { deployDir } from "./dockerfile.ts";
 
 /** The values of all assignments of a setting, in order. */
 function unitSetting(name: string): string[] {
-  const unit = readFileSync(join(deployFolder, "kvorum.service"), "utf8");
+  const unit = readFileSync(join(deployDir, "kvorum.service"), "utf8");
   return unit.match(new RegExp(`(?<=^${name}=).*`, "gm")) ?? [];
 }
 
@@ -52,7 +52,7 @@ assert lib.seccomp_load(ctypes.c_void_p(lib.seccomp_init(0x7FFF0000))) == 0
 `;
 
 /** Returns why the filter cannot be applied on this host, or false if it can. */
-export async function noSeccomp(): Promise<string | false> {
+export async function seccompUnavailable(): Promise<string | false> {
   const succeeds = (program: string, ...args: string[]): Promise<boolean> =>
     runCommand(program, args).then(
       ({ code }) => code === 0,

@@ -5,23 +5,23 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { expectOutput, healthy } from "./compose.ts";
-import { ContainerHost, newVolume, noContainers } from "./containers.ts";
+import { expectOutput, waitUntilHealthy } from "./compose.ts";
+import { ContainerHost, newVolume, containersUnavailable } from "./containers.ts";
 import { applyFsGroup } from "./fs-group.ts";
-import { machineAsImage } from "./images.ts";
+import { hostAsImage } from "./images.ts";
 import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
 
 test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) => {
   const { cluster, ctl, secrets } = await createSecureCluster({ size: 1 });
   t.after(() => cluster.dispose());
   const first = cluster.member(0);
-  first.flags["wal-dir"] = join(cluster.folder, "wal");
+  first.flags["wal-dir"] = join(cluster.dir, "wal");
   await first.start();
   await ctl.out("put", "key", "value");
   const invited = await joinByInvitation(cluster, ctl);
   await cluster.dispose();
 
-  for (const folder of [cluster.folder, secrets]) applyFsGroup(folder, process.getgid!());
+  for (const dir of [cluster.dir, secrets]) applyFsGroup(dir, process.getgid!());
   assert.equal((await runCommand("chmod", ["-R", "755", invited.dataDir])).code, 0);
   await cluster.startAll();
   assert.equal(await ctl.out("get", "key"), "key\nvalue\n");
@@ -36,11 +36,11 @@ test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) 
 });
 
 test("a pod running as another user in the same group can serve and rescue the data", {
-  skip: (await noContainers()) ?? false,
+  skip: (await containersUnavailable()) ?? false,
 }, async (t) => {
-  const image = machineAsImage();
+  const image = hostAsImage();
   const host = await ContainerHost.start(image);
-  t.after(() => host.end());
+  t.after(() => host.kill());
   const volume = newVolume("0:0");
   const volumes = { "/var/lib/kvorum": volume };
   for (const [user, previous] of [
@@ -49,7 +49,7 @@ test("a pod running as another user in the same group can serve and rescue the d
   ] as const) {
     applyFsGroup(volume, 2379);
     const pod = host.run({ name: "kvorum", user, volumes });
-    await healthy(pod, image);
+    await waitUntilHealthy(pod, image);
     await expectOutput(pod, ["kvorumctl", "put", "--prev-kv", "user", user], `OK\n${previous}`);
     assert.equal(await pod.stop(), 0, pod.log());
   }

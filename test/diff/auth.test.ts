@@ -6,7 +6,7 @@ import { describe as script } from "./differential.ts";
 import { call } from "./generate/kv.ts";
 import { pathOf } from "./methods.ts";
 import type { CallStep, Request, Step } from "./programme.ts";
-import { runProgramme } from "./run-programme.ts";
+import { runSequence } from "./run-programme.ts";
 import type { Fields } from "./value.ts";
 
 const OPTIONS = { left: "etcd", right: "kvorum" } as const;
@@ -22,7 +22,7 @@ const ANN = { token: "<token 1>" };
  * Creates the users root and ann, enables auth, and authenticates both. Ann can read [a, c), write [b, d),
  * and read and write x.
  */
-const signedIn: readonly Step[] = [
+const authSetup: readonly Step[] = [
   call("UserAdd", { name: "root", password: "r" }),
   call("UserAdd", { name: "ann", password: "a" }),
   call("RoleAdd", { name: "some" }),
@@ -50,9 +50,9 @@ function by(metadata: Record<string, string>, name: string, request: Request = {
 }
 
 async function compare(steps: readonly Step[]): Promise<void> {
-  const programme = { seed: 0, flags: { "bcrypt-cost": "4" }, steps };
-  const { difference } = await runProgramme(programme, OPTIONS);
-  assert.equal(difference && script(programme, difference, OPTIONS), undefined);
+  const sequence = { seed: 0, flags: { "bcrypt-cost": "4" }, steps };
+  const { difference } = await runSequence(sequence, OPTIONS);
+  assert.equal(difference && script(sequence, difference, OPTIONS), undefined);
 }
 
 /** Returns requests for each key, and for ranges that cross the boundaries of the granted ranges. */
@@ -156,7 +156,7 @@ describe("users and roles", { skip: tools.skip }, () => {
   test("authentication and token lifetime", () =>
     compare([
       call("UserAdd", { name: "certificate", options: { no_password: true } }),
-      ...signedIn,
+      ...authSetup,
       call("AuthEnable", {}),
       call("Authenticate", { name: "ann", password: "wrong" }),
       call("Authenticate", { name: "nobody", password: "a" }),
@@ -224,7 +224,7 @@ describe("users and roles", { skip: tools.skip }, () => {
     ];
     const except = (names: string[]) => calls.filter(([name]) => !names.includes(name));
     return compare([
-      ...signedIn,
+      ...authSetup,
       ...calls.map(([name, request]) => call(name, request)),
       ...calls.map(([name, request]) => by(ANN, name, request)),
       ...except(["AuthDisable", "UserGrantRole"]).map(([name, request]) => by(ROOT, name, request)),
@@ -233,7 +233,7 @@ describe("users and roles", { skip: tools.skip }, () => {
 
   test("read and write permissions on keys", () =>
     compare([
-      ...signedIn,
+      ...authSetup,
       ...keyRequests().map(([name, request]) => by(ANN, name, request)),
       ...["a", "b", "c", "x", "y"].flatMap((key) => [
         by(ANN, "Put", { key }),
@@ -246,7 +246,7 @@ describe("users and roles", { skip: tools.skip }, () => {
 
   test("a transaction requires the permissions of all its operations", () =>
     compare([
-      ...signedIn,
+      ...authSetup,
       by(ANN, "Txn", {}),
       by(ANN, "Txn", { compare: [equal("a")] }),
       by(ANN, "Txn", { compare: [equal("z")] }),
@@ -266,7 +266,7 @@ describe("users and roles", { skip: tools.skip }, () => {
 
   test("a lease requires write permission on all its keys", () =>
     compare([
-      ...signedIn,
+      ...authSetup,
       ...[1, 2, 3, 77].flatMap((ID) => [
         by(ANN, "LeaseTimeToLive", { ID }),
         by(ANN, "LeaseTimeToLive", { ID, keys: true }),
@@ -287,7 +287,7 @@ describe("users and roles", { skip: tools.skip }, () => {
 
   test("watchers see only keys that their client may read", () =>
     compare([
-      ...signedIn,
+      ...authSetup,
       { do: "open", stream: "w0", path: pathOf("Watch"), metadata: ROOT },
       { do: "send", stream: "w0", request: { create_request: { key: "\0", range_end: "\0" } } },
       { do: "open", stream: "w1", path: pathOf("Watch"), metadata: ANN },
@@ -310,7 +310,7 @@ describe("users and roles", { skip: tools.skip }, () => {
 
   test("a watcher without a key starts at the smallest key, if its client may read it", () =>
     compare([
-      ...signedIn,
+      ...authSetup,
       by(ROOT, "RoleGrantPermission", {
         name: "some",
         perm: { permType: READ, key: "\0", range_end: "\0" },
@@ -323,7 +323,7 @@ describe("users and roles", { skip: tools.skip }, () => {
 
   test("locks and elections use the caller's permissions", () =>
     compare([
-      ...signedIn,
+      ...authSetup,
       by(ANN, "Lock", { name: "a", lease: 3 }),
       by(ANN, "Lock", { name: "z", lease: 3 }),
       by(ANN, "Campaign", { name: "b", lease: 3, value: "v" }),

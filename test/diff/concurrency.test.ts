@@ -9,7 +9,7 @@ import { describe as script } from "./differential.ts";
 import { call } from "./generate/kv.ts";
 import { pathOf } from "./methods.ts";
 import type { Step } from "./programme.ts";
-import { runProgramme } from "./run-programme.ts";
+import { runSequence } from "./run-programme.ts";
 import type { Fields, Value } from "./value.ts";
 
 const OPTIONS = { left: "etcd", right: "kvorum" } as const;
@@ -19,7 +19,7 @@ const FIRST = 0xa1;
 const SECOND = 0xb2;
 const THIRD = -0xc3;
 
-const beginning: readonly Step[] = [
+const setup: readonly Step[] = [
   { do: "open", stream: "w0", path: pathOf("Watch") },
   { do: "send", stream: "w0", request: { create_request: { key: "\0", range_end: "\0" } } },
   ...[FIRST, SECOND, THIRD].map((ID) => call("LeaseGrant", { ID, TTL: 5_000 })),
@@ -37,9 +37,9 @@ const untilEnded = (stream: string): Step => ({ do: "untilEnded", stream });
 const together = (...steps: ReturnType<typeof call>[]): Step => ({ do: "together", steps });
 
 async function compare(...steps: readonly Step[]): Promise<void> {
-  const programme = { seed: 0, flags: {}, steps: [...beginning, ...steps] };
-  const { difference } = await runProgramme(programme, OPTIONS);
-  assert.equal(difference && script(programme, difference, OPTIONS), undefined);
+  const sequence = { seed: 0, flags: {}, steps: [...setup, ...steps] };
+  const { difference } = await runSequence(sequence, OPTIONS);
+  assert.equal(difference && script(sequence, difference, OPTIONS), undefined);
 }
 
 describe("the Lock and Election services", { skip: tools.skip }, () => {

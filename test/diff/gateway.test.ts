@@ -10,7 +10,7 @@ const { skip } = await goTools("etcd");
 const b64 = (text: string): string => Buffer.from(text).toString("base64");
 const LEASE = "7001";
 
-interface Answer {
+interface HttpResult {
   readonly status: number;
   readonly type: string | null;
   readonly body: unknown;
@@ -36,7 +36,7 @@ async function ask(
   path: string,
   body: string,
   headers: Record<string, string> = {},
-): Promise<Answer> {
+): Promise<HttpResult> {
   const method = headers["method"] ?? "POST";
   const init = { method, headers, ...(method === "POST" ? { body } : {}) };
   const response = await fetch(`${members[0]!.clientUrl}${path}`, init);
@@ -127,7 +127,7 @@ const REQUESTS: [path: string, body: string | object, headers?: Record<string, s
 ];
 
 /** A second message, which etcd ignores, and a comparison that etcd would silently change. */
-const REFUSED: [path: string, body: string, reason: RegExp][] = [
+const REJECTED: [path: string, body: string, reason: RegExp][] = [
   ["/v3/kv/put", '{"key":"YQ=="} {"key":"Yg=="}', /accepts one message/],
   ["/v3/kv/put", '{"key":"YQ=="}, "value":"Yg=="', /accepts one message/],
   ["/v3/kv/txn", '{"compare":[{"key":"YQ==","result":"GREATR"}]}', /enum field result: "GREATR"/],
@@ -158,10 +158,10 @@ describe("the gateway", { skip }, () => {
   test("requests that etcd would partially execute are rejected", async () => {
     const [, ours] = clusters as [Cluster, Cluster];
     const before = await ask(ours, "/v3/kv/range", text({ key: "AA==", range_end: "AA==" }));
-    for (const [path, body, reason] of REFUSED) {
-      const answer = await ask(ours, path, body);
-      assert.equal(answer.status, 400, body);
-      assert.match((answer.body as { message: string }[])[0]!.message, reason);
+    for (const [path, body, reason] of REJECTED) {
+      const reply = await ask(ours, path, body);
+      assert.equal(reply.status, 400, body);
+      assert.match((reply.body as { message: string }[])[0]!.message, reason);
     }
     const after = await ask(ours, "/v3/kv/range", text({ key: "AA==", range_end: "AA==" }));
     assert.deepEqual(after, before);

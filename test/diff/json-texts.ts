@@ -3,7 +3,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { type JsonCall, jsonCall } from "./generate/json-text.ts";
 import { Random } from "./random.ts";
 
-interface Answer {
+interface HttpResult {
   readonly status: number;
   readonly text: string;
 }
@@ -16,17 +16,17 @@ export interface JsonDifference {
 }
 
 /** Kvorum's error messages for the JSON requests that docs/compatibility.md lists as differences. */
-const REFUSED_HERE: readonly RegExp[] = [
+const REJECTED_BY_KVORUM: readonly RegExp[] = [
   /the method accepts one message|after top-level value/,
   /invalid value for enum field (result|target): \\"/,
   // The number is followed by other text.
   /invalid value for u?int(32|64) field \w+: \\"-?\d[\d.eE+-]*[^\w.+\\-]/,
 ];
 /** Errors for input that ends mid-character. The two servers differ in how much of it they consume. */
-const HALF_CHARACTER = /invalid escape code|proto: unexpected EOF/;
+const TRUNCATED_CHARACTER = /invalid escape code|proto: unexpected EOF/;
 const ALL = JSON.stringify({ key: "AA==", range_end: "AA==" });
 
-async function ask(cluster: Cluster, path: string, body: string | Buffer): Promise<Answer> {
+async function post(cluster: Cluster, path: string, body: string | Buffer): Promise<HttpResult> {
   const init = { method: "POST", body: typeof body === "string" ? body : new Uint8Array(body) };
   const response = await fetch(cluster.member(0).clientUrl + path, init);
   const text = (await response.text())
@@ -37,7 +37,7 @@ async function ask(cluster: Cluster, path: string, body: string | Buffer): Promi
   return { status: response.status, text };
 }
 
-function shown({ status, text }: Answer): string {
+function formatResult({ status, text }: HttpResult): string {
   try {
     return `${status} ${JSON.stringify(JSON.parse(text))}`;
   } catch {
@@ -45,43 +45,46 @@ function shown({ status, text }: Answer): string {
   }
 }
 
-function isKnown(theirs: Answer, ours: Answer): boolean {
+function isKnown(theirs: HttpResult, ours: HttpResult): boolean {
   if (ours.status !== 400) return false;
-  if (HALF_CHARACTER.test(theirs.text) && HALF_CHARACTER.test(ours.text)) return true;
-  return REFUSED_HERE.some((text) => text.test(ours.text));
+  if (TRUNCATED_CHARACTER.test(theirs.text) && TRUNCATED_CHARACTER.test(ours.text)) return true;
+  return REJECTED_BY_KVORUM.some((text) => text.test(ours.text));
 }
 
 async function revisionOf(cluster: Cluster): Promise<number> {
-  const { text } = await ask(cluster, "/v3/kv/range", ALL);
+  const { text } = await post(cluster, "/v3/kv/range", ALL);
   return Number(/"revision":\s?"(\d+)"/.exec(text)?.[1]);
 }
 
 /** Deletes all keys on both servers and brings them to the same revision. */
-async function levelled(clusters: readonly Cluster[]): Promise<void> {
-  await Promise.all(clusters.map((one) => ask(one, "/v3/kv/deleterange", ALL)));
+async function resetToSameRevision(clusters: readonly Cluster[]): Promise<void> {
+  await Promise.all(clusters.map((one) => post(one, "/v3/kv/deleterange", ALL)));
   const revisions = await Promise.all(clusters.map(revisionOf));
   const highest = Math.max(...revisions) + 2;
   for (const [index, cluster] of clusters.entries()) {
     for (let at = revisions[index]!; at < highest - 1; at++) {
-      await ask(cluster, "/v3/kv/put", JSON.stringify({ key: "YQ==" }));
+      await post(cluster, "/v3/kv/put", JSON.stringify({ key: "YQ==" }));
     }
-    await ask(cluster, "/v3/kv/deleterange", ALL);
+    await post(cluster, "/v3/kv/deleterange", ALL);
   }
 }
 
 async function compare(clusters: readonly Cluster[], { path, body }: JsonCall) {
-  const both = (at: string, what: string | Buffer): Promise<Answer[]> =>
-    Promise.all(clusters.map((one) => ask(one, at, what)));
-  const [theirs, ours] = (await both(path, body)) as [Answer, Answer];
-  const [etcd, kvorum] = [shown(theirs), shown(ours)];
+  const both = (at: string, payload: string | Buffer): Promise<HttpResult[]> =>
+    Promise.all(clusters.map((one) => post(one, at, payload)));
+  const [theirs, ours] = (await both(path, body)) as [HttpResult, HttpResult];
+  const [etcd, kvorum] = [formatResult(theirs), formatResult(ours)];
   if (etcd !== kvorum) {
-    await levelled(clusters);
+    await resetToSameRevision(clusters);
     return isKnown(theirs, ours) ? undefined : { path, body: body.toString(), etcd, kvorum };
   }
   if (ours.status !== 200 || path === "/v3/kv/range") return undefined;
-  const [stored, storedHere] = (await both("/v3/kv/range", ALL)).map(shown) as [string, string];
-  if (stored === storedHere) return undefined;
-  return { path, body: body.toString(), etcd: stored, kvorum: storedHere };
+  const [stored, storedInKvorum] = (await both("/v3/kv/range", ALL)).map(formatResult) as [
+    string,
+    string,
+  ];
+  if (stored === storedInKvorum) return undefined;
+  return { path, body: body.toString(), etcd: stored, kvorum: storedInKvorum };
 }
 
 /** Sends `calls` JSON bodies. Resolves to those that the servers handled differently. */

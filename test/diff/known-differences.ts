@@ -9,20 +9,20 @@ import type { Tree } from "./wire-tree.ts";
 type Message = { readonly [name: string]: Tree };
 
 /** A mismatch with its context. Left is etcd, right is Kvorum. */
-export interface Sighting extends Mismatch {
+export interface MismatchContext extends Mismatch {
   readonly step: Step;
   /** The complete responses that contain the mismatch. */
-  readonly answers: { readonly left: Tree; readonly right: Tree };
+  readonly results: { readonly left: Tree; readonly right: Tree };
 }
 
 export interface KnownDifference {
   readonly name: string;
   readonly reason: string;
-  readonly matches: (sighting: Sighting) => boolean;
+  readonly matches: (context: MismatchContext) => boolean;
 }
 
-const codes = ({ answers }: Sighting): readonly (Tree | undefined)[] =>
-  [answers.left, answers.right].map((one) => (one as Message)["code"]);
+const codes = ({ results }: MismatchContext): readonly (Tree | undefined)[] =>
+  [results.left, results.right].map((one) => (one as Message)["code"]);
 
 const startsWith = (tree: Tree | undefined, text: string): boolean =>
   typeof tree === "string" && tree.startsWith(text);
@@ -33,14 +33,14 @@ const UNIMPLEMENTED = 12;
 export const CONNECTION_LOST = "connection lost";
 
 /** Returns the final status codes of both calls or both streams. */
-function endCodes(sighting: Sighting): readonly (Tree | undefined)[] {
-  if (sighting.path === "text") return codes(sighting);
-  const log = /^(\w+, end)\[0\]\.text$/.exec(sighting.path)?.[1] ?? "";
-  const { left, right } = sighting.answers;
+function endCodes(context: MismatchContext): readonly (Tree | undefined)[] {
+  if (context.path === "text") return codes(context);
+  const log = /^(\w+, end)\[0\]\.text$/.exec(context.path)?.[1] ?? "";
+  const { left, right } = context.results;
   return [left, right].map((one) => (listAt(one, log)?.[0] as Message | undefined)?.["code"]);
 }
 
-const calls = ({ step }: Sighting, service: RegExp): boolean =>
+const isCallTo = ({ step }: MismatchContext, service: RegExp): boolean =>
   step.do === "call" && service.test(step.path);
 
 /** Returns the list at `path`, or undefined if the value there is not a list. */
@@ -57,7 +57,7 @@ type KeyValues = readonly Message[];
 const SORT_TARGETS = ["version", "create_revision", "mod_revision", "value"];
 
 /** Reports whether both lists have the same order with respect to the request's sort field. */
-function isSameButForTies(left: KeyValues, right: KeyValues, request: string): boolean {
+function isSameExceptForTies(left: KeyValues, right: KeyValues, request: string): boolean {
   if (left.length !== right.length) return false;
   return SORT_TARGETS.some((field, i) => {
     if (!request.includes(`"sort_target":${i + 1}`)) return false;
@@ -68,15 +68,15 @@ function isSameButForTies(left: KeyValues, right: KeyValues, request: string): b
   });
 }
 
-function isTieOfSort(sighting: Sighting): boolean {
-  const list = /^(.*\bkvs)\[\d+\]\.\w+$/.exec(sighting.path)?.[1];
+function isSortTie(context: MismatchContext): boolean {
+  const list = /^(.*\bkvs)\[\d+\]\.\w+$/.exec(context.path)?.[1];
   if (list === undefined) return false;
-  const left = listAt(sighting.answers.left, list) as KeyValues | undefined;
-  const right = listAt(sighting.answers.right, list) as KeyValues | undefined;
+  const left = listAt(context.results.left, list) as KeyValues | undefined;
+  const right = listAt(context.results.right, list) as KeyValues | undefined;
   return (
     left !== undefined &&
     right !== undefined &&
-    isSameButForTies(left, right, JSON.stringify(sighting.step))
+    isSameExceptForTies(left, right, JSON.stringify(context.step))
   );
 }
 
@@ -86,14 +86,14 @@ function isCancel(log: Tree | undefined): boolean {
   return more.length === 0 && only?.["canceled"] === true && !("events" in only);
 }
 
-function isIdRefusal(log: Tree | undefined): boolean {
+function isIdRejection(log: Tree | undefined): boolean {
   const [only, ...more] = (Array.isArray(log) ? log : []) as KeyValues;
   return more.length === 0 && startsWith(only?.["cancel_reason"], "kvorum: a watch ID");
 }
 
 const CATCH_UP_BYTES = 1024 * 1024;
 const CATCH_UP_CHANGES = 500;
-const UNREADABLE = [
+const UNMARSHAL_ERRORS = [
   "grpc: error unmarshalling request: ",
   "grpc: failed to unmarshal the received message: ",
 ];
@@ -109,13 +109,13 @@ function bytesOf(tree: Tree): number {
  * Reports whether the same large set of events was only split differently into responses or fragments. After
  * large responses, the stream's other watchers briefly lag and then catch up.
  */
-function isSplitCatchUp({ path, answers }: Sighting): boolean {
+function isSplitCatchUp({ path, results }: MismatchContext): boolean {
   const [, log, stream] = /^((\w+), watch \d+)\b/.exec(path) ?? [];
   if (log === undefined) return false;
-  const streamBytes = Object.entries(answers.left as Message)
+  const streamBytes = Object.entries(results.left as Message)
     .filter(([name]) => name.startsWith(`${stream}, `))
     .reduce((sum, [, entries]) => sum + bytesOf(entries), 0);
-  const [left, right] = [answers.left, answers.right].map(
+  const [left, right] = [results.left, results.right].map(
     (one) => (listAt(one, log) ?? []) as KeyValues,
   );
   if (left === undefined || right === undefined) return false;
@@ -132,7 +132,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     name: "keys that sort equal",
     reason:
       "A range sorted by version, revision or value may return keys for which that field is equal in any order. Kvorum returns them in key order; etcd's sort is unstable.",
-    matches: isTieOfSort,
+    matches: isSortTie,
   },
   {
     name: "watches that compaction ended",
@@ -149,16 +149,16 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       step.do === "send" &&
       (/, watch -?\d+n$/.test(path)
         ? right === undefined
-        : left === undefined && isIdRefusal(right)),
+        : left === undefined && isIdRejection(right)),
   },
   {
     name: "downgrades",
     reason:
       "`downgrade` prepares a cluster for an older minor release of etcd. All releases of Kvorum speak 3.7, so [going back](operations.md#going-back) needs no preparation, and a downgrade that etcd would accept ends with Unimplemented. Invalid requests get etcd's errors, and cancelling always works.",
-    matches: (sighting) =>
-      calls(sighting, /Maintenance\/Downgrade$/) &&
-      codes(sighting)[0] === 0 &&
-      codes(sighting)[1] === UNIMPLEMENTED,
+    matches: (context) =>
+      isCallTo(context, /Maintenance\/Downgrade$/) &&
+      codes(context)[0] === 0 &&
+      codes(context)[1] === UNIMPLEMENTED,
   },
   {
     name: "how history is cut into responses",
@@ -170,24 +170,24 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     name: "requests that end etcd",
     reason:
       "Two requests end the etcd process, and end it again whenever it restarts from its log: a put with ignore_value or ignore_lease for a key that the same transaction deletes, and an alarm request with an unknown action. Kvorum carries out the put, with an empty value or without a lease, and refuses the alarm request.",
-    matches: (sighting) =>
-      calls(sighting, /\/(Txn|Alarm)$/) && codes(sighting)[0] === CONNECTION_LOST,
+    matches: (context) =>
+      isCallTo(context, /\/(Txn|Alarm)$/) && codes(context)[0] === CONNECTION_LOST,
   },
   {
     name: "text of unreadable messages",
     reason:
       "The error text for bytes that are not a valid message comes from the protobuf library, so the two differ. The status code is the same.",
-    matches: (sighting) =>
-      UNREADABLE.some((text) =>
-        [sighting.left, sighting.right].every((one) => startsWith(one, text)),
-      ) && endCodes(sighting).every((code) => code === INTERNAL),
+    matches: (context) =>
+      UNMARSHAL_ERRORS.some((text) =>
+        [context.left, context.right].every((one) => startsWith(one, text)),
+      ) && endCodes(context).every((code) => code === INTERNAL),
   },
 ];
 
 /** Returns the name of the known difference that explains a mismatch, if any. */
-export function whyKnown(
-  sighting: Sighting,
+export function findKnownDifference(
+  context: MismatchContext,
   table: readonly KnownDifference[] = KNOWN_DIFFERENCES,
 ): string | undefined {
-  return table.find((one) => one.matches(sighting))?.name;
+  return table.find((one) => one.matches(context))?.name;
 }

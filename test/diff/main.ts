@@ -15,11 +15,11 @@
 import { parseArgs } from "node:util";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { describe, runSeed, type SeedOptions } from "./differential.ts";
-import { generateProgramme } from "./generate/programme.ts";
-import { transportProgramme } from "./generate/transport.ts";
+import { generateSequence } from "./generate/programme.ts";
+import { transportSequence } from "./generate/transport.ts";
 import { compareJsonTexts } from "./json-texts.ts";
-import { type Difference, runProgramme } from "./run-programme.ts";
-import { Pair } from "./v2/differential.ts";
+import { type Difference, runSequence } from "./run-programme.ts";
+import { ServerPair } from "./v2/differential.ts";
 
 const { values } = parseArgs({
   options: {
@@ -47,19 +47,17 @@ const first = Number(values.seed);
 let failed = 0;
 
 async function survey(seed: number): Promise<void> {
-  const programme = values.transport
-    ? transportProgramme()
-    : generateProgramme(seed, options.calls);
+  const sequence = values.transport ? transportSequence() : generateSequence(seed, options.calls);
   let count = 0;
   const show = (difference: Difference): void => {
     count++;
     const only = {
-      ...programme,
-      steps: programme.steps.slice(difference.index, difference.index + 1),
+      ...sequence,
+      steps: sequence.steps.slice(difference.index, difference.index + 1),
     };
     console.log(`step ${difference.index + 1} of ${describe(only, difference, options)}`);
   };
-  await runProgramme(programme, { ...options, survey: show });
+  await runSequence(sequence, { ...options, survey: show });
   if (count > 0) failed++;
 }
 
@@ -72,7 +70,7 @@ async function jsonTexts(seed: number): Promise<void> {
 
 const seeds = Array.from({ length: Number(values.seeds) }, (_, i) => first + i);
 const known = new Map<string, number>();
-const v2 = values.api === "v2" ? await Pair.start(options.left, options.right) : undefined;
+const v2 = values.api === "v2" ? await ServerPair.start(options.left, options.right) : undefined;
 
 function count(found: ReadonlyMap<string, number>): void {
   for (const [name, times] of found) known.set(name, (known.get(name) ?? 0) + times);
@@ -80,8 +78,8 @@ function count(found: ReadonlyMap<string, number>): void {
 
 for (const seed of seeds) {
   if (v2 !== undefined) {
-    const { difference, ...verdict } = await v2.runSeed(seed, options.calls, options.shrinkRunsMax);
-    count(verdict.known);
+    const { difference, ...result } = await v2.runSeed(seed, options.calls, options.shrinkRunsMax);
+    count(result.known);
     console.log(difference ?? `seed ${seed}: no differences`);
     if (difference !== undefined) failed++;
     continue;
@@ -95,17 +93,17 @@ for (const seed of seeds) {
     continue;
   }
   const started = performance.now();
-  const verdict = await runSeed(seed, options);
-  count(verdict.known);
+  const result = await runSeed(seed, options);
+  count(result.known);
   const seconds = ((performance.now() - started) / 1000).toFixed(1);
-  if (verdict.found === undefined) {
+  if (result.found === undefined) {
     console.log(`seed ${seed}: no differences, ${seconds} s`);
     continue;
   }
   failed++;
-  const { programme, difference } = verdict.found;
+  const { sequence, difference } = result.found;
   console.log(`seed ${seed}: found a difference, ${seconds} s`);
-  console.log(describe(programme, difference, options));
+  console.log(describe(sequence, difference, options));
   if (values.logs) console.log(difference.logs);
 }
 await v2?.dispose();

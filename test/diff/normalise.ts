@@ -6,7 +6,7 @@
 import type { Tree } from "./wire-tree.ts";
 
 /** Fields with server-specific values, in any message. */
-const OWN_COUNTS = new Set([
+const SERVER_SPECIFIC_FIELDS = new Set([
   "raft_term",
   "raftTerm",
   "raftIndex",
@@ -21,7 +21,7 @@ const LEASE_SLACK_SECONDS = 120;
 type Message = { readonly [name: string]: Tree };
 
 /** Maps one server's values to placeholders. */
-export class Names {
+export class Placeholders {
   readonly #numbers = new Map<string, string>();
   readonly #texts = new Map<string, string>();
 
@@ -48,7 +48,7 @@ export class Names {
   }
 }
 
-function timeLeft(message: Message): Tree | undefined {
+function remainingTtl(message: Message): Tree | undefined {
   const { TTL, grantedTTL } = message;
   if (typeof TTL !== "number" || typeof grantedTTL !== "number") return TTL;
   return TTL <= grantedTTL && TTL >= grantedTTL - LEASE_SLACK_SECONDS ? "<time left>" : TTL;
@@ -69,21 +69,21 @@ export function unordered(tree: Tree, field: string): Tree {
   return values === undefined ? tree : { ...message, [field]: sorted(values) };
 }
 
-function normalisedMessage(message: Message, names: Names): Tree {
+function normalizeMessage(message: Message, names: Placeholders): Tree {
   const result: Record<string, Tree> = {};
   for (const [field, value] of Object.entries(message)) {
-    if (OWN_COUNTS.has(field)) result[field] = `<${field}>`;
-    else result[field] = normalised(value, names);
+    if (SERVER_SPECIFIC_FIELDS.has(field)) result[field] = `<${field}>`;
+    else result[field] = normalize(value, names);
   }
-  const left = timeLeft(message);
+  const left = remainingTtl(message);
   if (left !== undefined) result["TTL"] = left;
   return result;
 }
 
-export function normalised(tree: Tree, names: Names): Tree {
+export function normalize(tree: Tree, names: Placeholders): Tree {
   if (typeof tree === "number") return names.inNumber(tree);
   if (typeof tree === "string") return names.inText(tree);
   if (typeof tree === "boolean") return tree;
-  if (Array.isArray(tree)) return (tree as readonly Tree[]).map((one) => normalised(one, names));
-  return normalisedMessage(tree as Message, names);
+  if (Array.isArray(tree)) return (tree as readonly Tree[]).map((one) => normalize(one, names));
+  return normalizeMessage(tree as Message, names);
 }

@@ -6,18 +6,18 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { runSeed } from "./differential.ts";
 import { pathOf } from "./methods.ts";
-import { type CallStep, showStep } from "./programme.ts";
-import type { Answer } from "./side.ts";
+import { type CallStep, formatStep } from "./programme.ts";
+import type { CallResult } from "./side.ts";
 
 const BOTH = { left: "kvorum", right: "kvorum" } as const;
 
 /** Removes the version of the first key-value pair of a range. */
-function withoutVersion(step: CallStep, answer: Answer): Answer {
-  if (step.path !== pathOf("Range")) return answer;
-  const text = JSON.stringify(answer.messages);
+function withoutVersion(step: CallStep, response: CallResult): CallResult {
+  if (step.path !== pathOf("Range")) return response;
+  const text = JSON.stringify(response.messages);
   return {
-    ...answer,
-    messages: JSON.parse(text.replace(/,"version":[^,}]+/, "")) as Answer["messages"],
+    ...response,
+    messages: JSON.parse(text.replace(/,"version":[^,}]+/, "")) as CallResult["messages"],
   };
 }
 
@@ -28,13 +28,13 @@ describe("a differential run", () => {
   });
 
   test("finds an altered response and shrinks the sequence to the steps that reproduce it", async () => {
-    const options = { ...BOTH, calls: 120, plant: withoutVersion, shrinkRunsMax: 14 };
+    const options = { ...BOTH, calls: 120, inject: withoutVersion, shrinkRunsMax: 14 };
     const { found } = await runSeed(7, options);
     assert.ok(found !== undefined, "the sequence has no range that returns a key");
-    const { programme, difference } = found;
-    const script = programme.steps.map(showStep).join("\n");
+    const { sequence, difference } = found;
+    const script = sequence.steps.map(formatStep).join("\n");
     assert.match(difference.mismatches[0]?.path ?? "", /^messages\[0\]\.kvs\[\d+\]\.version$/);
     assert.match(script.split("\n").at(-1) ?? "", /^\/etcdserverpb\.KV\/Range /);
-    assert.ok(programme.steps.length <= 12, script);
+    assert.ok(sequence.steps.length <= 12, script);
   });
 });

@@ -49,7 +49,7 @@ export interface RestartStep {
 }
 
 /** Steps that must stay together, such as granting a short lease and revoking it. */
-export interface TogetherStep {
+export interface GroupStep {
   readonly do: "together";
   readonly steps: readonly CallStep[];
 }
@@ -68,12 +68,12 @@ export type Step =
   | SendStep
   | CloseStep
   | RestartStep
-  | TogetherStep;
+  | GroupStep;
 
 /** Steps that affect streams, or the whole server. */
 export type StreamStep = OpenStep | SendStep | CloseStep | RestartStep;
 
-export interface Programme {
+export interface Sequence {
   readonly seed: number;
   /** Flags for both servers, in addition to the harness defaults. */
   readonly flags: Readonly<Record<string, string>>;
@@ -85,7 +85,7 @@ function options(metadata: Readonly<Record<string, string>> | undefined): string
 }
 
 /** Formats a step as a script line. */
-export function showStep(step: Step): string {
+export function formatStep(step: Step): string {
   switch (step.do) {
     case "call":
       return `${step.path} ${JSON.stringify(step.request)}${options(step.metadata)}`;
@@ -100,9 +100,9 @@ export function showStep(step: Step): string {
     case "restart":
       return "kill -9 and restart";
     case "repeat":
-      return `${step.times} times: ${showStep(step.step)}`;
+      return `${step.times} times: ${formatStep(step.step)}`;
     case "together":
-      return `together:\n${step.steps.map((one) => `       ${showStep(one)}`).join("\n")}`;
+      return `together:\n${step.steps.map((one) => `       ${formatStep(one)}`).join("\n")}`;
   }
 }
 

@@ -9,7 +9,7 @@ const PREFIX_BYTES = 5;
 const WINDOW_BYTES = 64 * 1024 * 1024;
 
 /** The final status of a call, as reported by the server. */
-export interface CallEnd {
+export interface CallStatus {
   /** grpc-status, or a description if there was none. */
   readonly code: number | string;
   readonly text: string;
@@ -38,11 +38,11 @@ function percentDecoded(text: string): string {
 /** An in-flight call. Messages are delivered in order, before the final status. */
 export class RawCall {
   readonly #stream: ClientHttp2Stream;
-  #rest: Buffer = Buffer.alloc(0);
+  #buffered: Buffer = Buffer.alloc(0);
   #status = 0;
   #trailers: Headers = {};
   #onMessage: (message: Buffer) => void;
-  readonly ended: Promise<CallEnd>;
+  readonly finished: Promise<CallStatus>;
 
   constructor(stream: ClientHttp2Stream, onMessage: (message: Buffer) => void) {
     this.#stream = stream;
@@ -54,9 +54,11 @@ export class RawCall {
     stream.on("trailers", (headers) => {
       this.#trailers = headers;
     });
-    stream.on("data", (chunk: Buffer) => this.#take(chunk));
+    stream.on("data", (chunk: Buffer) => this.#onData(chunk));
     stream.on("error", () => undefined); // The "close" event follows and carries the code.
-    this.ended = new Promise((resolve) => stream.once("close", () => resolve(this.#end())));
+    this.finished = new Promise((resolve) =>
+      stream.once("close", () => resolve(this.#finalStatus())),
+    );
   }
 
   send(message: Uint8Array): void {
@@ -77,17 +79,17 @@ export class RawCall {
     this.#stream.close(constants.NGHTTP2_CANCEL);
   }
 
-  #take(chunk: Buffer): void {
-    this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
-    while (this.#rest.length >= PREFIX_BYTES) {
-      const end = PREFIX_BYTES + this.#rest.readUInt32BE(1);
-      if (this.#rest.length < end) return;
-      this.#onMessage(this.#rest.subarray(PREFIX_BYTES, end));
-      this.#rest = this.#rest.subarray(end);
+  #onData(chunk: Buffer): void {
+    this.#buffered = this.#buffered.length === 0 ? chunk : Buffer.concat([this.#buffered, chunk]);
+    while (this.#buffered.length >= PREFIX_BYTES) {
+      const end = PREFIX_BYTES + this.#buffered.readUInt32BE(1);
+      if (this.#buffered.length < end) return;
+      this.#onMessage(this.#buffered.subarray(PREFIX_BYTES, end));
+      this.#buffered = this.#buffered.subarray(end);
     }
   }
 
-  #end(): CallEnd {
+  #finalStatus(): CallStatus {
     const status = this.#trailers["grpc-status"];
     if (status !== undefined) {
       const text = percentDecoded(first(this.#trailers["grpc-message"]));

@@ -9,26 +9,26 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { type Mismatch, mismatches } from "./compare.ts";
-import { CONNECTION_LOST, type KnownDifference, whyKnown } from "./known-differences.ts";
+import { CONNECTION_LOST, type KnownDifference, findKnownDifference } from "./known-differences.ts";
 import { pathOf } from "./methods.ts";
 import {
   type CallStep,
   fieldsOf,
-  type Programme,
+  type Sequence,
   type SendStep,
   type Step,
   type StreamStep,
 } from "./programme.ts";
-import { type Answer, type Shared, Side } from "./side.ts";
+import { type CallResult, type Shared, Side } from "./side.ts";
 import { isReference, resolve, type Value } from "./value.ts";
 import type { Tree } from "./wire-tree.ts";
 
 const QUIET_MS = 8;
 /** How long to wait for the response to a stream request. Some requests get none. */
-const FIRST_ANSWER_MS = 60;
+const FIRST_RESPONSE_MS = 60;
 /** How long both sides may take to send the same messages. etcd syncs lagging watchers every 100 ms. */
 const AGREEMENT_MS = 2_500;
-const REPEATS_MAX = 12;
+const RETRIES_MAX = 12;
 
 /** A step whose results differ. */
 export interface Difference {
@@ -41,7 +41,7 @@ export interface Difference {
   readonly logs: string;
 }
 
-type Found = Omit<Difference, "index" | "step" | "logs">;
+type StepDifference = Omit<Difference, "index" | "step" | "logs">;
 
 export interface Outcome {
   readonly difference: Difference | undefined;
@@ -53,7 +53,7 @@ export interface RunOptions {
   readonly left: ServerKind;
   readonly right: ServerKind;
   /** Test hook that alters a response of the right side, to check that the comparison detects it. */
-  readonly plant?: (step: CallStep, answer: Answer) => Answer;
+  readonly inject?: (step: CallStep, response: CallResult) => CallResult;
   readonly knownDifferences?: readonly KnownDifference[];
   /** If set, receives every difference and the run continues. Otherwise the first difference stops the run. */
   readonly survey?: (difference: Difference) => void;
@@ -62,7 +62,7 @@ export interface RunOptions {
 type Message = { readonly [name: string]: Tree };
 
 /** Methods whose first response may be stale, because the server is still applying earlier requests. */
-const SETTLING = new Set([pathOf("HashKV"), pathOf("Status"), pathOf("MemberList")]);
+const EVENTUALLY_CONSISTENT = new Set([pathOf("HashKV"), pathOf("Status"), pathOf("MemberList")]);
 
 interface LeftoverWatch {
   readonly stream: string;
@@ -88,7 +88,7 @@ class Run {
   readonly #options: RunOptions;
   readonly #known = new Map<string, number>();
   /** True once the left server has crashed (a known difference), which leaves nothing to compare with. */
-  #leftIsGone = false;
+  #leftCrashed = false;
   #shared: Shared = { revision: 1, compacted: 0 };
 
   constructor(sides: readonly [Side, Side], options: RunOptions) {
@@ -96,10 +96,10 @@ class Run {
     this.#options = options;
   }
 
-  async steps(programme: Programme): Promise<Outcome> {
-    for (const [index, step] of programme.steps.entries()) {
+  async steps(sequence: Sequence): Promise<Outcome> {
+    for (const [index, step] of sequence.steps.entries()) {
       const found = await this.#step(step);
-      if (found === undefined && this.#leftIsGone) break;
+      if (found === undefined && this.#leftCrashed) break;
       if (found === undefined) continue;
       const logs = this.#sides.map((side) => side.logTail()).join("\n");
       const difference = { index, step, logs, ...found };
@@ -110,7 +110,7 @@ class Run {
     return { difference: undefined, known: this.#known };
   }
 
-  async #step(step: Step): Promise<Found | undefined> {
+  async #step(step: Step): Promise<StepDifference | undefined> {
     switch (step.do) {
       case "call":
         return (await this.#call(step)) ?? this.#streamsAgree(step);
@@ -133,7 +133,7 @@ class Run {
   }
 
   /** Restarts both servers. A failure to restart counts as a difference. */
-  async #restart(step: StreamStep): Promise<Found | undefined> {
+  async #restart(step: StreamStep): Promise<StepDifference | undefined> {
     const started = await Promise.allSettled(
       this.#sides.map((side) => side.act(step, this.#shared)),
     );
@@ -150,7 +150,7 @@ class Run {
    * Cancels the watches that only one server has, as a client could. They would otherwise affect later
    * responses, such as those to progress requests on their stream.
    */
-  async #cleanUp(ended: readonly LeftoverWatch[]): Promise<Found | undefined> {
+  async #cleanUp(ended: readonly LeftoverWatch[]): Promise<StepDifference | undefined> {
     for (const { stream, watch_id } of ended) {
       const step: SendStep = { do: "send", stream, request: { cancel_request: { watch_id } } };
       await this.#act(step);
@@ -160,15 +160,15 @@ class Run {
     return undefined;
   }
 
-  async #call(step: CallStep): Promise<Found | undefined> {
-    if (step.path === pathOf("Compact")) await this.#quiet();
+  async #call(step: CallStep): Promise<StepDifference | undefined> {
+    if (step.path === pathOf("Compact")) await this.#waitForQuiet();
     for (let attempt = 0; ; attempt++) {
-      const [left, right] = await this.#bothCall(step);
-      this.#learn(step, left);
-      this.#leftIsGone ||= left.code === CONNECTION_LOST && right.code !== CONNECTION_LOST;
+      const [left, right] = await this.#callBoth(step);
+      this.#recordBindings(step, left);
+      this.#leftCrashed ||= left.code === CONNECTION_LOST && right.code !== CONNECTION_LOST;
       const found = this.#unexplained(step, left as unknown as Tree, right as unknown as Tree);
       if (found.length === 0) return undefined;
-      if (!SETTLING.has(step.path) || attempt === REPEATS_MAX) {
+      if (!EVENTUALLY_CONSISTENT.has(step.path) || attempt === RETRIES_MAX) {
         return {
           mismatches: found,
           left: left as unknown as Tree,
@@ -179,18 +179,18 @@ class Run {
     }
   }
 
-  async #bothCall(step: CallStep): Promise<[Answer, Answer]> {
+  async #callBoth(step: CallStep): Promise<[CallResult, CallResult]> {
     const [left, right] = await Promise.all([
       this.#sides[0].call(step, this.#shared),
       this.#sides[1].call(step, this.#shared),
     ]);
-    const { plant } = this.#options;
-    return [left, plant === undefined ? right : plant(step, right)];
+    const { inject } = this.#options;
+    return [left, inject === undefined ? right : inject(step, right)];
   }
 
   /** Records the values that references in later requests resolve to. */
-  #learn(step: CallStep, answer: Answer): void {
-    const last = answer.messages.at(-1) as Message | undefined;
+  #recordBindings(step: CallStep, response: CallResult): void {
+    const last = response.messages.at(-1) as Message | undefined;
     const body = (last?.["range_response"] ?? last) as Message | undefined;
     const revision = (body?.["header"] as Message | undefined)?.["revision"];
     const { compacted } = this.#shared;
@@ -198,9 +198,9 @@ class Run {
       this.#shared = { revision, compacted };
     }
     const fields = fieldsOf(step.request);
-    if (step.path !== pathOf("Compact") || answer.code !== 0 || fields === undefined) return;
-    const asked = this.#number(fields["revision"] ?? 0);
-    this.#shared = { revision: this.#shared.revision, compacted: asked };
+    if (step.path !== pathOf("Compact") || response.code !== 0 || fields === undefined) return;
+    const requested = this.#number(fields["revision"] ?? 0);
+    this.#shared = { revision: this.#shared.revision, compacted: requested };
   }
 
   #number(value: Value): number {
@@ -210,17 +210,17 @@ class Run {
   }
 
   async #act(step: StreamStep): Promise<void> {
-    await this.#quiet();
+    await this.#waitForQuiet();
     const before = this.#sides.map((side) => side.received);
     await Promise.all(this.#sides.map((side) => side.act(step, this.#shared)));
     if (step.do !== "send") return;
-    const deadline = performance.now() + FIRST_ANSWER_MS;
+    const deadline = performance.now() + FIRST_RESPONSE_MS;
     while (this.#sides.some((side, i) => side.received === before[i])) {
       if (performance.now() > deadline) break;
       await pause(2);
     }
     if (this.#readsHistory(step)) {
-      await Promise.all(this.#sides.map((side) => side.caughtUp(this.#shared)));
+      await Promise.all(this.#sides.map((side) => side.waitUntilCaughtUp(this.#shared)));
     }
   }
 
@@ -232,7 +232,7 @@ class Run {
   }
 
   /** Waits until no stream has received a message for a while. */
-  async #quiet(): Promise<void> {
+  async #waitForQuiet(): Promise<void> {
     if (!this.#sides.some((side) => side.hasStreams)) return;
     const start = performance.now();
     for (;;) {
@@ -243,7 +243,7 @@ class Run {
     }
   }
 
-  async #streamsAgree(step: Step): Promise<Found | undefined> {
+  async #streamsAgree(step: Step): Promise<StepDifference | undefined> {
     const deadline = performance.now() + AGREEMENT_MS;
     for (;;) {
       const [left, right] = [this.#sides[0].logs(), this.#sides[1].logs()];
@@ -260,7 +260,7 @@ class Run {
   #unexplained(step: Step, left: Tree, right: Tree): Mismatch[] {
     return mismatches(left, right).filter((mismatch) => {
       const table = this.#options.knownDifferences;
-      const name = whyKnown({ step, ...mismatch, answers: { left, right } }, table);
+      const name = findKnownDifference({ step, ...mismatch, results: { left, right } }, table);
       if (name !== undefined) this.#known.set(name, (this.#known.get(name) ?? 0) + 1);
       return name === undefined;
     });
@@ -268,10 +268,10 @@ class Run {
 }
 
 /** Runs the sequence on two fresh servers. */
-export async function runProgramme(programme: Programme, options: RunOptions): Promise<Outcome> {
+export async function runSequence(sequence: Sequence, options: RunOptions): Promise<Outcome> {
   const started = await Promise.allSettled([
-    Side.start(options.left, programme.flags),
-    Side.start(options.right, programme.flags),
+    Side.start(options.left, sequence.flags),
+    Side.start(options.right, sequence.flags),
   ]);
   try {
     const [left, right] = started.map((one) => {
@@ -279,7 +279,7 @@ export async function runProgramme(programme: Programme, options: RunOptions): P
       return one.value;
     });
     if (left === undefined || right === undefined) throw new Error("two servers are required");
-    return await new Run([left, right], options).steps(programme);
+    return await new Run([left, right], options).steps(sequence);
   } finally {
     for (const one of started) if (one.status === "fulfilled") await one.value.dispose();
   }

@@ -12,7 +12,7 @@ describe("the same calls to etcd and to Kvorum", { skip: tools.skip }, () => {
   for (const seed of [2, 3]) {
     test(`seed ${seed}: all responses match, except for known differences`, async () => {
       const { found } = await runSeed(seed, OPTIONS);
-      assert.equal(found && script(found.programme, found.difference, OPTIONS), undefined);
+      assert.equal(found && script(found.sequence, found.difference, OPTIONS), undefined);
     });
   }
 });

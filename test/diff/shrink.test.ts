@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { generateProgramme } from "./generate/programme.ts";
-import { type Programme, showStep, type Step } from "./programme.ts";
+import { generateSequence } from "./generate/programme.ts";
+import { type Sequence, formatStep, type Step } from "./programme.ts";
 import { shrink, simplerValues } from "./shrink.ts";
 
 const PUT = "/etcdserverpb.KV/Put";
@@ -10,16 +10,16 @@ const TXN = "/etcdserverpb.KV/Txn";
 const isCall = (step: Step, path: string): boolean => step.do === "call" && step.path === path;
 
 /** Reports whether a put precedes a transaction that contains a range with a limit. */
-function showsPutThenLimit({ steps }: Programme): Promise<boolean> {
+function hasPutThenLimit({ steps }: Sequence): Promise<boolean> {
   const put = steps.findIndex((step) => isCall(step, PUT));
   const txn = steps.findLastIndex(
-    (step) => isCall(step, TXN) && showStep(step).includes('"limit":3'),
+    (step) => isCall(step, TXN) && formatStep(step).includes('"limit":3'),
   );
   return Promise.resolve(put >= 0 && put < txn && txn === steps.length - 1);
 }
 
 test("a sequence is shrunk to the steps and arguments that matter", async () => {
-  const programme = generateProgramme(4, 200);
+  const sequence = generateSequence(4, 200);
   const last: Step = {
     do: "call",
     path: TXN,
@@ -31,14 +31,14 @@ test("a sequence is shrunk to the steps and arguments that matter", async () => 
       ],
     },
   };
-  const steps = [...programme.steps, last, ...programme.steps];
+  const steps = [...sequence.steps, last, ...sequence.steps];
   const shortest = await shrink(
-    { ...programme, steps },
-    programme.steps.length,
-    showsPutThenLimit,
+    { ...sequence, steps },
+    sequence.steps.length,
+    hasPutThenLimit,
     400,
   );
-  assert.deepEqual(shortest.steps.map(showStep), [
+  assert.deepEqual(shortest.steps.map(formatStep), [
     `${PUT} {}`,
     `${TXN} {"success":[{"request_range":{"limit":3}}]}`,
   ]);
@@ -47,7 +47,7 @@ test("a sequence is shrunk to the steps and arguments that matter", async () => 
 test("the run budget is respected", async () => {
   let runs = 0;
   const counted = (): Promise<boolean> => Promise.resolve(++runs < 0);
-  await shrink(generateProgramme(1, 100), 50, counted, 7);
+  await shrink(generateSequence(1, 100), 50, counted, 7);
   assert.equal(runs, 7);
 });
 

@@ -2,33 +2,33 @@
  * Shrinks a sequence that reproduces a difference, first by removing steps and then by simplifying arguments.
  * `reproduces` runs a candidate on fresh servers and reports whether the difference still occurs.
  */
-import type { CallStep, Programme, Request, SendStep, Step } from "./programme.ts";
+import type { CallStep, Sequence, Request, SendStep, Step } from "./programme.ts";
 import type { Value } from "./value.ts";
 
-export type Shows = (programme: Programme) => Promise<boolean>;
+export type Reproduces = (sequence: Sequence) => Promise<boolean>;
 
 export interface Budget {
   /** Number of candidate runs remaining. */
-  left: number;
+  remaining: number;
 }
 
-async function tried<P>(
-  shows: (programme: P) => Promise<boolean>,
+async function tryCandidate<P>(
+  reproduces: (sequence: P) => Promise<boolean>,
   budget: Budget,
   candidate: P,
 ): Promise<boolean> {
-  if (budget.left <= 0) return false;
-  budget.left--;
-  return shows(candidate);
+  if (budget.remaining <= 0) return false;
+  budget.remaining--;
+  return reproduces(candidate);
 }
 
 /** Removes groups of steps, largest first. Always keeps the last step, which is the one that differs. */
-export async function fewerSteps<P extends { readonly steps: readonly unknown[] }>(
-  programme: P,
-  shows: (programme: P) => Promise<boolean>,
+export async function removeSteps<P extends { readonly steps: readonly unknown[] }>(
+  sequence: P,
+  reproduces: (sequence: P) => Promise<boolean>,
   budget: Budget,
 ): Promise<P> {
-  let best = programme;
+  let best = sequence;
   let size = Math.ceil((best.steps.length - 1) / 2);
   while (size >= 1) {
     let removed = false;
@@ -36,7 +36,7 @@ export async function fewerSteps<P extends { readonly steps: readonly unknown[] 
       const start = Math.max(0, end - size);
       const steps = [...best.steps.slice(0, start), ...best.steps.slice(end)];
       const candidate = { ...best, steps };
-      if (!(await tried(shows, budget, candidate))) continue;
+      if (!(await tryCandidate(reproduces, budget, candidate))) continue;
       best = candidate;
       removed = true;
     }
@@ -98,19 +98,19 @@ function simplerSteps(step: Step): Step[] {
 }
 
 /** Repeatedly replaces each step with its first simpler variant that still reproduces the difference. */
-async function simplerArguments(
-  programme: Programme,
-  shows: Shows,
+async function simplifyArguments(
+  sequence: Sequence,
+  reproduces: Reproduces,
   budget: Budget,
-): Promise<Programme> {
-  let best = programme;
+): Promise<Sequence> {
+  let best = sequence;
   for (let index = best.steps.length - 1; index >= 0; index--) {
     let improved = true;
-    while (improved && budget.left > 0) {
+    while (improved && budget.remaining > 0) {
       improved = false;
       for (const simpler of simplerSteps(best.steps[index] as Step)) {
         const candidate = { ...best, steps: best.steps.with(index, simpler) };
-        if (!(await tried(shows, budget, candidate))) continue;
+        if (!(await tryCandidate(reproduces, budget, candidate))) continue;
         best = candidate;
         improved = true;
         break;
@@ -125,13 +125,13 @@ async function simplerArguments(
  * steps are dropped without a run.
  */
 export async function shrink(
-  programme: Programme,
+  sequence: Sequence,
   lastIndex: number,
-  shows: Shows,
+  reproduces: Reproduces,
   runsMax = 120,
-): Promise<Programme> {
-  const budget = { left: runsMax };
-  const cut = { ...programme, steps: programme.steps.slice(0, lastIndex + 1) };
-  const fewer = await fewerSteps(cut, shows, budget);
-  return simplerArguments(fewer, shows, budget);
+): Promise<Sequence> {
+  const budget = { remaining: runsMax };
+  const truncated = { ...sequence, steps: sequence.steps.slice(0, lastIndex + 1) };
+  const fewer = await removeSteps(truncated, reproduces, budget);
+  return simplifyArguments(fewer, reproduces, budget);
 }

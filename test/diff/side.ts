@@ -12,9 +12,9 @@ import { Cluster } from "../harness/cluster.ts";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { methodAt, pathOf } from "./methods.ts";
-import { Names, normalised, unordered } from "./normalise.ts";
+import { Placeholders, normalize, unordered } from "./normalise.ts";
 import { type CallStep, fieldsOf, type Request, type StreamStep } from "./programme.ts";
-import { type CallEnd, RawChannel, type RawCall } from "./raw-grpc.ts";
+import { type CallStatus, RawChannel, type RawCall } from "./raw-grpc.ts";
 import type { Bindings, Fields } from "./value.ts";
 import { decodeTree, encodeTree, type Tree } from "./wire-tree.ts";
 
@@ -32,7 +32,7 @@ const SENTINEL_KEY = "\xff\xff\xff sentinel";
 export type Shared = Pick<Bindings, "revision" | "compacted">;
 
 /** A call's final status and decoded messages. */
-export interface Answer {
+export interface CallResult {
   readonly code: number | string;
   readonly text: string;
   readonly messages: readonly Tree[];
@@ -45,7 +45,7 @@ interface OpenStream {
 
 type Message = { readonly [name: string]: Tree };
 
-function decoded(path: string, bytes: Buffer): Tree {
+function decode(path: string, bytes: Buffer): Tree {
   const method = methodAt(path);
   if (method === undefined) return bytes.toString("latin1");
   try {
@@ -56,21 +56,21 @@ function decoded(path: string, bytes: Buffer): Tree {
 }
 
 /** Waits for a call's final status, and cancels the call on timeout. */
-async function endOf(call: RawCall): Promise<CallEnd> {
+async function waitForStatus(call: RawCall): Promise<CallStatus> {
   const timer = setTimeout(() => call.cancel(), CALL_TIMEOUT_MS);
-  const end = await call.ended;
+  const end = await call.finished;
   clearTimeout(timer);
   return end;
 }
 
 /** Drops the status message of a successful call, which clients ignore. */
-function ended({ code, text }: CallEnd): { code: number | string; text: string } {
+function comparableStatus({ code, text }: CallStatus): { code: number | string; text: string } {
   return { code, text: code === 0 ? "" : text };
 }
 
 /** Summarizes a snapshot by its completeness and chunking, because its bytes differ between servers. */
 function snapshotSummary(bodies: readonly Buffer[]): Tree[] {
-  const trees = bodies.map((body) => decoded(SNAPSHOT, body) as Message);
+  const trees = bodies.map((body) => decode(SNAPSHOT, body) as Message);
   const blobs = bodies.map((body) => SnapshotResponse.decode(body));
   const digest = Buffer.from(blobs.pop()?.blob ?? []);
   const hash = createHash("sha256");
@@ -90,7 +90,7 @@ export class Side {
   readonly kind: ServerKind;
   readonly #cluster: Cluster;
   readonly #channel: RawChannel;
-  readonly #names = new Names();
+  readonly #names = new Placeholders();
   readonly #streams = new Map<string, OpenStream>();
   readonly #logs = new Map<string, Tree[]>();
   readonly #leases: bigint[] = [];
@@ -118,11 +118,11 @@ export class Side {
       flags: { "unsafe-no-fsync": "true", ...flags },
     });
     const side = new Side(kind, cluster);
-    await side.#learnNames();
+    await side.#registerPlaceholders();
     return side;
   }
 
-  async #learnNames(): Promise<void> {
+  async #registerPlaceholders(): Promise<void> {
     const step: CallStep = { do: "call", path: pathOf("MemberList"), request: {} };
     const { bodies } = await this.#exchange(step, { revision: 1, compacted: 0 });
     const { header } = MemberListResponse.decode(bodies[0] ?? Buffer.alloc(0));
@@ -154,7 +154,7 @@ export class Side {
     return encodeTree(type, JSON.parse(text) as Fields, this.#bindings(shared));
   }
 
-  async #exchange(step: CallStep, shared: Shared): Promise<CallEnd & { bodies: Buffer[] }> {
+  async #exchange(step: CallStep, shared: Shared): Promise<CallStatus & { bodies: Buffer[] }> {
     const bodies: Buffer[] = [];
     const request = this.#encode(step.path, step.request, shared);
     const metadata = this.#withTokens(step.metadata);
@@ -162,29 +162,31 @@ export class Side {
     if ("$frames" in step.request) call.write(Buffer.from(step.request.$frames as string, "hex"));
     else call.send(request);
     call.halfClose();
-    return { ...(await endOf(call)), bodies };
+    return { ...(await waitForStatus(call)), bodies };
   }
 
   /** Replaces `<token n>` in the metadata with the token from this server's n-th Authenticate response. */
   #withTokens(metadata: Readonly<Record<string, string>> = {}): Record<string, string> {
-    const own = (value: string): string =>
+    const substitute = (value: string): string =>
       value.replace(/<token (\d+)>/, (_name, index: string) => this.#tokens[Number(index)] ?? "");
-    return Object.fromEntries(Object.entries(metadata).map(([key, value]) => [key, own(value)]));
+    return Object.fromEntries(
+      Object.entries(metadata).map(([key, value]) => [key, substitute(value)]),
+    );
   }
 
   /** Makes a call and resolves to its result, with this server's IDs replaced by placeholders. */
-  async call(step: CallStep, shared: Shared): Promise<Answer> {
+  async call(step: CallStep, shared: Shared): Promise<CallResult> {
     const { bodies, ...end } = await this.#exchange(step, shared);
-    const { code, text } = ended(end);
-    this.#learnIds(step, bodies);
+    const { code, text } = comparableStatus(end);
+    this.#recordIds(step, bodies);
     const trees =
       step.path === SNAPSHOT
         ? snapshotSummary(bodies)
-        : bodies.map((body) => decoded(step.path, body));
+        : bodies.map((body) => decode(step.path, body));
     return {
       code,
       text: this.#names.inText(text),
-      messages: trees.map((tree) => this.#comparable(step.path, normalised(tree, this.#names))),
+      messages: trees.map((tree) => this.#comparable(step.path, normalize(tree, this.#names))),
     };
   }
 
@@ -198,7 +200,7 @@ export class Side {
     return tree;
   }
 
-  #learnIds(step: CallStep, bodies: readonly Buffer[]): void {
+  #recordIds(step: CallStep, bodies: readonly Buffer[]): void {
     const [body] = bodies;
     if (body === undefined) return;
     const fields = fieldsOf(step.request);
@@ -230,7 +232,7 @@ export class Side {
       stream.call.send(this.#encode(stream.path, step.request, shared));
       if (step.isLast === true) stream.call.halfClose();
     } else if (step.do === "halfClose") stream.call.halfClose();
-    else if (step.do === "untilEnded") await endOf(stream.call);
+    else if (step.do === "untilEnded") await waitForStatus(stream.call);
     else this.#cancel(step.stream);
     return undefined;
   }
@@ -246,16 +248,20 @@ export class Side {
     this.#watcherMetadata ??= metadata;
     const call = this.#channel.open(path, this.#withTokens(metadata), (body) => {
       if (this.#streams.get(name)?.call !== call) return;
-      const tree = normalised(decoded(path, body), this.#names) as Message;
-      this.#note(`${name}, watch ${(tree["watch_id"] as number | string | undefined) ?? 0}`, tree);
+      const tree = normalize(decode(path, body), this.#names) as Message;
+      this.#record(
+        `${name}, watch ${(tree["watch_id"] as number | string | undefined) ?? 0}`,
+        tree,
+      );
     });
     this.#streams.set(name, { call, path });
-    void call.ended.then(({ code, text }) => {
-      if (this.#streams.get(name)?.call === call) this.#note(`${name}, end`, ended({ code, text }));
+    void call.finished.then(({ code, text }) => {
+      if (this.#streams.get(name)?.call === call)
+        this.#record(`${name}, end`, comparableStatus({ code, text }));
     });
   }
 
-  #note(log: string, entry: Tree): void {
+  #record(log: string, entry: Tree): void {
     this.received++;
     this.lastReceivedMs = performance.now();
     const entries = this.#logs.get(log);
@@ -291,10 +297,10 @@ export class Side {
    * Waits until the server has sent the history to all existing watchers. It creates an extra watcher, whose
    * progress request gets a response only once it has caught up.
    */
-  async caughtUp(shared: Shared): Promise<void> {
+  async waitUntilCaughtUp(shared: Shared): Promise<void> {
     const seen: Message[] = [];
     const call = this.#channel.open(WATCH, this.#withTokens(this.#watcherMetadata), (body) =>
-      seen.push(decoded(WATCH, body) as Message),
+      seen.push(decode(WATCH, body) as Message),
     );
     const start_revision = shared.revision;
     const create = { create_request: { key: SENTINEL_KEY, start_revision } };
@@ -313,7 +319,7 @@ export class Side {
       );
     } finally {
       call.cancel();
-      await call.ended;
+      await call.finished;
     }
   }
 

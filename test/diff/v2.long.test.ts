@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Pair } from "./v2/differential.ts";
+import { ServerPair } from "./v2/differential.ts";
 import { goTools } from "../harness/go-tools.ts";
 
 const { skip } = await goTools("etcd35");
@@ -12,7 +12,7 @@ const { skip } = await goTools("etcd35");
 test("the same requests get the same responses, except for known differences", {
   skip,
 }, async (t) => {
-  const pair = await Pair.start("etcd", "kvorum");
+  const pair = await ServerPair.start("etcd", "kvorum");
   t.after(() => pair.dispose());
   for (const seed of [1, 2, 3]) {
     assert.equal((await pair.runSeed(seed, 150, 30)).difference, undefined);

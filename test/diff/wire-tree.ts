@@ -15,7 +15,7 @@ import { type Bindings, type Fields, isReference, resolve, type Value } from "./
 /** A message or part of one. Bytes are Latin-1 strings. */
 export type Tree = number | string | boolean | readonly Tree[] | { readonly [name: string]: Tree };
 
-const SHOWN_BYTES_MAX = 256;
+const DISPLAY_BYTES_MAX = 256;
 
 const fieldsOf = (type: MessageType<unknown>): readonly FieldInfo[] => type.fields();
 
@@ -58,8 +58,8 @@ function integer(value: bigint): Tree {
   return Number.isSafeInteger(small) ? small : `${value}n`;
 }
 
-function shownBytes(bytes: Uint8Array): string {
-  if (bytes.length <= SHOWN_BYTES_MAX) return Buffer.from(bytes).toString("latin1");
+function formatBytes(bytes: Uint8Array): string {
+  if (bytes.length <= DISPLAY_BYTES_MAX) return Buffer.from(bytes).toString("latin1");
   const digest = createHash("sha256").update(bytes).digest("hex").slice(0, 12);
   return `<${bytes.length} bytes ${digest}>`;
 }
@@ -78,11 +78,13 @@ function readScalar(reader: BinaryReader, kind: FieldKind | undefined): Tree {
 function readField(reader: BinaryReader, field: FieldInfo): Tree {
   if (wireType(field.kind) === 0) return readScalar(reader, field.kind);
   const bytes = reader.bytes();
-  return field.messageType === undefined ? shownBytes(bytes) : decodeTree(field.messageType, bytes);
+  return field.messageType === undefined
+    ? formatBytes(bytes)
+    : decodeTree(field.messageType, bytes);
 }
 
 function readUnknown(reader: BinaryReader, tag: number): Tree {
-  if ((tag & 7) === 2) return shownBytes(reader.bytes());
+  if ((tag & 7) === 2) return formatBytes(reader.bytes());
   if ((tag & 7) === 0) return readScalar(reader, undefined);
   reader.skip(tag);
   return "?";

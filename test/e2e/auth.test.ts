@@ -10,7 +10,7 @@ import { after, before, describe, test } from "node:test";
 import { Auth, EtcdError, EtcdErrors, KV, Lease } from "@kvorum/proto";
 import { type Client, createClient } from "@kvorum/client";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
@@ -21,7 +21,7 @@ import { launcher, type ServerKind, serverKind } from "../harness/server-kind.ts
 const CHEAP = { "bcrypt-cost": "4" };
 const PAIRS = 30;
 const noEtcdctl = (await openCtl("etcdctl", "")).skip;
-const folder = temporaryFolder("auth");
+const dir = makeTempDir("auth");
 
 async function ctl(name: CtlName, { endpoints }: { readonly endpoints: string }): Promise<Ctl> {
   const opened = await openCtl(name, endpoints);
@@ -46,11 +46,11 @@ function clientOf(member: Member, token?: string): Client {
   return client;
 }
 
-async function signIn(client: Client, name: string, password: string): Promise<string> {
+async function authenticate(client: Client, name: string, password: string): Promise<string> {
   return (await client.call(Auth.authenticate, { name, password })).token;
 }
 
-const refusedWith =
+const rejectedWith =
   (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) =>
   (error: unknown): boolean =>
     error instanceof EtcdError && error.is(status);
@@ -67,20 +67,20 @@ describe("auth on three members", () => {
   test("a token issued by one member is immediately valid on the others", async () => {
     const clients = cluster.members.map((member) => clientOf(member));
     for (let round = 0; round < PAIRS; round++) {
-      const token = await signIn(clients[round % 3]!, "ann", "a");
+      const token = await authenticate(clients[round % 3]!, "ann", "a");
       const other = clientOf(cluster.member((round + 1) % 3), token);
       await other.kv.put({ key: "a", value: `${round}` });
-      await assert.rejects(other.kv.put({ key: "b" }), refusedWith(EtcdErrors.permissionDenied));
+      await assert.rejects(other.kv.put({ key: "b" }), rejectedWith(EtcdErrors.permissionDenied));
     }
   });
 
   test("users survive a restart, but their tokens do not", async () => {
     const client = clientOf(cluster.member(0));
-    const token = await signIn(client, "ann", "a");
+    const token = await authenticate(client, "ann", "a");
     for (const member of cluster.members) await member.stop();
     await cluster.startAll();
     const again = clientOf(cluster.member(0), token);
-    await assert.rejects(again.kv.range({ key: "a" }), refusedWith(EtcdErrors.invalidAuthToken));
+    await assert.rejects(again.kv.range({ key: "a" }), rejectedWith(EtcdErrors.invalidAuthToken));
     const command = await ctl("kvorumctl", cluster);
     assert.match(await command.out("--user=ann:a", "get", "a"), /^a\n/);
   });
@@ -112,15 +112,15 @@ test("without credentials, every RPC except Authenticate is rejected", async () 
   assert.ok(enabled);
   await assert.rejects(
     client.call(Auth.authenticate, { name: "ann", password: "b" }),
-    refusedWith(EtcdErrors.authFailed),
+    rejectedWith(EtcdErrors.authFailed),
   );
   const key = Buffer.from("a");
-  const refused = refusedWith(EtcdErrors.userEmpty);
+  const rejected = rejectedWith(EtcdErrors.userEmpty);
   for (const method of Object.values(KV)) {
     if (method.responseStream) continue;
-    await assert.rejects(client.call(method as typeof KV.range, { key }), refused, method.path);
+    await assert.rejects(client.call(method as typeof KV.range, { key }), rejected, method.path);
   }
-  await assert.rejects(client.call(Lease.leaseGrant, { TTL: 60 }), refused);
+  await assert.rejects(client.call(Lease.leaseGrant, { TTL: 60 }), rejected);
 });
 
 interface Store {
@@ -131,17 +131,17 @@ interface Store {
 test("users move between Kvorum and etcd in a snapshot", { skip: await noEtcd() }, async () => {
   const tools = await goTools("etcdutl");
   assert.ok(tools.skip === false);
-  const ofKvorum: Store = { kind: "kvorum", restore: launcher("kvorumctl") };
-  const ofEtcd: Store = { kind: "etcd", restore: [tools.path.etcdutl] };
+  const kvorumStore: Store = { kind: "kvorum", restore: launcher("kvorumctl") };
+  const etcdStore: Store = { kind: "etcd", restore: [tools.path.etcdutl] };
   for (const [from, to] of [
-    [ofKvorum, ofEtcd],
-    [ofEtcd, ofKvorum],
+    [kvorumStore, etcdStore],
+    [etcdStore, kvorumStore],
   ] as const) {
     const source = await Cluster.start({ size: 1, kind: from.kind, flags: CHEAP });
     after(() => source.dispose());
     const command = await ctl("kvorumctl", source);
     await addUsers({ out: (...args) => command.out(...args) });
-    const file = join(folder, `${from.kind}.db`);
+    const file = join(dir, `${from.kind}.db`);
     await command.out("--user=root:r", "snapshot", "save", file);
 
     const target = await Cluster.create({ size: 1, kind: to.kind, flags: CHEAP });
@@ -181,7 +181,7 @@ async function noEtcd(): Promise<string | false> {
 
 test("signed tokens are valid at every member that has the key", async () => {
   const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-  const [pub, priv] = [join(folder, "jwt.pub"), join(folder, "jwt.key")];
+  const [pub, priv] = [join(dir, "jwt.pub"), join(dir, "jwt.key")];
   writeFileSync(pub, publicKey.export({ type: "spki", format: "pem" }));
   writeFileSync(priv, privateKey.export({ type: "pkcs8", format: "pem" }));
   const kind = `jwt,pub-key=${pub},priv-key=${priv},sign-method=RS256,ttl=10m`;
@@ -189,7 +189,7 @@ test("signed tokens are valid at every member that has the key", async () => {
   after(() => cluster.dispose());
   const command = await ctl("kvorumctl", cluster);
   await addUsers({ out: (...args) => command.out(...args) });
-  const token = await signIn(clientOf(cluster.member(0)), "ann", "a");
+  const token = await authenticate(clientOf(cluster.member(0)), "ann", "a");
   for (const member of cluster.members) await clientOf(member, token).kv.put({ key: "a" });
   const [head, claims = "", signature] = token.split(".");
   const forged = JSON.parse(Buffer.from(claims, "base64url").toString()) as object;
@@ -197,21 +197,21 @@ test("signed tokens are valid at every member that has the key", async () => {
   for (const bad of [`${head}.${asRoot}.${signature}`, "no.token.atall", "x"]) {
     await assert.rejects(
       clientOf(cluster.member(1), bad).kv.range({ key: "a" }),
-      refusedWith(EtcdErrors.invalidAuthToken),
+      rejectedWith(EtcdErrors.invalidAuthToken),
     );
   }
   // The token carries the auth revision at which it was issued, and that revision is now stale.
   await command.out("--user=root:r", "role", "add", "another");
   await assert.rejects(
     clientOf(cluster.member(1), token).kv.range({ key: "a" }),
-    refusedWith(EtcdErrors.authOldRevision),
+    rejectedWith(EtcdErrors.authOldRevision),
   );
 });
 
 test("with client certificate auth, the common name identifies the user", async () => {
-  const authority = new TestCa();
-  const ca = authority.writeFile(folder);
-  const { certFile, keyFile } = authority.issueFiles(folder, "server");
+  const testCa = new TestCa();
+  const ca = testCa.writeFile(dir);
+  const { certFile, keyFile } = testCa.issueFiles(dir, "server");
   const flags = { "cert-file": certFile, "key-file": keyFile, "trusted-ca-file": ca };
   const cluster = await Cluster.create({
     size: 1,
@@ -226,7 +226,7 @@ test("with client certificate auth, the common name identifies the user", async 
   const endpoints = `https://${cluster.member(0).endpoint}`;
   const command = await ctl("kvorumctl", { endpoints });
   const as = (commonName: string): string[] => {
-    const pair = authority.issueFiles(folder, commonName, { commonName });
+    const pair = testCa.issueFiles(dir, commonName, { commonName });
     return [`--cacert=${ca}`, `--cert=${pair.certFile}`, `--key=${pair.keyFile}`];
   };
   const root = as("root");
@@ -235,7 +235,7 @@ test("with client certificate auth, the common name identifies the user", async 
   assert.match((await command.run([...as("ann"), "put", "b", "1"])).stderr, /permission denied/);
   assert.match((await command.run([...as("bob"), "get", "a"])).stderr, /permission denied/);
   assert.match(await command.out(...root, "user", "list"), /ann\nroot/);
-  const ann = authority.issueFiles(folder, "ann", { commonName: "ann" });
+  const ann = testCa.issueFiles(dir, "ann", { commonName: "ann" });
   const shown = ["--cacert", ca, "--cert", ann.certFile, "--key", ann.keyFile];
   for (const version of ["--http1.1", "--http2"]) {
     const ask = async (path: string, body: object): Promise<string> => {

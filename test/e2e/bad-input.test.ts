@@ -17,26 +17,26 @@ import { waitFor } from "../harness/wait-for.ts";
 const SECTOR_BYTES = 512;
 const LONG_VALUE = "long ".repeat(600);
 
-interface Refusal {
+interface StartupFailure {
   readonly code: number | undefined;
   /** The complete output. */
-  readonly said: string;
+  readonly output: string;
 }
 
 /** Runs a server that is expected to exit on its own. */
-async function refused(argv: readonly string[]): Promise<Refusal> {
+async function runUntilExit(argv: readonly string[]): Promise<StartupFailure> {
   const [program = "", ...args] = argv;
   const result = await runCommand(program, args, { env: bareEnvironment(), timeoutMs: 20_000 });
   const lines = `${result.stdout}${result.stderr}`.split("\n");
   if (serverKind() === "kvorum") {
-    const complaints = lines.filter((line) => /"level":"(error|fatal|panic)"/.test(line));
+    const errorLines = lines.filter((line) => /"level":"(error|fatal|panic)"/.test(line));
     assert.ok(
-      complaints.length <= 1,
-      `expected one error line, got ${complaints.length}:\n${lines.join("\n")}`,
+      errorLines.length <= 1,
+      `expected one error line, got ${errorLines.length}:\n${lines.join("\n")}`,
     );
     assert.doesNotMatch(result.stderr, /^ +at /m, "the output contains a stack trace");
   }
-  return { code: result.code, said: lines.join("\n") };
+  return { code: result.code, output: lines.join("\n") };
 }
 
 /** Returns a member's command line with some flags overridden. */
@@ -53,9 +53,9 @@ function argvWith(member: Member, changes: Readonly<Record<string, string | unde
 }
 
 /** Returns a digest of all files under a directory, to detect any change. */
-function fingerprint(folder: string): string {
+function fingerprint(dir: string): string {
   const hash = createHash("sha256");
-  const entries = readdirSync(folder, { recursive: true, withFileTypes: true })
+  const entries = readdirSync(dir, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
     .sort();
@@ -100,79 +100,80 @@ const FLAGS: readonly {
   readonly name: string;
   readonly flags: Readonly<Record<string, string>>;
   readonly code: number;
-  readonly says: RegExp;
+  readonly expectedError: RegExp;
 }[] = [
   {
     name: "an unknown flag",
     flags: { frobnicate: "" },
     code: 2,
-    says: /^flag provided but not defined: -frobnicate$/m,
+    expectedError: /^flag provided but not defined: -frobnicate$/m,
   },
   {
     name: "a number that is none",
     flags: { "snapshot-count": "many" },
     code: 2,
-    says: /^invalid value "many" for flag -snapshot-count: /m,
+    expectedError: /^invalid value "many" for flag -snapshot-count: /m,
   },
   {
     name: "a cluster state nobody knows",
     flags: { "initial-cluster-state": "maybe" },
     code: 2,
-    says: /^invalid value "maybe" for flag -initial-cluster-state: /m,
+    expectedError: /^invalid value "maybe" for flag -initial-cluster-state: /m,
   },
   {
     name: "a URL without a scheme",
     flags: { "listen-client-urls": "127.0.0.1:2379" },
     code: 2,
-    says: /^invalid value "127.0.0.1:2379" for flag -listen-client-urls: /m,
+    expectedError: /^invalid value "127.0.0.1:2379" for flag -listen-client-urls: /m,
   },
   {
     name: "a heartbeat as slow as an election",
     flags: { "heartbeat-interval": "500" },
     code: 1,
-    says: /--election-timeout\[1000ms\] should be at least as 5 times as --heartbeat-interval\[500ms\]/,
+    expectedError:
+      /--election-timeout\[1000ms\] should be at least as 5 times as --heartbeat-interval\[500ms\]/,
   },
   {
     name: "a host name to bind to",
     flags: { "listen-client-urls": "http://example.com:1" },
     code: 1,
-    says: /expected IP in URL for binding \(http:\/\/example.com:1\)/,
+    expectedError: /expected IP in URL for binding \(http:\/\/example.com:1\)/,
   },
   {
     name: "a compaction mode nobody knows",
     flags: { "auto-compaction-mode": "sometimes" },
     code: 1,
-    says: /unknown auto-compaction-mode \\"sometimes\\"/,
+    expectedError: /unknown auto-compaction-mode \\"sometimes\\"/,
   },
   {
     name: "a name that is not in the cluster",
     flags: { name: "other" },
     code: 1,
-    says: /couldn't find local name \\"other\\" in the initial cluster configuration/,
+    expectedError: /couldn't find local name \\"other\\" in the initial cluster configuration/,
   },
   {
     name: "a config file that is not there",
     flags: { "config-file": "/nonexistent/kvorum.yml" },
     code: 1,
-    says: /open \/nonexistent\/kvorum.yml: no such file or directory/,
+    expectedError: /open \/nonexistent\/kvorum.yml: no such file or directory/,
   },
 ];
 
 describe("the server", () => {
-  for (const { name, flags, code, says } of FLAGS) {
+  for (const { name, flags, code, expectedError } of FLAGS) {
     test(`rejects ${name}`, async () => {
       const cluster = await Cluster.create({ size: 1 });
-      const result = await refused(argvWith(cluster.member(0), flags));
-      assert.match(result.said, says);
-      assert.equal(result.code, code, result.said);
+      const result = await runUntilExit(argvWith(cluster.member(0), flags));
+      assert.match(result.output, expectedError);
+      assert.equal(result.code, code, result.output);
     });
   }
 
   test("rejects a positional argument", async () => {
     const cluster = await Cluster.create({ size: 1 });
-    const result = await refused([...cluster.member(0).argv, "extra"]);
-    assert.match(result.said, /\\"extra\\" is not a valid flag/);
-    assert.equal(result.code, 1, result.said);
+    const result = await runUntilExit([...cluster.member(0).argv, "extra"]);
+    assert.match(result.output, /\\"extra\\" is not a valid flag/);
+    assert.equal(result.code, 1, result.output);
   });
 
   test("rejects a flag that is also set in the environment", async () => {
@@ -189,36 +190,38 @@ describe("the server", () => {
       const cluster = await Cluster.create({ size: 1 });
       const member = cluster.member(0);
       const port = role === "client" ? member.clientPort : member.peerPort;
-      const squatter = createServer().listen(port, "127.0.0.1");
-      after(() => squatter.close());
-      const result = await refused(member.argv);
+      const blocker = createServer().listen(port, "127.0.0.1");
+      after(() => blocker.close());
+      const result = await runUntilExit(member.argv);
       assert.match(
-        result.said,
+        result.output,
         new RegExp(`listen tcp 127\\.0\\.0\\.1:${port}: bind: address already in use`),
       );
-      assert.equal(result.code, 1, result.said);
+      assert.equal(result.code, 1, result.output);
     });
   }
 
   test("rejects a data directory that it cannot write to", async () => {
     const cluster = await Cluster.create({ size: 1 });
-    const file = join(cluster.folder, "a-file");
+    const file = join(cluster.dir, "a-file");
     writeFileSync(file, "");
-    const result = await refused(argvWith(cluster.member(0), { "data-dir": join(file, "data") }));
-    assert.match(result.said, /not a directory/);
-    assert.equal(result.code, 1, result.said);
+    const result = await runUntilExit(
+      argvWith(cluster.member(0), { "data-dir": join(file, "data") }),
+    );
+    assert.match(result.output, /not a directory/);
+    assert.equal(result.code, 1, result.output);
   });
 
   test("does not join a cluster that it is not a member of", async () => {
     const cluster = await Cluster.start({ size: 1 });
     after(() => cluster.dispose());
-    const stranger = await cluster.newMember("stranger");
+    const nonMember = await cluster.newMember("stranger");
     const others = cluster.members.map((member) => `${member.name}=${member.peerUrl}`).join(",");
-    const result = await refused(
-      argvWith(stranger, { "initial-cluster": others, "initial-cluster-state": "existing" }),
+    const result = await runUntilExit(
+      argvWith(nonMember, { "initial-cluster": others, "initial-cluster-state": "existing" }),
     );
-    assert.match(result.said, /error validating peerURLs .*: member count is unequal/);
-    assert.equal(result.code, 1, result.said);
+    assert.match(result.output, /error validating peerURLs .*: member count is unequal/);
+    assert.equal(result.code, 1, result.output);
   });
 });
 
@@ -234,9 +237,9 @@ describe("the server on a read-only disk", () => {
       t.skip("no right to mount here");
       return;
     }
-    const result = await refused(["unshare", ...inside, ...member.argv]);
-    assert.match(result.said, /read-only file system/i);
-    assert.notEqual(result.code, 0, result.said);
+    const result = await runUntilExit(["unshare", ...inside, ...member.argv]);
+    assert.match(result.output, /read-only file system/i);
+    assert.notEqual(result.code, 0, result.output);
   });
 });
 
@@ -273,9 +276,9 @@ describe("the server with modified data", () => {
     bytes.writeUInt8(bytes.readUInt8(inside) ^ 1, inside);
     writeFileSync(wal, bytes);
     const before = fingerprint(join(wal, ".."));
-    const result = await refused(member.argv);
-    assert.notEqual(result.code, 0, result.said);
-    assert.match(result.said, /crc mismatch|CRC|checksum|corrupt/);
+    const result = await runUntilExit(member.argv);
+    assert.notEqual(result.code, 0, result.output);
+    assert.match(result.output, /crc mismatch|CRC|checksum|corrupt/);
     assert.equal(fingerprint(join(wal, "..")), before, "the WAL was changed");
   });
 

@@ -5,12 +5,18 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { createClient } from "@kvorum/client";
 import { EtcdError, Invitations } from "@kvorum/proto";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { listed, promoted, refusal, remove, typed } from "./invited.ts";
+import {
+  listMembers,
+  waitForPromotion,
+  joinError,
+  removeMember,
+  memberFromCommand,
+} from "./invited.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
 
@@ -32,56 +38,59 @@ describe("an unusable invitation", { skip }, () => {
   after(() => cluster.dispose());
 
   /** Asserts that the line is rejected with this reason, and that the cluster and the directory are unchanged. */
-  async function refuses(line: string, reason: RegExp, folder = temporaryFolder("refused")) {
-    const members = await listed(ctl);
-    const files = readdirSync(folder, { recursive: true });
-    assert.match(await refusal(line, folder), reason);
-    assert.deepEqual(await listed(ctl), members);
-    assert.deepEqual(readdirSync(folder, { recursive: true }), files);
+  async function assertRejects(line: string, reason: RegExp, dir = makeTempDir("refused")) {
+    const members = await listMembers(ctl);
+    const files = readdirSync(dir, { recursive: true });
+    assert.match(await joinError(line, dir), reason);
+    assert.deepEqual(await listMembers(ctl), members);
+    assert.deepEqual(readdirSync(dir, { recursive: true }), files);
   }
 
   test("was used, has expired, or is for another cluster", async () => {
     const line = await invite();
-    const first = typed(line);
+    const first = memberFromCommand(line);
     after(() => (first.running ? first.kill() : undefined));
     first.spawn();
-    const second = await promoted(ctl, "m2");
-    await refuses(line, /^cannot join the cluster: the invitation has already been used/);
-    await remove(ctl, second);
-    await refuses(line, /the invitation has already been used/);
+    const second = await waitForPromotion(ctl, "m2");
+    await assertRejects(line, /^cannot join the cluster: the invitation has already been used/);
+    await removeMember(ctl, second);
+    await assertRejects(line, /the invitation has already been used/);
     await first.exited();
 
     const short = await invite("--ttl=1s");
     const { x: endSeconds } = contentOf(short) as { readonly x: number };
     await waitFor(() => Date.now() > (endSeconds + 1) * 1000, "the invitation to expire");
-    await refuses(short, /the invitation expired at 2.*: create a new one$/);
+    await assertRejects(short, /the invitation expired at 2.*: create a new one$/);
 
     const other = await Cluster.start({ size: 1 });
     after(() => other.dispose());
     const theirs = await kvorumctl(other.endpoints).out("member", "invite");
     const moved = JSON.stringify({ ...contentOf(theirs), e: [cluster.member(0).clientUrl] });
     const mixed = `kvorum --join kvorum1_${Buffer.from(moved).toString("base64url")}`;
-    await refuses(mixed, /for a different cluster/);
+    await assertRejects(mixed, /for a different cluster/);
   });
 
   test("is for a member that was announced at another address", async () => {
     const url = "http://127.0.0.1:1";
     await ctl.out("member", "add", "m9", "--learner", `--peer-urls=${url}`);
-    const newcomer = typed(await invite());
-    after(() => (newcomer.running ? newcomer.kill() : undefined));
-    newcomer.spawn();
-    await newcomer.waitForLog(
-      `waits for the one at ${url}; if that is this machine, start it with --initial-advertise-peer-urls=${url}`,
+    const joiner = memberFromCommand(await invite());
+    after(() => (joiner.running ? joiner.kill() : undefined));
+    joiner.spawn();
+    await joiner.waitForLog(
+      `is waiting for the learner at ${url}; if that is this machine, start it with --initial-advertise-peer-urls=${url}`,
     );
-    await newcomer.kill();
-    const announced = (await listed(ctl)).find(({ isLearner }) => isLearner);
+    await joiner.kill();
+    const announced = (await listMembers(ctl)).find(({ isLearner }) => isLearner);
     assert.ok(announced !== undefined);
-    await remove(ctl, announced);
+    await removeMember(ctl, announced);
   });
 
   test("is truncated", async () => {
     const line = (await invite()).trim();
-    await refuses(line.slice(0, -9), /^--join: the token "kvorum1_.*" is truncated or malformed; copy the output/);
+    await assertRejects(
+      line.slice(0, -9),
+      /^--join: the token "kvorum1_.*" is truncated or malformed; copy the output/,
+    );
   });
 
   test("has a name that is already in use", async () => {
@@ -90,7 +99,7 @@ describe("an unusable invitation", { skip }, () => {
     assert.notEqual(code, 0);
     assert.match(stderr, /^Error: .*the cluster already has a member named "m0"/m);
     const line = (await invite()).trim();
-    await refuses(`${line} --name=${name}`, /has a member named "m0": choose another/);
+    await assertRejects(`${line} --name=${name}`, /has a member named "m0": choose another/);
   });
 
   test("comes from a host whose clock is off by a year", async () => {
@@ -99,7 +108,7 @@ describe("an unusable invitation", { skip }, () => {
     const yearMs = 365 * 24 * 3600 * 1000;
     const join = (time: number) =>
       client.call(Invitations.join, { name: "late", peerUrls: ["127.0.0.1:1"], time });
-    const members = await listed(ctl);
+    const members = await listMembers(ctl);
     for (const [time, where] of [
       [Date.now() - yearMs, "behind"],
       [Date.now() + yearMs, "ahead of"],
@@ -113,17 +122,21 @@ describe("an unusable invitation", { skip }, () => {
         return true;
       });
     }
-    assert.deepEqual(await listed(ctl), members);
+    assert.deepEqual(await listMembers(ctl), members);
   });
 
   test("is used with a data directory that already has a member", async () => {
     const line = (await invite()).trim();
-    const folder = temporaryFolder("used");
-    mkdirSync(join(folder, "own/member/wal"), { recursive: true });
-    await refuses(`${line} --data-dir=own`, /^data directory own already has a member: /, folder);
-    mkdirSync(join(folder, "etcd/member/snap"), { recursive: true });
-    writeFileSync(join(folder, "etcd/member/snap/db"), "");
-    await refuses(`${line} --data-dir=etcd`, /already contains an etcd member: choose/, folder);
-    assert.ok(existsSync(join(folder, "own/member/wal")));
+    const dir = makeTempDir("used");
+    mkdirSync(join(dir, "own/member/wal"), { recursive: true });
+    await assertRejects(
+      `${line} --data-dir=own`,
+      /^data directory own already has a member: /,
+      dir,
+    );
+    mkdirSync(join(dir, "etcd/member/snap"), { recursive: true });
+    writeFileSync(join(dir, "etcd/member/snap/db"), "");
+    await assertRejects(`${line} --data-dir=etcd`, /already contains an etcd member: choose/, dir);
+    assert.ok(existsSync(join(dir, "own/member/wal")));
   });
 });

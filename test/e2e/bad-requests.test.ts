@@ -15,7 +15,7 @@ import { runCommand } from "../harness/run-command.ts";
 const recorded = join(import.meta.dirname, "testdata/bad-requests.jsonl");
 const tools = await goTools("badrequests");
 
-interface Answer {
+interface CallResult {
   readonly group: string;
   readonly name: string;
   readonly code: string;
@@ -23,16 +23,16 @@ interface Answer {
   readonly answer?: string;
 }
 
-const parse = (lines: string): Answer[] =>
+const parse = (lines: string): CallResult[] =>
   lines
     .trim()
     .split("\n")
-    .map((line) => JSON.parse(line) as Answer);
+    .map((line) => JSON.parse(line) as CallResult);
 
 async function ask(program: string, endpoint: string, ...flags: string[]): Promise<string> {
-  const asked = await runCommand(program, [...flags, "-endpoint", endpoint]);
-  assert.equal(asked.code, 0, asked.stderr);
-  return asked.stdout;
+  const probeResult = await runCommand(program, [...flags, "-endpoint", endpoint]);
+  assert.equal(probeResult.code, 0, probeResult.stderr);
+  return probeResult.stdout;
 }
 
 describe("invalid requests", { skip: tools.skip }, async () => {
@@ -40,22 +40,22 @@ describe("invalid requests", { skip: tools.skip }, async () => {
   const cluster = await Cluster.start({ size: 1 });
   after(() => cluster.dispose());
   const member = cluster.member(0);
-  const said = await ask(tools.path.badrequests, member.endpoint);
+  const output = await ask(tools.path.badrequests, member.endpoint);
   if (process.env["REWRITE"] !== undefined && cluster.kind === "etcd") {
-    writeFileSync(recorded, said);
+    writeFileSync(recorded, output);
   }
-  const answers = parse(said);
+  const results = parse(output);
   const expected = parse(readFileSync(recorded, "utf8"));
 
   for (const group of new Set(expected.map((one) => one.group))) {
-    const of = (all: Answer[]): Answer[] => all.filter((one) => one.group === group);
+    const of = (all: CallResult[]): CallResult[] => all.filter((one) => one.group === group);
     test(`${group}: status codes, messages and responses match etcd's`, () => {
-      assert.deepEqual(of(answers), of(expected));
+      assert.deepEqual(of(results), of(expected));
     });
   }
 
-  const etcdDies = cluster.kind === "etcd" && "etcd itself ends on these";
-  test("requests that crash etcd do not crash Kvorum", { skip: etcdDies }, async () => {
+  const etcdCrashes = cluster.kind === "etcd" && "etcd itself ends on these";
+  test("requests that crash etcd do not crash Kvorum", { skip: etcdCrashes }, async () => {
     for (const answer of parse(await ask(tools.path.badrequests, member.endpoint, "-deadly"))) {
       assert.notEqual(answer.code, "Unavailable");
       assert.doesNotMatch(answer.answer ?? "", /CHANGED/);

@@ -7,9 +7,9 @@ import { after, test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
 import { Cluster } from "../harness/cluster.ts";
 
-const TAKEN = "loaded the index from its image";
+const IMAGE_LOADED = "loaded the index from its image";
 
-async function everything(cluster: Cluster): Promise<unknown> {
+async function readAll(cluster: Cluster): Promise<unknown> {
   const member = cluster.member(0);
   const client = cluster.clientOf(member);
   const { kvs, count, header } = await client.getAll().exec();
@@ -40,25 +40,31 @@ test("a member has all its data after a clean stop, and after a kill", {
   for (const name of ["a", "b"]) await lease.put(`leased/${name}`).value("held");
   const leaseId = await lease.grant();
 
-  const before = await everything(cluster);
+  const before = await readAll(cluster);
   await member.stop();
   await member.start();
   const { dbSize } = await client.maintenance.status();
   assert.ok(Number(dbSize) > 0, "the database size is zero, but etcdctl divides by it");
-  assert.ok(member.hasLogged(TAKEN), "the member rebuilt its index instead of loading the image");
-  assert.deepEqual(await everything(cluster), before);
+  assert.ok(
+    member.hasLogged(IMAGE_LOADED),
+    "the member rebuilt its index instead of loading the image",
+  );
+  assert.deepEqual(await readAll(cluster), before);
 
   await client.put("key/7").value("after the start");
-  const changed = await everything(cluster);
+  const changed = await readAll(cluster);
   await member.kill();
   await member.start();
-  assert.ok(!member.hasLogged(TAKEN), "the member loaded an index image after a crash");
-  assert.deepEqual(await everything(cluster), changed);
+  assert.ok(!member.hasLogged(IMAGE_LOADED), "the member loaded an index image after a crash");
+  assert.deepEqual(await readAll(cluster), changed);
 
   await member.stop();
   await member.start();
-  assert.ok(member.hasLogged(TAKEN), "the member rebuilt its index instead of loading the image");
-  assert.deepEqual(await everything(cluster), changed);
+  assert.ok(
+    member.hasLogged(IMAGE_LOADED),
+    "the member rebuilt its index instead of loading the image",
+  );
+  assert.deepEqual(await readAll(cluster), changed);
   await client.leaseClient.leaseRevoke({ ID: leaseId });
   assert.equal(await client.getAll().prefix("leased/").count(), 0, "the lease lost its keys");
 });

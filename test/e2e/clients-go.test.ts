@@ -7,7 +7,7 @@ import { after, describe, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { start } from "../harness/run-command.ts";
-import { Hopeless, waitFor } from "../harness/wait-for.ts";
+import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
 const SCENARIOS = ["kv", "txn", "watch", "lease", "lock", "election", "stm"];
 const ROUNDS = 5;
@@ -17,7 +17,7 @@ const tools = await goTools("everyday");
 class Program {
   readonly #child: ReturnType<typeof start>;
   readonly #rounds = new Map<string, number>();
-  #complaint = "";
+  #stderr = "";
 
   constructor(path: string, endpoints: string) {
     this.#child = start(path, ["-endpoints", endpoints]);
@@ -26,31 +26,32 @@ class Program {
         this.#rounds.set(scenario, (this.#rounds.get(scenario) ?? 0) + 1);
       }
     });
-    this.#child.stderr?.on("data", (chunk: Buffer) => (this.#complaint += chunk.toString()));
+    this.#child.stderr?.on("data", (chunk: Buffer) => (this.#stderr += chunk.toString()));
   }
 
   /** Waits until every scenario has completed `ROUNDS` more rounds. */
-  async goOn(while_: string): Promise<void> {
+  async waitForProgress(phase: string): Promise<void> {
     const before = new Map(this.#rounds);
-    const wentOn = (scenario: string): boolean =>
+    const progressed = (scenario: string): boolean =>
       (this.#rounds.get(scenario) ?? 0) >= (before.get(scenario) ?? 0) + ROUNDS;
     const done = (): boolean => {
-      if (this.#child.exitCode !== null) throw new Hopeless(`it ended early: ${this.#complaint}`);
-      return SCENARIOS.every(wentOn);
+      if (this.#child.exitCode !== null)
+        throw new PermanentError(`it ended early: ${this.#stderr}`);
+      return SCENARIOS.every(progressed);
     };
-    await waitFor(done, `all scenarios to make progress while ${while_}`, {
+    await waitFor(done, `all scenarios to make progress while ${phase}`, {
       timeoutMs: 40_000,
     }).catch((error: unknown) => {
-      const stuck = SCENARIOS.filter((scenario) => !wentOn(scenario)).join(", ");
-      throw new Error(`stuck: ${stuck}; ${this.#complaint}`, { cause: error });
+      const stuck = SCENARIOS.filter((scenario) => !progressed(scenario)).join(", ");
+      throw new Error(`stuck: ${stuck}; ${this.#stderr}`, { cause: error });
     });
   }
 
   async finish(): Promise<void> {
     this.#child.stdin?.end();
-    const ended = (): boolean => this.#child.exitCode !== null;
-    await waitFor(ended, "the program to finish", { timeoutMs: 40_000 });
-    assert.equal(this.#child.exitCode, 0, this.#complaint);
+    const exited = (): boolean => this.#child.exitCode !== null;
+    await waitFor(exited, "the program to finish", { timeoutMs: 40_000 });
+    assert.equal(this.#child.exitCode, 0, this.#stderr);
   }
 }
 
@@ -60,7 +61,7 @@ describe("etcd's Go client", { skip: tools.skip }, () => {
     const cluster = await Cluster.start({ size: 3 });
     after(() => cluster.dispose());
     const program = new Program(tools.path.everyday, cluster.endpoints);
-    await program.goOn("all is well");
+    await program.waitForProgress("all is well");
 
     const leader = await cluster.leader();
     const follower = cluster.members.find((member) => member !== leader);
@@ -70,9 +71,9 @@ describe("etcd's Go client", { skip: tools.skip }, () => {
       ["leader", leader],
     ] as const) {
       await victim.kill();
-      await program.goOn(`the ${role} is dead`);
+      await program.waitForProgress(`the ${role} is dead`);
       await victim.start();
-      await program.goOn(`the ${role} is back`);
+      await program.waitForProgress(`the ${role} is back`);
     }
     await program.finish();
     assert.equal(new Set((await cluster.hashes()).values()).size, 1, "members disagree");

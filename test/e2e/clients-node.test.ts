@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { type Etcd3, isRecoverableError } from "etcd3";
 import { Cluster } from "../harness/cluster.ts";
-import { Hopeless, waitFor } from "../harness/wait-for.ts";
+import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
 /** etcd3 can leave a timer of this length behind when a lock is released while its lease is being renewed. */
 const LOCK_SECONDS = 5;
@@ -15,7 +15,7 @@ async function retry<T>(call: () => Promise<T>): Promise<T> {
       return { value: await call() };
     } catch (error) {
       if (error instanceof Error && isRecoverableError(error)) throw error;
-      throw new Hopeless(String(error), { cause: error });
+      throw new PermanentError(String(error), { cause: error });
     }
   }, "a call to succeed");
   return answer.value;

@@ -68,7 +68,7 @@ async function transactions(t: Transcript): Promise<void> {
   await txn('ver("a") > "0"\n\nfrobnicate x\n\n\n');
 }
 
-async function mistakes(t: Transcript): Promise<void> {
+async function usageErrors(t: Transcript): Promise<void> {
   t.title("mistakes");
   await t.all(
     ["get"],
@@ -120,17 +120,17 @@ async function watchFor(ctl: Ctl, args: string[], until: string): Promise<string
   const child = start(program, [...before, `--endpoints=${ctl.endpoints}`, ...args], {
     env: bareEnvironment(),
   });
-  let shown = "";
-  child.stdout?.on("data", (chunk: Buffer) => (shown += chunk.toString()));
-  let complaints = "";
-  child.stderr?.on("data", (chunk: Buffer) => (complaints += chunk.toString()));
-  const printed = (): boolean => shown.includes(until);
+  let stdout = "";
+  child.stdout?.on("data", (chunk: Buffer) => (stdout += chunk.toString()));
+  let stderr = "";
+  child.stderr?.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
+  const printed = (): boolean => stdout.includes(until);
   await waitFor(printed, `"${until}" from ${args.join(" ")}`).catch((error: unknown) => {
-    throw new Error(`${String(error)}; it printed:\n${shown}${complaints}`);
+    throw new Error(`${String(error)}; it printed:\n${stdout}${stderr}`);
   });
   child.kill("SIGINT");
   await waitFor(() => child.exitCode ?? child.signalCode, "the watch to exit");
-  return shown;
+  return stdout;
 }
 
 async function watching(t: Transcript, ctl: Ctl): Promise<void> {
@@ -146,12 +146,12 @@ async function watching(t: Transcript, ctl: Ctl): Promise<void> {
     ["watch", "--prefix", "w/", from, "--prev-kv"],
     ["watch", "w/a", "w/z", from, "-w", "fields"],
   ]) {
-    t.note(`$ ${args.join(" ")}\n${await watchFor(ctl, args, "end")}`);
+    t.append(`$ ${args.join(" ")}\n${await watchFor(ctl, args, "end")}`);
   }
   const script =
     'printf "%s\\n" "$ETCD_WATCH_REVISION $ETCD_WATCH_EVENT_TYPE" "$ETCD_WATCH_KEY" finished';
   const exec = ["watch", "w/last", from, "--", "sh", "-c", script];
-  t.note(`$ watch with a command\n${await watchFor(ctl, exec, "finished")}`);
+  t.append(`$ watch with a command\n${await watchFor(ctl, exec, "finished")}`);
 }
 
 async function maintenance(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<void> {
@@ -168,18 +168,18 @@ async function maintenance(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<v
     ["get", "a", "--rev=3"],
     ["get", "a", "--rev=5", "--print-value-only"],
   );
-  await sameHashes(t, ctl);
+  await checkHashes(t, ctl);
   await statusTable(t, ctl, cluster);
 }
 
-async function sameHashes(t: Transcript, ctl: Ctl): Promise<void> {
+async function checkHashes(t: Transcript, ctl: Ctl): Promise<void> {
   interface HashKV {
     HashKV: { hash: number };
   }
-  const answers = await ctl.json<HashKV[]>("endpoint", "hashkv", "--cluster");
-  assert.equal(answers.length, 3);
-  const hashes = new Set(answers.map((answer) => answer.HashKV.hash));
-  assert.equal(hashes.size, 1, `members disagree: ${JSON.stringify(answers)}`);
+  const responses = await ctl.json<HashKV[]>("endpoint", "hashkv", "--cluster");
+  assert.equal(responses.length, 3);
+  const hashes = new Set(responses.map((response) => response.HashKV.hash));
+  assert.equal(hashes.size, 1, `members disagree: ${JSON.stringify(responses)}`);
   t.name(String([...hashes][0]), "<hash>");
   await t.all(["endpoint", "hashkv"], ["endpoint", "hashkv", "-w", "table"]);
 }
@@ -188,7 +188,7 @@ async function sameHashes(t: Transcript, ctl: Ctl): Promise<void> {
 async function statusTable(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<void> {
   const table = await ctl.out("endpoint", "status", "-w", "table");
   const rows = table.split("\n").map((line) => line.split("│").map((cell) => cell.trim()));
-  t.note(`status columns: ${(rows[1] ?? []).join(" | ")}\n`);
+  t.append(`status columns: ${(rows[1] ?? []).join(" | ")}\n`);
   const leader = await cluster.leader();
   for (const member of cluster.members) {
     const row = rows.find((cells) => cells[1] === member.endpoint);
@@ -197,7 +197,7 @@ async function statusTable(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<v
     assert.match(row[5] ?? "", /^\d+(\.\d+)? [kM]?B$/, "db size");
     assert.match(row[7] ?? "", /^\d+%$/, "percentage not in use");
     assert.ok(Number(row[12]) >= Number(row[13]), "the applied index exceeds the raft index");
-    t.note(`${[1, 2, 3, 8, 10, 14, 15, 16].map((column) => row[column]).join(" | ")}\n`);
+    t.append(`${[1, 2, 3, 8, 10, 14, 15, 16].map((column) => row[column]).join(" | ")}\n`);
   }
 }
 
@@ -215,10 +215,10 @@ async function leadership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
     "move-leader",
   );
   await waitFor(async () => (await cluster.leader()) === next, `${next.name} to become leader`);
-  const refused = await ctl.at(leader.endpoint).run(["move-leader", await id(leader)]);
-  assert.equal(refused.code, 128);
-  t.note(
-    `$ move-leader without the leader\n${refused.stderr.replaceAll(leader.endpoint, "<follower>")}`,
+  const rejected = await ctl.at(leader.endpoint).run(["move-leader", await id(leader)]);
+  assert.equal(rejected.code, 128);
+  t.append(
+    `$ move-leader without the leader\n${rejected.stderr.replaceAll(leader.endpoint, "<follower>")}`,
   );
 }
 
@@ -230,17 +230,17 @@ async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
   const added = await cluster.newMember("m3");
   t.nameUrls("m3");
   // A member counts as connected to the others only after five seconds.
-  const answer = await waitFor(async () => {
+  const response = await waitFor(async () => {
     const add = ["member", "add", "m3", "--learner", `--peer-urls=${added.peerUrl}`];
-    const tried = await ctl.run(add);
-    if (tried.code !== 0) assert.match(tried.stderr, /etcdserver: unhealthy cluster/);
-    return tried.code === 0 ? tried : undefined;
+    const attempt = await ctl.run(add);
+    if (attempt.code !== 0) assert.match(attempt.stderr, /etcdserver: unhealthy cluster/);
+    return attempt.code === 0 ? attempt : undefined;
   }, "the learner to be added");
-  const id = /^Member\s+([0-9a-f]+) added/.exec(answer.stdout)?.[1] ?? "";
+  const id = /^Member\s+([0-9a-f]+) added/.exec(response.stdout)?.[1] ?? "";
   t.nameId(BigInt(`0x${id}`), "<m3>");
-  const initial = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(answer.stdout)?.[1] ?? "";
+  const initial = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(response.stdout)?.[1] ?? "";
   const inOrder = initial.split(",").sort().join(",");
-  t.note(`$ member add m3 --learner\n${answer.stdout.replace(initial, inOrder)}`);
+  t.append(`$ member add m3 --learner\n${response.stdout.replace(initial, inOrder)}`);
   await t.runUnordered(["member", "list"]);
   await t.run(["member", "add", "m4", "--learner", "--peer-urls=http://127.0.0.1:1"]);
 
@@ -248,11 +248,11 @@ async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
   added.flags["initial-cluster-state"] = "existing";
   await added.start();
   const promoted = await waitFor(async () => {
-    const tried = await ctl.run(["member", "promote", id]);
-    if (tried.code !== 0) assert.match(tried.stderr, /in sync with leader/);
-    return tried.code === 0 ? tried : undefined;
+    const attempt = await ctl.run(["member", "promote", id]);
+    if (attempt.code !== 0) assert.match(attempt.stderr, /in sync with leader/);
+    return attempt.code === 0 ? attempt : undefined;
   }, "the learner to be promoted");
-  t.note(`$ member promote <m3>\n${promoted.stdout}`);
+  t.append(`$ member promote <m3>\n${promoted.stdout}`);
   await t.runUnordered(["member", "list"]);
   await t.all(
     ["member", "promote", id],
@@ -260,8 +260,8 @@ async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
     ["member", "remove", id],
     ["member", "remove", id],
   );
-  const left = await added.exited();
-  t.note(`the removed member: exit ${left.code ?? left.signal}\n`);
+  const exit = await added.exited();
+  t.append(`the removed member: exit ${exit.code ?? exit.signal}\n`);
   cluster.members.splice(cluster.members.indexOf(added), 1);
   await t.runUnordered(["member", "list"]);
   await t.run(["put", "three", "again"]);
@@ -269,12 +269,12 @@ async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
 
 async function snapshot(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<void> {
   t.title("snapshot");
-  const file = join(cluster.folder, "saved.db");
+  const file = join(cluster.dir, "saved.db");
   t.name(file, "<file>");
   const single = new Transcript(cluster, ctl.at(cluster.member(0).endpoint));
   single.name(file, "<file>");
   await single.run(["snapshot", "save", file]);
-  t.note(single.text);
+  t.append(single.text);
   assert.equal(statSync(file).size % 512, 32, "a snapshot ends with a 32-byte checksum");
 }
 
@@ -290,12 +290,12 @@ async function session(name: CtlName): Promise<string> {
   const list = await cluster.clientOf(cluster.member(0)).cluster.memberList({});
   t.nameId(BigInt(list.header.cluster_id), "<cluster>");
   for (const member of list.members) t.nameId(BigInt(member.ID), `<${member.name}>`);
-  const parts = [keys, transactions, mistakes, leases, watching, maintenance];
+  const parts = [keys, transactions, usageErrors, leases, watching, maintenance];
   for (const part of parts) await part(t, ctl, cluster);
   await leadership(t, ctl, cluster);
   await membership(t, ctl, cluster);
   await snapshot(t, ctl, cluster);
-  await plainOnTerminals(ctl);
+  await checkPlainTerminalOutput(ctl);
   return t.text;
 }
 
@@ -303,7 +303,7 @@ async function session(name: CtlName): Promise<string> {
  * Checks that output stays plain on a terminal without HOME, LANG and TERM, which is how etcd's tests run the
  * CLI.
  */
-async function plainOnTerminals(ctl: Ctl): Promise<void> {
+async function checkPlainTerminalOutput(ctl: Ctl): Promise<void> {
   const onTerminal = async (...args: string[]): Promise<string> =>
     (await ctl.run(args, { pty: true })).stdout;
   assert.equal(await onTerminal("put", "pty", "x"), "OK\r\n");

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
-import { damageValue } from "../harness/damage.ts";
+import { corruptValue } from "../harness/damage.ts";
 import type { Member } from "../harness/member.ts";
 import type { RunResult } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
@@ -25,14 +25,14 @@ async function start(t: TestContext, size: number): Promise<{ cluster: Cluster; 
 const valueOf = (key: string): string => `the value of ${key}`.padEnd(2500, ".");
 
 /** Corrupts the value on the member's disk and restarts the member. */
-async function damage(ctl: Ctl, member: Member, value: string): Promise<void> {
+async function corrupt(ctl: Ctl, member: Member, value: string): Promise<void> {
   await ctl.at(member.endpoint).out("defrag");
   await member.stop();
-  damageValue(member, value);
+  corruptValue(member, value);
   await member.start();
 }
 
-function refused({ code, stdout, stderr }: RunResult): string {
+function rejected({ code, stdout, stderr }: RunResult): string {
   assert.notEqual(code, 0, stdout);
   return stderr;
 }
@@ -42,9 +42,9 @@ test("a single member serves and backs up everything except a corrupt record, ev
   const member = cluster.member(0);
   await ctl.out("put", "lost", "an older value");
   for (const key of ["lost", "before", "behind"]) await ctl.out("put", key, valueOf(key));
-  await damage(ctl, member, "the value of lost");
+  await corrupt(ctl, member, "the value of lost");
 
-  assert.match(refused(await ctl.run(["get", "lost"])), /DataLoss.*key "lost" at revision 4/);
+  assert.match(rejected(await ctl.run(["get", "lost"])), /DataLoss.*key "lost" at revision 4/);
   assert.equal(
     await ctl.out("get", "b", "--prefix", "--print-value-only"),
     `${valueOf("before")}\n${valueOf("behind")}\n`,
@@ -52,16 +52,16 @@ test("a single member serves and backs up everything except a corrupt record, ev
   assert.ok(member.hasLogged("a stored record is corrupt"));
   assert.match(await ctl.out("endpoint", "status"), /damaged records: 1/);
   const swap = 'val("lost") = "x"\n\nput before new\n\n\n';
-  assert.ok(refused(await ctl.run(["txn"], { input: swap })).includes(LOST));
+  assert.ok(rejected(await ctl.run(["txn"], { input: swap })).includes(LOST));
 
   // The compaction hits the corrupt record now, and again after each restart.
   await ctl.out("compact", "6", "--physical");
   await member.stop();
   await member.start();
-  assert.ok(refused(await ctl.run(["get", "lost"])).includes(LOST));
+  assert.ok(rejected(await ctl.run(["get", "lost"])).includes(LOST));
 
-  const file = join(cluster.folder, "backup.db");
-  const failed = refused(await ctl.run(["snapshot", "save", file]));
+  const file = join(cluster.dir, "backup.db");
+  const failed = rejected(await ctl.run(["snapshot", "save", file]));
   assert.ok(failed.includes(LOST) && failed.includes("--skip-damaged"), failed);
   assert.ok(!existsSync(file));
   const saved = await ctl.run(["snapshot", "save", file, "--skip-damaged"]);
@@ -88,38 +88,40 @@ test("a single member serves and backs up everything except a corrupt record, ev
 test("overwriting the key and compacting removes the corruption", async (t) => {
   const { cluster, ctl } = await start(t, 1);
   for (const key of ["lost", "other"]) await ctl.out("put", key, valueOf(key));
-  await damage(ctl, cluster.member(0), "the value of lost");
-  assert.ok(refused(await ctl.run(["endpoint", "hashkv"])).includes(LOST));
+  await corrupt(ctl, cluster.member(0), "the value of lost");
+  assert.ok(rejected(await ctl.run(["endpoint", "hashkv"])).includes(LOST));
   await ctl.out("put", "lost", "found");
   assert.equal(await ctl.out("get", "lost", "--print-value-only"), "found\n");
   assert.ok(
-    refused(await ctl.run(["snapshot", "save", join(cluster.folder, "a.db")])).includes(LOST),
+    rejected(await ctl.run(["snapshot", "save", join(cluster.dir, "a.db")])).includes(LOST),
   );
   await ctl.out("compact", "5", "--physical");
   await ctl.out("endpoint", "hashkv");
-  await ctl.out("snapshot", "save", join(cluster.folder, "b.db"));
+  await ctl.out("snapshot", "save", join(cluster.dir, "b.db"));
   assert.doesNotMatch(await ctl.out("endpoint", "status"), /damaged/);
 });
 
 test("a member stops rather than apply an entry differently from the others, and can rejoin", async (t) => {
   const { cluster, ctl } = await start(t, 3);
-  const [damaged, ...others] = cluster.members as [Member, Member, Member];
+  const [corrupted, ...others] = cluster.members as [Member, Member, Member];
   const rest = ctl.at(others.map(({ endpoint }) => endpoint).join(","));
   for (const key of ["lost", "other"]) await ctl.out("put", key, valueOf(key));
-  await damage(ctl, damaged, "the value of lost");
+  await corrupt(ctl, corrupted, "the value of lost");
   // The member rejects a request that it could not apply, so the request has no effect.
   const swap = `val("lost") = "${valueOf("lost")}"\n\nput other swapped\n\n\n`;
-  assert.ok(refused(await ctl.at(damaged.endpoint).run(["txn"], { input: swap })).includes(LOST));
+  assert.ok(
+    rejected(await ctl.at(corrupted.endpoint).run(["txn"], { input: swap })).includes(LOST),
+  );
   assert.equal(
-    await ctl.at(damaged.endpoint).out("get", "other", "--print-value-only"),
+    await ctl.at(corrupted.endpoint).out("get", "other", "--print-value-only"),
     `${valueOf("other")}\n`,
   );
 
   const done = await rest.run(["txn"], { input: swap });
   assert.equal(done.code, 0, done.stderr);
-  assert.deepEqual(await damaged.exited(), { code: 1, signal: undefined });
-  assert.ok(damaged.hasLogged('damaged on this member only: key \\"lost\\" at revision 3'));
-  assert.ok(damaged.hasLogged("rejoin it"));
+  assert.deepEqual(await corrupted.exited(), { code: 1, signal: undefined });
+  assert.ok(corrupted.hasLogged('damaged on this member only: key \\"lost\\" at revision 3'));
+  assert.ok(corrupted.hasLogged("rejoin it"));
   assert.equal(await rest.out("get", "other", "--print-value-only"), "swapped\n");
 
   const { members } = await rest.json<{ members: { name: string; ID: bigint }[] }>(
@@ -130,16 +132,16 @@ test("a member stops rather than apply an entry differently from the others, and
   const list = await rest.out("member", "list");
   const id = list
     .split("\n")
-    .find((line) => line.includes(damaged.name))!
+    .find((line) => line.includes(corrupted.name))!
     .split(",")[0]!;
   await rest.out("member", "remove", id);
   // A member can be added only after the others have been connected for a few seconds.
-  const add = ["member", "add", damaged.name, `--peer-urls=${damaged.peerUrl}`];
+  const add = ["member", "add", corrupted.name, `--peer-urls=${corrupted.peerUrl}`];
   await waitFor(async () => (await rest.run(add)).code === 0, "the member to be added");
-  damaged.wipe();
-  damaged.flags["initial-cluster-state"] = "existing";
-  await damaged.start();
-  const own = ctl.at(damaged.endpoint);
+  corrupted.wipe();
+  corrupted.flags["initial-cluster-state"] = "existing";
+  await corrupted.start();
+  const own = ctl.at(corrupted.endpoint);
   await waitFor(
     async () => (await own.out("get", "lost", "--print-value-only")) === `${valueOf("lost")}\n`,
     "the value",

@@ -16,14 +16,14 @@ test("members find each other through a discovery service, and need it only once
 
   const cluster = await Cluster.create({ size: 3 });
   after(() => cluster.dispose());
-  const latecomer = await cluster.newMember("late");
+  const lateMember = await cluster.newMember("late");
   for (const { flags } of cluster.members) {
     delete flags["initial-cluster"];
     flags["discovery-token"] = TOKEN;
     flags["discovery-endpoints"] = service.endpoints;
     flags["discovery-user"] = "root:pass:word";
   }
-  const [first, ...others] = cluster.members.filter((member) => member !== latecomer);
+  const [first, ...others] = cluster.members.filter((member) => member !== lateMember);
   assert.ok(first);
   first.spawn();
   await first.waitForLog("waiting for peers from discovery service");
@@ -32,9 +32,9 @@ test("members find each other through a discovery service, and need it only once
   await cluster.clientOf(first).put("a").value("b");
   assert.equal(await cluster.clientOf(others[0]!).get("a").string(), "b");
 
-  latecomer.spawn();
-  assert.equal((await latecomer.exited()).code, 1);
-  assert.ok(latecomer.hasLogged("discovery: cluster is full"), latecomer.logTail());
+  lateMember.spawn();
+  assert.equal((await lateMember.exited()).code, 1);
+  assert.ok(lateMember.hasLogged("discovery: cluster is full"), lateMember.logTail());
 
   await service.dispose();
   await first.kill();

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import type { Etcd3 } from "etcd3";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { ThinDisk } from "../harness/thin-disk.ts";
@@ -17,10 +17,10 @@ const skip = typeof disk === "string" && disk;
 const value = "x".repeat(300_000);
 
 /** Uses a new client, because a client is slow to reconnect after a member has died. */
-async function ask<T>(cluster: Cluster, question: (client: Etcd3) => Promise<T>): Promise<T> {
+async function ask<T>(cluster: Cluster, query: (client: Etcd3) => Promise<T>): Promise<T> {
   const client = cluster.newClient();
   try {
-    return await question(client);
+    return await query(client);
   } finally {
     client.close();
   }
@@ -49,7 +49,7 @@ async function failAndLoseCache(
   await waitFor(() => hasRecovered() || !member.running, "the member to exit or recover");
   if (member.running) await member.kill();
   else assert.notEqual((await member.exited()).code, 0);
-  disk.makeRoom();
+  disk.freeSpace();
 
   await member.start();
   const seen = await getKeys();
@@ -57,7 +57,7 @@ async function failAndLoseCache(
   // freed.
   await waitFor(() => put("after").then(() => true), "the alarm to clear");
   await member.kill();
-  disk.loseCache();
+  disk.dropCache();
 
   await member.start();
   // Read one key at a time, because all values together can exceed the client's message size limit.
@@ -68,14 +68,14 @@ async function failAndLoseCache(
   await member.stop();
 }
 
-const inside = (name: string): string => (disk instanceof ThinDisk ? join(disk.folder, name) : "");
+const inside = (name: string): string => (disk instanceof ThinDisk ? join(disk.dir, name) : "");
 
 test("a failed WAL write", { skip }, () =>
   failAndLoseCache({ "data-dir": inside("all") }, (put) => assert.rejects(put("during"))),
 );
 
 test("a failed checkpoint", { skip }, () => {
-  const flags = { "data-dir": inside("store"), "wal-dir": join(temporaryFolder("wal"), "wal") };
+  const flags = { "data-dir": inside("store"), "wal-dir": join(makeTempDir("wal"), "wal") };
   // The store may have a little space left. Once a checkpoint has failed, puts are rejected.
   const putMany = async (put: (key: string) => Promise<void>): Promise<void> => {
     for (let number = 0; number < 100; number++) await put(`during ${number}`);

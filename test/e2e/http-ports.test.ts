@@ -5,17 +5,17 @@ import { after, test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { Profile } from "@kvorum/proto";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import type { Member } from "../harness/member.ts";
 import { runCommand } from "../harness/run-command.ts";
 
-const folder = temporaryFolder("http-ports");
-const authority = new TestCa();
-const ca = authority.writeFile(folder);
-const { certFile, keyFile } = authority.issueFiles(folder, "member");
+const dir = makeTempDir("http-ports");
+const testCa = new TestCa();
+const ca = testCa.writeFile(dir);
+const { certFile, keyFile } = testCa.issueFiles(dir, "member");
 const curl = await runCommand("curl", ["--version"]).then(
   () => false as const,
   () => "no curl on this machine",
@@ -29,7 +29,7 @@ async function startMember(flags: Record<string, string>): Promise<[Cluster, Mem
 
 /** Returns the HTTP status that curl reports, or 0 if there is none. */
 async function statusOf(url: string, ...args: string[]): Promise<number> {
-  const output = ["-o", join(folder, "answer"), "-w", "%{http_code}"];
+  const output = ["-o", join(dir, "answer"), "-w", "%{http_code}"];
   const { stdout } = await runCommand("curl", ["-s", "--cacert", ca, ...output, ...args, url]);
   return Number(stdout);
 }
@@ -50,13 +50,13 @@ test("HTTP can have its own ports, and the others serve gRPC only", { skip: curl
     assert.equal(await statusOf(`https://127.0.0.1:${metricsPort}/metrics`, version), 200);
   }
   assert.equal(await statusOf(`${member.clientUrl}/health`), 0);
-  const refused = await kvorumctl(url).run([`--cacert=${ca}`, "get", "a"]);
-  assert.match(refused.stderr, /unknown service etcdserverpb\.KV/);
+  const rejected = await kvorumctl(url).run([`--cacert=${ca}`, "get", "a"]);
+  assert.match(rejected.stderr, /unknown service etcdserverpb\.KV/);
 });
 
 /** Returns a profile's sample types and functions. */
-async function readProfile(answer: Response): Promise<{ types: string[]; functions: string[] }> {
-  const profile = Profile.decode(gunzipSync(Buffer.from(await answer.arrayBuffer())));
+async function readProfile(response: Response): Promise<{ types: string[]; functions: string[] }> {
+  const profile = Profile.decode(gunzipSync(Buffer.from(await response.arrayBuffer())));
   const textAt = (index: number): string => profile.stringTable[index]!;
   return {
     types: profile.sampleType.map(({ type, unit }) => `${textAt(type)}/${textAt(unit)}`),
@@ -89,9 +89,9 @@ test("a member exposes its state, but no passwords", async () => {
   const profiles = `${member.clientUrl}/debug/pprof`;
   const both = Promise.all([1, 2].map(() => fetch(`${profiles}/profile?seconds=1`)));
   for (let index = 0; index < 500; index++) await client.put("a").value(String(index));
-  const [profiled, refused] = (await both).toSorted((a, b) => a.status - b.status);
+  const [profiled, rejected] = (await both).toSorted((a, b) => a.status - b.status);
   assert.deepEqual(
-    [profiled!.status, refused!.status],
+    [profiled!.status, rejected!.status],
     [200, 500],
     "only one profile may run at a time",
   );

@@ -8,30 +8,36 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { createClient, passwordToken } from "@kvorum/client";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { Ctl, kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
-import { listed, promoted, refusal, remove, typed } from "./invited.ts";
+import {
+  listMembers,
+  waitForPromotion,
+  joinError,
+  removeMember,
+  memberFromCommand,
+} from "./invited.ts";
 import { SteadyPuts } from "./steady-puts.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
-const folder = temporaryFolder("authority");
-const authority = new TestCa();
-const ca = authority.writeFile(folder);
-const keyFile = join(folder, "authority-key.pem");
-writeFileSync(keyFile, authority.key, { mode: 0o600 });
-const ofMember = authority.issueFiles(folder, "member");
-const ofAdmin = authority.issueFiles(folder, "admin", { commonName: "admin" });
+const dir = makeTempDir("authority");
+const testCa = new TestCa();
+const ca = testCa.writeFile(dir);
+const keyFile = join(dir, "authority-key.pem");
+writeFileSync(keyFile, testCa.key, { mode: 0o600 });
+const memberCert = testCa.issueFiles(dir, "member");
+const adminCert = testCa.issueFiles(dir, "admin", { commonName: "admin" });
 
 const TLS_FLAGS = {
-  "cert-file": ofMember.certFile,
-  "key-file": ofMember.keyFile,
+  "cert-file": memberCert.certFile,
+  "key-file": memberCert.keyFile,
   "trusted-ca-file": ca,
   "client-cert-auth": "true",
-  "peer-cert-file": ofMember.certFile,
-  "peer-key-file": ofMember.keyFile,
+  "peer-cert-file": memberCert.certFile,
+  "peer-key-file": memberCert.keyFile,
   "peer-trusted-ca-file": ca,
   "peer-client-cert-auth": "true",
 };
@@ -47,7 +53,7 @@ async function secureMember(flags: Readonly<Record<string, string>>): Promise<Cl
 /** Returns kvorumctl with the operator's certificate and credentials. */
 async function operator(endpoint: string, ...more: string[]): Promise<Ctl> {
   const { name, command, endpoints } = kvorumctl(`https://${endpoint}`);
-  const pair = [`--cert=${ofAdmin.certFile}`, `--key=${ofAdmin.keyFile}`, `--cacert=${ca}`];
+  const pair = [`--cert=${adminCert.certFile}`, `--key=${adminCert.keyFile}`, `--cacert=${ca}`];
   return new Ctl(name, [...command, ...pair, ...more], endpoints);
 }
 
@@ -74,27 +80,27 @@ describe("invitations with TLS and auth", { skip }, () => {
       endpoints: [`https://${cluster.member(0).endpoint}`],
       tls: {
         ca: readFileSync(ca),
-        cert: readFileSync(ofAdmin.certFile),
-        key: readFileSync(ofAdmin.keyFile),
+        cert: readFileSync(adminCert.certFile),
+        key: readFileSync(adminCert.keyFile),
       },
       authToken: (own) => passwordToken(own, { name: "root", password: "secret" }, 20_000),
     });
     after(() => client.close());
     const puts = new SteadyPuts(client);
-    const newcomers: Member[] = [];
+    const joiners: Member[] = [];
     after(async () => {
-      for (const member of newcomers) if (member.running) await member.kill();
+      for (const member of joiners) if (member.running) await member.kill();
     });
     for (const name of ["m2", "m3"]) {
-      const member = typed(await ctl.out("member", "invite"));
-      newcomers.push(member);
+      const member = memberFromCommand(await ctl.out("member", "invite"));
+      joiners.push(member);
       member.spawn();
-      const { clientURLs } = await promoted(ctl, name);
+      const { clientURLs } = await waitForPromotion(ctl, name);
       assert.match(clientURLs[0] ?? "", /^https:/);
-      await puts.more(20);
+      await puts.waitForPuts(20);
     }
     // Any member can invite: the newest member signs the certificate of the next.
-    const [last] = (await listed(ctl)).filter(({ name }) => name === "m3");
+    const [last] = (await listMembers(ctl)).filter(({ name }) => name === "m3");
     const endpoint = (last?.clientURLs[0] ?? "").replace("https://", "");
     const fromLast = await operator(
       endpoint,
@@ -106,11 +112,11 @@ describe("invitations with TLS and auth", { skip }, () => {
     assert.doesNotMatch(line, /FILE/);
 
     for (const name of ["m2", "m3"]) {
-      await remove(ctl, await promoted(ctl, name));
-      await puts.more(20);
+      await removeMember(ctl, await waitForPromotion(ctl, name));
+      await puts.waitForPuts(20);
     }
-    await Promise.all(newcomers.map((member) => member.exited()));
-    assert.equal((await listed(ctl)).length, 1);
+    await Promise.all(joiners.map((member) => member.exited()));
+    assert.equal((await listMembers(ctl)).length, 1);
     await puts.stop();
   });
 
@@ -119,14 +125,14 @@ describe("invitations with TLS and auth", { skip }, () => {
     const [start = "", packed = ""] = line.split("kvorum1_");
     const token = JSON.parse(Buffer.from(packed, "base64url").toString()) as object;
     const changed = Buffer.from(JSON.stringify({ ...token, a: "00".repeat(32) }));
-    const reason = await refusal(`${start}kvorum1_${changed.toString("base64url")}`);
+    const reason = await joinError(`${start}kvorum1_${changed.toString("base64url")}`);
     assert.match(reason, /^the CA at https:/);
   });
 
   test("a member without an invitation is rejected", async () => {
     const plain = `kvorum --name=x --join=https://${cluster.member(0).endpoint}`;
-    const own = `--cert-file=${ofMember.certFile} --key-file=${ofMember.keyFile} --trusted-ca-file=${ca}`;
-    assert.match(await refusal(`${plain} ${own}`), /new members need an invitation: /);
+    const own = `--cert-file=${memberCert.certFile} --key-file=${memberCert.keyFile} --trusted-ca-file=${ca}`;
+    assert.match(await joinError(`${plain} ${own}`), /new members need an invitation: /);
   });
 });
 
@@ -141,10 +147,10 @@ test("without the CA key, the join command requires certificates", { skip }, asy
     return `--${flag}=${files[flag]}`;
   });
   assert.doesNotMatch(line, /FILE/);
-  const member = typed(line);
+  const member = memberFromCommand(line);
   after(() => (member.running ? member.kill() : undefined));
   member.spawn();
-  await promoted(ctl, "m2");
+  await waitForPromotion(ctl, "m2");
 });
 
 test("a member joins a cluster that uses self-signed certificates", { skip }, async () => {
@@ -158,21 +164,21 @@ test("a member joins a cluster that uses self-signed certificates", { skip }, as
   await cluster.startAll();
   const { name, command, endpoints } = kvorumctl(`https://${cluster.member(0).endpoint}`);
   const ctl = new Ctl(name, [...command, "--insecure-skip-tls-verify"], endpoints);
-  const member = typed(await ctl.out("member", "invite"));
+  const member = memberFromCommand(await ctl.out("member", "invite"));
   after(() => (member.running ? member.kill() : undefined));
   member.spawn();
-  await promoted(ctl, "m2");
+  await waitForPromotion(ctl, "m2");
 });
 
 test("a CA key that is readable by others, or matches no CA, is rejected", {
   skip,
 }, async () => {
-  const open = join(folder, "open-key.pem");
-  writeFileSync(open, authority.key);
+  const open = join(dir, "open-key.pem");
+  writeFileSync(open, testCa.key);
   chmodSync(open, 0o644);
-  const another = join(folder, "another-key.pem");
+  const another = join(dir, "another-key.pem");
   writeFileSync(another, new TestCa("another").key, { mode: 0o600 });
   const line = `kvorum --data-dir=unused --peer-trusted-ca-file=${ca} --authority-key-file=`;
-  assert.match(await refusal(line + open), /other users can read the CA key .*chmod 600/);
-  assert.match(await refusal(line + another), /another-key.pem is not the key of a CA in/);
+  assert.match(await joinError(line + open), /other users can read the CA key .*chmod 600/);
+  assert.match(await joinError(line + another), /another-key.pem is not the key of a CA in/);
 });

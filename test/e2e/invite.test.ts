@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { createClient } from "@kvorum/client";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { serverKind } from "../harness/server-kind.ts";
-import { listed, promoted, remove, typed } from "./invited.ts";
+import { listMembers, waitForPromotion, removeMember, memberFromCommand } from "./invited.ts";
 import { SteadyPuts } from "./steady-puts.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
@@ -22,18 +22,21 @@ test("the cluster grows to three members and shrinks back to one using only invi
   after(() => client.close());
   const puts = new SteadyPuts(client);
 
-  const folder = temporaryFolder("invited");
-  const second = typed(await ctl.out("member", "invite"), folder);
-  const third = typed(await ctl.out("member", "invite", "--name=third", "--ttl=10m"), folder);
+  const dir = makeTempDir("invited");
+  const second = memberFromCommand(await ctl.out("member", "invite"), dir);
+  const third = memberFromCommand(
+    await ctl.out("member", "invite", "--name=third", "--ttl=10m"),
+    dir,
+  );
   after(async () => {
     for (const member of [second, third]) if (member.running) await member.kill();
   });
   second.spawn();
-  await promoted(ctl, "m2");
+  await waitForPromotion(ctl, "m2");
   third.spawn();
-  const { clientURLs } = await promoted(ctl, "third");
+  const { clientURLs } = await waitForPromotion(ctl, "third");
   await third.ready();
-  await puts.more(50);
+  await puts.waitForPuts(50);
 
   // The new member has the same data as the others and uses the cluster's settings.
   const own = createClient({ endpoints: clientURLs });
@@ -51,10 +54,10 @@ test("the cluster grows to three members and shrinks back to one using only invi
   assert.deepEqual(await own.kv.get(last), await client.kv.get(last));
 
   for (const name of ["m2", "third"]) {
-    await remove(ctl, await promoted(ctl, name));
-    await puts.more(20);
+    await removeMember(ctl, await waitForPromotion(ctl, name));
+    await puts.waitForPuts(20);
   }
   await Promise.all([second.exited(), third.exited()]);
-  assert.equal((await listed(ctl)).length, 1);
+  assert.equal((await listMembers(ctl)).length, 1);
   await puts.stop();
 });

@@ -1,7 +1,7 @@
 /** Helpers for members started with only the command that `kvorumctl member invite` prints. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import type { Ctl } from "../harness/ctl.ts";
 import { Member, type MemberExit } from "../harness/member.ts";
 import { launcher } from "../harness/server-kind.ts";
@@ -25,7 +25,7 @@ interface MemberListJson {
 }
 
 /** Returns the cluster's member list. */
-export async function listed(ctl: Ctl): Promise<ListedMember[]> {
+export async function listMembers(ctl: Ctl): Promise<ListedMember[]> {
   const { members } = await ctl.json<MemberListJson>("member", "list", "--hex");
   return members.map(({ ID, name = "", clientURLs = [], isLearner = false }) => {
     return { id: String(ID), name, clientURLs, isLearner };
@@ -33,7 +33,7 @@ export async function listed(ctl: Ctl): Promise<ListedMember[]> {
 }
 
 /** Returns an unstarted member that runs `line` in its own directory. The line may include extra flags. */
-export function typed(line: string, folder: string = temporaryFolder("invited")): Member {
+export function memberFromCommand(line: string, dir: string = makeTempDir("invited")): Member {
   const [program, ...args] = line.trim().split(" ");
   assert.equal(program, "kvorum", `not a kvorum command: ${line}`);
   const command = [...launcher("kvorum"), ...args];
@@ -43,15 +43,15 @@ export function typed(line: string, folder: string = temporaryFolder("invited"))
     flags: {},
     clientPort: 0,
     peerPort: 0,
-    dataDir: join(folder, "unused"),
-    folder,
+    dataDir: join(dir, "unused"),
+    cwd: dir,
   });
 }
 
 /** Waits until the cluster has promoted the member with this name. */
-export function promoted(ctl: Ctl, name: string): Promise<ListedMember> {
+export function waitForPromotion(ctl: Ctl, name: string): Promise<ListedMember> {
   const find = async (): Promise<ListedMember | undefined> =>
-    (await listed(ctl)).find((member) => member.name === name && !member.isLearner);
+    (await listMembers(ctl)).find((member) => member.name === name && !member.isLearner);
   return waitFor(find, `${name} to be promoted`, { timeoutMs: 60_000 });
 }
 
@@ -59,17 +59,17 @@ export function promoted(ctl: Ctl, name: string): Promise<ListedMember> {
  * Removes a member, retrying because the cluster rejects removals for a few seconds after a member has
  * connected.
  */
-export async function remove(ctl: Ctl, { id }: ListedMember): Promise<void> {
-  const isGone = async (): Promise<boolean> => {
+export async function removeMember(ctl: Ctl, { id }: ListedMember): Promise<void> {
+  const isRemoved = async (): Promise<boolean> => {
     await ctl.run(["member", "remove", id]);
-    return !(await listed(ctl)).some((member) => member.id === id);
+    return !(await listMembers(ctl)).some((member) => member.id === id);
   };
-  await waitFor(isGone, `member ${id} to be removed`, { timeoutMs: 60_000 });
+  await waitFor(isRemoved, `member ${id} to be removed`, { timeoutMs: 60_000 });
 }
 
 /** Runs a join command that must fail. Resolves to the error in its log. */
-export async function refusal(line: string, folder?: string): Promise<string> {
-  const member = typed(line, folder);
+export async function joinError(line: string, dir?: string): Promise<string> {
+  const member = memberFromCommand(line, dir);
   member.spawn();
   const { code }: MemberExit = await member.exited(30_000);
   assert.equal(code, 1, member.logTail());

@@ -11,7 +11,7 @@ import { waitFor, waitForMore } from "../harness/wait-for.ts";
 
 const WRITERS = 8;
 /** Number of acknowledged puts between two kills, so that each kill happens under load. */
-const PUTS_BETWEEN = 150;
+const PUTS_BETWEEN_KILLS = 150;
 /**
  * Backoff after a failed request. The client can fail requests locally, which would otherwise cause a busy
  * loop.
@@ -67,7 +67,7 @@ class Writer {
   }
 }
 
-async function keysBelow(client: Etcd3, prefix: string): Promise<Map<string, string>> {
+async function keysWithPrefix(client: Etcd3, prefix: string): Promise<Map<string, string>> {
   const found = new Map<string, string>();
   let from = prefix;
   const end = prefix.replace(/\/$/, "0");
@@ -85,7 +85,7 @@ async function verify(cluster: Cluster, writers: readonly Writer[]): Promise<voi
     const acknowledged = [...writer.acknowledged];
     const member = cluster.member(index % cluster.members.length);
     const found = await waitFor(
-      () => keysBelow(cluster.clientOf(member), writer.prefix),
+      () => keysWithPrefix(cluster.clientOf(member), writer.prefix),
       `${member.name} to return the keys`,
     );
     const missing = acknowledged.filter(
@@ -110,15 +110,18 @@ export async function killRounds(options: KillOptions): Promise<void> {
   const writers = Array.from({ length: WRITERS }, (_, index) => new Writer(cluster, index));
   const total = (): number => writers.reduce((sum, writer) => sum + writer.acknowledged.length, 0);
   const load = (reason: string): Promise<void> =>
-    waitForMore(total, PUTS_BETWEEN, `puts ${reason}`);
-  const timed = async (what: string, step: Promise<void>): Promise<void> => {
-    const begin = performance.now();
+    waitForMore(total, PUTS_BETWEEN_KILLS, `puts ${reason}`);
+  const timed = async (label: string, step: Promise<void>): Promise<void> => {
+    const startMs = performance.now();
     await step;
-    log(`  ${what}: ${((performance.now() - begin) / 1000).toFixed(1)} s`);
+    log(`  ${label}: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
   };
-  const blow = async (victim: Member, role: string): Promise<void> => {
+  const killAndRestart = async (victim: Member, role: string): Promise<void> => {
     await victim.kill();
-    await timed(`${PUTS_BETWEEN} puts without the ${role} ${victim.name}`, load("on two members"));
+    await timed(
+      `${PUTS_BETWEEN_KILLS} puts without the ${role} ${victim.name}`,
+      load("on two members"),
+    );
     await timed(`restart of ${victim.name}`, victim.start());
     await load(`with ${victim.name} back`);
   };
@@ -126,8 +129,8 @@ export async function killRounds(options: KillOptions): Promise<void> {
     for (const writer of writers) writer.start();
     await load("before the first kill");
     for (let round = 0; round < options.rounds; round++) {
-      await blow(cluster.member(round % cluster.members.length), "member");
-      await blow(await cluster.leader(), "leader");
+      await killAndRestart(cluster.member(round % cluster.members.length), "member");
+      await killAndRestart(await cluster.leader(), "leader");
       await verify(cluster, writers);
       log(`round ${round + 1}: ${total()} puts acknowledged, none missing`);
     }

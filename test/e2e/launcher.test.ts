@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
@@ -20,14 +20,14 @@ test("a member writes its WAL on a thread pool that long reads cannot exhaust", 
 });
 
 test("both binaries start through a symlink from any directory", async () => {
-  const folder = temporaryFolder("links");
+  const dir = makeTempDir("links");
   for (const [name, args] of [
     ["kvorum", ["--version"]],
     ["kvorumctl", ["version"]],
   ] as const) {
-    const link = join(folder, name);
+    const link = join(dir, name);
     symlinkSync(launcher(name).at(-1)!, link);
-    const { code, stdout } = await runCommand(process.execPath, [link, ...args], { cwd: folder });
+    const { code, stdout } = await runCommand(process.execPath, [link, ...args], { cwd: dir });
     assert.equal(code, 0);
     assert.match(stdout, /3\.7/);
   }
@@ -41,7 +41,7 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
   });
 
   test(`${name} explains the fix if it was installed without being built`, async () => {
-    const bin = join(temporaryFolder("unbuilt"), "bin");
+    const bin = join(makeTempDir("unbuilt"), "bin");
     cpSync(dirname(file), bin, { recursive: true });
     const { code, stderr } = await runCommand(process.execPath, [join(bin, name)]);
     assert.equal(code, 1);
@@ -56,7 +56,7 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
     ["22.5.1", 0, `Warning: ${name} is supported on`],
   ] as const) {
     test(`on Node.js ${version}, ${name} lists the supported versions and exits with ${status}`, async () => {
-      const preload = join(temporaryFolder("old-node"), "version.cjs");
+      const preload = join(makeTempDir("old-node"), "version.cjs");
       const versions = `{ value: { ...process.versions, node: "${version}" } }`;
       writeFileSync(preload, `Object.defineProperty(process, "versions", ${versions});`);
       const argument = name === "kvorum" ? "--version" : "version";

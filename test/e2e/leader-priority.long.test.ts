@@ -6,7 +6,7 @@ import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 /** After a leader transfer, a member waits thirty election timeouts before the next one. */
-const PATIENCE = { timeoutMs: 40_000 };
+const LONG_WAIT = { timeoutMs: 40_000 };
 const skip = serverKind() === "etcd" && "etcd does not have it";
 
 test("the member with the highest priority becomes leader, also after an outage", {
@@ -19,7 +19,7 @@ test("the member with the highest priority becomes leader, also after an outage"
   cluster.member(2).flags["leader-priority"] = "-1";
   await cluster.startAll();
   const leads = (): Promise<boolean> =>
-    waitFor(async () => (await cluster.leader()) === preferred, "the preferred leader", PATIENCE);
+    waitFor(async () => (await cluster.leader()) === preferred, "the preferred leader", LONG_WAIT);
   await leads();
 
   await preferred.stop();

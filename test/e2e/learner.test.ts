@@ -19,12 +19,12 @@ test("a wiped member rejoins as a learner via snapshot and is promoted", async (
   const { cluster: admin } = cluster.clientOf(leader);
   const load = new Load(cluster, 4);
   try {
-    await load.more(300, "before the loss");
+    await load.waitForPuts(300, "before the loss");
     const { id } = await cluster.statusOf(victim);
     await victim.kill();
     victim.wipe();
     await admin.memberRemove({ ID: id });
-    await load.more(200, "with two members");
+    await load.waitForPuts(200, "with two members");
 
     // After the removal, it takes a while until the remaining members count as healthy.
     const added = await waitFor(
@@ -35,12 +35,12 @@ test("a wiped member rejoins as a learner via snapshot and is promoted", async (
     victim.flags["initial-cluster"] = others.join(",");
     victim.flags["initial-cluster-state"] = "existing";
     await victim.start();
-    await load.more(100, "with a learner");
+    await load.waitForPuts(100, "with a learner");
     assert.ok(victim.hasLogged("applied snapshot"), "the learner caught up without a snapshot");
 
     const learner = added.member.ID;
     await waitFor(() => admin.memberPromote({ ID: learner }), "the learner to be promoted");
-    await load.more(100, "with three members again");
+    await load.waitForPuts(100, "with three members again");
   } finally {
     await load.stop();
   }

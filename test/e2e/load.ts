@@ -36,7 +36,7 @@ export class Load {
   }
 
   /** Waits for `count` more acknowledged puts. */
-  more(count: number, reason: string): Promise<void> {
+  waitForPuts(count: number, reason: string): Promise<void> {
     return waitForMore(() => this.acknowledged.length, count, `puts ${reason}`);
   }
 

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
@@ -24,8 +24,8 @@ async function startCluster(flags: Readonly<Record<string, string>>): Promise<Cl
 }
 
 test("a full log file is rotated and compressed", async () => {
-  const folder = temporaryFolder("logs");
-  const path = join(folder, "member.log");
+  const dir = makeTempDir("logs");
+  const path = join(dir, "member.log");
   const old = `${"x".repeat(MEBIBYTE - 1)}\n`;
   writeFileSync(path, old);
   const member = await startMember({
@@ -34,11 +34,11 @@ test("a full log file is rotated and compressed", async () => {
     "log-rotation-config-json": '{"maxsize": 1, "compress": true}',
   });
   const names = await waitFor(() => {
-    const found = readdirSync(folder).sort();
+    const found = readdirSync(dir).sort();
     return found.length === 2 && found[0]?.endsWith(".gz") ? found : undefined;
   }, "the compressed log file");
   assert.match(names[0]!, /^member-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log\.gz$/);
-  assert.equal(String(gunzipSync(readFileSync(join(folder, names[0]!)))), old);
+  assert.equal(String(gunzipSync(readFileSync(join(dir, names[0]!)))), old);
   await member.stop();
   const lines = readFileSync(path, "utf8").trimEnd().split("\n");
   assert.deepEqual(lines, member.log, "both outputs have every line");

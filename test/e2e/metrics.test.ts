@@ -11,10 +11,10 @@ import type { ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 async function scrape(url: string): Promise<string> {
-  const answer = await fetch(`${url}/metrics`);
-  assert.equal(answer.status, 200);
-  assert.match(answer.headers.get("content-type") ?? "", /^text\/plain; version=0\.0\.4/);
-  return answer.text();
+  const response = await fetch(`${url}/metrics`);
+  assert.equal(response.status, 200);
+  assert.match(response.headers.get("content-type") ?? "", /^text\/plain; version=0\.0\.4/);
+  return response.text();
 }
 
 /** Returns the samples, keyed by name and labels as they appear in the text. */
@@ -45,27 +45,27 @@ test("a member's metrics reflect client activity", async () => {
   await seen;
 
   const now = samplesOf(await scrape(url));
-  const grown = (sample: string): number => {
+  const increase = (sample: string): number => {
     assert.ok(now.has(sample), `no ${sample}`);
     return now.get(sample)! - before.get(sample)!;
   };
   const put = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"';
-  assert.equal(grown("etcd_mvcc_put_total"), 3);
-  assert.equal(grown("etcd_mvcc_delete_total"), 1);
-  assert.equal(grown("etcd_mvcc_range_total"), 1);
-  assert.equal(grown("etcd_debugging_mvcc_total_put_size_in_bytes"), 10);
-  assert.equal(grown("etcd_debugging_mvcc_current_revision"), 4);
-  assert.equal(grown("etcd_debugging_mvcc_keys_total"), 1);
-  assert.equal(grown("etcd_debugging_mvcc_events_total"), 1);
-  assert.equal(grown("etcd_debugging_mvcc_watcher_total"), 1);
-  assert.equal(grown("etcd_debugging_lease_granted_total"), 1);
-  assert.ok(grown("etcd_server_proposals_applied_total") >= 5);
-  assert.equal(grown(`grpc_server_started_total{${put}}`), 4);
-  assert.equal(grown(`grpc_server_handled_total{grpc_code="OK",${put}}`), 3);
-  assert.equal(grown(`grpc_server_handled_total{grpc_code="InvalidArgument",${put}}`), 1);
-  assert.equal(grown(`grpc_server_handling_seconds_count{${put}}`), 4);
-  assert.ok(grown("etcd_disk_wal_fsync_duration_seconds_count") >= 3);
-  assert.ok(grown("etcd_network_client_grpc_received_bytes_total") > 10);
+  assert.equal(increase("etcd_mvcc_put_total"), 3);
+  assert.equal(increase("etcd_mvcc_delete_total"), 1);
+  assert.equal(increase("etcd_mvcc_range_total"), 1);
+  assert.equal(increase("etcd_debugging_mvcc_total_put_size_in_bytes"), 10);
+  assert.equal(increase("etcd_debugging_mvcc_current_revision"), 4);
+  assert.equal(increase("etcd_debugging_mvcc_keys_total"), 1);
+  assert.equal(increase("etcd_debugging_mvcc_events_total"), 1);
+  assert.equal(increase("etcd_debugging_mvcc_watcher_total"), 1);
+  assert.equal(increase("etcd_debugging_lease_granted_total"), 1);
+  assert.ok(increase("etcd_server_proposals_applied_total") >= 5);
+  assert.equal(increase(`grpc_server_started_total{${put}}`), 4);
+  assert.equal(increase(`grpc_server_handled_total{grpc_code="OK",${put}}`), 3);
+  assert.equal(increase(`grpc_server_handled_total{grpc_code="InvalidArgument",${put}}`), 1);
+  assert.equal(increase(`grpc_server_handling_seconds_count{${put}}`), 4);
+  assert.ok(increase("etcd_disk_wal_fsync_duration_seconds_count") >= 3);
+  assert.ok(increase("etcd_network_client_grpc_received_bytes_total") > 10);
   assert.equal(now.get("etcd_server_has_leader"), 1);
   assert.equal(now.get("etcd_server_is_leader"), 1);
   assert.ok(now.get("process_resident_memory_bytes")! > 1e7);
@@ -86,9 +86,9 @@ async function shapesOf(kind: ServerKind, parser: string): Promise<Map<string, s
   await client.get("a");
   for (const path of ["/health", "/livez", "/readyz"]) await fetch(member.clientUrl + path);
   const text = await waitFor(async () => {
-    const answer = await scrape(member.clientUrl);
+    const response = await scrape(member.clientUrl);
     const expected = ["etcd_network_active_peers{", "etcd_cluster_version{"];
-    return expected.every((name) => answer.includes(name)) ? answer : undefined;
+    return expected.every((name) => response.includes(name)) ? response : undefined;
   }, "peer metrics and a cluster version");
   const { code, stdout, stderr } = await runCommand(parser, [], { input: text });
   assert.equal(code, 0, stderr);

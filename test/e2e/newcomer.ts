@@ -11,26 +11,26 @@
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { temporaryFolder, trackChild } from "../harness/cleanup.ts";
+import { makeTempDir, trackChild } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
-import { Hopeless, waitFor } from "../harness/wait-for.ts";
+import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
 const root = join(import.meta.dirname, "../..");
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 
-const PROGRAMS =
+const BINARIES =
   "node npm npx sh env sed dirname basename uname cat ls cp mv rm mkdir ln chmod grep";
 /** Commands that run until interrupted, or need tools that a new user does not have. */
-const NOT_TYPED = /^etcdctl|kvorumctl watch/;
+const SKIPPED_COMMANDS = /^etcdctl|kvorumctl watch/;
 
 /** Returns a PATH with a single directory that contains only these binaries. */
-function pathOf(folder: string, programs: readonly string[]): string {
-  mkdirSync(folder);
+function pathOf(dir: string, programs: readonly string[]): string {
+  mkdirSync(dir);
   for (const program of programs) {
     const found = execFileSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" }).trim();
-    symlinkSync(found, join(folder, program));
+    symlinkSync(found, join(dir, program));
   }
-  return folder;
+  return dir;
 }
 
 function quickStart(readme: string): string[] {
@@ -38,28 +38,28 @@ function quickStart(readme: string): string[] {
   const blocks = [...(section ?? "").matchAll(/```\w*\n([\s\S]*?)```/g)];
   if (blocks.length === 0) throw new Error('README.md has no fenced block below "Quick start"');
   const lines = blocks.flatMap((block) => (block[1] ?? "").split("\n"));
-  const typed = lines
+  const runnable = lines
     .map((line) =>
       line
         .replace(/^\$ /, "")
         .replace(/\s+#.*$/, "")
         .trim(),
     )
-    .filter((line) => line !== "" && !line.startsWith("#") && !NOT_TYPED.test(line));
+    .filter((line) => line !== "" && !line.startsWith("#") && !SKIPPED_COMMANDS.test(line));
   const isTest = (line: string): boolean => / test$/.test(line);
-  const tests = process.argv.includes("--without-tests") ? [] : typed.filter(isTest);
-  return [...typed.filter((line) => !isTest(line)), ...tests];
+  const tests = process.argv.includes("--without-tests") ? [] : runnable.filter(isTest);
+  return [...runnable.filter((line) => !isTest(line)), ...tests];
 }
 
-const folder = temporaryFolder("newcomer");
-const clone = join(folder, "kvorum");
-const home = join(folder, "home");
+const dir = makeTempDir("newcomer");
+const clone = join(dir, "kvorum");
+const home = join(dir, "home");
 mkdirSync(clone);
 mkdirSync(home);
 const archive = execFileSync("git", ["archive", "HEAD"], { cwd: root, maxBuffer: 1 << 30 });
 execFileSync("tar", ["-x", "-C", clone], { input: archive });
 
-const path = pathOf(join(folder, "bin"), PROGRAMS.split(" "));
+const path = pathOf(join(dir, "bin"), BINARIES.split(" "));
 const env = { PATH: path, HOME: home };
 const [server, ...commands] = quickStart(readFileSync(join(clone, "README.md"), "utf8"));
 if (server === undefined || commands.length === 0) {
@@ -78,23 +78,23 @@ trackChild(daemon);
 process.on("exit", () => {
   if (daemon.pid !== undefined && daemon.exitCode === null) process.kill(-daemon.pid, "SIGKILL");
 });
-let said = "";
+let serverOutput = "";
 for (const output of [daemon.stdout, daemon.stderr]) {
-  output.on("data", (chunk: Buffer) => (said += chunk.toString()));
+  output.on("data", (chunk: Buffer) => (serverOutput += chunk.toString()));
 }
-const serves = (): boolean => {
+const isReady = (): boolean => {
   if (daemon.exitCode !== null)
-    throw new Hopeless(`the server exited with ${daemon.exitCode}:\n${said}`);
-  return said.includes("ready to serve client requests");
+    throw new PermanentError(`the server exited with ${daemon.exitCode}:\n${serverOutput}`);
+  return serverOutput.includes("ready to serve client requests");
 };
-await waitFor(serves, "the server to be ready", { timeoutMs: PATIENCE_MS });
+await waitFor(isReady, "the server to be ready", { timeoutMs: TIMEOUT_MS });
 console.log(`ready after ${((performance.now() - started) / 1000).toFixed(1)} s`);
 
 for (const command of commands) {
   const result = await runCommand("/bin/sh", ["-c", command], {
     cwd: clone,
     env,
-    timeoutMs: PATIENCE_MS,
+    timeoutMs: TIMEOUT_MS,
   });
   console.log(`$ ${command}\n${result.stdout}${result.stderr}`);
   if (result.code !== 0) throw new Error(`${command}: exit ${result.code}`);

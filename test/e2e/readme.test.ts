@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
-import { noOwnNetwork, runInOwnNetwork } from "../harness/own-network.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { netnsUnavailable, runInNetns } from "../harness/own-network.ts";
 import { bareEnvironment } from "../harness/run-command.ts";
 
 const root = join(import.meta.dirname, "../..");
 const readme = readFileSync(join(root, "README.md"), "utf8");
 
 /** The README's ports are fixed. */
-const skip = await noOwnNetwork();
+const skip = await netnsUnavailable();
 
 /** Returns the code block that follows this text. */
 function blockAfter(text: string): string {
@@ -23,7 +23,7 @@ function blockAfter(text: string): string {
 /** Runs a shell script to completion, as if Kvorum were installed. Resolves to its output. */
 async function run(script: string, cwd: string): Promise<string> {
   const env = bareEnvironment({ PATH: `${join(root, "bin")}:${process.env["PATH"]}` });
-  const { code, stdout, stderr } = await runInOwnNetwork(script, { cwd, env, timeoutMs: 90_000 });
+  const { code, stdout, stderr } = await runInNetns(script, { cwd, env, timeoutMs: 90_000 });
   assert.equal(code, 0, stderr.slice(-4000));
   return stdout;
 }
@@ -36,12 +36,12 @@ test("a dev member serves the quick start commands", { skip }, async () => {
     .filter((line) => !/^(etcdctl|kvorumctl ui)/.test(line));
   const wait = "until kvorumctl endpoint health >/dev/null 2>&1; do kill -0 $!; done";
   const script = [`${start} >/dev/null &`, wait, ...commands].join("\n");
-  const printed = await run(script, temporaryFolder("readme"));
+  const printed = await run(script, makeTempDir("readme"));
   assert.match(printed, /^OK\ngreeting\nhello\n\{.*"value":"aGVsbG8="/);
 });
 
 test("three members start and are backed up", { skip }, async () => {
-  const cwd = temporaryFolder("readme");
+  const cwd = makeTempDir("readme");
   const printed = await run(blockAfter("## Three members"), cwd);
   assert.equal(printed.match(/127\.0\.0\.1:\d2379 /g)?.length, 3, printed);
   assert.ok(existsSync(join(cwd, "backup.db")));

@@ -20,46 +20,50 @@ const STEPS: readonly RegExp[] = [
   /^\S+ runs, and .*\n/m,
   /^\S+ has its vote\.\n/m,
 ];
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 interface Run {
-  readonly said: string;
+  readonly output: string;
   readonly killedAt: RegExp | undefined;
   readonly code: number | null;
 }
 
 /** Runs kvorumctl until it exits, or kills it when its output matches one of `steps`. */
-function runUntil(args: readonly string[], steps: ReadonlySet<RegExp>, tell: Tell): Promise<Run> {
+function runUntil(
+  args: readonly string[],
+  steps: ReadonlySet<RegExp>,
+  onOutput: OutputListener,
+): Promise<Run> {
   const [program = "", ...before] = launcher("kvorumctl");
   const child = start(program, [...before, ...args], { env: bareEnvironment() });
-  let said = "";
+  let output = "";
   let killedAt: RegExp | undefined;
-  const hear = (chunk: Buffer): void => {
-    said += chunk.toString();
-    tell(said);
+  const onData = (chunk: Buffer): void => {
+    output += chunk.toString();
+    onOutput(output);
     if (killedAt !== undefined) return;
-    killedAt = [...steps].find((step) => step.test(said));
+    killedAt = [...steps].find((step) => step.test(output));
     if (killedAt !== undefined) child.kill("SIGKILL");
   };
-  child.stdout?.on("data", hear);
-  child.stderr?.on("data", hear);
+  child.stdout?.on("data", onData);
+  child.stderr?.on("data", onData);
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       child.kill("SIGKILL");
-      reject(new Error(`kvorumctl ${args.join(" ")} timed out:\n${said}`));
-    }, PATIENCE_MS);
+      reject(new Error(`kvorumctl ${args.join(" ")} timed out:\n${output}`));
+    }, TIMEOUT_MS);
     child.once("close", (code) => {
       clearTimeout(timer);
-      resolve({ said, killedAt, code });
+      resolve({ output, killedAt, code });
     });
   });
 }
 
-type Tell = (said: string) => void;
+type OutputListener = (output: string) => void;
 
 /** Parses the flags from the printed command that starts the new member. */
-function printedFlags(said: string): Record<string, string> | undefined {
-  const text = /^(?:kvorum|etcd) (--(?:name|join) [^]*?)\n\n/m.exec(said)?.[1];
+function printedFlags(output: string): Record<string, string> | undefined {
+  const text = /^(?:kvorum|etcd) (--(?:name|join) [^]*?)\n\n/m.exec(output)?.[1];
   if (text === undefined) return undefined;
   const words = text.replaceAll("\\\n", " ").split(/\s+/);
   const flags: Record<string, string> = {};
@@ -71,13 +75,13 @@ function printedFlags(said: string): Record<string, string> | undefined {
  * Starts the joiner with the printed flags, but keeps the test's client URLs, because free ports are
  * unpredictable.
  */
-function startAs(newcomer: Member, printed: Readonly<Record<string, string>>): void {
+function startAs(joiner: Member, printed: Readonly<Record<string, string>>): void {
   const { "listen-client-urls": _listen, "advertise-client-urls": _advertise, ...flags } = printed;
-  for (const flag of Object.keys(newcomer.flags)) {
-    if (flag === "name" || flag.startsWith("initial-")) delete newcomer.flags[flag];
+  for (const flag of Object.keys(joiner.flags)) {
+    if (flag === "name" || flag.startsWith("initial-")) delete joiner.flags[flag];
   }
-  Object.assign(newcomer.flags, flags);
-  newcomer.spawn();
+  Object.assign(joiner.flags, flags);
+  joiner.spawn();
 }
 
 export interface LostMember {
@@ -88,31 +92,31 @@ export interface LostMember {
 }
 
 interface Round extends LostMember {
-  readonly newcomer: Member;
+  readonly joiner: Member;
 }
 
-async function replace({ cluster, victim, newcomer, random, log }: Round): Promise<void> {
+async function replace({ cluster, victim, joiner, random, log }: Round): Promise<void> {
   const running = cluster.members.filter((member) => member.running);
   const endpoints = running.map(({ endpoint }) => endpoint).join(",");
   const args = [
     `--endpoints=${endpoints}`,
-    `--command-timeout=${PATIENCE_MS}ms`,
-    ...["member", "replace", victim.name, `--name=${newcomer.name}`],
-    `--peer-urls=${newcomer.peerUrl}`,
+    `--command-timeout=${TIMEOUT_MS}ms`,
+    ...["member", "replace", victim.name, `--name=${joiner.name}`],
+    `--peer-urls=${joiner.peerUrl}`,
   ];
-  const left = new Set(STEPS.filter(() => random.chance(0.8)));
-  const tell = (said: string): void => {
-    const printed = newcomer.running ? undefined : printedFlags(said);
-    if (printed !== undefined) startAs(newcomer, printed);
+  const remainingSteps = new Set(STEPS.filter(() => random.chance(0.8)));
+  const onOutput = (output: string): void => {
+    const printed = joiner.running ? undefined : printedFlags(output);
+    if (printed !== undefined) startAs(joiner, printed);
   };
   for (;;) {
-    const { said, killedAt, code } = await runUntil(args, left, tell);
+    const { output, killedAt, code } = await runUntil(args, remainingSteps, onOutput);
     if (killedAt === undefined) {
-      assert.equal(code, 0, said);
+      assert.equal(code, 0, output);
       return;
     }
-    left.delete(killedAt);
-    log(`  killed after ${JSON.stringify(killedAt.exec(said)?.[0].trim().slice(0, 60))}`);
+    remainingSteps.delete(killedAt);
+    log(`  killed after ${JSON.stringify(killedAt.exec(output)?.[0].trim().slice(0, 60))}`);
   }
 }
 
@@ -129,14 +133,14 @@ export async function loseAndReplace(round: LostMember): Promise<readonly string
   await victim.kill();
   victim.wipe();
   // Either the same host comes back with an empty disk, or another host takes over.
-  const isSame = random.chance(0.5);
-  const newcomer = isSame ? victim : await cluster.newMember(`new-${victim.name}`);
-  log(`${victim.name} is lost, ${isSame ? "its host comes back" : "another host replaces it"}`);
+  const isSameHost = random.chance(0.5);
+  const joiner = isSameHost ? victim : await cluster.newMember(`new-${victim.name}`);
+  log(`${victim.name} is lost, ${isSameHost ? "its host comes back" : "another host replaces it"}`);
   const load = new Load(cluster, 2);
   try {
-    await load.more(50, "with two members");
-    await replace({ ...round, newcomer });
-    await load.more(50, "with three members again");
+    await load.waitForPuts(50, "with two members");
+    await replace({ ...round, joiner });
+    await load.waitForPuts(50, "with three members again");
   } catch (error) {
     log(cluster.logs(15));
     throw error;

@@ -12,14 +12,14 @@ import {
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { createClient } from "@kvorum/client";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { Ctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { runCommand, type RunOptions, type RunResult } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { promoted, typed } from "./invited.ts";
+import { waitForPromotion, memberFromCommand } from "./invited.ts";
 
 const [node = "", program = ""] = launcher("kvorumctl");
 
@@ -41,13 +41,13 @@ function destroy({ dataDir }: Member): void {
 const MEMBER_USER = 12_345;
 const isRoot = process.getuid?.() === 0;
 
-function pathsIn(folder: string): string[] {
-  const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
-  return [folder, ...names.map((name) => join(folder, name))];
+function pathsIn(dir: string): string[] {
+  const names = readdirSync(dir, { recursive: true, encoding: "utf8" });
+  return [dir, ...names.map((name) => join(dir, name))];
 }
 
-function giveTo(user: number, folder: string): void {
-  for (const path of pathsIn(folder)) chownSync(path, user, user);
+function chownTo(user: number, dir: string): void {
+  for (const path of pathsIn(dir)) chownSync(path, user, user);
 }
 
 async function put(cluster: Cluster, member: Member, from: number, to: number): Promise<void> {
@@ -67,16 +67,16 @@ test("two of three are lost: one command restores a cluster that accepts writes 
   await Promise.all(cluster.members.map((member) => member.kill()));
   others.forEach(destroy);
 
-  const unasked = await rescue([last.dataDir]);
-  assert.equal(unasked.code, 128);
-  assert.match(unasked.stderr, /^Error: nothing was changed: give --yes/);
-  if (isRoot) giveTo(MEMBER_USER, last.dataDir);
+  const unconfirmed = await rescue([last.dataDir]);
+  assert.equal(unconfirmed.code, 128);
+  assert.match(unconfirmed.stderr, /^Error: nothing was changed: give --yes/);
+  if (isRoot) chownTo(MEMBER_USER, last.dataDir);
   const { code, stdout, stderr } = await rescue([last.dataDir, "--yes"]);
   assert.deepEqual([code, stderr], [0, ""]);
   if (isRoot) {
     const owners = new Set(pathsIn(last.dataDir).map((path) => statSync(path).uid));
     assert.deepEqual([...owners], [MEMBER_USER], "the member's user can still read everything");
-    giveTo(0, last.dataDir);
+    chownTo(0, last.dataDir);
   }
   assert.match(stdout, /^m0 has the newest data\. Lost: m[12] and m[12]\.$/m);
   assert.match(stdout, /^Writes after revision 21 may be missing/m);
@@ -94,10 +94,10 @@ test("two of three are lost: one command restores a cluster that accepts writes 
   // The suggested next command, run as printed, adds a new member.
   const invite = / kvorumctl (\S+ member invite)$/m.exec(stdout)?.[1]?.split(" ") ?? [];
   const invitation = await runCommand(node, [program, ...invite, "--name=joined"]);
-  const joined = typed(invitation.stdout, temporaryFolder("rescued"));
+  const joined = memberFromCommand(invitation.stdout, makeTempDir("rescued"));
   t.after(async () => joined.running && joined.kill());
   joined.spawn();
-  const { clientURLs } = await promoted(
+  const { clientURLs } = await waitForPromotion(
     new Ctl("kvorumctl", [node, program], last.endpoint),
     "joined",
   );
@@ -108,15 +108,15 @@ test("two of three are lost: one command restores a cluster that accepts writes 
 
 test("three of five are lost: the more up-to-date member continues, and the other cannot rejoin", async (t) => {
   const cluster = await clusterOf(t, 5);
-  const [behind, newest, ...others] = cluster.members as [Member, Member, ...Member[]];
+  const [lagging, newest, ...others] = cluster.members as [Member, Member, ...Member[]];
   await put(cluster, newest, 0, 10);
-  await behind.stop();
+  await lagging.stop();
   await put(cluster, newest, 10, 30);
   await waitFor(async () => (await cluster.statusOf(newest)).revision === 31, "all writes");
   await Promise.all(cluster.members.filter(({ running }) => running).map((each) => each.kill()));
   others.forEach(destroy);
 
-  const directories = [behind.dataDir, newest.dataDir];
+  const directories = [lagging.dataDir, newest.dataDir];
   const look = await rescue([...directories, "--dry-run", "-w", "json"]);
   const found = JSON.parse(look.stdout) as { members: { name: string }[]; rescued: boolean };
   assert.deepEqual([found.members.map(({ name }) => name), found.rescued], [["m1", "m0"], false]);
@@ -127,14 +127,14 @@ test("three of five are lost: the more up-to-date member continues, and the othe
 
   await newest.start();
   assert.equal(await cluster.clientOf(newest).getAll().prefix("key/").count(), 30);
-  behind.spawn();
-  await behind.exited();
-  assert.ok(behind.hasLogged("the cluster was rescued without this member"));
+  lagging.spawn();
+  await lagging.exited();
+  assert.ok(lagging.hasLogged("the cluster was rescued without this member"));
   // The cluster also rejects a release that does not recognize the marker file.
-  rmSync(join(behind.dataDir, "member", "LEFT-BEHIND"));
-  behind.spawn();
-  await behind.exited();
-  assert.ok(behind.hasLogged("this member was removed from the cluster"));
+  rmSync(join(lagging.dataDir, "member", "LEFT-BEHIND"));
+  lagging.spawn();
+  await lagging.exited();
+  assert.ok(lagging.hasLogged("this member was removed from the cluster"));
 });
 
 test("members running without a quorum are compared, and the command for the most up-to-date one is printed", async (t) => {
@@ -153,7 +153,7 @@ test("members running without a quorum are compared, and the command for the mos
   assert.match(stdout, /^1\. Stop m0\.\n2\. On the machine of m0:$/m);
   assert.ok(stdout.includes(`kvorumctl cluster rescue ${left.dataDir}\n`));
   // One more member restores the quorum, so the third member's data must not bootstrap a second cluster.
-  const copy = join(cluster.folder, "copy");
+  const copy = join(cluster.dir, "copy");
   await others[0].start();
   cpSync(others[1].dataDir, copy, { recursive: true });
   const copied = await rescue([copy, "--yes"]);
@@ -163,9 +163,9 @@ test("members running without a quorum are compared, and the command for the mos
 
 test("directories that cannot be rescued get a one-sentence error and are left unchanged", async (t) => {
   const [one, other] = [await clusterOf(t, 1), await clusterOf(t, 1)];
-  const [member, stranger] = [one.member(0), other.member(0)];
-  await Promise.all([member.stop(), stranger.stop()]);
-  const at = (name: string): string => join(one.folder, name);
+  const [member, unrelated] = [one.member(0), other.member(0)];
+  await Promise.all([member.stop(), unrelated.stop()]);
+  const at = (name: string): string => join(one.dir, name);
   cpSync(member.dataDir, at("copy"), { recursive: true });
   mkdirSync(at("etcd/member/snap"), { recursive: true });
   writeFileSync(at("etcd/member/snap/db"), "");
@@ -177,7 +177,7 @@ test("directories that cannot be rescued get a one-sentence error and are left u
     [[at("etcd")], 1, /was written by etcd/],
     [[member.dataDir, "127.0.0.1:1"], 128, /data directories or endpoints, not both/],
     [[member.dataDir, at("copy")], 1, /belong to the same member/],
-    [[member.dataDir, stranger.dataDir], 1, /belong to different clusters/],
+    [[member.dataDir, unrelated.dataDir], 1, /belong to different clusters/],
     [["127.0.0.1:1"], 2, /no member answers/],
   ];
   for (const [args, code, message] of cases) {

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, test, type TestContext } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const folder = temporaryFolder("restore");
+const dir = makeTempDir("restore");
 const REMEDY = "restore every member into an empty data directory from the same snapshot";
 const FLAGS = /^(name|data-dir|initial-(cluster|cluster-token|advertise-peer-urls))$/;
 
@@ -18,7 +18,7 @@ before(async () => {
   try {
     for (const value of ["early", "late"]) {
       await source.clientOf(source.member(0)).put("a").value(value);
-      await kvorumctl(source.endpoints).out("snapshot", "save", join(folder, value));
+      await kvorumctl(source.endpoints).out("snapshot", "save", join(dir, value));
     }
   } finally {
     await source.dispose();
@@ -34,7 +34,7 @@ async function createCluster(t: TestContext, size: number): Promise<Cluster> {
 function restore(file: string, member: Member): Promise<string> {
   const flags = Object.entries(member.flags).filter(([name]) => FLAGS.test(name));
   const args = flags.map(([name, value]) => `--${name}=${value}`);
-  return kvorumctl("").out("snapshot", "restore", join(folder, file), ...args);
+  return kvorumctl("").out("snapshot", "restore", join(dir, file), ...args);
 }
 
 async function restoreAndStart(file: string, members: readonly Member[]): Promise<void> {
@@ -43,7 +43,7 @@ async function restoreAndStart(file: string, members: readonly Member[]): Promis
   await Promise.all(members.map((member) => member.start()));
 }
 
-async function assertStartRefused(member: Member, reason: string): Promise<void> {
+async function assertStartFails(member: Member, reason: string): Promise<void> {
   member.spawn();
   assert.equal((await member.exited(50_000)).code, 1);
   assert.ok(member.hasLogged(reason), member.logTail());
@@ -71,7 +71,7 @@ test("a second restore of a snapshot has a higher term, and rejects members of t
   await kept.kill();
   kept.wipe();
   await Promise.all([restore("late", kept), restore("late", added)]);
-  await assertStartRefused(kept, "still runs an earlier restore");
+  await assertStartFails(kept, "still runs an earlier restore");
   await old.stop();
   await Promise.all([kept.start(), added.start()]);
   const second = await cluster.clientOf(added).put("b").value("second");
@@ -102,14 +102,14 @@ test("a member restored without the cluster's flags does not run alongside the o
   const cluster = await createCluster(t, 3);
   const [first, second] = [cluster.member(0), cluster.member(1)];
   for (const { dataDir } of [first, second]) {
-    await kvorumctl("").out("snapshot", "restore", join(folder, "late"), `--data-dir=${dataDir}`);
+    await kvorumctl("").out("snapshot", "restore", join(dir, "late"), `--data-dir=${dataDir}`);
   }
   await first.start();
   assert.ok(first.hasLogged("using the restored membership"));
-  await assertStartRefused(second, "runs as a separate cluster");
+  await assertStartFails(second, "runs as a separate cluster");
   await first.kill();
   await restoreAndStart("late", [first, cluster.member(2)]);
-  await assertStartRefused(second, REMEDY);
+  await assertStartFails(second, REMEDY);
 });
 
 test("an interrupted restore prevents startup, and exactly one of several concurrent reruns succeeds", async (t) => {
@@ -118,7 +118,7 @@ test("an interrupted restore prevents startup, and exactly one of several concur
   // Simulate a restore that was killed while it was removing its lock.
   mkdirSync(join(member.dataDir, "restore.lock"), { recursive: true, mode: 0o700 });
   writeFileSync(join(member.dataDir, "restore.lock", "CURRENT"), "MANIFEST-000002\n");
-  await assertStartRefused(member, "has not finished");
+  await assertStartFails(member, "has not finished");
   const files = ["early", "late"];
   const results = await Promise.allSettled(files.map((file) => restore(file, member)));
   assert.deepEqual(readdirSync(member.dataDir), ["member"]);

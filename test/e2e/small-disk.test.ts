@@ -24,12 +24,12 @@ async function startOnSmallDisk(t: TestContext, size: number): Promise<Cluster> 
   assert.ok(disk instanceof SmallDisk);
   const cluster = await Cluster.create({ size });
   t.after(() => cluster.dispose());
-  cluster.member(0).flags["data-dir"] = join(disk.folder, `of-${size}`);
+  cluster.member(0).flags["data-dir"] = join(disk.dir, `of-${size}`);
   await cluster.startAll();
   return cluster;
 }
 
-async function assertKept(cluster: Cluster, { acknowledged }: Load): Promise<void> {
+async function assertRetained(cluster: Cluster, { acknowledged }: Load): Promise<void> {
   const kept = await cluster.clientOf(cluster.member(0)).getAll().prefix("load/").keys();
   const all = new Set(kept);
   assert.deepEqual(
@@ -48,23 +48,23 @@ test("a single member rejects puts while its disk is full, and recovers on its o
   const { kv, maintenance } = connect(t, cluster);
   const load = new Load(cluster, 4, valueOf);
   for (let round = 1; round <= 2; round++) {
-    await load.more(200, `before the disk is full for the ${round}. time`);
+    await load.waitForPuts(200, `before the disk is full for the ${round}. time`);
     disk.fill();
     await waitFor(async () => (await maintenance.alarm({})).alarms.length === 1, "the alarm");
     const put = kv.put({ key: bytes("refused"), value: bytes("x") });
     await assert.rejects(put, (error: EtcdError) => error.is(EtcdErrors.noSpace));
     const [first = ""] = load.acknowledged.splice(0, 1);
     assert.equal((await kv.deleteRange({ key: bytes(first) })).deleted, 1);
-    disk.makeRoom();
+    disk.freeSpace();
   }
-  await load.more(200, "after the disk was full");
+  await load.waitForPuts(200, "after the disk was full");
   await load.stop();
   assert.deepEqual((await maintenance.alarm({})).alarms, []);
   assert.equal(cluster.member(0).pid, pid);
-  await assertKept(cluster, load);
+  await assertRetained(cluster, load);
   await cluster.member(0).kill();
   await cluster.member(0).start();
-  await assertKept(cluster, load);
+  await assertRetained(cluster, load);
 });
 
 test("the other members continue while one member's disk is full", { skip }, async (t) => {
@@ -77,18 +77,18 @@ test("the other members continue while one member's disk is full", { skip }, asy
   const leader = await cluster.leader();
   if (leader !== full) await maintenance.moveLeader(leader.endpoint, header?.memberId ?? 0n);
   const load = new Load(cluster, 4, valueOf);
-  await load.more(200, "before the disk is full");
+  await load.waitForPuts(200, "before the disk is full");
   disk.fill();
   await waitFor(async () => (await cluster.leader()) !== full, "another leader");
-  await load.more(200, "while the disk is full");
+  await load.waitForPuts(200, "while the disk is full");
   assert.deepEqual((await maintenance.alarm({})).alarms, []);
-  disk.makeRoom();
-  await load.more(200, "after the disk was full");
+  disk.freeSpace();
+  await load.waitForPuts(200, "after the disk was full");
   await load.stop();
   assert.deepEqual(
     cluster.members.map(({ pid }) => pid),
     pids,
   );
   assert.equal(new Set((await cluster.hashes()).values()).size, 1);
-  await assertKept(cluster, load);
+  await assertRetained(cluster, load);
 });

@@ -51,7 +51,7 @@ interface Entry {
   readonly lease: string;
 }
 
-async function everything(client: Etcd3, revision: number): Promise<Entry[]> {
+async function readAll(client: Etcd3, revision: number): Promise<Entry[]> {
   const { kvs } = await client.getAll().revision(revision).exec();
   return kvs.map((kv) => ({
     key: kv.key.toString(),
@@ -77,13 +77,13 @@ describe("a snapshot", { skip }, () => {
     await lease.put("leased").value("here");
     const leaseId = await lease.grant();
 
-    const file = join(source.folder, "backup.db");
+    const file = join(source.dir, "backup.db");
     const load = new Load(source, 4);
-    await load.more(200, "before the backup");
+    await load.waitForPuts(200, "before the backup");
     const saving = save(source, file);
-    await load.more(100, "during the backup");
+    await load.waitForPuts(100, "during the backup");
     await saving;
-    await load.more(50, "after the backup");
+    await load.waitForPuts(50, "after the backup");
     await load.stop();
 
     interface Status {
@@ -92,7 +92,7 @@ describe("a snapshot", { skip }, () => {
       readonly totalKey: number;
     }
     const status = JSON.parse(await offline("snapshot", "status", file, "-w", "json")) as Status;
-    const expected = await everything(client, status.revision);
+    const expected = await readAll(client, status.revision);
     assert.equal(status.totalKey, expected.length, "live keys");
 
     const copy = await Cluster.create({ size: 3 });
@@ -102,7 +102,7 @@ describe("a snapshot", { skip }, () => {
     const leader = await copy.leader();
     for (const member of copy.members) {
       const restored = copy.clientOf(member);
-      assert.deepEqual(await everything(restored, status.revision), expected, member.name);
+      assert.deepEqual(await readAll(restored, status.revision), expected, member.name);
       assert.equal((await restored.get("history").revision(2).string()) ?? "", "1");
       const { leases } = await restored.leaseClient.leaseLeases();
       assert.deepEqual(
@@ -124,27 +124,27 @@ describe("a snapshot", { skip }, () => {
     const source = await Cluster.start({ size: 1 });
     after(() => source.dispose());
     await source.clientOf(source.member(0)).put("a").value("b");
-    const file = join(source.folder, "backup.db");
+    const file = join(source.dir, "backup.db");
     await save(source, file);
     const restore = async (from: string, dataDir: string): Promise<RunResult> => {
       const [program = "", ...before] = utl ?? [];
       const args = ["snapshot", "restore", from, `--data-dir=${dataDir}`];
       return runCommand(program, [...before, ...args]);
     };
-    const fresh = join(source.folder, "fresh");
+    const fresh = join(source.dir, "fresh");
     const bytes = readFileSync(file);
-    const damaged = join(source.folder, "damaged.db");
+    const corrupted = join(source.dir, "damaged.db");
 
     const flipped = Buffer.from(bytes);
     flipped.writeUInt8(flipped.readUInt8(5_000) ^ 1, 5_000);
-    writeFileSync(damaged, flipped);
-    const refused = await restore(damaged, fresh);
-    assert.equal(refused.code, 1);
-    assert.match(refused.stderr, /Error: expected sha256 \[.*\], got \[.*\]/);
+    writeFileSync(corrupted, flipped);
+    const rejected = await restore(corrupted, fresh);
+    assert.equal(rejected.code, 1);
+    assert.match(rejected.stderr, /Error: expected sha256 \[.*\], got \[.*\]/);
     assert.equal(existsSync(join(fresh, "member", "wal")), false, "nothing should be restored");
 
-    writeFileSync(damaged, bytes.subarray(0, bytes.length - 32));
-    const unsigned = await restore(damaged, join(source.folder, "fresh2"));
+    writeFileSync(corrupted, bytes.subarray(0, bytes.length - 32));
+    const unsigned = await restore(corrupted, join(source.dir, "fresh2"));
     assert.equal(unsigned.code, 1);
     assert.match(unsigned.stderr, /Error: snapshot missing hash but --skip-hash-check=false/);
 

@@ -32,7 +32,7 @@ export class SteadyPuts {
   }
 
   /** Waits for `count` more puts. Rejects if one has failed. */
-  async more(count: number): Promise<void> {
+  async waitForPuts(count: number): Promise<void> {
     const goal = this.acknowledged.length + count;
     await waitFor(() => this.#failure !== undefined || this.acknowledged.length >= goal, "puts");
     if (this.#failure !== undefined) throw this.#failure;

@@ -13,18 +13,18 @@ import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const ON_HANGING_DISK = [
+const ON_STALLING_DISK = [
   process.execPath,
   join(import.meta.dirname, "../harness/member-on-hanging-disk.js"),
 ];
 /** Short enough to expire during the fault unless it is renewed. */
 const TTL_SECONDS = 4;
-const STANDSTILL_MS = 10_000;
+const FREEZE_MS = 10_000;
 const WRITES = 20;
 const skip = serverKind() === "etcd" && "etcd's leader stays, and its leases end";
 
 /** Three members, one of which will get a fault, and a lease kept alive through one member. */
-class Scene {
+class Fixture {
   readonly cluster: Cluster;
   readonly former: Member;
   readonly others: readonly Member[];
@@ -37,10 +37,10 @@ class Scene {
     this.others = cluster.members.filter((member) => member !== former);
   }
 
-  static async start(t: TestContext, command?: readonly string[]): Promise<Scene> {
+  static async start(t: TestContext, command?: readonly string[]): Promise<Fixture> {
     const cluster = await Cluster.start({ size: 3, ...(command !== undefined && { command }) });
     t.after(() => cluster.dispose());
-    return new Scene(cluster, await cluster.leader());
+    return new Fixture(cluster, await cluster.leader());
   }
 
   async holdLease(through: Member): Promise<Lease> {
@@ -55,8 +55,8 @@ class Scene {
   /** Waits until the other two members agree that one of them is the leader. */
   async nextLeader(): Promise<Member> {
     return waitFor(async () => {
-      const answers = await Promise.all(this.others.map((each) => this.cluster.statusOf(each)));
-      const at = answers.findIndex(({ id }) => answers.every(({ leader }) => leader === id));
+      const statuses = await Promise.all(this.others.map((each) => this.cluster.statusOf(each)));
+      const at = statuses.findIndex(({ id }) => statuses.every(({ leader }) => leader === id));
       return this.others[at];
     }, "another leader");
   }
@@ -86,42 +86,42 @@ class Scene {
 }
 
 test("a leader with a stalled disk transfers leadership", { skip }, async (t) => {
-  const scene = await Scene.start(t, ON_HANGING_DISK);
-  const { former } = scene;
+  const fixture = await Fixture.start(t, ON_STALLING_DISK);
+  const { former } = fixture;
   // This client connects only to the former leader.
-  const lease = await scene.holdLease(former);
-  await scene.write();
+  const lease = await fixture.holdLease(former);
+  await fixture.write();
 
-  const sign = `${former.dataDir}.hangs`;
-  writeFileSync(sign, "");
-  await scene.write();
-  const next = await scene.nextLeader();
+  const stallFile = `${former.dataDir}.hangs`;
+  writeFileSync(stallFile, "");
+  await fixture.write();
+  const next = await fixture.nextLeader();
   assert.ok(former.hasLogged("disk stall detected; transferring leadership"));
-  await scene.write();
+  await fixture.write();
   const ready = await fetch(`${former.clientUrl}/readyz?verbose`);
   assert.equal(ready.status, 503);
   assert.match(await ready.text(), /^\[-\]linearizable_read failed: disk stall/m);
   assert.equal((await fetch(`${former.clientUrl}/livez`)).status, 200);
   await renewals(next, TTL_SECONDS);
 
-  rmSync(sign);
-  await scene.check(lease);
+  rmSync(stallFile);
+  await fixture.check(lease);
 });
 
 test("a leader whose process freezes is replaced", { skip }, async (t) => {
-  const scene = await Scene.start(t);
-  const { former, others } = scene;
-  const lease = await scene.holdLease(others[0]!);
-  await scene.write();
+  const fixture = await Fixture.start(t);
+  const { former, others } = fixture;
+  const lease = await fixture.holdLease(others[0]!);
+  await fixture.write();
 
   const since = performance.now();
   former.pause();
-  await scene.nextLeader();
-  await scene.write();
-  await sleep(STANDSTILL_MS - (performance.now() - since));
-  await scene.write();
+  await fixture.nextLeader();
+  await fixture.write();
+  await sleep(FREEZE_MS - (performance.now() - since));
+  await fixture.write();
   former.resume();
-  await scene.check(lease);
+  await fixture.check(lease);
 });
 
 /** Waits until the leader has renewed leases `count` times. */

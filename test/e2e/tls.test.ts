@@ -15,7 +15,7 @@ import {
   toDer,
   writePair,
 } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type CtlName, kvorumctl, openCtl } from "../harness/ctl.ts";
 import { freePorts } from "../harness/free-ports.ts";
@@ -23,10 +23,10 @@ import type { Member } from "../harness/member.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const folder = temporaryFolder("tls");
-const authority = new TestCa();
-const ca = authority.writeFile(folder);
-const ofMember = authority.issueFiles(folder, "member");
+const dir = makeTempDir("tls");
+const testCa = new TestCa();
+const ca = testCa.writeFile(dir);
+const memberCert = testCa.issueFiles(dir, "member");
 /** grpc-js would send the IP address as the server name, which Node.js 26 rejects. */
 const grpcOptions = { "grpc.ssl_target_name_override": "localhost" };
 
@@ -42,9 +42,9 @@ function secure({ members }: Cluster, side: "client" | "peer"): void {
 }
 
 /** Resolves to true if a client with this certificate gets a response. */
-type Ask = (endpoint: string, pair: IssuedFiles | undefined) => Promise<boolean>;
+type Probe = (endpoint: string, pair: IssuedFiles | undefined) => Promise<boolean>;
 
-function askWith(name: CtlName): Ask {
+function probeWith(name: CtlName): Probe {
   return async (endpoint, pair) => {
     const opened = await openCtl(name, `https://${endpoint}`);
     assert.ok(opened.skip === false);
@@ -56,27 +56,27 @@ function askWith(name: CtlName): Ask {
   };
 }
 
-const askWithCurl: Ask = async (endpoint, pair) => {
+const probeWithCurl: Probe = async (endpoint, pair) => {
   const own = pair ? ["--cert", pair.certFile, "--key", pair.keyFile] : [];
   const args = ["-sS", "--cacert", ca, ...own, `https://${endpoint}/health`];
   return (await runCommand("curl", args)).stdout.includes('"health":"true"');
 };
 
-const askWithEtcd3: Ask = async (endpoint, pair) => {
+const probeWithEtcd3: Probe = async (endpoint, pair) => {
   const own = pair && {
     privateKey: readFileSync(pair.keyFile),
     certChain: readFileSync(pair.certFile),
   };
   const credentials = { rootCertificate: readFileSync(ca), ...own };
   const client = new Etcd3({ hosts: `https://${endpoint}`, credentials, grpcOptions });
-  const answer = client.get("x").then(
+  const response = client.get("x").then(
     () => true,
     () => false,
   );
-  return answer.finally(() => client.close());
+  return response.finally(() => client.close());
 };
 
-async function whyNoCurl(): Promise<string | false> {
+async function curlUnavailable(): Promise<string | false> {
   const found = runCommand("curl", ["--version"]);
   return found.then(
     () => false,
@@ -84,25 +84,25 @@ async function whyNoCurl(): Promise<string | false> {
   );
 }
 
-const CLIENTS: [name: string, skip: string | false, ask: Ask][] = [
-  ["etcdctl", (await openCtl("etcdctl", "")).skip, askWith("etcdctl")],
-  ["kvorumctl", false, askWith("kvorumctl")],
-  ["curl", await whyNoCurl(), askWithCurl],
-  ["npm's etcd3", false, askWithEtcd3],
+const CLIENTS: [name: string, skip: string | false, ask: Probe][] = [
+  ["etcdctl", (await openCtl("etcdctl", "")).skip, probeWith("etcdctl")],
+  ["kvorumctl", false, probeWith("kvorumctl")],
+  ["curl", await curlUnavailable(), probeWithCurl],
+  ["npm's etcd3", false, probeWithEtcd3],
 ];
 
 describe("a member that requires client certificates", () => {
   let cluster: Cluster;
   const named = { hosts: ["client.example"] };
-  const revoked = authority.issue(named);
-  const crl = join(folder, "revoked.crl");
-  writeFileSync(crl, toDer(authority.revoke([revoked.serial])));
+  const revoked = testCa.issue(named);
+  const crl = join(dir, "revoked.crl");
+  writeFileSync(crl, toDer(testCa.revoke([revoked.serial])));
   const pairs: [name: string, pair: IssuedFiles | undefined, isServed: boolean][] = [
-    ["a good certificate", authority.issueFiles(folder, "good", named), true],
+    ["a good certificate", testCa.issueFiles(dir, "good", named), true],
     ["none", undefined, false],
-    ["another authority's", new TestCa("another").issueFiles(folder, "other", named), false],
-    ["a revoked one", writePair(folder, "revoked", revoked), false],
-    ["one of another name", authority.issueFiles(folder, "unnamed"), false],
+    ["another authority's", new TestCa("another").issueFiles(dir, "other", named), false],
+    ["a revoked one", writePair(dir, "revoked", revoked), false],
+    ["one of another name", testCa.issueFiles(dir, "unnamed"), false],
   ];
 
   let monitorUrl = "";
@@ -111,8 +111,8 @@ describe("a member that requires client certificates", () => {
     monitorUrl = `http://127.0.0.1:${port}`;
     const flags = {
       "listen-metrics-urls": monitorUrl,
-      "cert-file": ofMember.certFile,
-      "key-file": ofMember.keyFile,
+      "cert-file": memberCert.certFile,
+      "key-file": memberCert.keyFile,
       "trusted-ca-file": ca,
       "client-cert-auth": "true",
       "client-crl-file": crl,
@@ -136,7 +136,7 @@ describe("a member that requires client certificates", () => {
   test("reports its release and the remaining validity of its certificates", async () => {
     const { endpoint } = cluster.member(0);
     const ctl = kvorumctl(`https://${endpoint}`);
-    const { certFile, keyFile } = authority.issueFiles(folder, "asking", named);
+    const { certFile, keyFile } = testCa.issueFiles(dir, "asking", named);
     const own = [`--cacert=${ca}`, `--cert=${certFile}`, `--key=${keyFile}`];
     const [status] = await ctl.json<[{ Kvorum: AboutMember }]>("endpoint", "status", ...own);
     const { version, clusterVersion, certificates } = status.Kvorum;
@@ -147,7 +147,7 @@ describe("a member that requires client certificates", () => {
     const fields = await ctl.out("endpoint", "status", ...own, "-w", "fields");
     assert.match(fields, /^"KvorumCertificateDaysLeft client server" : 28$/m);
     await cluster.member(0).waitForLog("a certificate expires soon");
-    const metrics = await fetch(`${monitorUrl}/metrics`).then((answer) => answer.text());
+    const metrics = await fetch(`${monitorUrl}/metrics`).then((response) => response.text());
     assert.match(metrics, /^kvorum_certificate_days_left\{side="client",use="server"\} 28$/m);
     assert.ok(metrics.includes(`kvorum_cluster_version{cluster_version="${version}"} 1`));
     assert.ok(metrics.includes(`kvorum_server_version{server_version="${version}"} 1`));
@@ -171,9 +171,9 @@ describe("a member that requires client certificates", () => {
 });
 
 /** Returns the serial number of the certificate that the member presents to a new client. */
-function shownSerial(member: Member): Promise<string> {
+function presentedSerial(member: Member): Promise<string> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ port: member.clientPort, host: "127.0.0.1", ca: authority.cert });
+    const socket = connect({ port: member.clientPort, host: "127.0.0.1", ca: testCa.cert });
     socket.once("secureConnect", () => {
       resolve(socket.getPeerCertificate().serialNumber);
       socket.destroy();
@@ -183,7 +183,7 @@ function shownSerial(member: Member): Promise<string> {
 }
 
 test("a certificate is renewed while clients are connected", async () => {
-  const pair = authority.issueFiles(folder, "renewed");
+  const pair = testCa.issueFiles(dir, "renewed");
   const flags = { "cert-file": pair.certFile, "key-file": pair.keyFile };
   const cluster = await Cluster.create({ size: 1, flags });
   after(() => cluster.dispose());
@@ -198,9 +198,9 @@ test("a certificate is renewed while clients are connected", async () => {
     watcher.on("put", ({ value }) => resolve(value.toString()));
   });
 
-  const first = await shownSerial(member);
-  authority.issueFiles(folder, "renewed");
-  await waitFor(async () => (await shownSerial(member)) !== first, "the new certificate");
+  const first = await presentedSerial(member);
+  testCa.issueFiles(dir, "renewed");
+  await waitFor(async () => (await presentedSerial(member)) !== first, "the new certificate");
   assert.ok(member.hasLogged("certificates were renewed"));
   await client.put("k").value("v");
   assert.equal(await seen, "v");
@@ -211,8 +211,8 @@ test("members communicate over mutual TLS", async () => {
   const flags = {
     "snapshot-count": "50",
     "snapshot-catchup-entries": "20",
-    "peer-cert-file": ofMember.certFile,
-    "peer-key-file": ofMember.keyFile,
+    "peer-cert-file": memberCert.certFile,
+    "peer-key-file": memberCert.keyFile,
     "peer-trusted-ca-file": ca,
     "peer-client-cert-auth": "true",
   };
@@ -264,25 +264,25 @@ test("members generate their own certificates and reuse them after a restart", a
   secure(cluster, "peer");
   await cluster.startAll();
   const member = cluster.member(0);
-  const made = join(member.dataDir, "fixtures", "client", "cert.pem");
+  const generated = join(member.dataDir, "fixtures", "client", "cert.pem");
   const ctl = kvorumctl(`https://${member.endpoint}`);
-  const put = ["--cacert", made, "put", "k", "v"];
+  const put = ["--cacert", generated, "put", "k", "v"];
   assert.equal(await ctl.out(...put), "OK\n");
-  const before = readFileSync(made, "utf8");
+  const before = readFileSync(generated, "utf8");
   await member.stop();
   await member.start();
   assert.equal(await ctl.out(...put), "OK\n");
-  assert.equal(readFileSync(made, "utf8"), before);
+  assert.equal(readFileSync(generated, "utf8"), before);
 });
 
 const MISTAKES: [flags: Record<string, string>, text: string][] = [
   [{ "cert-file": "/nope" }, "open /nope: no such file or directory"],
-  [{ "key-file": join(folder, "good-key.pem") }, "tls: private key does not match public key"],
-  [{ "trusted-ca-file": ofMember.keyFile }, "there is no certificate in"],
+  [{ "key-file": join(dir, "good-key.pem") }, "tls: private key does not match public key"],
+  [{ "trusted-ca-file": memberCert.keyFile }, "there is no certificate in"],
 ];
 for (const [mistake, text] of MISTAKES) {
   test(`does not start with an invalid --${Object.keys(mistake).join()}`, async () => {
-    const pair = { "cert-file": ofMember.certFile, "key-file": ofMember.keyFile };
+    const pair = { "cert-file": memberCert.certFile, "key-file": memberCert.keyFile };
     const cluster = await Cluster.create({ size: 1, flags: { ...pair, ...mistake } });
     secure(cluster, "client");
     const [program = "", ...args] = cluster.member(0).argv;

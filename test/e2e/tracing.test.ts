@@ -59,12 +59,12 @@ test("a member exports spans for traced calls, and flushes the rest on shutdown"
   await cluster.startAll();
   const traceId = "0af7651916cd43dd8448eb211c80319c";
   for (const flag of ["00", "01"]) {
-    const answer = await fetch(`${member.clientUrl}/v3/kv/range`, {
+    const response = await fetch(`${member.clientUrl}/v3/kv/range`, {
       method: "POST",
       headers: { "grpc-metadata-traceparent": `00-${traceId}-b7ad6b7169203331-${flag}` },
       body: '{"key": "YQ=="}',
     });
-    assert.equal(answer.status, 200);
+    assert.equal(response.status, 200);
   }
   await member.stop();
   assert.equal(exports.length, 1);

@@ -60,7 +60,7 @@ export class Transcript {
     this.name(member.peerUrl, `<${memberName} peer>`);
   }
 
-  normalise(text: string): string {
+  normalize(text: string): string {
     let out = text.replaceAll("\r\n", "\n");
     for (const [from, to] of this.#names) out = out.replaceAll(from, to);
     for (const [pattern, to] of PATTERNS) out = out.replace(pattern, to);
@@ -70,7 +70,7 @@ export class Transcript {
   /** Runs and records a command whose output is ordered by member ID or response time, and sorts the output. */
   async runUnordered(args: readonly string[]): Promise<void> {
     const result = await this.#ctl.run(args);
-    const text = this.normalise(result.stdout);
+    const text = this.normalize(result.stdout);
     const inJson = text.match(MEMBER_JSON)?.sort() ?? [];
     const sorted = text.replaceAll(MEMBER_JSON, () => inJson.shift() ?? "");
     this.#text += `$ ${args.join(" ")}\n${sorted.split("\n").sort().join("\n").trim()}\n`;
@@ -84,7 +84,7 @@ export class Transcript {
   async run(args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
     const result = await this.#ctl.run(args, options);
     const errors = result.stderr.split("\n").filter((line) => line.startsWith("Error:"));
-    this.note(
+    this.append(
       `$ ${args.join(" ")}\n${result.stdout}${errors.map((line) => `${line}\n`).join("")}` +
         (result.code === 0 ? "" : `exit ${result.code ?? result.signal}\n`),
     );
@@ -95,7 +95,7 @@ export class Transcript {
     for (const args of commands) await this.run(args);
   }
 
-  note(text: string): void {
-    this.#text += this.normalise(text);
+  append(text: string): void {
+    this.#text += this.normalize(text);
   }
 }

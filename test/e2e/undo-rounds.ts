@@ -16,12 +16,12 @@ import { waitFor } from "../harness/wait-for.ts";
 const PREFIX = "undo/";
 const NAMES = 30;
 const COMPACT_EVERY = 6;
-const CALL_MS = 20_000;
+const REQUEST_TIMEOUT_MS = 20_000;
 
 /** The prefix's contents after an edit: base64 values by key. */
 type Contents = ReadonlyMap<string, string>;
 
-interface Moment {
+interface TracePoint {
   readonly revision: number;
   /** A timestamp between this edit and the next. */
   readonly time: number;
@@ -47,7 +47,7 @@ class UndoRun {
   readonly #cluster: Cluster;
   readonly #client: Client;
   readonly #random: Prng;
-  readonly #trace: Moment[] = [];
+  readonly #trace: TracePoint[] = [];
   #contents: Contents = new Map();
   #outside = 0;
 
@@ -96,12 +96,12 @@ class UndoRun {
     success.push(putOp("undo0", String(++this.#outside)));
     const { header } = await this.#client.kv.txn(
       { success },
-      { retry: "repeatable", timeoutMs: CALL_MS },
+      { retry: "repeatable", timeoutMs: REQUEST_TIMEOUT_MS },
     );
-    await this.#note(header?.revision ?? 0, contents);
+    await this.#record(header?.revision ?? 0, contents);
   }
 
-  async #note(revision: number, contents: Contents): Promise<void> {
+  async #record(revision: number, contents: Contents): Promise<void> {
     const time = Date.now();
     this.#contents = contents;
     this.#trace.push({ revision, time, contents });
@@ -113,7 +113,7 @@ class UndoRun {
     try {
       await this.#client.kv.compact(
         { revision, physical: this.#below(2) === 0 },
-        { timeoutMs: CALL_MS },
+        { timeoutMs: REQUEST_TIMEOUT_MS },
       );
     } catch {
       // The revision may already be compacted. A compaction interrupted by the kill is covered by later ones.
@@ -122,9 +122,9 @@ class UndoRun {
 
   /** Undoes to a random point, given by revision or time, through a random member. */
   async undo(): Promise<string> {
-    const moment = this.#pick(this.#trace);
+    const point = this.#pick(this.#trace);
     const isByTime = this.#below(2) === 0;
-    const to = isByTime ? new Date(moment.time).toISOString() : String(moment.revision);
+    const to = isByTime ? new Date(point.time).toISOString() : String(point.revision);
     const { endpoint } = this.#pick(this.#cluster.members.filter(({ running }) => running));
     const args = [`--endpoints=${endpoint}`, "undo", "--prefix", PREFIX, "--to", to];
     const { exit, stdout, stderr } = await runHere({
@@ -132,15 +132,18 @@ class UndoRun {
       args,
     });
     assert.equal(exit, 0, `undo --to ${to}: ${stderr.toString()}`);
-    const { header } = await this.#client.kv.range({ key: PREFIX }, { timeoutMs: CALL_MS });
-    await this.#note(header?.revision ?? 0, moment.contents);
-    return `revision ${moment.revision} by ${isByTime ? "time" : "revision"}: ${stdout.toString().trim().split("\n").at(-1)}`;
+    const { header } = await this.#client.kv.range(
+      { key: PREFIX },
+      { timeoutMs: REQUEST_TIMEOUT_MS },
+    );
+    await this.#record(header?.revision ?? 0, point.contents);
+    return `revision ${point.revision} by ${isByTime ? "time" : "revision"}: ${stdout.toString().trim().split("\n").at(-1)}`;
   }
 
   /** Checks the current contents and a random historical revision on every running member. */
   async verify(): Promise<void> {
     for (const { endpoint, name } of this.#cluster.members.filter(({ running }) => running)) {
-      const options = { endpoint, timeoutMs: CALL_MS };
+      const options = { endpoint, timeoutMs: REQUEST_TIMEOUT_MS };
       const now = await this.#client.kv.range(prefixRange(PREFIX), options);
       assert.deepEqual(sorted(contentsOf(now.kvs)), sorted(this.#contents), `${name} now`);
       const { revision, contents } = this.#pick(this.#trace);

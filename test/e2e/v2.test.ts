@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 
-interface Answer {
+interface V2Response {
   readonly action?: string;
   readonly node?: { readonly key: string; readonly value?: string; readonly modifiedIndex: number };
   readonly errorCode?: number;
@@ -14,10 +14,14 @@ after(() => cluster.dispose());
 const member = cluster.member(0);
 const client = cluster.clientOf(member);
 
-async function ask(method: string, path: string, form?: Record<string, string>): Promise<Answer> {
+async function ask(
+  method: string,
+  path: string,
+  form?: Record<string, string>,
+): Promise<V2Response> {
   const body = form && new URLSearchParams(form);
-  const answer = await fetch(`${member.clientUrl}/v2${path}`, { method, ...(body && { body }) });
-  return (await answer.json()) as Answer;
+  const response = await fetch(`${member.clientUrl}/v2${path}`, { method, ...(body && { body }) });
+  return (await response.json()) as V2Response;
 }
 
 test("both APIs see the same keys", async () => {
@@ -75,8 +79,8 @@ test("with auth enabled, a client needs a user name and password", async () => {
 });
 
 test("a stopping member closes pending watches", async () => {
-  const answer = await fetch(`${member.clientUrl}/v2/keys/a?wait=true`);
-  assert.equal(answer.status, 200);
-  const [text] = await Promise.all([answer.text(), member.stop()]);
+  const response = await fetch(`${member.clientUrl}/v2/keys/a?wait=true`);
+  assert.equal(response.status, 200);
+  const [text] = await Promise.all([response.text(), member.stop()]);
   assert.equal(text, "");
 });

@@ -10,7 +10,7 @@ import { serverKind } from "../harness/server-kind.ts";
 const skip = serverKind() === "kvorum" ? false : "etcd has its own texts";
 
 /** Expects the member to exit on its own, with all these texts in its log. */
-async function endsSaying(member: Member, ...texts: string[]): Promise<void> {
+async function assertExitsWith(member: Member, ...texts: string[]): Promise<void> {
   member.spawn();
   await member.exited();
   for (const text of texts) assert.ok(member.hasLogged(text), `no "${text}":\n${member.logTail()}`);
@@ -57,7 +57,7 @@ test("a member that has lost its data and a removed member both explain what to 
   victim.wipe();
   victim.flags["initial-cluster-state"] = "existing";
   const add = `kvorumctl member add ${victim.name} --peer-urls=${victim.peerUrl}`;
-  await endsSaying(victim, `kvorumctl member remove ${hex}`, add, victim.dataDir);
+  await assertExitsWith(victim, `kvorumctl member remove ${hex}`, add, victim.dataDir);
 
   // Follow the advice in the log.
   await admin.memberRemove({ ID: id });
@@ -66,7 +66,7 @@ test("a member that has lost its data and a removed member both explain what to 
 
   await victim.kill();
   await admin.memberRemove({ ID: added.member.ID });
-  await endsSaying(victim, "this member was removed from the cluster", victim.dataDir);
+  await assertExitsWith(victim, "this member was removed from the cluster", victim.dataDir);
 });
 
 test("members that bootstrap again without their data do not mix with the member that still has it", {
@@ -74,9 +74,9 @@ test("members that bootstrap again without their data do not mix with the member
 }, async () => {
   const cluster = await Cluster.start({ size: 3 });
   after(() => cluster.dispose());
-  const [keeper, ...others] = cluster.members;
-  assert.ok(keeper);
-  for (let i = 0; i < 10; i++) await cluster.clientOf(keeper).put(`old/${i}`).value("1");
+  const [intactMember, ...others] = cluster.members;
+  assert.ok(intactMember);
+  for (let i = 0; i < 10; i++) await cluster.clientOf(intactMember).put(`old/${i}`).value("1");
   await Promise.all(cluster.members.map((member) => member.kill()));
   // Two members have lost their volumes. They start before the third, with their original flags.
   for (const other of others) {
@@ -84,18 +84,18 @@ test("members that bootstrap again without their data do not mix with the member
     other.spawn();
   }
   await Promise.all(others.map((other) => other.ready()));
-  keeper.spawn();
-  await keeper.waitForLog("bootstrapped again without the existing data");
+  intactMember.spawn();
+  await intactMember.waitForLog("bootstrapped again without the existing data");
   const [other] = others;
   assert.ok(other);
   // The new cluster's log grows longer than that of the member that kept its data.
   for (let i = 0; i < 30; i++) await cluster.clientOf(other).put(`new/${i}`).value("1");
 
   await Promise.all(others.map((member) => member.kill()));
-  keeper.flags["force-new-cluster"] = "true";
-  await keeper.stop();
-  await keeper.start();
-  const keys = await cluster.clientOf(keeper).getAll().keys();
+  intactMember.flags["force-new-cluster"] = "true";
+  await intactMember.stop();
+  await intactMember.start();
+  const keys = await cluster.clientOf(intactMember).getAll().keys();
   assert.deepEqual(
     keys.sort(),
     Array.from({ length: 10 }, (_, i) => `old/${i}`),

@@ -36,12 +36,12 @@ export async function buildSuite(suite: Suite): Promise<BuiltSuite> {
 }
 
 async function fetchSources(): Promise<void> {
-  const { Dir: folder } = JSON.parse(await go(["mod", "download", "-json", MODULE])) as {
+  const { Dir: dir } = JSON.parse(await go(["mod", "download", "-json", MODULE])) as {
     Dir: string;
   };
   const copy = `${SOURCES}.${process.pid}`;
   await mkdir(copy, { recursive: true });
-  await cp(folder, copy, { recursive: true });
+  await cp(dir, copy, { recursive: true });
   await makeWritable(copy);
   // These replace directives point to sibling directories in etcd's repository.
   const { Replace: replaced } = JSON.parse(await go(["mod", "edit", "-json"], copy)) as {
@@ -53,21 +53,21 @@ async function fetchSources(): Promise<void> {
 }
 
 /** Makes a copy of a Go module writable, because downloaded modules are read-only. */
-async function makeWritable(folder: string): Promise<void> {
-  await chmod(folder, 0o755);
-  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+async function makeWritable(dir: string): Promise<void> {
+  await chmod(dir, 0o755);
+  for (const entry of await readdir(dir, { recursive: true, withFileTypes: true })) {
     await chmod(join(entry.parentPath, entry.name), entry.isDirectory() ? 0o755 : 0o644);
   }
 }
 
-async function adaptRobustness(folder: string): Promise<void> {
+async function adaptRobustness(dir: string): Promise<void> {
   const change = async (path: string, from: string, to: string): Promise<void> => {
-    const text = await readFile(join(folder, path), "utf8");
+    const text = await readFile(join(dir, path), "utf8");
     if (!text.includes(from)) throw new Error(`${path} does not contain ${from}`);
-    await writeFile(join(folder, path), text.replaceAll(from, to));
+    await writeFile(join(dir, path), text.replaceAll(from, to));
   };
   await change("report/wal.go", "func ReadWAL(", "func readWALOfEtcd(");
-  await copyFile(join(import.meta.dirname, "read-wal.go"), join(folder, "report/read-wal.go"));
+  await copyFile(join(import.meta.dirname, "read-wal.go"), join(dir, "report/read-wal.go"));
   // Faults are injected externally, because Kvorum has no failpoints.
   await change("scenarios/scenarios.go", "WithGoFailEnabled(true)", "WithGoFailEnabled(false)");
 }

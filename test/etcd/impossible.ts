@@ -6,7 +6,7 @@ const FAILPOINTS = "needs etcd's compiled-in failpoints";
 const ALERTS =
   "expects a TLS alert that Node.js cannot send, because it checks names only after the handshake";
 
-export const impossible: Readonly<Record<Suite, Readonly<Record<string, string>>>> = {
+export const unsupportedTests: Readonly<Record<Suite, Readonly<Record<string, string>>>> = {
   common: {
     TestAuthority: "reads Go's HTTP/2 debug output",
   },

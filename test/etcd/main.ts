@@ -16,11 +16,11 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { pipeline } from "node:stream/promises";
 import { parseArgs } from "node:util";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand, start } from "../harness/run-command.ts";
 import { buildSuite, type BuiltSuite, type Suite, SUITES } from "./build-suite.ts";
-import { impossible } from "./impossible.ts";
+import { unsupportedTests } from "./impossible.ts";
 
 const { values: options } = parseArgs({
   options: {
@@ -34,15 +34,15 @@ const { values: options } = parseArgs({
 const root = join(import.meta.dirname, "../..");
 
 /** Returns a directory with the binaries under the names that the suites expect. */
-async function programs(): Promise<string> {
+async function createBinDir(): Promise<string> {
   const tools = await goTools("etcdctl", "etcdutl");
   if (tools.skip !== false) throw new Error(tools.skip);
-  const folder = temporaryFolder("etcd-suite");
+  const dir = makeTempDir("etcd-suite");
   const ctl = options.ctl === "kvorumctl" ? join(root, "bin/kvorumctl") : tools.path.etcdctl;
-  symlinkSync(join(root, "bin/kvorum"), join(folder, "etcd"));
-  symlinkSync(ctl, join(folder, "etcdctl"));
-  symlinkSync(tools.path.etcdutl, join(folder, "etcdutl"));
-  return folder;
+  symlinkSync(join(root, "bin/kvorum"), join(dir, "etcd"));
+  symlinkSync(ctl, join(dir, "etcdctl"));
+  symlinkSync(tools.path.etcdutl, join(dir, "etcdutl"));
+  return dir;
 }
 
 /** Sets up a network with an address other than 127.0.0.1, which some tests need. */
@@ -53,7 +53,7 @@ const NETWORK =
  * Returns a command prefix that merges stderr into stdout. If permitted, it also runs the command in its own
  * network namespace, because the suites use fixed ports.
  */
-async function apart(): Promise<string[]> {
+async function isolationPrefix(): Promise<string[]> {
   const command = ["unshare", "--net", "sh", "-c", `${NETWORK} && exec "$@" 2>&1`, "sh"];
   const [program, ...args] = [...command, "true"];
   const isAllowed = await runCommand(program, args).then(
@@ -64,7 +64,7 @@ async function apart(): Promise<string[]> {
 }
 
 /** Returns the Go pattern that matches exactly this test or subtest. */
-function exactly(test: string): string {
+function exactPattern(test: string): string {
   return test
     .split("/")
     .map((part) => `^${part}$`)
@@ -78,22 +78,22 @@ interface Count {
 }
 
 async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Count> {
-  const skipped = impossible[suite];
+  const skipped = unsupportedTests[suite];
   const tsx = import.meta.resolve("tsx");
   const printLog = join(import.meta.dirname, "print-log.ts");
   const env = {
     ...process.env,
-    TMPDIR: temporaryFolder("etcd-suite-data"),
+    TMPDIR: makeTempDir("etcd-suite-data"),
     RESULTS_DIR: join(program, "../results"),
     PRINT_LOG: `${process.execPath} --conditions=source --import ${tsx} ${printLog}`,
   };
   const flags = ["-test.v", "-test.timeout=3h", `-test.count=${options.count}`];
-  const chosen = [
+  const selection = [
     `-test.run=${options.run}`,
-    `-test.skip=${Object.keys(skipped).map(exactly).join("|")}`,
+    `-test.skip=${Object.keys(skipped).map(exactPattern).join("|")}`,
   ];
-  const command = [program, "-bin-dir", await programs(), ...flags, ...chosen];
-  const [file = "", ...args] = [...(await apart()), ...command];
+  const command = [program, "-bin-dir", await createBinDir(), ...flags, ...selection];
+  const [file = "", ...args] = [...(await isolationPrefix()), ...command];
   const child = start(file, args, { cwd, env });
   const log = `${program}.log`;
   const count: Count = { PASS: 0, FAIL: 0, SKIP: 0 };
@@ -110,7 +110,9 @@ async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Count> {
 const suite = SUITES.find((name) => name === options.suite);
 if (suite === undefined) throw new Error(`--suite must be one of ${SUITES.join(", ")}`);
 const count = await run(suite, await buildSuite(suite));
-const left = Object.entries(impossible[suite]);
-for (const [test, reason] of left) console.log(`skipped: ${test}: ${reason}`);
-console.log(`${count.PASS} passed, ${count.FAIL} failed, ${count.SKIP + left.length} skipped`);
+const unsupported = Object.entries(unsupportedTests[suite]);
+for (const [test, reason] of unsupported) console.log(`skipped: ${test}: ${reason}`);
+console.log(
+  `${count.PASS} passed, ${count.FAIL} failed, ${count.SKIP + unsupported.length} skipped`,
+);
 process.exit(count.FAIL === 0 && count.PASS > 0 ? 0 : 1);

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
@@ -59,7 +59,7 @@ class Session {
   readonly #column: Column;
   readonly #program: readonly string[];
   readonly #known = new Known();
-  readonly #folder = temporaryFolder("golden");
+  readonly #folder = makeTempDir("golden");
   readonly #running = new Map<string, { running: Running; run: string; same: Same }>();
 
   constructor(scenario: Scenario, column: Column, program: readonly string[]) {

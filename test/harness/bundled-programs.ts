@@ -15,11 +15,11 @@ const cache = join(root, "node_modules/.cache");
 /** Resolves to the directory of both launchers. It is removed when this process exits. */
 export async function bundlePrograms(): Promise<string> {
   mkdirSync(cache, { recursive: true });
-  const folder = mkdtempSync(join(cache, "programs-"));
-  atExit(() => rmSync(folder, { recursive: true, force: true }));
-  const launchers = join(folder, "bin");
+  const dir = mkdtempSync(join(cache, "programs-"));
+  atExit(() => rmSync(dir, { recursive: true, force: true }));
+  const launchers = join(dir, "bin");
   cpSync(join(root, "bin"), launchers, { recursive: true });
-  const target = join(folder, "dist");
+  const target = join(dir, "dist");
   mkdirSync(target);
   for (const build of [buildModules, buildDaemon, buildCommandLine]) await build(root, target);
   return launchers;

@@ -8,14 +8,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 const children = new Set<ChildProcess>();
-const folders = new Set<string>();
+const dirs = new Set<string>();
 const releases = new Set<() => void>();
 
 function cleanUp(): void {
   for (const child of children) child.kill("SIGKILL");
   for (const release of releases) release();
   if (process.env["KVORUM_TEST_KEEP"] !== undefined) return;
-  for (const folder of folders) rmSync(folder, { recursive: true, force: true });
+  for (const dir of dirs) rmSync(dir, { recursive: true, force: true });
 }
 
 process.on("exit", cleanUp);
@@ -30,10 +30,10 @@ export function trackChild(child: ChildProcess): void {
 }
 
 /** Creates an empty directory that is removed when this process exits, unless KVORUM_TEST_KEEP is set. */
-export function temporaryFolder(label: string): string {
-  const folder = mkdtempSync(join(tmpdir(), `kvorum-${label}-`));
-  folders.add(folder);
-  return folder;
+export function makeTempDir(label: string): string {
+  const dir = mkdtempSync(join(tmpdir(), `kvorum-${label}-`));
+  dirs.add(dir);
+  return dir;
 }
 
 /** Runs `release` when this process exits. */

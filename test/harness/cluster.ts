@@ -6,7 +6,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { Etcd3 } from "etcd3";
-import { temporaryFolder } from "./cleanup.ts";
+import { makeTempDir } from "./cleanup.ts";
 import { freePorts } from "./free-ports.ts";
 import { dataDirOf, Member } from "./member.ts";
 import { serverCommand, serverKind, type ServerKind } from "./server-kind.ts";
@@ -33,7 +33,7 @@ interface Stub {
 
 export class Cluster {
   readonly kind: ServerKind;
-  readonly folder: string;
+  readonly dir: string;
   readonly members: Member[] = [];
   readonly #command: readonly string[];
   readonly #flags: Readonly<Record<string, string>>;
@@ -43,7 +43,7 @@ export class Cluster {
 
   private constructor(kind: ServerKind, command: readonly string[], options: ClusterOptions) {
     this.kind = kind;
-    this.folder = temporaryFolder("cluster");
+    this.dir = makeTempDir("cluster");
     this.#command = command;
     this.#flags = options.flags ?? {};
   }
@@ -70,7 +70,7 @@ export class Cluster {
     const [clientPort = 0, peerPort = 0] = await freePorts(2);
     const clientUrl = `http://127.0.0.1:${clientPort}`;
     const peerUrl = `http://127.0.0.1:${peerPort}`;
-    const dataDir = dataDirOf(this.folder, name);
+    const dataDir = dataDirOf(this.dir, name);
     const flags = {
       name,
       "data-dir": dataDir,
@@ -135,12 +135,12 @@ export class Cluster {
   leader(): Promise<Member> {
     return waitFor(async () => {
       const running = this.members.filter((member) => member.running);
-      const answers = await Promise.all(
+      const statuses = await Promise.all(
         running.map(async (member) => ({ member, ...(await this.statusOf(member)) })),
       );
-      const own = answers.find((answer) => answer.leader === answer.id);
-      const votes = answers.filter((answer) => answer.leader === own?.id);
-      return votes.length * 2 > answers.length ? own?.member : undefined;
+      const own = statuses.find((response) => response.leader === response.id);
+      const votes = statuses.filter((response) => response.leader === own?.id);
+      return votes.length * 2 > statuses.length ? own?.member : undefined;
     }, "a leader");
   }
 
@@ -160,11 +160,11 @@ export class Cluster {
     const revision = Math.max(...revisions);
     const hashes = new Map<string, number>();
     for (const member of running) {
-      const answer = await waitFor(
+      const response = await waitFor(
         () => hashKv(this.clientOf(member), revision),
         `${member.name} to reach revision ${revision}`,
       );
-      hashes.set(member.name, answer.hash);
+      hashes.set(member.name, response.hash);
     }
     return hashes;
   }

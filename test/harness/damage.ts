@@ -7,7 +7,7 @@ import type { Member } from "./member.ts";
  * Flips a bit of a value in a stopped member's tables, as a faulty disk might. The value must be in a table
  * rather than in the engine's log, which a defragmentation ensures.
  */
-export function damageValue(member: Member, value: string): void {
+export function corruptValue(member: Member, value: string): void {
   assert.ok(!member.running, `${member.name} is running`);
   const files = readdirSync(member.dataDir, { recursive: true, encoding: "utf8" });
   let found = 0;

@@ -11,7 +11,7 @@ import { atExit } from "./cleanup.ts";
 
 const FIRST_PORT = 23_000;
 const PORT_COUNT = 1_000;
-const claims = join(tmpdir(), "kvorum-test-ports");
+const claimsDir = join(tmpdir(), "kvorum-test-ports");
 
 function isAlive(pid: number): boolean {
   try {
@@ -23,7 +23,7 @@ function isAlive(pid: number): boolean {
 }
 
 /** Creates a file containing this process's PID. Returns false if the file exists. */
-function sign(file: string): boolean {
+function createPidFile(file: string): boolean {
   try {
     const descriptor = openSync(file, "wx");
     writeSync(descriptor, String(process.pid));
@@ -35,7 +35,7 @@ function sign(file: string): boolean {
 }
 
 /** Reports whether the process named in the file is dead. A file that has just been deleted is not stale. */
-function isLeftOver(file: string): boolean {
+function isStale(file: string): boolean {
   try {
     return !isAlive(Number(readFileSync(file, "utf8")));
   } catch {
@@ -44,22 +44,22 @@ function isLeftOver(file: string): boolean {
 }
 
 /** Takes over a dead process's claim. A lock file prevents two processes from both taking the port. */
-function inherit(file: string): boolean {
+function takeOverClaim(file: string): boolean {
   const lock = `${file}.lock`;
-  if (!isLeftOver(file) || !sign(lock)) return false;
+  if (!isStale(file) || !createPidFile(lock)) return false;
   try {
-    if (!isLeftOver(file)) return false;
+    if (!isStale(file)) return false;
     rmSync(file);
-    return sign(file);
+    return createPidFile(file);
   } finally {
     rmSync(lock);
   }
 }
 
 function tryClaim(port: number): boolean {
-  mkdirSync(claims, { recursive: true });
-  const file = join(claims, String(port));
-  if (!sign(file) && !inherit(file)) return false;
+  mkdirSync(claimsDir, { recursive: true });
+  const file = join(claimsDir, String(port));
+  if (!createPidFile(file) && !takeOverClaim(file)) return false;
   atExit(() => rmSync(file, { force: true }));
   return true;
 }

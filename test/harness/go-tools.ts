@@ -68,7 +68,7 @@ async function go(module: string, args: readonly string[]): Promise<string> {
  * Returns why the module cannot be built (Go is missing or too old, or downloads fail), or undefined if it
  * can.
  */
-async function whyNot(module: string): Promise<string | undefined> {
+async function skipReason(module: string): Promise<string | undefined> {
   let version: string;
   try {
     version = await go(module, ["env", "GOVERSION"]);
@@ -110,7 +110,7 @@ export async function goTools<T extends GoTool>(...tools: readonly T[]): Promise
     const target = targetOf(tool);
     const changed = await newestSource(module);
     if (existsSync(target) && (await stat(target)).mtimeMs >= changed) continue;
-    const reason = await whyNot(module);
+    const reason = await skipReason(module);
     if (reason !== undefined) return { skip: reason };
     await mkdir(join(module, "bin"), { recursive: true });
     const built = `${target}.${process.pid}`;

@@ -15,8 +15,8 @@ const TIMEOUT_MS = 60_000;
 
 /** Runs a file whose only test, "a broken test", opens a server and then does `rest`. */
 function runBroken(t: TestContext, rest: string, runner: readonly string[]): Promise<RunResult> {
-  const folder = realpathSync(mkdtempSync(join(tmpdir(), "kvorum-left-open-")));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const dir = realpathSync(mkdtempSync(join(tmpdir(), "kvorum-left-open-")));
+  t.after(() => rmSync(dir, { recursive: true }));
   const lines = [
     'import { createServer } from "node:net";',
     'import { test } from "node:test";',
@@ -25,9 +25,9 @@ function runBroken(t: TestContext, rest: string, runner: readonly string[]): Pro
     `  ${rest}`,
     "});",
   ];
-  writeFileSync(join(folder, "broken.test.mts"), lines.join("\n"));
+  writeFileSync(join(dir, "broken.test.mts"), lines.join("\n"));
   const args = ["--import", TSX, ...runner];
-  return runCommand(process.execPath, args, { cwd: folder, timeoutMs: TIMEOUT_MS });
+  return runCommand(process.execPath, args, { cwd: dir, timeoutMs: TIMEOUT_MS });
 }
 
 /** Returns a module that runs this one file the way test/unit.ts does. */

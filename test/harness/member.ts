@@ -9,10 +9,10 @@ import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { trackChild } from "./cleanup.ts";
 import { bareEnvironment } from "./run-command.ts";
-import { Hopeless, waitFor } from "./wait-for.ts";
+import { PermanentError, waitFor } from "./wait-for.ts";
 
 const READY = "ready to serve client requests";
-const LOG_LINES_KEPT = 4_000;
+const LOG_LINES_MAX = 4_000;
 
 /** A member's exit status. */
 export interface MemberExit {
@@ -29,7 +29,7 @@ export interface MemberOptions {
   readonly peerPort: number;
   readonly dataDir: string;
   /** The working directory of the process. Defaults to the test's. */
-  readonly folder?: string;
+  readonly cwd?: string;
 }
 
 export class Member {
@@ -43,7 +43,7 @@ export class Member {
   readonly env: Record<string, string> = {};
   /** The executable for the next start, and any arguments that precede the flags. */
   command: readonly string[];
-  readonly #folder: string | undefined;
+  readonly #cwd: string | undefined;
   #child: ChildProcess | undefined;
   #exit: MemberExit | undefined;
   #log: string[] = [];
@@ -57,7 +57,7 @@ export class Member {
     this.dataDir = options.dataDir;
     this.flags = { ...options.flags };
     this.command = options.command;
-    this.#folder = options.folder;
+    this.#cwd = options.cwd;
   }
 
   /** host:port, in the format of `--endpoints`. */
@@ -101,7 +101,7 @@ export class Member {
     const [program = "", ...args] = this.argv;
     const child = spawn(program, args, {
       env: bareEnvironment(this.env),
-      cwd: this.#folder,
+      cwd: this.#cwd,
       stdio: ["ignore", "pipe", "pipe"],
     });
     trackChild(child);
@@ -110,20 +110,20 @@ export class Member {
     this.#runStart = this.#log.length;
     for (const output of [child.stdout, child.stderr]) {
       (output as Socket).unref();
-      createInterface({ input: output }).on("line", (line) => this.#keep(line));
+      createInterface({ input: output }).on("line", (line) => this.#appendLog(line));
     }
     child.unref(); // A running member must not keep a finished test process alive.
-    child.once("error", (error) => this.#keep(`cannot start: ${error.message}`));
+    child.once("error", (error) => this.#appendLog(`cannot start: ${error.message}`));
     child.once("close", (code, signal) => {
       this.#child = undefined;
       this.#exit = { code: code ?? undefined, signal: signal ?? undefined };
     });
   }
 
-  #keep(line: string): void {
+  #appendLog(line: string): void {
     this.#log.push(line);
-    if (this.#log.length <= LOG_LINES_KEPT) return;
-    const dropped = this.#log.length - LOG_LINES_KEPT / 2;
+    if (this.#log.length <= LOG_LINES_MAX) return;
+    const dropped = this.#log.length - LOG_LINES_MAX / 2;
     this.#log.splice(0, dropped);
     this.#runStart = Math.max(0, this.#runStart - dropped);
   }
@@ -137,7 +137,9 @@ export class Member {
     const seen = (): boolean => {
       if (this.hasLogged(text)) return true;
       if (!this.running) {
-        throw new Hopeless(`${this.name} exited without logging "${text}":\n${this.logTail()}`);
+        throw new PermanentError(
+          `${this.name} exited without logging "${text}":\n${this.logTail()}`,
+        );
       }
       return false;
     };

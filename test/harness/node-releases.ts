@@ -5,17 +5,17 @@ import { failureOf, npmInstall } from "./npm-install.ts";
 /** Major versions on which Kvorum is tested. */
 export const NODE_MAJORS = [20, 22, 24, 26] as const;
 
-export const OWN_MAJOR: number = Number.parseInt(process.versions.node, 10);
+export const CURRENT_MAJOR: number = Number.parseInt(process.versions.node, 10);
 
 /** The path of the binary, or the reason why it is unavailable on this host. */
 export type NodeRelease = { readonly path: string } | { readonly skip: string };
 
 /** Returns the latest release of a major version, or the cached one if it was fetched earlier. */
 export async function nodeRelease(major: number): Promise<NodeRelease> {
-  if (major === OWN_MAJOR) return { path: process.execPath };
+  if (major === CURRENT_MAJOR) return { path: process.execPath };
   const installed = await npmInstall(`node-releases/${major}`, `node@${major}`);
   if ("skip" in installed) return installed;
-  const path = join(installed.folder, "node_modules/node/bin/node");
-  const failure = await failureOf(path, ["--version"], installed.folder);
+  const path = join(installed.dir, "node_modules/node/bin/node");
+  const failure = await failureOf(path, ["--version"], installed.dir);
   return failure === undefined ? { path } : { skip: `Node.js ${major} does not run: ${failure}` };
 }

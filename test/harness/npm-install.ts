@@ -6,22 +6,22 @@ import { runCommand } from "./run-command.ts";
 const CACHE = join(import.meta.dirname, "../../node_modules/.cache");
 
 /** The directory where the package is installed, or the reason why it cannot be installed. */
-export type Installed = { readonly folder: string } | { readonly skip: string };
+export type Installed = { readonly dir: string } | { readonly skip: string };
 
 /** Installs `spec` (name@version) into the cache subdirectory `subdir`. */
 export async function npmInstall(
-  place: string,
+  subdir: string,
   spec: string,
   ...flags: readonly string[]
 ): Promise<Installed> {
-  const folder = join(CACHE, place);
+  const dir = join(CACHE, subdir);
   const name = spec.slice(0, spec.lastIndexOf("@"));
-  if (existsSync(join(folder, "node_modules", name))) return { folder };
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, "package.json"), '{ "private": true }\n');
-  const args = ["install", "--no-audit", "--no-fund", "--prefix", folder, ...flags, spec];
-  const failure = await failureOf("npm", args, folder);
-  return failure === undefined ? { folder } : { skip: `npm cannot fetch ${spec}: ${failure}` };
+  if (existsSync(join(dir, "node_modules", name))) return { dir };
+  mkdirSync(dir, { recursive: true });
+  writeFileSync(join(dir, "package.json"), '{ "private": true }\n');
+  const args = ["install", "--no-audit", "--no-fund", "--prefix", dir, ...flags, spec];
+  const failure = await failureOf("npm", args, dir);
+  return failure === undefined ? { dir } : { skip: `npm cannot fetch ${spec}: ${failure}` };
 }
 
 /** Runs a command. Returns the first line of its stderr if it fails, or undefined if it succeeds. */

@@ -12,10 +12,10 @@ interface Handle {
   unref(): void;
 }
 
-interface Origin {
+interface TrackedHandle {
   readonly kind: string;
   readonly handle: Handle;
-  readonly made: { readonly stack?: string };
+  readonly createdAt: { readonly stack?: string };
   readonly test: string;
 }
 
@@ -35,7 +35,7 @@ const SHORT_LIVED = new Set([
 ]);
 const STACK_LINES = 20;
 const root = `${process.cwd()}${sep}`;
-const origins = new Map<number, Origin>();
+const tracked = new Map<number, TrackedHandle>();
 const tests: TestRecord[] = [];
 let current = "";
 
@@ -47,13 +47,13 @@ function isHandle(resource: object): resource is Handle {
   return "hasRef" in resource && "unref" in resource;
 }
 
-function placeOfCall(): { readonly stack?: string } {
-  const usual = Error.stackTraceLimit;
+function captureStack(): { readonly stack?: string } {
+  const previousLimit = Error.stackTraceLimit;
   Error.stackTraceLimit = STACK_LINES;
-  const place = {};
-  Error.captureStackTrace(place, placeOfCall);
-  Error.stackTraceLimit = usual;
-  return place;
+  const site = {};
+  Error.captureStackTrace(site, captureStack);
+  Error.stackTraceLimit = previousLimit;
+  return site;
 }
 
 createHook({
@@ -61,10 +61,10 @@ createHook({
     if (SHORT_LIVED.has(kind)) return;
     if (kind === "Test") tests.push(resource);
     if (!isHandle(resource)) return;
-    origins.set(id, { kind, handle: resource, made: placeOfCall(), test: current });
+    tracked.set(id, { kind, handle: resource, createdAt: captureStack(), test: current });
   },
   destroy(id) {
-    origins.delete(id);
+    tracked.delete(id);
   },
 }).enable();
 
@@ -72,11 +72,11 @@ createHook({
  * Returns the stack frames in our own code as `path:line`, innermost first. Empty if the event loop created
  * the resource.
  */
-function ownPlaces(stack: string): string[] {
+function ownFrames(stack: string): string[] {
   return [...stack.matchAll(/(?:file:\/\/)?(\/[^\s():]+):(\d+):\d+/g)]
     .filter(([, file = ""]) => file.startsWith(root) && !file.includes("node_modules"))
     .map(([, file = "", line]) => `${relative(root, file)}:${line}`)
-    .filter((place) => !place.startsWith("test/harness/"));
+    .filter((site) => !site.startsWith("test/harness/"));
 }
 
 /** Returns the current test's name and file. */
@@ -85,11 +85,11 @@ export function currentTest(name: string = current): string {
   return file === undefined ? `"${name}"` : `"${name}" in ${relative(root, file)}`;
 }
 
-function open(): Origin[] {
+function open(): TrackedHandle[] {
   const output: unknown[] = [process.stdout, process.stderr].map((stream) =>
     Reflect.get(stream, "_handle"),
   );
-  return [...origins.values()].filter(({ handle }) => handle.hasRef() && !output.includes(handle));
+  return [...tracked.values()].filter(({ handle }) => handle.hasRef() && !output.includes(handle));
 }
 
 /**
@@ -97,9 +97,9 @@ function open(): Origin[] {
  * created.
  */
 export function openHandles(): string[] {
-  return open().map(({ kind, made, test }) => {
-    const places = ownPlaces(made.stack ?? "");
-    const calls = places.length === 0 ? "" : `, created at ${places.join(" < ")}`;
+  return open().map(({ kind, createdAt, test }) => {
+    const frames = ownFrames(createdAt.stack ?? "");
+    const calls = frames.length === 0 ? "" : `, created at ${frames.join(" < ")}`;
     return `${kind} of ${currentTest(test)}${calls}`;
   });
 }

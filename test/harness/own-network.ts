@@ -1,16 +1,16 @@
 /** Runs commands in a private network namespace, where every loopback port is free. */
 import { runCommand, type RunOptions, type RunResult } from "./run-command.ts";
 
-const ALONE = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
+const UNSHARE_FLAGS = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
 /** Returns why a network namespace cannot be created on this host, or false if it can. */
-export async function noOwnNetwork(): Promise<string | false> {
-  const isMade = await runCommand("unshare", [...ALONE, "true"]).catch(() => undefined);
-  return isMade?.code === 0 ? false : "cannot create a network namespace on this host";
+export async function netnsUnavailable(): Promise<string | false> {
+  const result = await runCommand("unshare", [...UNSHARE_FLAGS, "true"]).catch(() => undefined);
+  return result?.code === 0 ? false : "cannot create a network namespace on this host";
 }
 
 /** Runs a shell script to completion, and kills any processes that it started. */
-export function runInOwnNetwork(script: string, options: RunOptions): Promise<RunResult> {
+export function runInNetns(script: string, options: RunOptions): Promise<RunResult> {
   const lines = `set -e\nip link set lo up\n${script}`;
-  return runCommand("unshare", [...ALONE, "sh", "-c", lines], options);
+  return runCommand("unshare", [...UNSHARE_FLAGS, "sh", "-c", lines], options);
 }

@@ -4,11 +4,11 @@ import { rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { runCommand } from "./run-command.ts";
 
-const folder = join(import.meta.dirname, "../clients/python");
-const environment = join(folder, ".venv");
-const requirements = join(folder, "requirements.txt");
+const dir = join(import.meta.dirname, "../clients/python");
+const environment = join(dir, ".venv");
+const requirements = join(dir, "requirements.txt");
 
-const interpreterOf = (place: string): string => join(place, "bin", "python");
+const interpreterOf = (venv: string): string => join(venv, "bin", "python");
 
 /** The path of the interpreter, or the reason why it is unavailable on this host. */
 export type Python =
@@ -32,20 +32,20 @@ async function isCurrent(): Promise<boolean> {
 export async function openPython(): Promise<Python> {
   const path = interpreterOf(environment);
   if (await isCurrent()) return { skip: false, path };
-  const made = `${environment}.${process.pid}`;
+  const tempVenv = `${environment}.${process.pid}`;
   try {
-    if (!(await run("python3", "-m", "venv", made))) {
+    if (!(await run("python3", "-m", "venv", tempVenv))) {
       return { skip: "no python3 with venv on this machine", path: "" };
     }
     const install = ["-m", "pip", "install", "--quiet", "--requirement", requirements];
-    if (!(await run(interpreterOf(made), ...install))) {
+    if (!(await run(interpreterOf(tempVenv), ...install))) {
       return { skip: "the Python packages cannot be installed", path: "" };
     }
     // Another process may have created the environment first and may already be using it.
     if (existsSync(environment) && !(await isCurrent())) await rm(environment, { recursive: true });
-    await rename(made, environment).catch(() => undefined);
+    await rename(tempVenv, environment).catch(() => undefined);
     return { skip: false, path };
   } finally {
-    await rm(made, { recursive: true, force: true });
+    await rm(tempVenv, { recursive: true, force: true });
   }
 }

@@ -23,8 +23,8 @@ export interface RunResult {
 const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /** An environment for commands that must not depend on the user's settings. Deprecation warnings are fatal. */
-export function bareEnvironment(more: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
-  return { PATH: process.env["PATH"], NODE_OPTIONS: "--throw-deprecation", ...more };
+export function bareEnvironment(extra: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
+  return { PATH: process.env["PATH"], NODE_OPTIONS: "--throw-deprecation", ...extra };
 }
 
 /** Starts a command without waiting for it. It is killed when this process exits. */
@@ -61,9 +61,9 @@ export function runCommand(
     const stderr: Buffer[] = [];
     const timer = setTimeout(() => {
       child.kill("SIGKILL");
-      const shown = Buffer.concat([...stdout, ...stderr]).toString();
+      const output = Buffer.concat([...stdout, ...stderr]).toString();
       reject(
-        new Error(`${file} ${args.join(" ")}: timed out after ${timeoutMs} ms; output:\n${shown}`),
+        new Error(`${file} ${args.join(" ")}: timed out after ${timeoutMs} ms; output:\n${output}`),
       );
     }, timeoutMs);
     child.stdout?.on("data", (chunk: Buffer) => stdout.push(chunk));

@@ -11,15 +11,15 @@ import { REPORT_SIGNAL } from "./report-signal.ts";
  * How long closed sockets may take to be released. That takes a few event-loop iterations, and longer on a
  * busy host.
  */
-const PATIENCE_MS = 3_000;
+const CLOSE_TIMEOUT_MS = 3_000;
 
 /** How long a suite may take to exit after its last test. */
-const ENDING_MS = 15_000;
+const EXIT_TIMEOUT_MS = 15_000;
 
 /** Errors thrown by callbacks, which a test that is waiting for something else would not notice. */
 const uncaught: unknown[] = [];
 
-function giveUp(): void {
+function reportAndExit(): void {
   const open = openHandles().map((line) => `  ${line}\n`);
   const errors =
     uncaught.length === 0
@@ -31,7 +31,7 @@ function giveUp(): void {
 
 /** Imports the files. Their tests then run in this order. */
 export async function runTestFiles(files: readonly string[]): Promise<void> {
-  process.once(REPORT_SIGNAL, giveUp);
+  process.once(REPORT_SIGNAL, reportAndExit);
   process.on("uncaughtExceptionMonitor", (error) => uncaught.push(error));
   beforeEach(() => void uncaught.splice(0));
   for (const file of files) {
@@ -41,7 +41,7 @@ export async function runTestFiles(files: readonly string[]): Promise<void> {
 
 /** Aborts the run if a single test takes longer than this. */
 export function limitEachTest(timeoutMs: number): void {
-  const timer = setTimeout(giveUp, timeoutMs).unref();
+  const timer = setTimeout(reportAndExit, timeoutMs).unref();
   beforeEach(() => void timer.refresh());
 }
 
@@ -49,21 +49,21 @@ export function limitEachTest(timeoutMs: number): void {
  * Aborts the run shortly after the last test if something is still open. Call it after all tests are
  * registered, so that the files' own `after` hooks, which stop shared members, run first.
  */
-export function endAfterTests(): void {
-  after(() => void setTimeout(giveUp, ENDING_MS).unref());
+export function exitAfterTests(): void {
+  after(() => void setTimeout(reportAndExit, EXIT_TIMEOUT_MS).unref());
 }
 
 /** Adds a final test that checks for open resources. Node.js would otherwise wait for them silently forever. */
 export function testThatAllIsClosed(): void {
   test("all tests have closed their sockets, servers, timers, threads and processes", async () => {
-    const deadline = performance.now() + PATIENCE_MS;
+    const deadline = performance.now() + CLOSE_TIMEOUT_MS;
     while (openHandles().length > 0 && performance.now() < deadline) {
       await sleep(10);
       await setImmediate();
     }
     const open = openHandles();
     releaseHandles();
-    setTimeout(giveUp, PATIENCE_MS).unref();
+    setTimeout(reportAndExit, CLOSE_TIMEOUT_MS).unref();
     assert.deepEqual(open, []);
   });
 }

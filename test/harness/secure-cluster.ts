@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TestCa, type IssuedFiles } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { promoted } from "../e2e/invited.ts";
-import { temporaryFolder } from "./cleanup.ts";
+import { waitForPromotion } from "../e2e/invited.ts";
+import { makeTempDir } from "./cleanup.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import { Ctl } from "./ctl.ts";
 import type { Member } from "./member.ts";
@@ -21,12 +21,12 @@ export interface SecureCluster {
 
 /** Creates members with mTLS on both ports and with the CA key. Does not start them. */
 export async function createSecureCluster(options: ClusterOptions): Promise<SecureCluster> {
-  const secrets = temporaryFolder("secrets");
-  const authority = new TestCa();
-  const ca = authority.writeFile(secrets);
+  const secrets = makeTempDir("secrets");
+  const testCa = new TestCa();
+  const ca = testCa.writeFile(secrets);
   const caKey = join(secrets, "ca-key.pem");
-  writeFileSync(caKey, authority.key, { mode: 0o600 });
-  const { certFile, keyFile } = authority.issueFiles(secrets, "root", { commonName: "root" });
+  writeFileSync(caKey, testCa.key, { mode: 0o600 });
+  const { certFile, keyFile } = testCa.issueFiles(secrets, "root", { commonName: "root" });
   const flags: Record<string, string> = { "authority-key-file": caKey, ...options.flags };
   for (const side of ["", "peer-"]) {
     flags[`${side}cert-file`] = certFile;
@@ -46,7 +46,7 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
     cluster,
     secrets,
     caFile: ca,
-    issue: (commonName) => authority.issueFiles(secrets, `user-${commonName}`, { commonName }),
+    issue: (commonName) => testCa.issueFiles(secrets, `user-${commonName}`, { commonName }),
     ctl: new Ctl("kvorumctl", command, `https://${cluster.member(0).endpoint}`),
   };
 }
@@ -61,6 +61,6 @@ export async function joinByInvitation(cluster: Cluster, ctl: Ctl): Promise<Memb
   const line = await ctl.out("member", "invite", `--name=${member.name}`);
   member.command = [...member.command, ...line.trim().split(" ").slice(1)];
   await member.start();
-  await promoted(ctl, member.name);
+  await waitForPromotion(ctl, member.name);
   return member;
 }

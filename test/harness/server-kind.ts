@@ -6,11 +6,11 @@ import { goTools } from "./go-tools.ts";
 export type ServerKind = "kvorum" | "etcd";
 
 export function serverKind(): ServerKind {
-  const wanted = process.env["KVORUM_TEST_SERVER"] ?? "kvorum";
-  if (wanted !== "kvorum" && wanted !== "etcd") {
-    throw new Error(`KVORUM_TEST_SERVER is "${wanted}", expected kvorum or etcd`);
+  const requested = process.env["KVORUM_TEST_SERVER"] ?? "kvorum";
+  if (requested !== "kvorum" && requested !== "etcd") {
+    throw new Error(`KVORUM_TEST_SERVER is "${requested}", expected kvorum or etcd`);
   }
-  return wanted;
+  return requested;
 }
 
 /** `pnpm test` bundles the binaries once for all suites. A suite run on its own uses the compiler's output. */
@@ -21,8 +21,8 @@ const launchers = process.env["KVORUM_TEST_PROGRAMS"] ?? join(import.meta.dirnam
  * current Node executable, so that PATH does not matter, with the Node flags from the launcher's shebang
  * line.
  */
-export function launcher(name: "kvorum" | "kvorumctl", folder: string = launchers): string[] {
-  const file = join(folder, name);
+export function launcher(name: "kvorum" | "kvorumctl", dir: string = launchers): string[] {
+  const file = join(dir, name);
   const [first = ""] = readFileSync(file, "utf8").split("\n", 1);
   return [process.execPath, ...(first.match(/--\S+/g) ?? []), file];
 }

@@ -2,32 +2,32 @@
 import { execFileSync } from "node:child_process";
 import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { atExit, temporaryFolder } from "./cleanup.ts";
+import { atExit, makeTempDir } from "./cleanup.ts";
 
 const MIB = 1 << 20;
 
 export class SmallDisk {
   /** The mount point. */
-  readonly folder: string;
+  readonly dir: string;
 
-  private constructor(folder: string) {
-    this.folder = folder;
+  private constructor(dir: string) {
+    this.dir = dir;
   }
 
   /** Creates the disk, or returns the reason why it cannot be created on this host. */
   static create(mebibytes: number): SmallDisk | string {
     if (process.platform !== "linux") return "a tmpfs needs Linux";
     if (process.geteuid?.() !== 0) return "mounting a tmpfs needs root";
-    const folder = join(temporaryFolder("small-disk"), "disk");
-    mkdirSync(folder);
+    const dir = join(makeTempDir("small-disk"), "disk");
+    mkdirSync(dir);
     try {
       const options = ["-t", "tmpfs", "-o", `size=${mebibytes}m`];
-      execFileSync("mount", [...options, "tmpfs", folder], { stdio: "pipe" });
+      execFileSync("mount", [...options, "tmpfs", dir], { stdio: "pipe" });
     } catch (error) {
       return `cannot mount a tmpfs: ${(error as Error).message.trim().split("\n").at(-1)}`;
     }
-    atExit(() => execFileSync("umount", ["--lazy", folder], { stdio: "ignore" }));
-    return new SmallDisk(folder);
+    atExit(() => execFileSync("umount", ["--lazy", dir], { stdio: "ignore" }));
+    return new SmallDisk(dir);
   }
 
   /** Uses up all free space. */
@@ -42,11 +42,11 @@ export class SmallDisk {
     }
   }
 
-  makeRoom(): void {
+  freeSpace(): void {
     rmSync(this.#filler);
   }
 
   get #filler(): string {
-    return join(this.folder, "filler");
+    return join(this.dir, "filler");
   }
 }

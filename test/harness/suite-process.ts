@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { atExit, temporaryFolder } from "./cleanup.ts";
+import { atExit, makeTempDir } from "./cleanup.ts";
 import { REPORT_SIGNAL } from "./report-signal.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -33,7 +33,7 @@ export interface Outcome extends Counts {
 }
 
 /** Kills a suite's process group, which includes all processes that it started. */
-function end(child: ChildProcess): void {
+function killGroup(child: ChildProcess): void {
   if (child.pid === undefined) return;
   try {
     process.kill(-child.pid, "SIGKILL");
@@ -43,7 +43,7 @@ function end(child: ChildProcess): void {
 }
 
 const running = new Set<ChildProcess>();
-atExit(() => running.forEach(end));
+atExit(() => running.forEach(killGroup));
 
 function reporters(report: string): string[] {
   return [
@@ -55,7 +55,7 @@ function reporters(report: string): string[] {
 }
 
 export function runSuite(suite: Suite): Promise<Outcome> {
-  const report = join(temporaryFolder("test-report"), "report.tap");
+  const report = join(makeTempDir("test-report"), "report.tap");
   const flags = ["--conditions=source", "--import", "tsx"];
   if (suite.node !== undefined) flags.push("--throw-deprecation");
   const argv = [...flags, ...(suite.plain ? [] : reporters(report)), ...suite.script];
@@ -74,7 +74,7 @@ export function runSuite(suite: Suite): Promise<Outcome> {
     let timer = setTimeout(() => {
       output += `\n${suite.name} did not finish within ${SUITE_TIMEOUT_MS / 1000} s\n`;
       child.kill(REPORT_SIGNAL);
-      timer = setTimeout(() => end(child), REPORT_MS);
+      timer = setTimeout(() => killGroup(child), REPORT_MS);
     }, SUITE_TIMEOUT_MS);
     child.once("close", (code) => {
       clearTimeout(timer);

@@ -5,7 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { atExit, temporaryFolder } from "./cleanup.ts";
+import { atExit, makeTempDir } from "./cleanup.ts";
 
 const PROGRAMS = ["losetup", "mkfs.ext4", "fallocate", "mount", "umount"];
 const PATH = `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin`;
@@ -16,18 +16,18 @@ function run(program: string, ...args: readonly string[]): string {
 
 export class ThinDisk {
   /** The mount point of its file system. */
-  readonly folder: string;
-  readonly #room: string;
+  readonly dir: string;
+  readonly #backingDir: string;
   readonly #image: string;
   #device = "";
   #isMounted = false;
 
   private constructor() {
-    const root = temporaryFolder("disk");
-    this.folder = join(root, "disk");
-    this.#room = join(root, "room");
-    this.#image = join(this.#room, "image");
-    for (const folder of [this.folder, this.#room]) mkdirSync(folder);
+    const root = makeTempDir("disk");
+    this.dir = join(root, "disk");
+    this.#backingDir = join(root, "room");
+    this.#image = join(this.#backingDir, "image");
+    for (const dir of [this.dir, this.#backingDir]) mkdirSync(dir);
   }
 
   /** Creates the disk, or returns the reason why it cannot be created on this host. */
@@ -38,7 +38,7 @@ export class ThinDisk {
     atExit(() => disk.#dispose());
     try {
       for (const program of PROGRAMS) run("sh", "-c", `command -v ${program}`);
-      run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk.#room);
+      run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk.#backingDir);
       run("truncate", "-s", "256M", disk.#image);
       // The file system has no journal, so that only the writes under test fail.
       const layout = ["-b", "4096", "-O", "^has_journal", "-E", "nodiscard"];
@@ -56,44 +56,44 @@ export class ThinDisk {
 
   /** Exhausts the backing store, so that writes to blocks that hold only zeros fail. */
   fill(): void {
-    run("sync", "-f", this.folder);
+    run("sync", "-f", this.dir);
     run("fallocate", "--dig-holes", this.#image);
     try {
-      writeFileSync(join(this.#room, "filler"), new Uint8Array(64 << 20));
+      writeFileSync(join(this.#backingDir, "filler"), new Uint8Array(64 << 20));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
     }
   }
 
-  makeRoom(): void {
-    rmSync(join(this.#room, "filler"));
+  freeSpace(): void {
+    rmSync(join(this.#backingDir, "filler"));
   }
 
   /**
    * Remounts the disk to drop the page cache, leaving only what reached the device. The disk must not be in
    * use.
    */
-  loseCache(): void {
+  dropCache(): void {
     this.#unmount();
     this.#mount();
   }
 
   #mount(): void {
-    run("mount", this.#device, this.folder);
+    run("mount", this.#device, this.dir);
     this.#isMounted = true;
   }
 
   #unmount(): void {
-    run("umount", this.folder);
+    run("umount", this.dir);
     this.#isMounted = false;
   }
 
   #dispose(): void {
     const steps = [
       // Unmount lazily, because a process that is about to exit may still be using the disk.
-      () => this.#isMounted && run("umount", "--lazy", this.folder),
+      () => this.#isMounted && run("umount", "--lazy", this.dir),
       () => this.#device !== "" && run("losetup", "-d", this.#device),
-      () => run("umount", "--lazy", this.#room),
+      () => run("umount", "--lazy", this.#backingDir),
     ];
     for (const step of steps) {
       try {

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 
 /** Thrown by a condition that can never become true. Aborts the wait immediately. */
-export class Hopeless extends Error {}
+export class PermanentError extends Error {}
 
 export interface WaitOptions {
   /** How long to poll before failing. */
@@ -24,11 +24,11 @@ export async function waitFor<T>(
   let last: unknown;
   for (;;) {
     try {
-      const answer = await condition();
-      if (answer) return answer;
+      const result = await condition();
+      if (result) return result;
       last = undefined;
     } catch (error) {
-      if (error instanceof Hopeless) throw error;
+      if (error instanceof PermanentError) throw error;
       last = error;
     }
     if (performance.now() > deadline) {

@@ -7,12 +7,12 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Screen } from "../ctl/screen.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { runCommand, type RunResult } from "../harness/run-command.ts";
 
 const root = join(import.meta.dirname, "../..");
-const INSTALL_MS = 400_000;
+const INSTALL_TIMEOUT_MS = 400_000;
 /** As in the README: npm 12 rejects Git URLs by default, and an install script builds the package. */
 const NPM_FLAGS = ["--allow-git=all", "--ignore-scripts=false"];
 
@@ -21,39 +21,43 @@ const TOOLS = ["basename", "dirname", "sed", "uname"];
 
 /** Returns a PATH with Node, npm, and the few system tools that they need. */
 function barePath(): string {
-  const folder = temporaryFolder("path");
+  const dir = makeTempDir("path");
   for (const name of ["node", "npm", "npx", "sh", "env", "git", ...TOOLS]) {
     const real = execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim();
-    symlinkSync(name === "node" ? process.execPath : real, join(folder, name));
+    symlinkSync(name === "node" ? process.execPath : real, join(dir, name));
   }
-  return folder;
+  return dir;
 }
 
 const PATH = barePath();
 
-async function succeed(
+async function mustRun(
   program: string,
   args: readonly string[],
   options: { cwd: string; env?: NodeJS.ProcessEnv },
 ): Promise<RunResult> {
   const env = { PATH, ...options.env };
-  const result = await runCommand(program, args, { cwd: options.cwd, env, timeoutMs: INSTALL_MS });
-  const said = `${program} ${args.join(" ")}:\n${result.stdout}${result.stderr}`;
-  assert.equal(result.code, 0, said);
+  const result = await runCommand(program, args, {
+    cwd: options.cwd,
+    env,
+    timeoutMs: INSTALL_TIMEOUT_MS,
+  });
+  const output = `${program} ${args.join(" ")}:\n${result.stdout}${result.stderr}`;
+  assert.equal(result.code, 0, output);
   return result;
 }
 
 /** Builds the package tarball, once per process. */
 export async function packTarball(): Promise<string> {
-  const folder = temporaryFolder("tarball");
+  const dir = makeTempDir("tarball");
   const env = { PATH: process.env["PATH"] };
-  const { stdout } = await succeed("npm", ["pack", "--json", "--pack-destination", folder], {
+  const { stdout } = await mustRun("npm", ["pack", "--json", "--pack-destination", dir], {
     cwd: root,
     env,
   });
   const name = /"filename": "([^"]+)"/.exec(stdout)?.[1];
   assert.ok(name !== undefined, `npm pack reported no file:\n${stdout}`);
-  return join(folder, name);
+  return join(dir, name);
 }
 
 /** pnpm needs explicit permission to build a package from a URL. The tarball is already built. */
@@ -61,33 +65,33 @@ function allowBuild(source: string): string[] {
   return source.startsWith("git+") ? [`--allow-build=kvorum@${source}`] : [];
 }
 
-export type Installer = (source: string, folder: string) => Promise<string>;
+export type Installer = (source: string, dir: string) => Promise<string>;
 
 /** Each installer installs the package into the empty `dir`, and resolves to the directory of its binaries. */
 export const INSTALLERS = {
-  npm: async (source, folder) => {
-    await succeed("npm", ["install", ...NPM_FLAGS, source], { cwd: folder });
-    return join(folder, "node_modules/.bin");
+  npm: async (source, dir) => {
+    await mustRun("npm", ["install", ...NPM_FLAGS, source], { cwd: dir });
+    return join(dir, "node_modules/.bin");
   },
-  "npm -g": async (source, folder) => {
+  "npm -g": async (source, dir) => {
     // npm would otherwise look for its global config under the prefix.
-    const { stdout } = await succeed("npm", ["config", "get", "globalconfig"], { cwd: folder });
+    const { stdout } = await mustRun("npm", ["config", "get", "globalconfig"], { cwd: dir });
     const env = { npm_config_globalconfig: stdout.trim() };
-    await succeed("npm", ["install", "-g", ...NPM_FLAGS, "--prefix", folder, source], {
-      cwd: folder,
+    await mustRun("npm", ["install", "-g", ...NPM_FLAGS, "--prefix", dir, source], {
+      cwd: dir,
       env,
     });
-    return join(folder, "bin");
+    return join(dir, "bin");
   },
-  pnpm: async (source, folder) => {
-    await succeed("npx", ["-y", "pnpm@10", "add", ...allowBuild(source), source], { cwd: folder });
-    return join(folder, "node_modules/.bin");
+  pnpm: async (source, dir) => {
+    await mustRun("npx", ["-y", "pnpm@10", "add", ...allowBuild(source), source], { cwd: dir });
+    return join(dir, "node_modules/.bin");
   },
-  "pnpm -g": async (source, folder) => {
-    const env = { PNPM_HOME: folder, PATH: `${folder}:${PATH}` };
+  "pnpm -g": async (source, dir) => {
+    const env = { PNPM_HOME: dir, PATH: `${dir}:${PATH}` };
     const add = ["-y", "pnpm@10", "add", "-g", ...allowBuild(source), source];
-    await succeed("npx", add, { cwd: folder, env });
-    return folder;
+    await mustRun("npx", add, { cwd: dir, env });
+    return dir;
   },
 } satisfies Record<string, Installer>;
 
@@ -107,22 +111,22 @@ const LIBRARY = `
 `;
 
 /** Starts a member from the installed package, and performs a put, a snapshot and a restore. */
-export async function checkInstalled(programs: string, folder: string): Promise<void> {
-  const env = { PATH: `${programs}:${PATH}` };
-  const { stdout } = await succeed("kvorum", ["--version"], { cwd: folder, env });
+export async function checkInstalled(binDir: string, dir: string): Promise<void> {
+  const env = { PATH: `${binDir}:${PATH}` };
+  const { stdout } = await mustRun("kvorum", ["--version"], { cwd: dir, env });
   assert.match(stdout, /^Kvorum Version: \d/m);
-  const work = join(folder, "work");
+  const work = join(dir, "work");
   mkdirSync(work);
-  writeFileSync(join(work, "everyday.sh"), EVERYDAY);
-  const everyday = await succeed("sh", ["everyday.sh"], { cwd: work, env });
-  assert.match(everyday.stdout, /^greeting\nhello$/m, everyday.stderr);
+  writeFileSync(join(work, "everyday.sh"), SMOKE_SCRIPT);
+  const smoke = await mustRun("sh", ["everyday.sh"], { cwd: work, env });
+  assert.match(smoke.stdout, /^greeting\nhello$/m, smoke.stderr);
 }
 
 /** Opens the installed `kvorumctl ui` on a terminal, against an installed member. */
-export async function checkScreen(programs: string): Promise<void> {
-  const cluster = await Cluster.start({ size: 1, command: [join(programs, "kvorum")] });
+export async function checkUi(binDir: string): Promise<void> {
+  const cluster = await Cluster.start({ size: 1, command: [join(binDir, "kvorum")] });
   const at = `--endpoints=${cluster.endpoints}`;
-  const screen = new Screen([join(programs, "kvorumctl"), at, "ui"]);
+  const screen = new Screen([join(binDir, "kvorumctl"), at, "ui"]);
   try {
     await screen.shows("[1 keys]", "no keys", "? help");
     screen.press("q");
@@ -137,30 +141,30 @@ export async function checkScreen(programs: string): Promise<void> {
  * Checks that code next to the installed package can import the library and the client, and that the compiler
  * finds their types.
  */
-export async function checkLibrary(programs: string): Promise<void> {
-  const folder = join(dirname(programs), "..");
+export async function checkLibrary(binDir: string): Promise<void> {
+  const dir = join(dirname(binDir), "..");
   // Do this first: the standalone client package installs grpc-js, which would hide a dependency on its
   // types.
-  await compile(folder, 'export * as server from "kvorum"; export * from "kvorum/client";');
-  const build = ["--conditions=source", "--import", "tsx", "scripts/package/client.ts", folder];
-  const file = (await succeed("node", build, { cwd: root })).stdout.trim();
-  await succeed("npm", ["install", join(folder, file)], { cwd: folder });
-  await compile(folder, LIBRARY);
-  const { stdout } = await succeed("node", ["library.mjs"], { cwd: folder });
+  await compile(dir, 'export * as server from "kvorum"; export * from "kvorum/client";');
+  const build = ["--conditions=source", "--import", "tsx", "scripts/package/client.ts", dir];
+  const file = (await mustRun("node", build, { cwd: root })).stdout.trim();
+  await mustRun("npm", ["install", join(dir, file)], { cwd: dir });
+  await compile(dir, LIBRARY);
+  const { stdout } = await mustRun("node", ["library.mjs"], { cwd: dir });
   assert.equal(stdout, "b\nb\n");
 }
 
 /** Compiles `source` to `library.mjs`, strictly and without `skipLibCheck`. */
-async function compile(folder: string, source: string): Promise<void> {
-  writeFileSync(join(folder, "library.mts"), source);
+async function compile(dir: string, source: string): Promise<void> {
+  writeFileSync(join(dir, "library.mts"), source);
   const tsc = join(root, "node_modules/typescript/bin/tsc");
   const types = ["--types", "node", "--typeRoots", join(root, "node_modules/@types")];
   const strict = ["--module", "nodenext", "--target", "es2023", "--strict"];
-  await succeed("node", [tsc, ...strict, ...types, "library.mts"], { cwd: folder });
+  await mustRun("node", [tsc, ...strict, ...types, "library.mts"], { cwd: dir });
 }
 
 /** Runs two members in sequence. The second starts from a snapshot of the first. */
-const EVERYDAY = `
+const SMOKE_SCRIPT = `
 set -eu
 serve() {
   kvorum dev --port "$1" --data-dir "$2" >"$2.log" 2>&1 &

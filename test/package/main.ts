@@ -6,31 +6,31 @@
  */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { temporaryFolder } from "../harness/cleanup.ts";
-import { checkInstalled, checkLibrary, checkScreen, INSTALLERS, packTarball } from "./installed.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { checkInstalled, checkLibrary, checkUi, INSTALLERS, packTarball } from "./installed.ts";
 
 const root = join(import.meta.dirname, "../..");
 const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" }).trim();
 const sources = { tarball: await packTarball(), git: `git+file://${root}#${commit}` };
-const wanted = process.argv[2] ?? "";
+const filter = process.argv[2] ?? "";
 
 let failed = 0;
 let passed = 0;
 for (const [kind, source] of Object.entries(sources)) {
   for (const [installer, install] of Object.entries(INSTALLERS)) {
-    const way = `${installer}, ${kind}`;
-    if (!way.includes(wanted)) continue;
-    const folder = temporaryFolder("installed");
+    const method = `${installer}, ${kind}`;
+    if (!method.includes(filter)) continue;
+    const dir = makeTempDir("installed");
     try {
-      const programs = await install(source, folder);
-      await checkInstalled(programs, folder);
-      await checkScreen(programs);
-      if (!installer.endsWith("-g")) await checkLibrary(programs);
+      const binDir = await install(source, dir);
+      await checkInstalled(binDir, dir);
+      await checkUi(binDir);
+      if (!installer.endsWith("-g")) await checkLibrary(binDir);
       passed += 1;
-      console.log(`ok      ${way}`);
+      console.log(`ok      ${method}`);
     } catch (error) {
       failed += 1;
-      console.log(`not ok  ${way}\n${String(error)}`);
+      console.log(`not ok  ${method}\n${String(error)}`);
     }
   }
 }

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { accessSync, chmodSync, constants, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { bareEnvironment, runCommand, start } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
@@ -13,7 +13,7 @@ const root = join(import.meta.dirname, "../..");
 const SYSTEMD = "/lib/systemd/systemd";
 
 /** Returns why this host cannot run systemd, or undefined if it can. */
-export async function noSystemd(): Promise<string | undefined> {
+export async function systemdUnavailable(): Promise<string | undefined> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) return "needs root on Linux";
   if (!existsSync(SYSTEMD)) return "no systemd on this machine";
   const { code } = await runCommand("unshare", ["--mount", "--pid", "--net", "--fork", "true"]);
@@ -61,14 +61,14 @@ export async function checkUnit(installed: string): Promise<void> {
     assert.match(await status(), /inactive \(dead\)/);
     assert.match(await service.sh("ls /var/lib/kvorum/data/member"), /^STORE$/m);
   } finally {
-    service.end();
+    service.kill();
   }
 }
 
 interface UnitRun {
   /** Runs a shell command in the unit's namespaces. Resolves to its output. */
   sh(command: string): Promise<string>;
-  end(): void;
+  kill(): void;
 }
 
 /** Returns the install commands from the unit's header comment. */
@@ -84,7 +84,7 @@ function runUnit(installed: string): UnitRun {
   accessSync(join(installed, "node_modules/.bin/kvorum"), constants.X_OK);
   // The unit runs as another user, who needs access to this directory.
   chmodSync(installed, 0o755);
-  const script = join(temporaryFolder("systemd"), "prepare.sh");
+  const script = join(makeTempDir("systemd"), "prepare.sh");
   writeFileSync(script, PREPARE);
   const namespaces = ["--mount", "--pid", "--cgroup", "--ipc", "--uts", "--net"];
   const child = start(
@@ -103,17 +103,28 @@ function runUnit(installed: string): UnitRun {
   for (const output of [child.stdout, child.stderr]) {
     output?.on("data", (chunk: Buffer) => (log += chunk.toString()));
   }
-  const first = (): Promise<string> =>
+  const initPid = (): Promise<string> =>
     waitFor(async () => {
       const { stdout } = await runCommand("ps", ["-o", "pid=", "--ppid", String(child.pid)]);
       return stdout.trim();
     }, `systemd to start; output:\n${log}`);
   return {
     sh: async (command) => {
-      const into = ["-t", await first(), "-m", "-p", "-n", "-i", "-u", "sh", "-c", command];
-      const { stdout, stderr } = await runCommand("nsenter", into);
+      const nsenterArgs = [
+        "-t",
+        await initPid(),
+        "-m",
+        "-p",
+        "-n",
+        "-i",
+        "-u",
+        "sh",
+        "-c",
+        command,
+      ];
+      const { stdout, stderr } = await runCommand("nsenter", nsenterArgs);
       return stdout + stderr;
     },
-    end: () => void child.kill("SIGKILL"),
+    kill: () => void child.kill("SIGKILL"),
   };
 }

@@ -12,7 +12,7 @@ import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { Hopeless, waitFor } from "../harness/wait-for.ts";
+import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
 const TIMEOUT_MS = 120_000;
 const home = resolve("home of Zoe");
@@ -54,7 +54,7 @@ async function start(
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data));
   const isReady = (): boolean => {
-    if (child.exitCode !== null) throw new Hopeless(output);
+    if (child.exitCode !== null) throw new PermanentError(output);
     return output.includes(ready);
   };
   await waitFor(isReady, ready, { timeoutMs: TIMEOUT_MS });
@@ -146,18 +146,18 @@ for (const cause of ["loses the election key", "is killed"]) {
       [launcher("kvorumctl"), "lead", "job", "--", "node", "-e", program],
       "up!",
     );
-    const isGone = (): Promise<boolean> => refusesConnections(8080);
-    assert.equal(await isGone(), false);
+    const hasExited = (): Promise<boolean> => refusesConnections(8080);
+    assert.equal(await hasExited(), false);
     if (cause === "is killed") await kill();
     else ctl("del", "--prefix", "job");
-    await waitFor(isGone, "the child to exit");
+    await waitFor(hasExited, "the child to exit");
   });
 }
 
 test("three members with mTLS and auth serve a saved context after one is killed", async (t) => {
-  const authority = new TestCa();
-  const ca = authority.writeFile(home);
-  const { certFile, keyFile } = authority.issueFiles(home, "member");
+  const testCa = new TestCa();
+  const ca = testCa.writeFile(home);
+  const { certFile, keyFile } = testCa.issueFiles(home, "member");
   const tls = [
     `cert-file=${certFile}`,
     `key-file=${keyFile}`,
@@ -181,8 +181,8 @@ test("three members with mTLS and auth serve a saved context after one is killed
     ),
   );
   const session = connect(url(1, 2379), {
-    ca: authority.cert,
-    ...authority.issue(),
+    ca: testCa.cert,
+    ...testCa.issue(),
     servername: "localhost",
   });
   const metrics = await text(session.request({ ":path": "/metrics" })).finally(() =>

@@ -24,8 +24,8 @@ const REPEAT_EVERY = 20;
 
 function describe(result: SeedResult): string {
   const { seed, members, committed, acknowledged, reads, events, digest } = result;
-  const what = `${members} members, ${committed} entries, ${acknowledged} writes acknowledged, ${reads} reads, ${events} events`;
-  return `seed ${seed}: ${what}, ${digest}`;
+  const summary = `${members} members, ${committed} entries, ${acknowledged} writes acknowledged, ${reads} reads, ${events} events`;
+  return `seed ${seed}: ${summary}, ${digest}`;
 }
 
 async function runOne(seed: number): Promise<boolean> {
@@ -40,8 +40,8 @@ async function problemOf(seed: number): Promise<string | undefined> {
   const result = await runSeed({ seed });
   if (result.violation !== undefined) return result.violation.message;
   if (seed % REPEAT_EVERY !== 0) return undefined;
-  const again = await runSeed({ seed });
-  return again.digest === result.digest ? undefined : "two runs of this seed differ";
+  const rerun = await runSeed({ seed });
+  return rerun.digest === result.digest ? undefined : "two runs of this seed differ";
 }
 
 async function runMany(first: number, count: number): Promise<number> {
@@ -56,7 +56,7 @@ async function runMany(first: number, count: number): Promise<number> {
 }
 
 /** Runs seeds with an injected fault. At least one must fail, or the checks are ineffective. */
-async function findPlanted(first: number, count: number): Promise<number> {
+async function detectInjectedFault(first: number, count: number): Promise<number> {
   for (let seed = first; seed < first + count; seed++) {
     const { violation } = await runSeed({ seed, skipsWalSync: true });
     if (violation === undefined) continue;
@@ -71,7 +71,7 @@ const first = Number(values.from);
 const count = values.seed === undefined ? Number(values.seeds) : 1;
 let failed: number;
 if (values.seed !== undefined) failed = (await runOne(Number(values.seed))) ? 0 : 1;
-else if (values.plant) failed = await findPlanted(first, count);
+else if (values.plant) failed = await detectInjectedFault(first, count);
 else failed = await runMany(first, count);
 console.log(`${count - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

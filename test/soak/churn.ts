@@ -19,7 +19,7 @@ const VALUE_BYTES_MIN = 200;
 const VALUE_BYTES_MAX = 500_000;
 const KEYS_PER_WRITER = 6;
 /** A few writes go to rarely updated keys, so that live records are scattered among the garbage. */
-const COLD_SHARE = 0.01;
+const COLD_FRACTION = 0.01;
 const COLD_KEYS_PER_WRITER = 4;
 
 /** Values are slices of incompressible bytes or of JSON. */
@@ -71,7 +71,7 @@ export class Churn {
   async write(writer: number, seed: number, isRunning: () => boolean): Promise<void> {
     const prng = new Prng(seed + writer);
     while (isRunning()) {
-      const name = prng.chance(COLD_SHARE)
+      const name = prng.chance(COLD_FRACTION)
         ? `cold-${prng.nextInt(COLD_KEYS_PER_WRITER)}`
         : prng.nextInt(KEYS_PER_WRITER);
       const length = Math.round(

@@ -12,7 +12,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { trackChild } from "../harness/cleanup.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { runCommand } from "../harness/run-command.ts";
-import { Hopeless, waitFor } from "../harness/wait-for.ts";
+import { PermanentError, waitFor } from "../harness/wait-for.ts";
 import type { Deployment } from "./deployment.ts";
 
 const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
@@ -85,7 +85,8 @@ export class KubeApiserver {
     let logTail = "";
     child.stderr.on("data", (chunk) => (logTail = `${logTail}${chunk}`.slice(-4000)));
     const isReady = async (): Promise<boolean> => {
-      if (child.exitCode !== null) throw new Hopeless(`kube-apiserver has exited:\n${logTail}`);
+      if (child.exitCode !== null)
+        throw new PermanentError(`kube-apiserver has exited:\n${logTail}`);
       return (await this.#call("GET", "/api/v1/namespaces/default")).status === 200;
     };
     await waitFor(isReady, "kube-apiserver", LONG_WAIT);

@@ -1,7 +1,7 @@
 /** Usage: `pnpm test:soak [--quotas 50] [--quota-mib 256] [--seed 1]` */
 import { parseArgs } from "node:util";
 import { findKubeApiserver } from "./kube-apiserver.ts";
-import { assertLevel } from "./resources.ts";
+import { assertNoLeak } from "./resources.ts";
 import { soak } from "./soak.ts";
 
 const { values } = parseArgs({
@@ -26,5 +26,5 @@ const samples = await soak({
   kubeApiserver,
   log: (line) => console.log(`${Math.round(performance.now() / 1000)} s: ${line}`),
 });
-assertLevel(samples);
+assertNoLeak(samples);
 console.log("1 passed, 0 failed");

@@ -34,7 +34,7 @@ export function resourcesOf({ pid }: Member): Resources {
  * Compares the medians of the second and last quarters of a run, skipping the first, in which caches warm up.
  * A steady leak would double the median.
  */
-export function assertLevel(samples: readonly Resources[]): void {
+export function assertNoLeak(samples: readonly Resources[]): void {
   const quarter = Math.floor(samples.length / 4);
   for (const name of ["memoryBytes", "descriptors"] as const) {
     const median = (start: number): number =>

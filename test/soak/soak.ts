@@ -165,7 +165,7 @@ class SoakRun {
 
   async #saveSnapshot(): Promise<void> {
     const { cluster, ctl, endpoints } = this.#deployment;
-    const file = join(cluster.folder, "snapshot.db");
+    const file = join(cluster.dir, "snapshot.db");
     for (const command of ["save", "status"]) {
       const { code, stderr } = await ctl
         .at(endpoints[0]!)

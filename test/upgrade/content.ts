@@ -16,13 +16,13 @@ const TTL_SECONDS = 6_000;
 export const USER = { name: "ann", password: "a secret of ann's" };
 
 /** Revisions that are read back later. */
-export interface Written {
+export interface WrittenRevisions {
   readonly compacted: number;
   readonly middle: number;
   readonly last: number;
 }
 
-export async function write(client: Client): Promise<Written> {
+export async function write(client: Client): Promise<WrittenRevisions> {
   await client.lease.grant({ ID: LEASE, TTL: TTL_SECONDS });
   await client.kv.put({ key: "kept/leased", value: "for a while", lease: LEASE });
   await addUsers(client);
@@ -54,19 +54,22 @@ async function addUsers(client: Client): Promise<void> {
 export async function contentOf(
   client: Client,
   endpoint: string,
-  { compacted, middle, last }: Written,
+  { compacted, middle, last }: WrittenRevisions,
 ): Promise<Readonly<Record<string, unknown>>> {
-  const on = { endpoint };
+  const callOptions = { endpoint };
   const keysAt = async (revision: number): Promise<unknown> => {
-    const { kvs } = await client.kv.range({ ...prefixRange("kept/"), revision }, on);
+    const { kvs } = await client.kv.range({ ...prefixRange("kept/"), revision }, callOptions);
     return kvs.map(({ key, value, ...rest }) => [toText(key), toText(value), rest]);
   };
-  const { leases } = await client.lease.leases(on);
-  const { grantedTTL, keys } = await client.lease.timeToLive({ ID: LEASE, keys: true }, on);
-  const { roles } = await client.call(Auth.userGet, { name: USER.name }, on);
-  const { perm } = await client.call(Auth.roleGet, { role: "reader" }, on);
-  const { alarms } = await client.maintenance.alarm({}, on);
-  const { members } = await client.cluster.memberList(on);
+  const { leases } = await client.lease.leases(callOptions);
+  const { grantedTTL, keys } = await client.lease.timeToLive(
+    { ID: LEASE, keys: true },
+    callOptions,
+  );
+  const { roles } = await client.call(Auth.userGet, { name: USER.name }, callOptions);
+  const { perm } = await client.call(Auth.roleGet, { role: "reader" }, callOptions);
+  const { alarms } = await client.maintenance.alarm({}, callOptions);
+  const { members } = await client.cluster.memberList(callOptions);
   return {
     now: await keysAt(0),
     middle: await keysAt(middle),
@@ -116,10 +119,10 @@ function textOf(error: unknown): string {
 }
 
 /** Raises or disarms the NOSPACE alarm for the member at `endpoint`. */
-export async function setAlarm(client: Client, endpoint: string, isOn: boolean): Promise<void> {
+export async function setAlarm(client: Client, endpoint: string, isActive: boolean): Promise<void> {
   const { header } = await client.maintenance.status(endpoint);
   await client.maintenance.alarm({
-    action: isOn ? AlarmRequest_AlarmAction.ACTIVATE : AlarmRequest_AlarmAction.DEACTIVATE,
+    action: isActive ? AlarmRequest_AlarmAction.ACTIVATE : AlarmRequest_AlarmAction.DEACTIVATE,
     memberID: header?.memberId ?? 0n,
     alarm: AlarmType.NOSPACE,
   });

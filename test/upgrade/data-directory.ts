@@ -8,7 +8,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { contentOf, extensionsOf, setAlarm, write, writeExtensions } from "./content.ts";
 import { hasExtensions, LAST_RELEASE, type Release } from "./releases.ts";
 
-export interface HandOverOptions {
+export interface DataDirUpgradeOptions {
   /** The release that `from` starts. */
   readonly release: Release;
   readonly from: readonly string[];
@@ -18,12 +18,12 @@ export interface HandOverOptions {
 }
 
 /** Rejects if the new release does not return the content that the old one wrote. */
-export async function handOverDirectory({
+export async function checkDataDirUpgrade({
   release,
   from,
   to,
   isKilled,
-}: HandOverOptions): Promise<void> {
+}: DataDirUpgradeOptions): Promise<void> {
   const cluster = await Cluster.start({ size: 1, command: from });
   const member = cluster.member(0);
   const { endpoint } = member;

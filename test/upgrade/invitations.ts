@@ -1,11 +1,11 @@
 /** Tests invitations issued by an earlier release, and a member that joined with one. */
 import assert from "node:assert/strict";
-import { promoted, refusal, typed } from "../e2e/invited.ts";
+import { waitForPromotion, joinError, memberFromCommand } from "../e2e/invited.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 
 /** Checks that after the upgrade the joined member restarts and only the unused invitation is accepted. */
-export async function handOverInvitations(
+export async function checkInvitationUpgrade(
   from: readonly string[],
   to: readonly string[],
 ): Promise<void> {
@@ -14,21 +14,25 @@ export async function handOverInvitations(
   try {
     const used = await ctl.out("member", "invite", "--name=early");
     const unused = await ctl.out("member", "invite", "--name=late");
-    const [first, early, late] = [cluster.member(0), typed(used), typed(unused)];
+    const [first, early, late] = [
+      cluster.member(0),
+      memberFromCommand(used),
+      memberFromCommand(unused),
+    ];
     cluster.members.push(early, late);
     const joinFlags = used.trim().split(" ").slice(1);
     early.command = [...from, ...joinFlags];
     early.spawn();
-    await promoted(ctl, "early");
+    await waitForPromotion(ctl, "early");
     // A clean stop writes a checkpoint, so the invitations are read from the store instead of the WAL.
     await early.stop();
     await first.stop();
     first.command = to;
     early.command = [...to, ...joinFlags];
     await Promise.all([first.start(), early.start()]);
-    assert.match(await refusal(used), /the invitation (was used already|has already been used)/);
+    assert.match(await joinError(used), /the invitation (was used already|has already been used)/);
     late.spawn();
-    await promoted(ctl, "late");
+    await waitForPromotion(ctl, "late");
   } finally {
     await cluster.dispose();
   }

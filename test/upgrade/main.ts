@@ -7,9 +7,9 @@
  */
 import { parseArgs } from "node:util";
 import { launcher } from "../harness/server-kind.ts";
-import { handOverDirectory } from "./data-directory.ts";
-import { handOverInvitations } from "./invitations.ts";
-import { plantFormat } from "./planted-format.ts";
+import { checkDataDirUpgrade } from "./data-directory.ts";
+import { checkInvitationUpgrade } from "./invitations.ts";
+import { injectFormatChange } from "./planted-format.ts";
 import { releasedBuild } from "./released-build.ts";
 import { hasExtensions, LAST_RELEASE, type Release, RELEASES } from "./releases.ts";
 import { compareRestored } from "./restored-cluster.ts";
@@ -22,9 +22,9 @@ const { values } = parseArgs({
   },
 });
 const log = (line: string): void => console.log(line);
-const to = values.plant ? plantFormat() : launcher("kvorum");
+const to = values.plant ? injectFormatChange() : launcher("kvorum");
 
-async function builtFrom(release: Release): Promise<readonly string[]> {
+async function commandOf(release: Release): Promise<readonly string[]> {
   const build = await releasedBuild(release);
   if (build.skip !== false) throw new Error(build.skip);
   return build.command;
@@ -32,25 +32,25 @@ async function builtFrom(release: Release): Promise<readonly string[]> {
 
 async function upgrade(): Promise<void> {
   for (const release of RELEASES) {
-    const from = await builtFrom(release);
+    const from = await commandOf(release);
     for (const isKilled of [false, true]) {
-      await handOverDirectory({ release, from, to, isKilled });
+      await checkDataDirUpgrade({ release, from, to, isKilled });
       const how = isKilled ? "killed" : "stopped";
       log(`${release.version}: the data of a ${how} member is served`);
     }
     if (hasExtensions(release.version)) {
-      await handOverInvitations(from, to);
+      await checkInvitationUpgrade(from, to);
       log(`${release.version}: history, settings, invitations and a joined member carry over`);
     }
   }
-  const from = await builtFrom(LAST_RELEASE);
+  const from = await commandOf(LAST_RELEASE);
   await compareRestored(from, to);
   log("members of both releases hash a restored store alike");
   // Only the first release lacks some request types, so only a cluster that includes it exercises the version
   // gate.
   for (const release of [LAST_RELEASE, RELEASES[0]]) {
     log(`rolling upgrade from ${release.version}`);
-    await rollingUpgrade({ from: await builtFrom(release), to, puts: Number(values.puts), log });
+    await rollingUpgrade({ from: await commandOf(release), to, puts: Number(values.puts), log });
   }
 }
 

@@ -5,40 +5,42 @@ import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-export interface NewcomerOptions {
+export interface OldJoinerOptions {
   readonly from: readonly string[];
   readonly to: readonly string[];
 }
 
 /** Rejects if the member participates before its upgrade, or lacks data after it. */
-export async function addOldNewcomer({ from, to }: NewcomerOptions): Promise<void> {
+export async function addOldJoiner({ from, to }: OldJoinerOptions): Promise<void> {
   const cluster = await Cluster.start({ size: 1, command: to });
   const leader = cluster.member(0);
   const client = createClient({ endpoints: [leader.endpoint], commandTimeoutMs: 15_000 });
   try {
     await client.cluster.changeSettings({ set: { "max-txn-ops": "200" } });
-    const newcomer = await cluster.newMember("late");
+    const joiner = await cluster.newMember("late");
     const { member } = await client.cluster.memberAdd({
-      peerURLs: [newcomer.peerUrl],
+      peerURLs: [joiner.peerUrl],
       isLearner: true,
     });
-    newcomer.flags["initial-cluster"] = cluster.members
+    joiner.flags["initial-cluster"] = cluster.members
       .map(({ name, peerUrl }) => `${name}=${peerUrl}`)
       .join(",");
-    newcomer.flags["initial-cluster-state"] = "existing";
-    newcomer.command = from;
-    newcomer.spawn();
-    await leader.waitForLog("rejected a member whose release does not support all entries in the log");
-    await newcomer.waitForLog("peer refused the stream with status 426");
+    joiner.flags["initial-cluster-state"] = "existing";
+    joiner.command = from;
+    joiner.spawn();
+    await leader.waitForLog(
+      "rejected a member whose release does not support all entries in the log",
+    );
+    await joiner.waitForLog("peer refused the stream with status 426");
     const { stdout } = await kvorumctl(leader.endpoint).run(["status"]);
     assert.match(stdout, /runs Kvorum 0\.1\.0, so the others refuse it/);
-    await newcomer.stop();
-    newcomer.command = to;
-    await newcomer.start();
+    await joiner.stop();
+    joiner.command = to;
+    await joiner.start();
     await client.cluster.memberPromote(member?.ID ?? 0n);
     // The joiner responds only once it has applied its own promotion.
     await waitFor(async () => {
-      const { settings } = await client.cluster.settings({ endpoint: newcomer.endpoint });
+      const { settings } = await client.cluster.settings({ endpoint: joiner.endpoint });
       return settings.some(({ name, cluster: value }) => name === "max-txn-ops" && value === "200");
     }, "the joiner's settings");
   } catch (error) {

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { temporaryFolder } from "../harness/cleanup.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { launcher } from "../harness/server-kind.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -13,10 +13,10 @@ const root = join(import.meta.dirname, "../..");
 const CHANGE = { file: "storage/buckets.js", from: "lease: 5,", to: "lease: 3," };
 
 /** Returns the server command line of the modified build. */
-export function plantFormat(): readonly string[] {
-  const folder = temporaryFolder("planted");
-  cpSync(join(root, "bin"), join(folder, "bin"), { recursive: true });
-  const server = join(folder, "packages/server");
+export function injectFormatChange(): readonly string[] {
+  const dir = makeTempDir("planted");
+  cpSync(join(root, "bin"), join(dir, "bin"), { recursive: true });
+  const server = join(dir, "packages/server");
   cpSync(join(root, "packages/server/dist"), join(server, "dist"), { recursive: true });
   cpSync(join(root, "packages/server/package.json"), join(server, "package.json"));
   symlinkSync(join(root, "packages/server/node_modules"), join(server, "node_modules"));
@@ -28,5 +28,5 @@ export function plantFormat(): readonly string[] {
     `${CHANGE.file} does not contain the text to patch exactly once`,
   );
   writeFileSync(file, text.replace(CHANGE.from, CHANGE.to));
-  return launcher("kvorum", join(folder, "bin"));
+  return launcher("kvorum", join(dir, "bin"));
 }

@@ -18,7 +18,7 @@ export type ReleasedBuild =
   | { readonly skip: false; readonly command: readonly string[] }
   | { readonly skip: string };
 
-function cacheFolder(): string {
+function cacheDir(): string {
   const { XDG_CACHE_HOME: cache, HOME: home } = process.env;
   if (cache) return join(cache, "kvorum/releases");
   return home ? join(home, ".cache/kvorum/releases") : join(tmpdir(), "kvorum-releases");
@@ -41,40 +41,40 @@ async function isInHistory(commit: string): Promise<boolean> {
 }
 
 /** Extracts the release's source and installs its dependencies. */
-async function fetchInto(folder: string, { commit }: Release): Promise<void> {
-  const archive = join(folder, "source.tar");
+async function fetchInto(dir: string, { commit }: Release): Promise<void> {
+  const archive = join(dir, "source.tar");
   await run(root, "git", "archive", `--output=${archive}`, commit);
-  await run(folder, "tar", "-xf", archive);
+  await run(dir, "tar", "-xf", archive);
   await rm(archive);
-  await run(folder, "npx", "-y", "pnpm@10", "install", "--frozen-lockfile", "--prefer-offline");
+  await run(dir, "npx", "-y", "pnpm@10", "install", "--frozen-lockfile", "--prefer-offline");
 }
 
 /** Builds the release. Returns a reason if its dependencies are unavailable. */
-async function build(release: Release, folder: string): Promise<string | undefined> {
-  await mkdir(cacheFolder(), { recursive: true, mode: 0o700 });
-  const unfinished = await mkdtemp(`${folder}-`);
+async function build(release: Release, dir: string): Promise<string | undefined> {
+  await mkdir(cacheDir(), { recursive: true, mode: 0o700 });
+  const tempDir = await mkdtemp(`${dir}-`);
   try {
-    const failure = await fetchInto(unfinished, release).then(() => undefined, String);
+    const failure = await fetchInto(tempDir, release).then(() => undefined, String);
     if (failure !== undefined) return `its packages cannot be installed: ${failure}`;
-    await run(unfinished, "npx", "-y", "pnpm@10", "run", "build");
+    await run(tempDir, "npx", "-y", "pnpm@10", "run", "build");
     // Another process may have built the release first.
-    if (!existsSync(folder)) await rename(unfinished, folder);
+    if (!existsSync(dir)) await rename(tempDir, dir);
     return undefined;
   } finally {
-    await rm(unfinished, { recursive: true, force: true });
+    await rm(tempDir, { recursive: true, force: true });
   }
 }
 
 /** Rejects if the release and its dependencies are available but the build fails. */
 export async function releasedBuild(release: Release): Promise<ReleasedBuild> {
-  const folder = join(cacheFolder(), release.commit);
-  if (!existsSync(folder)) {
+  const dir = join(cacheDir(), release.commit);
+  if (!existsSync(dir)) {
     const problem = (await isInHistory(release.commit))
-      ? await build(release, folder)
+      ? await build(release, dir)
       : "not in this clone's history; run git fetch --unshallow";
     if (problem !== undefined) {
       return { skip: `released commit ${release.commit.slice(0, 7)}: ${problem.split("\n")[0]}` };
     }
   }
-  return { skip: false, command: launcher("kvorum", join(folder, "bin")) };
+  return { skip: false, command: launcher("kvorum", join(dir, "bin")) };
 }

@@ -13,7 +13,7 @@ const BUMP = ["--bump-revision=1000000", "--mark-compacted"];
 async function saveSnapshot(command: readonly string[]): Promise<string> {
   const source = await Cluster.start({ size: 1, command });
   const ctl = kvorumctl(source.endpoints);
-  const file = join(source.folder, "snapshot.db");
+  const file = join(source.dir, "snapshot.db");
   await ctl.out("put", "kept", "before");
   await ctl.out("snapshot", "save", file);
   await source.dispose();

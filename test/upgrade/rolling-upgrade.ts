@@ -6,7 +6,7 @@ import { FIRST_VERSION, isReleaseBefore } from "../../packages/server/src/lib/ve
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { contentOf, setAlarm, USER, write, type Written } from "./content.ts";
+import { contentOf, setAlarm, USER, write, type WrittenRevisions } from "./content.ts";
 import { hasExtensions } from "./releases.ts";
 import { SteadyLoad, WRITERS } from "./steady-load.ts";
 
@@ -37,7 +37,7 @@ function flags(puts: number): Record<string, string> {
 interface Prepared {
   readonly cluster: Cluster;
   readonly client: Client;
-  readonly written: Written;
+  readonly written: WrittenRevisions;
   readonly content: unknown;
 }
 
@@ -53,19 +53,19 @@ export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
     const content = await contentOf(client, cluster.member(0).endpoint, written);
     const prepared = { cluster, client, written, content };
     const [first, second, last] = cluster.members as [Member, Member, Member];
-    const former = await releaseOf(last);
-    await step(prepared, options, [first, to, "upgraded"]);
-    await waitForLowestRelease(first, former);
+    const oldRelease = await releaseOf(last);
+    await restartUnderLoad(prepared, options, [first, to, "upgraded"]);
+    await waitForLowestRelease(first, oldRelease);
     await checkAlarm(prepared);
-    if (isReleaseBefore(former, "0.3.0")) await checkErasure(prepared, first);
-    await step(prepared, options, [second, to, "upgraded"]);
-    await step(prepared, options, [second, from, "rolled back"]);
-    await step(prepared, options, [second, to, "upgraded again"]);
-    if (!hasExtensions(former)) await checkGate(prepared, [first, last]);
-    await step(prepared, options, [last, to, "upgraded"]);
+    if (isReleaseBefore(oldRelease, "0.3.0")) await checkErasure(prepared, first);
+    await restartUnderLoad(prepared, options, [second, to, "upgraded"]);
+    await restartUnderLoad(prepared, options, [second, from, "rolled back"]);
+    await restartUnderLoad(prepared, options, [second, to, "upgraded again"]);
+    if (!hasExtensions(oldRelease)) await checkVersionGate(prepared, [first, last]);
+    await restartUnderLoad(prepared, options, [last, to, "upgraded"]);
     await waitForLowestRelease(first, await releaseOf(last));
-    await checkOpenGate(prepared, [first, last]);
-    await signIn(client);
+    await checkVersionGateOpen(prepared, [first, last]);
+    await checkAuthentication(client);
   } catch (error) {
     log(cluster.logs(15));
     throw error;
@@ -76,35 +76,38 @@ export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
 }
 
 /** Restarts a member with another binary under load, and checks that the cluster's content is unchanged. */
-async function step(
+async function restartUnderLoad(
   prepared: Prepared,
   { puts, log }: UpgradeOptions,
-  [member, command, what]: readonly [Member, Command, string],
+  [member, command, action]: readonly [Member, Command, string],
 ): Promise<void> {
   const { cluster, client } = prepared;
   const termBefore = await termOf(prepared);
-  const load = new SteadyLoad(client, `${member.name} ${what}`);
+  const load = new SteadyLoad(client, `${member.name} ${action}`);
   try {
     await load.more(puts, "before");
     await member.stop();
     await load.more(puts, `without ${member.name}`);
     member.command = command;
     await member.start();
-    await load.more(puts, `with ${member.name} ${what}`);
+    await load.more(puts, `with ${member.name} ${action}`);
   } finally {
     await load.stop();
   }
   const { acknowledged, failures } = load;
   // Each writer may see one failure when the member stops, and one per election.
   const elections = (await termOf(prepared)) - termBefore;
-  const mayFail = WRITERS * (1 + elections);
-  assert.ok(failures.length <= mayFail, `${member.name} ${what}:\n${failures.join("\n")}`);
+  const allowedFailures = WRITERS * (1 + elections);
+  assert.ok(
+    failures.length <= allowedFailures,
+    `${member.name} ${action}:\n${failures.join("\n")}`,
+  );
   await verify(prepared);
   for (const { endpoint } of cluster.members) await load.verify(endpoint);
   const cost = `${elections} elections, ${failures.length} calls failed`;
-  log(`${member.name} ${what}: ${acknowledged} puts, ${cost}, nothing missing`);
+  log(`${member.name} ${action}: ${acknowledged} puts, ${cost}, nothing missing`);
   // Let each release take a turn as the leader of the other.
-  await lead(prepared, member);
+  await makeLeader(prepared, member);
 }
 
 interface Versions {
@@ -123,8 +126,9 @@ async function releaseOf(member: Member): Promise<string> {
 
 /** Waits until the member reports the cluster's lowest release, which it does once all peers are connected. */
 async function waitForLowestRelease(member: Member, release: string): Promise<void> {
-  const isSaid = async (): Promise<boolean> => (await versionsOf(member)).kvorumcluster === release;
-  await waitFor(isSaid, `${member.name} to report ${release} as the lowest release`);
+  const isReported = async (): Promise<boolean> =>
+    (await versionsOf(member)).kvorumcluster === release;
+  await waitFor(isReported, `${member.name} to report ${release} as the lowest release`);
 }
 
 async function termOf({ cluster, client }: Prepared): Promise<number> {
@@ -132,7 +136,7 @@ async function termOf({ cluster, client }: Prepared): Promise<number> {
   return (await client.maintenance.status(endpoint)).raftTerm;
 }
 
-async function lead({ cluster, client }: Prepared, member: Member): Promise<void> {
+async function makeLeader({ cluster, client }: Prepared, member: Member): Promise<void> {
   const leader = await cluster.leader();
   if (leader === member) return;
   const { header } = await client.maintenance.status(member.endpoint);
@@ -181,7 +185,7 @@ const CHANGE = { set: { "max-txn-ops": "200" } };
  * A settings change must be rejected while the last member on the old release is down, because that member
  * would miss it. A restarted member can determine this from the log alone.
  */
-async function checkGate(
+async function checkVersionGate(
   { client }: Prepared,
   [upgraded, old]: readonly [Member, Member],
 ): Promise<void> {
@@ -197,7 +201,7 @@ async function checkGate(
  * Once all members are upgraded, the log records that, so a settings change succeeds even while a member is
  * down.
  */
-async function checkOpenGate(
+async function checkVersionGateOpen(
   { client }: Prepared,
   [down, last]: readonly [Member, Member],
 ): Promise<void> {
@@ -213,7 +217,7 @@ async function checkOpenGate(
 }
 
 /** Authenticates with a password that the other release stored. */
-async function signIn(client: Client): Promise<void> {
+async function checkAuthentication(client: Client): Promise<void> {
   const root = { name: "root", password: "root's" };
   await client.call(Auth.userAdd, root);
   await client.call(Auth.roleAdd, { name: "root" });

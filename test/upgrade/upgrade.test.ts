@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { launcher, serverKind } from "../harness/server-kind.ts";
-import { handOverDirectory } from "./data-directory.ts";
-import { handOverInvitations } from "./invitations.ts";
-import { addOldNewcomer } from "./old-newcomer.ts";
-import { plantFormat } from "./planted-format.ts";
+import { checkDataDirUpgrade } from "./data-directory.ts";
+import { checkInvitationUpgrade } from "./invitations.ts";
+import { addOldJoiner } from "./old-newcomer.ts";
+import { injectFormatChange } from "./planted-format.ts";
 import { releasedBuild } from "./released-build.ts";
 import { hasExtensions, LAST_RELEASE, RELEASES } from "./releases.ts";
 import { compareRestored } from "./restored-cluster.ts";
@@ -27,16 +27,16 @@ for (const { release, build } of builds) {
 
   describe(`from release ${release.version}`, { skip: build.skip }, () => {
     test("its data directory is served", async () => {
-      await handOverDirectory({ release, from, to, isKilled: true });
+      await checkDataDirUpgrade({ release, from, to, isKilled: true });
     });
 
     if (hasExtensions(release.version)) {
       test("its invitations and joined members carry over", async () => {
-        await handOverInvitations(from, to);
+        await checkInvitationUpgrade(from, to);
       });
     } else {
       test("its members cannot join a cluster whose log has unsupported requests until they are upgraded", async () => {
-        await addOldNewcomer({ from, to });
+        await addOldJoiner({ from, to });
       });
     }
 
@@ -52,7 +52,12 @@ for (const { release, build } of builds) {
     });
 
     test("a data format change without a migration is detected", async () => {
-      const upgrade = handOverDirectory({ release, from, to: plantFormat(), isKilled: true });
+      const upgrade = checkDataDirUpgrade({
+        release,
+        from,
+        to: injectFormatChange(),
+        isKilled: true,
+      });
       await assert.rejects(upgrade, /found leases 0, .* there were leases 1/);
     });
   });

@@ -18,12 +18,12 @@ interface Node {
   readonly modifiedIndex: number;
 }
 
-interface Answer {
+interface V2Response {
   readonly action: string;
   readonly node: Node;
 }
 
-type Callback = (error: (Error & { errorCode?: number }) | null, answer: Answer) => void;
+type Callback = (error: (Error & { errorCode?: number }) | null, response: V2Response) => void;
 
 interface Client {
   watcher(key: string, index?: number, options?: object): EventEmitter & { stop(): void };
@@ -32,8 +32,8 @@ interface Client {
 const installed = await npmInstall("node-etcd", "node-etcd@7.0.0", "--ignore-scripts");
 
 /** Its synchronous calls need a native library, which is not installed. */
-function load(folder: string): new (hosts: readonly string[]) => Client {
-  const require = createRequire(join(folder, "package.json"));
+function load(dir: string): new (hosts: readonly string[]) => Client {
+  const require = createRequire(join(dir, "package.json"));
   const unused = require.resolve("deasync");
   require.cache[unused] = { exports: {}, loaded: true, id: unused } as NodeJS.Module;
   return require("node-etcd") as new (
@@ -42,14 +42,15 @@ function load(folder: string): new (hosts: readonly string[]) => Client {
 }
 
 test("npm's node-etcd", { skip: "skip" in installed && installed.skip }, async (t) => {
-  assert.ok("folder" in installed);
+  assert.ok("dir" in installed);
   const cluster = await startV2Cluster(1);
   t.after(() => cluster.dispose());
-  const Etcd = load(installed.folder);
+  const Etcd = load(installed.dir);
   const client = new Etcd([cluster.member(0).clientUrl]);
-  const call = (method: string, ...args: readonly unknown[]): Promise<Answer> =>
+  const call = (method: string, ...args: readonly unknown[]): Promise<V2Response> =>
     new Promise((resolve, reject) => {
-      const done: Callback = (error, answer) => (error === null ? resolve(answer) : reject(error));
+      const done: Callback = (error, response) =>
+        error === null ? resolve(response) : reject(error);
       const methods = client as unknown as Record<string, (...args: unknown[]) => unknown>;
       methods[method]!(...args, done);
     });
@@ -69,11 +70,11 @@ test("npm's node-etcd", { skip: "skip" in installed && installed.skip }, async (
   assert.deepEqual(queue, ["first", "second"]);
 
   const watcher = client.watcher("app", last.node.modifiedIndex, { recursive: true });
-  const [past] = (await once(watcher, "change")) as [Answer];
+  const [past] = (await once(watcher, "change")) as [V2Response];
   assert.equal(past.node.value, "second", "historical event");
   const next = once(watcher, "change");
   await call("set", "app/b", "3");
-  assert.equal(((await next) as [Answer])[0].node.key, "/app/b", "live event");
+  assert.equal(((await next) as [V2Response])[0].node.key, "/app/b", "live event");
   watcher.stop();
 
   assert.equal((await call("compareAndDelete", "app/a", "2")).action, "compareAndDelete");

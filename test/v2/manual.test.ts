@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { temporaryFolder } from "../harness/cleanup.ts";
-import { noOwnNetwork, runInOwnNetwork } from "../harness/own-network.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { netnsUnavailable, runInNetns } from "../harness/own-network.ts";
 import { bareEnvironment } from "../harness/run-command.ts";
 
 const root = join(import.meta.dirname, "../..");
-const skip = await noOwnNetwork();
+const skip = await netnsUnavailable();
 const WAITS = /^curl .*[?&]wait=true.*$/m;
 
 test("the commands in docs/v2.md work as shown", { skip }, async () => {
@@ -31,8 +31,8 @@ test("the commands in docs/v2.md work as shown", { skip }, async () => {
     users,
   ].join("\n");
   const env = bareEnvironment({ PATH: `${join(root, "bin")}:${process.env["PATH"]}` });
-  const options = { cwd: temporaryFolder("v2"), env, timeoutMs: 90_000 };
-  const { code, stdout, stderr } = await runInOwnNetwork(script, options);
+  const options = { cwd: makeTempDir("v2"), env, timeoutMs: 90_000 };
+  const { code, stdout, stderr } = await runInNetns(script, options);
   assert.equal(code, 0, stderr.slice(-4000));
   const printed = stdout.split("\n");
   for (const expected of [

@@ -2,15 +2,15 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { temporaryFolder } from "../harness/cleanup.ts";
-import { noOwnNetwork, runInOwnNetwork } from "../harness/own-network.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { netnsUnavailable, runInNetns } from "../harness/own-network.ts";
 import { openPython } from "../harness/python.ts";
 import { bareEnvironment } from "../harness/run-command.ts";
 
 const { skip: noPython, path: python } = await openPython();
 
 /** The tests use fixed ports, so they need a private network namespace. */
-export const skipPythonEtcd: string | false = noPython || (await noOwnNetwork());
+export const skipPythonEtcd: string | false = noPython || (await netnsUnavailable());
 
 export interface PythonEtcdRun {
   /** The command line that the tests start for each member, without flags. */
@@ -22,15 +22,15 @@ export interface PythonEtcdRun {
 
 /** Resolves to "passed" or the failure reason, keyed by test name. */
 export async function runPythonEtcd(run: PythonEtcdRun): Promise<Record<string, string>> {
-  const folder = temporaryFolder("python-etcd");
+  const dir = makeTempDir("python-etcd");
   const command = run.server.map((word) => `'${word}'`).join(" ");
   const script = `#!/bin/sh\nexec ${command} --enable-v2 "$@" >>etcd.log 2>&1\n`;
-  writeFileSync(join(folder, "etcd"), script, { mode: 0o755 });
+  writeFileSync(join(dir, "etcd"), script, { mode: 0o755 });
   const tests = join(import.meta.dirname, "python-etcd-tests.py");
-  const env = bareEnvironment({ PATH: `${folder}:${process.env["PATH"]}` });
-  const { code, stdout, stderr } = await runInOwnNetwork(
+  const env = bareEnvironment({ PATH: `${dir}:${process.env["PATH"]}` });
+  const { code, stdout, stderr } = await runInNetns(
     `exec ${python} ${tests} ${run.members} ${(run.names ?? []).join(" ")}`,
-    { cwd: folder, env, timeoutMs: 280_000 },
+    { cwd: dir, env, timeoutMs: 280_000 },
   );
   assert.equal(code, 0, stderr.slice(-4_000));
   return JSON.parse(stdout) as Record<string, string>;

@@ -61,7 +61,7 @@ function alarm(random: Random): CallStep {
 }
 
 /** Raises an alarm and disarms it a few calls later, because writes are rejected while it is active. */
-function alarmAndBack(random: Random): Step {
+function alarmThenDisarm(random: Random): Step {
   const raised: Fields = { memberID: { $member: true }, alarm: random.pick([1, 2]) };
   const between = [
     call("Put", { key: "a", value: "x" }),
@@ -158,7 +158,7 @@ export function clusterStep(random: Random): Step {
     [3, () => call("MemberList", random.chance(0.5) ? { linearizable: true } : {})],
     [4, () => memberChange(random)],
     [1.5, () => alarm(random)],
-    [1.5, () => alarmAndBack(random)],
+    [1.5, () => alarmThenDisarm(random)],
     [6, () => maintenance(random)],
     [1, () => authentication(random)],
     [1, () => concurrency(random)],

@@ -132,17 +132,17 @@ function fieldText(random: Random, field: FieldInfo, depth: number): string {
 function messageText(random: Random, type: MessageType<unknown>, depth: number): string {
   const fields = type.fields().filter((field) => field.kind !== "message" || depth < 4);
   const isChoice = fields.some((field) => field.oneof !== undefined && field.kind === "message");
-  const chosen = isChoice
+  const selected = isChoice
     ? [random.pick(fields)]
     : fields.filter((field) => field.name === "key" || random.chance(field.repeated ? 0.8 : 0.15));
-  if (random.chance(0.05) && fields.length > 0) chosen.push(random.pick(fields));
-  const texts = chosen.map((field) => fieldText(random, field, depth));
+  if (random.chance(0.05) && fields.length > 0) selected.push(random.pick(fields));
+  const texts = selected.map((field) => fieldText(random, field, depth));
   if (random.chance(0.1)) texts.splice(random.below(texts.length + 1), 0, random.pick(UNKNOWN));
   return `{${random.pick(SPACES)}${texts.join(`,${random.pick(SPACES)}`)}}`;
 }
 
 /** Inserts, removes or replaces a byte. */
-function damaged(random: Random, body: Buffer): Buffer {
+function corrupt(random: Random, body: Buffer): Buffer {
   const at = random.below(body.length);
   const put = random.chance(0.1) ? Buffer.from([0xff]) : Buffer.from(random.pick(STRUCTURE));
   const removed = random.below(2);
@@ -158,5 +158,5 @@ export function jsonCall(random: Random): JsonCall {
     METHODS.map(([weight, at, one]) => [weight, [at, one as MessageType<unknown>]] as const),
   );
   const text = Buffer.from(random.pick(SPACES) + messageText(random, type, 0));
-  return { path, body: random.chance(0.2) ? damaged(random, text) : text };
+  return { path, body: random.chance(0.2) ? corrupt(random, text) : text };
 }

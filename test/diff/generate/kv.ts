@@ -2,7 +2,16 @@ import { pathOf } from "../methods.ts";
 import type { CallStep, Request } from "../programme.ts";
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
-import { extreme, FIXED_LEASES, key, keyRange, revision, some, value, yes } from "./parts.ts";
+import {
+  extreme,
+  FIXED_LEASES,
+  key,
+  keyRange,
+  revision,
+  optionalFields,
+  value,
+  yes,
+} from "./parts.ts";
 
 export function call(name: string, request: Request): CallStep {
   return { do: "call", path: pathOf(name), request };
@@ -13,7 +22,7 @@ export function rangeRequest(random: Random): Fields {
     random.chance(0.05) ? extreme(random) : random.pick([0, 1, 1, 2, 3, 5, 100]);
   return {
     ...keyRange(random),
-    ...some(random, {
+    ...optionalFields(random, {
       limit: [0.3, limit],
       revision: [0.35, () => revision(random)],
       sort_order: [0.3, () => random.pick([0, 1, 2, 1, 2, random.chance(0.1) ? 7 : 1])],
@@ -38,7 +47,7 @@ export function putRequest(random: Random): Fields {
   return {
     key: key(random),
     ...(plain || random.chance(0.5) ? { value: value(random) } : {}),
-    ...some(random, {
+    ...optionalFields(random, {
       lease: [0.2, () => leaseId(random)],
       prev_kv: [0.3, yes],
       ignore_value: [plain ? 0.02 : 0.7, yes],
@@ -48,7 +57,7 @@ export function putRequest(random: Random): Fields {
 }
 
 export function deleteRequest(random: Random): Fields {
-  return { ...keyRange(random), ...some(random, { prev_kv: [0.4, yes] }) };
+  return { ...keyRange(random), ...optionalFields(random, { prev_kv: [0.4, yes] }) };
 }
 
 function streamedRange(random: Random): Fields {
@@ -80,7 +89,7 @@ function compaction(random: Random): Fields {
     [1, () => ({ $compacted: -random.below(2) })],
     [1, () => revision(random)],
   ])();
-  return { revision: at, ...some(random, { physical: [0.5, yes] }) };
+  return { revision: at, ...optionalFields(random, { physical: [0.5, yes] }) };
 }
 
 export function kvStep(random: Random): CallStep {

@@ -8,9 +8,9 @@ import { call, deleteRequest, putRequest, rangeRequest } from "./kv.ts";
 import { txnRequest } from "./txn.ts";
 
 /** Dummy values for references, because corrupt requests are encoded before any run exists. */
-const NOTHING: Bindings = { revision: 9, compacted: 3, memberId: 1n, leases: [], added: [] };
+const DUMMY_BINDINGS: Bindings = { revision: 9, compacted: 3, memberId: 1n, leases: [], added: [] };
 
-function damaged(random: Random, bytes: Buffer): Buffer {
+function corrupt(random: Random, bytes: Buffer): Buffer {
   const at = random.below(bytes.length + 1);
   const noise = Buffer.from(random.list(1 + random.below(4), () => random.below(256)));
   return random.weighted<() => Buffer>([
@@ -29,7 +29,7 @@ function damaged(random: Random, bytes: Buffer): Buffer {
   ])();
 }
 
-function damagedStep(random: Random): CallStep {
+function corruptStep(random: Random): CallStep {
   const [name, request] = random.pick<() => [string, Fields]>([
     () => ["Range", rangeRequest(random)],
     () => ["Put", putRequest(random)],
@@ -40,12 +40,12 @@ function damagedStep(random: Random): CallStep {
   ])();
   const type = methodAt(pathOf(name))?.requestType;
   if (type === undefined) throw new Error(`no method ${name}`);
-  const bytes = damaged(random, encodeTree(type, request, NOTHING));
+  const bytes = corrupt(random, encodeTree(type, request, DUMMY_BINDINGS));
   return call(name, { $bytes: bytes.toString("hex") });
 }
 
 /** Unknown fields of every wire type, including groups and empty fields. */
-const FOREIGN = [
+const UNKNOWN_FIELDS = [
   "f80101", // 31: varint
   "f9010102030405060708", // 31: 64 bit
   "fa0100", // 31: empty bytes
@@ -65,8 +65,8 @@ const FOREIGN = [
   "80808080808080808080", // unterminated varint
 ];
 
-function foreignStep(random: Random): CallStep {
-  const $raw = random.pick(FOREIGN);
+function unknownFieldStep(random: Random): CallStep {
+  const $raw = random.pick(UNKNOWN_FIELDS);
   return random.pick([
     call("Range", { key: "a", $raw }),
     call("Put", { key: "a", value: "f", $raw }),
@@ -79,7 +79,7 @@ function foreignStep(random: Random): CallStep {
 }
 
 /** Sends a field twice, or a oneof with two members set. The last one wins. */
-function twiceStep(random: Random): CallStep {
+function duplicateFieldStep(random: Random): CallStep {
   const both: Fields = { request_range: { key: "a" }, request_put: { key: "b", value: "u" } };
   const merged: Fields = { $raw: "12040a020a62", request_put: { value: "m" } };
   return random.pick([
@@ -127,9 +127,9 @@ function metadataStep(random: Random): CallStep {
 
 export function malformedStep(random: Random, requestBytesMax: number): CallStep {
   return random.weighted<() => CallStep>([
-    [8, () => damagedStep(random)],
-    [3, () => foreignStep(random)],
-    [2, () => twiceStep(random)],
+    [8, () => corruptStep(random)],
+    [3, () => unknownFieldStep(random)],
+    [2, () => duplicateFieldStep(random)],
     [2, () => metadataStep(random)],
     [0.6, () => largeStep(random, requestBytesMax)],
   ])();

@@ -46,7 +46,7 @@ export function rangeEnd(random: Random, start: string): string {
   return random.weighted<() => string>([
     [5, () => ""],
     [3, () => "\0"],
-    [3, () => successor(start)],
+    [3, () => prefixEnd(start)],
     [4, () => random.pick(KEYS)],
     [0.3, () => start],
     [0.3, () => random.pick(ODD_KEYS)],
@@ -54,7 +54,7 @@ export function rangeEnd(random: Random, start: string): string {
 }
 
 /** Returns the range end that covers all keys with this prefix. */
-function successor(prefix: string): string {
+function prefixEnd(prefix: string): string {
   const last = prefix.charCodeAt(prefix.length - 1);
   if (prefix === "" || last === 255) return "\0";
   return prefix.slice(0, -1) + String.fromCharCode(last + 1);
@@ -93,15 +93,15 @@ export function revision(random: Random): Value {
 }
 
 /** Returns a random subset of the fields. */
-export function some(
+export function optionalFields(
   random: Random,
   optional: Readonly<Record<string, [number, () => Value]>>,
 ): Fields {
-  const chosen: Record<string, Value> = {};
-  for (const [name, [probability, make]] of Object.entries(optional)) {
-    if (random.chance(probability)) chosen[name] = make();
+  const selected: Record<string, Value> = {};
+  for (const [name, [probability, generate]] of Object.entries(optional)) {
+    if (random.chance(probability)) selected[name] = generate();
   }
-  return chosen;
+  return selected;
 }
 
 export const yes = (): true => true;

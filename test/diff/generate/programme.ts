@@ -1,12 +1,12 @@
 import { pathOf } from "../methods.ts";
-import { callCount, type Programme, type Step } from "../programme.ts";
+import { callCount, type Sequence, type Step } from "../programme.ts";
 import { Random } from "../random.ts";
 import { clusterStep, disarm } from "./cluster.ts";
 import { call, kvStep } from "./kv.ts";
 import { leaseStep } from "./lease.ts";
 import { malformedStep } from "./malformed.ts";
 import { FIXED_LEASES } from "./parts.ts";
-import { scene } from "./scene.ts";
+import { scenario } from "./scene.ts";
 import { txnStep } from "./txn.ts";
 import { watchStep } from "./watch.ts";
 
@@ -16,10 +16,10 @@ const SMALL_LIMITS_EVERY = 3;
 const SMALL_REQUEST_BYTES_MAX = 20_000;
 const RESTART_CHANCE = 0.002;
 const DISARM_CHANCE = 0.03;
-const SCENE_CHANCE = 0.008;
+const SCENARIO_CHANCE = 0.008;
 
 /** Opens streams and grants leases, without which most steps would have no effect. */
-function beginning(): Step[] {
+function setupSteps(): Step[] {
   return [
     ...["w0", "w1", "w2"].map((stream): Step => ({ do: "open", stream, path: pathOf("Watch") })),
     { do: "open", stream: "k0", path: pathOf("LeaseKeepAlive") },
@@ -31,7 +31,7 @@ function beginning(): Step[] {
 }
 
 /** Generates the sequence for a seed. It is deterministic for a given version of the generator. */
-export function generateProgramme(seed: number, calls: number): Programme {
+export function generateSequence(seed: number, calls: number): Sequence {
   const random = new Random(seed);
   const small = seed % SMALL_LIMITS_EVERY === 0;
   const requestBytesMax = small ? SMALL_REQUEST_BYTES_MAX : DEFAULT_REQUEST_BYTES_MAX;
@@ -41,7 +41,7 @@ export function generateProgramme(seed: number, calls: number): Programme {
   const next = (): Step[] => {
     if (random.chance(RESTART_CHANCE)) return [{ do: "restart" }];
     if (random.chance(DISARM_CHANCE)) return [disarm()];
-    if (random.chance(SCENE_CHANCE)) return scene(random);
+    if (random.chance(SCENARIO_CHANCE)) return scenario(random);
     const step = random.weighted<() => Step>([
       [50, () => kvStep(random)],
       [14, () => txnStep(random)],
@@ -52,7 +52,7 @@ export function generateProgramme(seed: number, calls: number): Programme {
     ])();
     return [step];
   };
-  const steps = beginning();
+  const steps = setupSteps();
   while (callCount(steps) < calls) steps.push(...next());
   return { seed, flags, steps };
 }

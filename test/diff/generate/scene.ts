@@ -28,12 +28,12 @@ function longHistory(random: Random): Step[] {
 }
 
 /** A history large enough to cause fragmented responses when the request size limit is low. */
-function fatHistory(random: Random): Step[] {
+function largeHistory(random: Random): Step[] {
   const times = 35 + random.below(20);
   return [puts(times, 15_000), watch(random, { key: "c", start_revision: { $rev: -times } })];
 }
 
-function fatTxn(prefix: string): CallStep {
+function largeTxn(prefix: string): CallStep {
   const value: Value = { $repeat: "y", count: 14_000 };
   return call("Txn", {
     success: Array.from({ length: 100 }, (_, i) => ({
@@ -43,10 +43,10 @@ function fatTxn(prefix: string): CallStep {
 }
 
 /** One revision whose events exceed one response if previous values are requested. */
-function fatDeletion(random: Random): Step[] {
+function largeDeletion(random: Random): Step[] {
   return [
-    fatTxn("m/"),
-    fatTxn("n/"),
+    largeTxn("m/"),
+    largeTxn("n/"),
     watch(random, { key: "m", range_end: "o" }),
     call("DeleteRange", {
       key: "m",
@@ -74,7 +74,7 @@ function leaseWithKeys(random: Random): Step[] {
 }
 
 /** Many watchers on one stream, and writes that all of them receive. */
-function crowdOfWatchers(random: Random): Step[] {
+function manyWatchers(random: Random): Step[] {
   const watchers = random.list(40, () =>
     watch(random, { key: random.pick(["a", "b", "\0"]), range_end: random.pick(["", "c", "\0"]) }),
   );
@@ -110,13 +110,13 @@ function compactedHistory(random: Random): Step[] {
   ];
 }
 
-export function scene(random: Random): Step[] {
+export function scenario(random: Random): Step[] {
   const steps = random.weighted<() => Step[]>([
     [1, () => longHistory(random)],
-    [2, () => fatHistory(random)],
-    [1, () => fatDeletion(random)],
+    [2, () => largeHistory(random)],
+    [1, () => largeDeletion(random)],
     [3, () => leaseWithKeys(random)],
-    [2, () => crowdOfWatchers(random)],
+    [2, () => manyWatchers(random)],
     [4, () => compactedHistory(random)],
   ])();
   return [disarm(), { do: "open", stream: STREAM, path: "/etcdserverpb.Watch/Watch" }, ...steps];

@@ -1,6 +1,6 @@
 /** Calls that violate the gRPC-over-HTTP/2 protocol rather than the etcd API. */
 import { pathOf } from "../methods.ts";
-import type { CallStep, Programme, Request } from "../programme.ts";
+import type { CallStep, Sequence, Request } from "../programme.ts";
 import { frame } from "../raw-grpc.ts";
 
 const RANGE = pathOf("Range");
@@ -60,6 +60,6 @@ const STEPS: readonly CallStep[] = [
 ];
 
 /** Returns a sequence that makes each of these calls once. */
-export function transportProgramme(): Programme {
+export function transportSequence(): Sequence {
   return { seed: 0, flags: {}, steps: STEPS };
 }

@@ -4,7 +4,7 @@ import type { Fields, Value } from "../value.ts";
 import { call, deleteRequest, leaseId, putRequest, rangeRequest } from "./kv.ts";
 import { extreme, keyRange, revision, value } from "./parts.ts";
 
-const UNIONS: readonly ((random: Random) => Fields)[] = [
+const ONEOFS: readonly ((random: Random) => Fields)[] = [
   (random) => ({ version: random.chance(0.1) ? extreme(random) : random.below(4) }),
   (random) => ({ create_revision: revision(random) }),
   (random) => ({ mod_revision: revision(random) }),
@@ -15,13 +15,13 @@ const UNIONS: readonly ((random: Random) => Fields)[] = [
 function compare(random: Random): Fields {
   const target = random.below(5);
   // Occasionally the oneof is missing or does not match the target, or the enum values are out of range.
-  const union = random.chance(0.08) ? random.pick(UNIONS) : UNIONS[target];
+  const oneof = random.chance(0.08) ? random.pick(ONEOFS) : ONEOFS[target];
   const odd = random.chance(0.03);
   return {
     result: odd ? random.pick([4, 9, -1]) : random.below(4),
     target: random.chance(0.03) ? random.pick([5, -1, 77]) : target,
     ...keyRange(random),
-    ...(random.chance(0.05) ? {} : (union as (random: Random) => Fields)(random)),
+    ...(random.chance(0.05) ? {} : (oneof as (random: Random) => Fields)(random)),
   };
 }
 
@@ -53,7 +53,7 @@ export function txnRequest(random: Random, depth = 0): Fields {
  * Removes a combination that crashes etcd: a put with ignore_value or ignore_lease on a key that the same
  * transaction has deleted. etcd accepts that only after an open-ended range deletion.
  */
-function survivable(request: Fields): Fields {
+function withoutEtcdCrash(request: Fields): Fields {
   const deletesOpenRange = /"request_delete_range":\{[^{}]*"range_end":"\\u0000"/;
   const text = JSON.stringify(request);
   if (!deletesOpenRange.test(text)) return request;
@@ -61,7 +61,7 @@ function survivable(request: Fields): Fields {
 }
 
 /** Transactions at and above the operation limit, in each list that counts toward it. */
-function crowdedTxn(random: Random): Fields {
+function oversizedTxn(random: Random): Fields {
   const many = random.pick([127, 128, 129, 200]);
   const gets = random.list(many, () => ({ request_range: { key: "a" } }));
   return random.pick<Fields>([
@@ -74,7 +74,7 @@ function crowdedTxn(random: Random): Fields {
 }
 
 /** Puts and deletes of the same keys. Some combinations are allowed in one transaction, others are not. */
-function meetingTxn(random: Random): Fields {
+function overlappingTxn(random: Random): Fields {
   const write = (): Fields =>
     random.weighted<Fields>([
       [3, { request_put: { key: random.pick(["a", "b", "c"]), value: "t" } }],
@@ -103,8 +103,8 @@ function meetingTxn(random: Random): Fields {
 
 export function txnStep(random: Random): CallStep {
   return random.weighted<() => CallStep>([
-    [20, () => call("Txn", survivable(txnRequest(random)))],
-    [6, () => call("Txn", meetingTxn(random))],
-    [0.7, () => call("Txn", crowdedTxn(random))],
+    [20, () => call("Txn", withoutEtcdCrash(txnRequest(random)))],
+    [6, () => call("Txn", overlappingTxn(random))],
+    [0.7, () => call("Txn", oversizedTxn(random))],
   ])();
 }

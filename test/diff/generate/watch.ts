@@ -2,7 +2,7 @@ import { pathOf } from "../methods.ts";
 import type { SendStep, Step } from "../programme.ts";
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
-import { extreme, keyRange, some, yes } from "./parts.ts";
+import { extreme, keyRange, optionalFields, yes } from "./parts.ts";
 
 const STREAMS = ["w0", "w1", "w2"];
 
@@ -23,7 +23,7 @@ function watchId(random: Random): Value {
 function create(random: Random): Fields {
   return {
     ...(random.chance(0.05) ? {} : keyRange(random)),
-    ...some(random, {
+    ...optionalFields(random, {
       start_revision: [0.5, () => startRevision(random)],
       progress_notify: [0.1, yes],
       filters: [0.2, () => random.pick<Value>([[0], [1], [0, 1], [1, 1], [5]])],
@@ -39,7 +39,7 @@ function send(random: Random, request: Fields): SendStep {
 }
 
 /** Sends bytes that are an invalid or unusual request. */
-function damaged(random: Random): SendStep {
+function malformed(random: Random): SendStep {
   const $bytes = random.pick([
     "ff",
     "0a",
@@ -61,7 +61,7 @@ export function watchStep(random: Random): Step {
     [3, () => send(random, { progress_request: {} })],
     [0.5, () => send(random, {})],
     [0.3, () => send(random, { $raw: random.pick(["2a00", "2a020801", "0a001200", "12001a00"]) })],
-    [0.2, () => damaged(random)],
+    [0.2, () => malformed(random)],
     [
       0.4,
       () => ({ do: random.pick(["halfClose", "cancel"] as const), stream: random.pick(STREAMS) }),

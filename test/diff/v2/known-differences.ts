@@ -7,15 +7,15 @@ import type { Tree } from "../wire-tree.ts";
 import type { Step } from "./programme.ts";
 
 /** A mismatch with its context. Left is etcd, right is Kvorum. */
-export interface Sighting extends Mismatch {
+export interface MismatchContext extends Mismatch {
   readonly step: Step;
-  readonly answers: { readonly left: Tree; readonly right: Tree };
+  readonly responses: { readonly left: Tree; readonly right: Tree };
 }
 
 export interface KnownDifference {
   readonly name: string;
   readonly reason: string;
-  readonly matches: (sighting: Sighting) => boolean;
+  readonly matches: (context: MismatchContext) => boolean;
 }
 
 type Fields = { readonly [name: string]: Tree | undefined };
@@ -28,19 +28,19 @@ function at(tree: Tree, path: string): Fields {
 }
 
 /** Reports whether the mismatch is inside the event returned to a watch request. */
-function isInEvent({ step, path, answers }: Sighting): boolean {
+function isInEvent({ step, path, responses }: MismatchContext): boolean {
   return (
-    step.do === "wait" && path.startsWith("body.") && at(answers.left, "body.node") !== undefined
+    step.do === "wait" && path.startsWith("body.") && at(responses.left, "body.node") !== undefined
   );
 }
 
-function isOfDirectory({ path, answers }: Sighting): boolean {
+function isOnDirectory({ path, responses }: MismatchContext): boolean {
   const node = path.slice(0, path.lastIndexOf("."));
-  return at(answers.left, node)["dir"] === true && at(answers.right, node)["dir"] === true;
+  return at(responses.left, node)["dir"] === true && at(responses.right, node)["dir"] === true;
 }
 
 /** Reports whether the node is an ancestor directory of `path`. */
-function isAbove({ dir, key }: Fields, path: string): boolean {
+function isAncestor({ dir, key }: Fields, path: string): boolean {
   return dir === true && typeof key === "string" && path.startsWith(`${key}/`);
 }
 
@@ -58,39 +58,40 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     name: "directory indexes",
     reason: "A directory is derived from its keys, and has the index of one of them.",
-    matches: (sighting) => /\.modifiedIndex$/.test(sighting.path) && isOfDirectory(sighting),
+    matches: (context) => /\.modifiedIndex$/.test(context.path) && isOnDirectory(context),
   },
   {
     name: "event actions",
     reason: "v3 reports only that a key was set, deleted or expired.",
-    matches: (sighting) =>
-      isInEvent(sighting) &&
-      sighting.path === "body.action" &&
-      (sighting.right === "set" || sighting.right === "delete"),
+    matches: (context) =>
+      isInEvent(context) &&
+      context.path === "body.action" &&
+      (context.right === "set" || context.right === "delete"),
   },
   {
     name: "TTLs in events",
     reason:
       "The lease of a previous value may no longer exist when the event is delivered. A node in an expiring directory shows the directory's TTL.",
-    matches: (sighting) => isInEvent(sighting) && /\.(ttl|expiration)$/.test(sighting.path),
+    matches: (context) => isInEvent(context) && /\.(ttl|expiration)$/.test(context.path),
   },
   {
     name: "hidden nodes in history",
     reason: "etcd reports a hidden node only if the watch starts at a past index.",
-    matches: ({ step, answers }) =>
-      step.do === "wait" && /\/_/.test(JSON.stringify(at(answers.left, "body.node")["key"] ?? "")),
+    matches: ({ step, responses }) =>
+      step.do === "wait" &&
+      /\/_/.test(JSON.stringify(at(responses.left, "body.node")["key"] ?? "")),
   },
   {
     name: "deletion of a missing node's directory",
     reason: "A watcher on a nonexistent node is not notified when its parent directory is removed.",
     matches: ({ step, left, right }) => {
       const node = at(left ?? "", "body.node");
-      return step.do === "wait" && right === "pending" && isAbove(node, step.call.path);
+      return step.do === "wait" && right === "pending" && isAncestor(node, step.call.path);
     },
   },
 ];
 
 /** Returns the name of the known difference that explains a mismatch, if any. */
-export function whyKnown(sighting: Sighting): string | undefined {
-  return KNOWN_DIFFERENCES.find((one) => one.matches(sighting))?.name;
+export function findKnownDifference(context: MismatchContext): string | undefined {
+  return KNOWN_DIFFERENCES.find((one) => one.matches(context))?.name;
 }

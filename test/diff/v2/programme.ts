@@ -31,7 +31,7 @@ type Action =
 /** A step keeps its number when other steps are removed. */
 export type Step = Action & { readonly number: number };
 
-export interface Programme {
+export interface Sequence {
   readonly seed: number;
   readonly steps: readonly Step[];
 }
@@ -196,24 +196,24 @@ class Generator {
   }
 }
 
-export function generateProgramme(seed: number, length: number): Programme {
+export function generateSequence(seed: number, length: number): Sequence {
   const generator = new Generator(new Random(seed));
   return { seed, steps: Array.from({ length }, () => generator.step()) };
 }
 
 /** Formats a step like a curl command line. */
-export function showStep(step: Step): string {
+export function formatStep(step: Step): string {
   const name = String(step.number).padStart(4);
   if (step.do === "expire") return `${name}  expire ${step.path}`;
   const { method, path, query, form } = step.call;
-  const shown = (parameters: Parameters): string =>
+  const formatParameters = (parameters: Parameters): string =>
     Object.entries(parameters)
-      .map(([name, value]) => `${name}=${typeof value === "string" ? value : showIndex(value)}`)
+      .map(([name, value]) => `${name}=${typeof value === "string" ? value : formatIndex(value)}`)
       .join("&");
-  const body = form === undefined ? "" : ` -d ${JSON.stringify(shown(form))}`;
-  return `${name}  ${method} ${path}?${shown(query)}${body}`;
+  const body = form === undefined ? "" : ` -d ${JSON.stringify(formatParameters(form))}`;
+  return `${name}  ${method} ${path}?${formatParameters(query)}${body}`;
 }
 
-function showIndex({ $after, plus }: IndexReference): string {
+function formatIndex({ $after, plus }: IndexReference): string {
   return `<index after step ${$after}>${plus === 0 ? "" : `+${plus}`}`;
 }

@@ -2,8 +2,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type Mismatch, mismatches } from "../compare.ts";
 import type { Tree } from "../wire-tree.ts";
-import { whyKnown } from "./known-differences.ts";
-import type { Call, Programme, Step } from "./programme.ts";
+import { findKnownDifference } from "./known-differences.ts";
+import type { Call, Sequence, Step } from "./programme.ts";
 import { Side, type Wait } from "./side.ts";
 
 /** How long both servers may take to send the same events. */
@@ -34,7 +34,7 @@ interface WaitPair {
 }
 
 type Pair = readonly [Tree, Tree];
-type Found = Omit<Difference, "last">;
+type StepDifference = Omit<Difference, "last">;
 
 class Run {
   readonly #sides: readonly [Side, Side];
@@ -45,7 +45,7 @@ class Run {
     this.#sides = sides;
   }
 
-  async steps({ steps }: Programme): Promise<Outcome> {
+  async steps({ steps }: Sequence): Promise<Outcome> {
     for (const step of steps) {
       const found = (await this.#step(step)) ?? (await this.#waitsAgree());
       if (found === undefined) continue;
@@ -59,7 +59,7 @@ class Run {
     for (const side of this.#sides) side.close();
   }
 
-  async #step(step: Step): Promise<Found | undefined> {
+  async #step(step: Step): Promise<StepDifference | undefined> {
     switch (step.do) {
       case "call":
         if (await this.#updatesDirectory(step.call)) return undefined;
@@ -91,21 +91,21 @@ class Run {
     this.#known.set(name, (this.#known.get(name) ?? 0) + 1);
   }
 
-  async #expire(step: Step, path: string): Promise<Found | undefined> {
+  async #expire(step: Step, path: string): Promise<StepDifference | undefined> {
     const put: Call = { method: "PUT", path, query: { value: "x", ttl: "1" } };
     const get: Call = { method: "GET", path, query: { quorum: "true" } };
     const created = await this.#both((side) => side.call(put, step.number));
     const difference = this.#compare(step, created);
     if (difference !== undefined || statusOf(created[0]) >= 300) return difference;
-    const gone = await this.#both(async (side) => {
+    const expired = await this.#both(async (side) => {
       const deadline = performance.now() + EXPIRY_MS;
       for (;;) {
-        const answer = await side.call(get, step.number + 0.5);
-        if (statusOf(answer) === 404 || performance.now() > deadline) return answer;
+        const response = await side.call(get, step.number + 0.5);
+        if (statusOf(response) === 404 || performance.now() > deadline) return response;
         await pause(POLL_MS * 10);
       }
     });
-    return this.#compare(step, gone);
+    return this.#compare(step, expired);
   }
 
   async #both<T>(work: (side: Side) => Promise<T>): Promise<readonly [T, T]> {
@@ -114,16 +114,16 @@ class Run {
   }
 
   /** Checks that each pending watch gets a response from both servers or from neither. */
-  async #waitsAgree(): Promise<Found | undefined> {
+  async #waitsAgree(): Promise<StepDifference | undefined> {
     const deadline = performance.now() + AGREEMENT_MS;
     const left: WaitPair[] = [];
     for (const pair of this.#waits) {
-      const answers = (): Pair => [pair.waits[0].answer, pair.waits[1].answer];
-      while (answers().filter((one) => one === "pending").length === 1) {
+      const responses = (): Pair => [pair.waits[0].result, pair.waits[1].result];
+      while (responses().filter((one) => one === "pending").length === 1) {
         if (performance.now() > deadline) break;
         await pause(POLL_MS);
       }
-      const found = answers();
+      const found = responses();
       if (found[0] === "pending" && found[1] === "pending") left.push(pair);
       const difference = this.#compare(pair.step, found);
       if (difference !== undefined) return difference;
@@ -132,9 +132,9 @@ class Run {
     return undefined;
   }
 
-  #compare(step: Step, [left, right]: Pair): Found | undefined {
+  #compare(step: Step, [left, right]: Pair): StepDifference | undefined {
     const found = mismatches(left, right).filter((mismatch) => {
-      const name = whyKnown({ step, ...mismatch, answers: { left, right } });
+      const name = findKnownDifference({ step, ...mismatch, responses: { left, right } });
       if (name !== undefined) this.#count(name);
       return name === undefined;
     });
@@ -142,28 +142,28 @@ class Run {
   }
 }
 
-function isDirectory(answer: Tree): boolean {
-  const { body } = answer as { readonly body: { readonly node?: { readonly dir?: boolean } } };
+function isDirectory(response: Tree): boolean {
+  const { body } = response as { readonly body: { readonly node?: { readonly dir?: boolean } } };
   return body.node?.dir === true;
 }
 
-const statusOf = (answer: Tree): number => (answer as { readonly status: number }).status;
+const statusOf = (response: Tree): number => (response as { readonly status: number }).status;
 
 let runs = 0;
 
 /** Runs the sequence in a directory of its own. */
-export async function runProgramme(
-  programme: Programme,
+export async function runSequence(
+  sequence: Sequence,
   endpoints: readonly [string, string],
 ): Promise<Outcome> {
-  const folder = `/run-${++runs}`;
-  const [left, right] = endpoints.map((endpoint) => new Side(endpoint, folder));
+  const dir = `/run-${++runs}`;
+  const [left, right] = endpoints.map((endpoint) => new Side(endpoint, dir));
   if (left === undefined || right === undefined) throw new Error("two servers are required");
   const run = new Run([left, right]);
   const start: Call = { method: "PUT", path: "/", query: { dir: "true" } };
   try {
     await Promise.all([left.call(start, 0), right.call(start, 0)]);
-    return await run.steps(programme);
+    return await run.steps(sequence);
   } finally {
     run.close();
   }

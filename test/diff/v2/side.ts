@@ -4,7 +4,7 @@ import type { Tree } from "../wire-tree.ts";
 import type { Call, IndexReference, Parameters } from "./programme.ts";
 
 const TIMEOUT_MS = 15_000;
-const CLOCK_MS = 3_000;
+const CLOCK_SLACK_MS = 3_000;
 /** Upper bound on the duration of a run. */
 const RUN_MS = 90_000;
 /** TTLs are rounded up to a multiple of this. */
@@ -13,7 +13,7 @@ const TTL_SECONDS = 50;
 const IN_ORDER = /(?<=\/)\d{20}(?=$|\/)/g;
 const INDEX_FIELDS = new Set(["index", "modifiedIndex", "createdIndex"]);
 
-interface RawAnswer {
+interface RawResponse {
   /** True if the client requested sorted nodes. Otherwise any order is accepted. */
   readonly isSorted: boolean;
   readonly status: number;
@@ -23,22 +23,22 @@ interface RawAnswer {
 
 /** A long-polling watch request. */
 export class Wait {
-  #answer: RawAnswer | undefined;
+  #response: RawResponse | undefined;
   readonly #side: Side;
   readonly #request: ClientRequest;
 
-  constructor(side: Side, sent: ClientRequest, answer: Promise<RawAnswer>) {
+  constructor(side: Side, sent: ClientRequest, result: Promise<RawResponse>) {
     this.#side = side;
     this.#request = sent;
-    answer.then(
-      (one) => (this.#answer = one),
+    result.then(
+      (one) => (this.#response = one),
       () => undefined,
     );
   }
 
   /** The response, or "pending". */
-  get answer(): Tree {
-    return this.#answer === undefined ? "pending" : this.#side.comparable(this.#answer);
+  get result(): Tree {
+    return this.#response === undefined ? "pending" : this.#side.comparable(this.#response);
   }
 
   cancel(): void {
@@ -48,29 +48,29 @@ export class Wait {
 
 export class Side {
   readonly #endpoint: string;
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #agent = new Agent({ keepAlive: true });
   /** The index after each step that changed it. */
   readonly #indexes: { readonly step: number; readonly index: number }[] = [];
 
   /** All paths are relative to `dir`, which must not exist yet. */
-  constructor(endpoint: string, folder: string) {
+  constructor(endpoint: string, dir: string) {
     this.#endpoint = endpoint;
-    this.#folder = folder;
+    this.#dir = dir;
   }
 
   async call(call: Call, step: number): Promise<Tree> {
-    const { answer } = this.#send(call, this.#agent);
-    const whole = await answer;
-    this.#learnIndex(step, whole);
+    const { answer: result } = this.#send(call, this.#agent);
+    const whole = await result;
+    this.#recordIndex(step, whole);
     return this.comparable(whole);
   }
 
   /** Resolves when the response headers arrive. From then on, the watch sees every change. */
   async wait(call: Call): Promise<Wait> {
-    const { sent, begun, answer } = this.#send(call, new Agent());
-    const wait = new Wait(this, sent, answer);
-    await begun;
+    const { sent, begun: headersReceived, answer: result } = this.#send(call, new Agent());
+    const wait = new Wait(this, sent, result);
+    await headersReceived;
     return wait;
   }
 
@@ -79,7 +79,7 @@ export class Side {
   }
 
   #send({ method, path, query, form }: Call, agent: Agent) {
-    const below = `${this.#folder}${path === "/" ? "" : path}`;
+    const below = `${this.#dir}${path === "/" ? "" : path}`;
     const encoded = below.split("/").map(encodeURIComponent).join("/");
     const parameters = this.#encode(query);
     const body = form === undefined ? undefined : this.#encode(form);
@@ -90,15 +90,19 @@ export class Side {
       agent,
       headers: body === undefined ? {} : { "content-type": type },
     });
-    const begun = new Promise<IncomingMessage>((resolve, reject) => {
-      const late = () => sent.destroy(new Error(`${method} ${path}: no response`));
-      const timer = setTimeout(late, TIMEOUT_MS);
+    const headersReceived = new Promise<IncomingMessage>((resolve, reject) => {
+      const onTimeout = () => sent.destroy(new Error(`${method} ${path}: no response`));
+      const timer = setTimeout(onTimeout, TIMEOUT_MS);
       sent.once("response", resolve).once("error", reject);
       sent.once("close", () => clearTimeout(timer));
       sent.once("response", () => clearTimeout(timer));
     });
     sent.end(body);
-    return { sent, begun, answer: begun.then((response) => readWhole(response, isSorted)) };
+    return {
+      sent,
+      begun: headersReceived,
+      answer: headersReceived.then((response) => readBody(response, isSorted)),
+    };
   }
 
   #encode(parameters: Parameters): string {
@@ -113,7 +117,7 @@ export class Side {
     return (this.#indexes.findLast(({ step }) => step <= $after)?.index ?? 1) + plus;
   }
 
-  #learnIndex(step: number, { headers, body }: RawAnswer): void {
+  #recordIndex(step: number, { headers, body }: RawResponse): void {
     const parsed = parse(body);
     const failed =
       typeof parsed === "object" && "errorCode" in parsed ? parsed["index"] : undefined;
@@ -131,8 +135,8 @@ export class Side {
   }
 
   /** Returns the response with server-specific values masked. */
-  comparable({ isSorted, status, headers, body }: RawAnswer): Tree {
-    const comparable = this.#normalised(parse(body));
+  comparable({ isSorted, status, headers, body }: RawResponse): Tree {
+    const comparable = this.#normalize(parse(body));
     const has = (name: string): string => (headers[name] === undefined ? "missing" : "there");
     const index = headers["x-etcd-index"];
     return {
@@ -143,24 +147,25 @@ export class Side {
       "x-raft-index": has("x-raft-index"),
       "x-raft-term": has("x-raft-term"),
       "x-etcd-cluster-id": has("x-etcd-cluster-id"),
-      body: isSorted ? comparable : inOrder(comparable),
+      body: isSorted ? comparable : sortNodes(comparable),
     };
   }
 
-  #normalised(tree: Tree, name = "", parent: Tree = ""): Tree {
-    if (Array.isArray(tree)) return tree.map((one: Tree) => this.#normalised(one));
+  #normalize(tree: Tree, name = "", parent: Tree = ""): Tree {
+    if (Array.isArray(tree)) return tree.map((one: Tree) => this.#normalize(one));
     if (typeof tree === "object") {
       return Object.fromEntries(
-        Object.entries(tree).map(([key, value]) => [key, this.#normalised(value, key, tree)]),
+        Object.entries(tree).map(([key, value]) => [key, this.#normalize(value, key, tree)]),
       );
     }
     if (typeof tree === "number") {
       if (INDEX_FIELDS.has(name)) return this.#nameOf(tree);
       return name === "ttl" ? Math.ceil(tree / TTL_SECONDS) * TTL_SECONDS : tree;
     }
-    if (name === "expiration") return isDue(String(tree), parent) ? "<after the ttl>" : tree;
+    if (name === "expiration")
+      return expiresOnTime(String(tree), parent) ? "<after the ttl>" : tree;
     if (name !== "key" && name !== "cause") return tree;
-    const below = String(tree).replaceAll(this.#folder, "").replaceAll(IN_ORDER, this.#inOrder);
+    const below = String(tree).replaceAll(this.#dir, "").replaceAll(IN_ORDER, this.#inOrder);
     return name === "cause" ? below.replaceAll(/(?<=\[|!= )\d+(?=\]| !=)/g, this.#inCause) : below;
   }
 
@@ -169,7 +174,7 @@ export class Side {
   readonly #inCause = (digits: string): string => this.#nameOf(Number(digits));
 }
 
-async function readWhole(response: IncomingMessage, isSorted: boolean): Promise<RawAnswer> {
+async function readBody(response: IncomingMessage, isSorted: boolean): Promise<RawResponse> {
   const chunks: Buffer[] = [];
   for await (const chunk of response) chunks.push(chunk as Buffer);
   const { statusCode: status = 0, headers } = response;
@@ -177,14 +182,16 @@ async function readWhole(response: IncomingMessage, isSorted: boolean): Promise<
 }
 
 /** Returns the tree with each directory's nodes sorted by key. */
-function inOrder(tree: Tree): Tree {
+function sortNodes(tree: Tree): Tree {
   if (typeof tree !== "object") return tree;
   if (!Array.isArray(tree)) {
-    return Object.fromEntries(Object.entries(tree).map(([name, value]) => [name, inOrder(value)]));
+    return Object.fromEntries(
+      Object.entries(tree).map(([name, value]) => [name, sortNodes(value)]),
+    );
   }
   const keyOf = (node: Tree): string => (node as { readonly key: string }).key;
   const nodes = tree as readonly Tree[];
-  return nodes.map(inOrder).sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+  return nodes.map(sortNodes).sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
 function parse(body: string): Tree {
@@ -196,8 +203,8 @@ function parse(body: string): Tree {
 }
 
 /** Reports whether the expiration time matches the node's TTL. A historical event may be some seconds old. */
-function isDue(expiration: string, node: Tree): boolean {
+function expiresOnTime(expiration: string, node: Tree): boolean {
   const { ttl = 0 } = node as { readonly ttl?: number };
   const early = Date.now() + ttl * 1000 - Date.parse(expiration);
-  return early > -CLOCK_MS && early < RUN_MS;
+  return early > -CLOCK_SLACK_MS && early < RUN_MS;
 }
