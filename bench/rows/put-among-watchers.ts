@@ -1,7 +1,7 @@
 /** Measures put throughput on a key with one watcher, while up to 100,000 watchers watch other keys. */
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
-import { IdleWatchers } from "../held-watchers.ts";
+import { IdleWatchers } from "../idle-watchers.ts";
 import { measureLoad } from "../load-row.ts";
 import { type Load, runLoad } from "../load.ts";
 import {

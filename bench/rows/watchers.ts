@@ -5,7 +5,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
-import { IdleWatchers } from "../held-watchers.ts";
+import { IdleWatchers } from "../idle-watchers.ts";
 import { peakMiB, residentMiB, resetPeak } from "../process-usage.ts";
 import { type Metric, type Goal, KINDS, emptySamples, type RunConfig, type Row } from "../row.ts";
 import { withStallProbe, stallsSince } from "../stalls.ts";

@@ -1,4 +1,4 @@
-import { compare, type Step } from "./conversation.ts";
+import { compare, type Step } from "./compare-with-etcdctl.ts";
 
 const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
 const formats = ["simple", "json", "fields", "table", "protobuf"];

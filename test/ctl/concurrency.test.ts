@@ -8,7 +8,7 @@ import { start } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type BackgroundCommand, runInBackground } from "./background.ts";
-import { compare, type Step } from "./conversation.ts";
+import { compare, type Step } from "./compare-with-etcdctl.ts";
 
 const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
 const lease = [[/\/[0-9a-f]{10,16}\b/g, "/LEASE"]] as const;

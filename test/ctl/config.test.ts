@@ -6,7 +6,7 @@ import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { found } from "./doctor-bench.ts";
+import { found } from "./doctor-helpers.ts";
 
 const QUOTA = "quota-backend-bytes";
 const OWN_BYTES = 500_000;

@@ -8,9 +8,9 @@ import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { startCluster } from "../client/connect.ts";
 import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
-import { corruptValue } from "../harness/damage.ts";
+import { corruptValue } from "../harness/corrupt-value.ts";
 import type { Member } from "../harness/member.ts";
-import { found, report, restartWith } from "./doctor-bench.ts";
+import { found, report, restartWith } from "./doctor-helpers.ts";
 
 async function start(
   t: TestContext,

@@ -10,7 +10,7 @@ import { kvorumctl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { faultFlag, found, report, restartWith } from "./doctor-bench.ts";
+import { faultFlag, found, report, restartWith } from "./doctor-helpers.ts";
 
 const tools = await goTools("etcd");
 

@@ -1,4 +1,4 @@
-import { compare, type Step } from "./conversation.ts";
+import { compare, type Step } from "./compare-with-etcdctl.ts";
 
 const formats = ["simple", "json", "fields", "table", "protobuf"];
 const inAll = (...args: string[]): Step[] =>

@@ -1,4 +1,4 @@
-import { compare, type Step } from "./conversation.ts";
+import { compare, type Step } from "./compare-with-etcdctl.ts";
 
 const txn = (input: string, ...args: string[]): Step => ({ args: ["txn", ...args], input });
 const condition = (text: string): Step => txn(`${text}\n\nput yes y\n\nput no n\n\n`);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { netnsUnavailable, runInNetns } from "../harness/own-network.ts";
+import { netnsUnavailable, runInNetns } from "../harness/netns.ts";
 
 test("a peer certificate is checked against every PTR name of the address", {
   skip: await netnsUnavailable(),

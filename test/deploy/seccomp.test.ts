@@ -8,7 +8,7 @@ import { after, before, describe, test, type TestContext } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
-import { netnsUnavailable } from "../harness/own-network.ts";
+import { netnsUnavailable } from "../harness/netns.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type NotifySocket, openNotifySocket } from "./notify-socket.ts";

@@ -5,8 +5,8 @@ import { goTools } from "../harness/go-tools.ts";
 import { describe as script } from "./differential.ts";
 import { call } from "./generate/kv.ts";
 import { pathOf } from "./methods.ts";
-import type { CallStep, Request, Step } from "./programme.ts";
-import { runSequence } from "./run-programme.ts";
+import type { CallStep, Request, Step } from "./sequence.ts";
+import { runSequence } from "./run-sequence.ts";
 import type { Fields } from "./value.ts";
 
 const OPTIONS = { left: "etcd", right: "kvorum" } as const;

@@ -8,8 +8,8 @@ import { goTools } from "../harness/go-tools.ts";
 import { describe as script } from "./differential.ts";
 import { call } from "./generate/kv.ts";
 import { pathOf } from "./methods.ts";
-import type { Step } from "./programme.ts";
-import { runSequence } from "./run-programme.ts";
+import type { Step } from "./sequence.ts";
+import { runSequence } from "./run-sequence.ts";
 import type { Fields, Value } from "./value.ts";
 
 const OPTIONS = { left: "etcd", right: "kvorum" } as const;

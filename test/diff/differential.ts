@@ -1,7 +1,7 @@
 /** Tests one seed: generates its operation sequence, runs it, and shrinks and describes any difference. */
-import { generateSequence } from "./generate/programme.ts";
-import { type Sequence, formatStep } from "./programme.ts";
-import { type Difference, type RunOptions, runSequence } from "./run-programme.ts";
+import { generateSequence } from "./generate/sequence.ts";
+import { type Sequence, formatStep } from "./sequence.ts";
+import { type Difference, type RunOptions, runSequence } from "./run-sequence.ts";
 import { shrink } from "./shrink.ts";
 
 const DISPLAY_CHARS_MAX = 2_000;

@@ -3,7 +3,7 @@
  * entry has a row with the same name in docs/compatibility.md.
  */
 import type { Mismatch } from "./compare.ts";
-import type { Step } from "./programme.ts";
+import type { Step } from "./sequence.ts";
 import type { Tree } from "./wire-tree.ts";
 
 type Message = { readonly [name: string]: Tree };

@@ -15,10 +15,10 @@
 import { parseArgs } from "node:util";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { describe, runSeed, type SeedOptions } from "./differential.ts";
-import { generateSequence } from "./generate/programme.ts";
+import { generateSequence } from "./generate/sequence.ts";
 import { transportSequence } from "./generate/transport.ts";
 import { compareJsonTexts } from "./json-texts.ts";
-import { type Difference, runSequence } from "./run-programme.ts";
+import { type Difference, runSequence } from "./run-sequence.ts";
 import { ServerPair } from "./v2/differential.ts";
 
 const { values } = parseArgs({

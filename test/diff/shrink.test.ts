@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { generateSequence } from "./generate/programme.ts";
-import { type Sequence, formatStep, type Step } from "./programme.ts";
+import { generateSequence } from "./generate/sequence.ts";
+import { type Sequence, formatStep, type Step } from "./sequence.ts";
 import { shrink, simplerValues } from "./shrink.ts";
 
 const PUT = "/etcdserverpb.KV/Put";

@@ -2,7 +2,7 @@
  * Shrinks a sequence that reproduces a difference, first by removing steps and then by simplifying arguments.
  * `reproduces` runs a candidate on fresh servers and reports whether the difference still occurs.
  */
-import type { CallStep, Sequence, Request, SendStep, Step } from "./programme.ts";
+import type { CallStep, Sequence, Request, SendStep, Step } from "./sequence.ts";
 import type { Value } from "./value.ts";
 
 export type Reproduces = (sequence: Sequence) => Promise<boolean>;

@@ -16,7 +16,7 @@ import {
   joinError,
   removeMember,
   memberFromCommand,
-} from "./invited.ts";
+} from "./invitation-helpers.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
 

@@ -19,7 +19,7 @@ import {
   joinError,
   removeMember,
   memberFromCommand,
-} from "./invited.ts";
+} from "./invitation-helpers.ts";
 import { SteadyPuts } from "./steady-puts.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd knows no invitations";

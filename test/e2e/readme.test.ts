@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { netnsUnavailable, runInNetns } from "../harness/own-network.ts";
+import { netnsUnavailable, runInNetns } from "../harness/netns.ts";
 import { bareEnvironment } from "../harness/run-command.ts";
 
 const root = join(import.meta.dirname, "../..");

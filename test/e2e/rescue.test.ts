@@ -19,7 +19,7 @@ import type { Member } from "../harness/member.ts";
 import { runCommand, type RunOptions, type RunResult } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { waitForPromotion, memberFromCommand } from "./invited.ts";
+import { waitForPromotion, memberFromCommand } from "./invitation-helpers.ts";
 
 const [node = "", program = ""] = launcher("kvorumctl");
 

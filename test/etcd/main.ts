@@ -20,7 +20,7 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand, start } from "../harness/run-command.ts";
 import { buildSuite, type BuiltSuite, type Suite, SUITES } from "./build-suite.ts";
-import { unsupportedTests } from "./impossible.ts";
+import { unsupportedTests } from "./unsupported-tests.ts";
 
 const { values: options } = parseArgs({
   options: {

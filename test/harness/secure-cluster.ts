@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TestCa, type IssuedFiles } from "../../packages/server/src/tls/testing/test-ca.ts";
-import { waitForPromotion } from "../e2e/invited.ts";
+import { waitForPromotion } from "../e2e/invitation-helpers.ts";
 import { makeTempDir } from "./cleanup.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import { Ctl } from "./ctl.ts";

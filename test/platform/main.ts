@@ -10,7 +10,7 @@ import { build } from "esbuild";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { NODE_MAJORS } from "../harness/node-releases.ts";
 import { failureOf, npmInstall } from "../harness/npm-install.ts";
-import { runInNetns } from "../harness/own-network.ts";
+import { runInNetns } from "../harness/netns.ts";
 import { bareEnvironment } from "../harness/run-command.ts";
 import { packTarball } from "../package/installed.ts";
 

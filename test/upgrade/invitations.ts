@@ -1,6 +1,6 @@
 /** Tests invitations issued by an earlier release, and a member that joined with one. */
 import assert from "node:assert/strict";
-import { waitForPromotion, joinError, memberFromCommand } from "../e2e/invited.ts";
+import { waitForPromotion, joinError, memberFromCommand } from "../e2e/invitation-helpers.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 

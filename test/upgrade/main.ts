@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { launcher } from "../harness/server-kind.ts";
 import { checkDataDirUpgrade } from "./data-directory.ts";
 import { checkInvitationUpgrade } from "./invitations.ts";
-import { injectFormatChange } from "./planted-format.ts";
+import { injectFormatChange } from "./inject-format-change.ts";
 import { releasedBuild } from "./released-build.ts";
 import { hasExtensions, LAST_RELEASE, type Release, RELEASES } from "./releases.ts";
 import { compareRestored } from "./restored-cluster.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { netnsUnavailable, runInNetns } from "../harness/own-network.ts";
+import { netnsUnavailable, runInNetns } from "../harness/netns.ts";
 import { openPython } from "../harness/python.ts";
 import { bareEnvironment } from "../harness/run-command.ts";
 

@@ -1,5 +1,5 @@
 import { pathOf } from "../methods.ts";
-import type { CallStep, Request } from "../programme.ts";
+import type { CallStep, Request } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
 import {

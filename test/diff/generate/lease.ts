@@ -1,5 +1,5 @@
 import { pathOf } from "../methods.ts";
-import type { CallStep, Step } from "../programme.ts";
+import type { CallStep, Step } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Value } from "../value.ts";
 import { call, leaseId } from "./kv.ts";

@@ -1,6 +1,6 @@
 /** Requests that no client library would send: corrupt bytes, unknown fields and oversized messages. */
 import { methodAt, pathOf } from "../methods.ts";
-import type { CallStep } from "../programme.ts";
+import type { CallStep } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Bindings, Fields } from "../value.ts";
 import { encodeTree } from "../wire-tree.ts";

@@ -1,6 +1,6 @@
 /** Calls that violate the gRPC-over-HTTP/2 protocol rather than the etcd API. */
 import { pathOf } from "../methods.ts";
-import type { CallStep, Sequence, Request } from "../programme.ts";
+import type { CallStep, Sequence, Request } from "../sequence.ts";
 import { frame } from "../raw-grpc.ts";
 
 const RANGE = pathOf("Range");

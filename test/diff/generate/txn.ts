@@ -1,4 +1,4 @@
-import type { CallStep } from "../programme.ts";
+import type { CallStep } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
 import { call, deleteRequest, leaseId, putRequest, rangeRequest } from "./kv.ts";

@@ -1,5 +1,5 @@
 import { pathOf } from "../methods.ts";
-import type { SendStep, Step } from "../programme.ts";
+import type { SendStep, Step } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
 import { extreme, keyRange, optionalFields, yes } from "./parts.ts";

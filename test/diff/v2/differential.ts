@@ -3,8 +3,8 @@ import type { Cluster } from "../../harness/cluster.ts";
 import type { ServerKind } from "../../harness/server-kind.ts";
 import { startV2Cluster } from "../../harness/v2-cluster.ts";
 import { removeSteps } from "../shrink.ts";
-import { generateSequence, type Sequence, formatStep } from "./programme.ts";
-import { type Difference, runSequence } from "./run.ts";
+import { generateSequence, type Sequence, formatStep } from "./sequence.ts";
+import { type Difference, runSequence } from "./run-sequence.ts";
 
 const SHRINK_RUNS_MAX = 200;
 const DISPLAY_CHARS_MAX = 2_000;

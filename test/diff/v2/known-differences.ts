@@ -4,7 +4,7 @@
  */
 import type { Mismatch } from "../compare.ts";
 import type { Tree } from "../wire-tree.ts";
-import type { Step } from "./programme.ts";
+import type { Step } from "./sequence.ts";
 
 /** A mismatch with its context. Left is etcd, right is Kvorum. */
 export interface MismatchContext extends Mismatch {

@@ -1,7 +1,7 @@
 /** One of the two compared servers, with placeholders for its indexes. */
 import { Agent, type ClientRequest, type IncomingMessage, request } from "node:http";
 import type { Tree } from "../wire-tree.ts";
-import type { Call, IndexReference, Parameters } from "./programme.ts";
+import type { Call, IndexReference, Parameters } from "./sequence.ts";
 
 const TIMEOUT_MS = 15_000;
 const CLOCK_SLACK_MS = 3_000;

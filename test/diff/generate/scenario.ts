@@ -1,7 +1,7 @@
 /** Scenarios: groups of related steps that random generation would rarely produce. */
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
-import type { CallStep, SendStep, Step } from "../programme.ts";
+import type { CallStep, SendStep, Step } from "../sequence.ts";
 import { call } from "./kv.ts";
 import { disarm } from "./cluster.ts";
 

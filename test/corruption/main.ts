@@ -5,8 +5,8 @@
  * Usage: `pnpm test:damage [--keys 600] [--flips 300] [--seed 1] [--at-once 2] [--flips-only]`
  */
 import { parseArgs } from "node:util";
-import { runCorruptionRounds } from "./damage-rounds.ts";
-import { truncations, bitFlips, removals } from "./damages.ts";
+import { runCorruptionRounds } from "./corruption-rounds.ts";
+import { truncations, bitFlips, removals } from "./corruptions.ts";
 import { MANY_KEYS, prepareStore } from "./prepared-store.ts";
 
 const { values } = parseArgs({

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
-import { runCorruptionRounds } from "./damage-rounds.ts";
-import { truncations, bitFlips, removals } from "./damages.ts";
+import { runCorruptionRounds } from "./corruption-rounds.ts";
+import { truncations, bitFlips, removals } from "./corruptions.ts";
 import { prepareStore } from "./prepared-store.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd has other files";

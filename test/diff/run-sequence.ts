@@ -18,7 +18,7 @@ import {
   type SendStep,
   type Step,
   type StreamStep,
-} from "./programme.ts";
+} from "./sequence.ts";
 import { type CallResult, type Shared, Side } from "./side.ts";
 import { isReference, resolve, type Value } from "./value.ts";
 import type { Tree } from "./wire-tree.ts";

@@ -15,7 +15,7 @@ import { waitFor } from "../harness/wait-for.ts";
 
 const ON_STALLING_DISK = [
   process.execPath,
-  join(import.meta.dirname, "../harness/member-on-hanging-disk.js"),
+  join(import.meta.dirname, "../harness/member-on-stalled-disk.js"),
 ];
 /** Short enough to expire during the fault unless it is renewed. */
 const TTL_SECONDS = 4;

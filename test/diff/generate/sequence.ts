@@ -1,12 +1,12 @@
 import { pathOf } from "../methods.ts";
-import { callCount, type Sequence, type Step } from "../programme.ts";
+import { callCount, type Sequence, type Step } from "../sequence.ts";
 import { Random } from "../random.ts";
 import { clusterStep, disarm } from "./cluster.ts";
 import { call, kvStep } from "./kv.ts";
 import { leaseStep } from "./lease.ts";
 import { malformedStep } from "./malformed.ts";
 import { FIXED_LEASES } from "./parts.ts";
-import { scenario } from "./scene.ts";
+import { scenario } from "./scenario.ts";
 import { txnStep } from "./txn.ts";
 import { watchStep } from "./watch.ts";
 

@@ -10,7 +10,7 @@ import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Etcd3 } from "etcd3";
 import { dataDirOf, type Member } from "../harness/member.ts";
-import type { Corruption } from "./damages.ts";
+import type { Corruption } from "./corruptions.ts";
 import { type Content, contentOf, type PreparedStore, storedKey } from "./prepared-store.ts";
 
 /** A member that neither serves nor exits within this time is considered hung. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
-import { corruptValue } from "../harness/damage.ts";
+import { corruptValue } from "../harness/corrupt-value.ts";
 import type { Member } from "../harness/member.ts";
 import type { RunResult } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";

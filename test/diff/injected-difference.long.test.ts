@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { runSeed } from "./differential.ts";
 import { pathOf } from "./methods.ts";
-import { type CallStep, formatStep } from "./programme.ts";
+import { type CallStep, formatStep } from "./sequence.ts";
 import type { CallResult } from "./side.ts";
 
 const BOTH = { left: "kvorum", right: "kvorum" } as const;

@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { type Mismatch, mismatches } from "../compare.ts";
 import type { Tree } from "../wire-tree.ts";
 import { findKnownDifference } from "./known-differences.ts";
-import type { Call, Sequence, Step } from "./programme.ts";
+import type { Call, Sequence, Step } from "./sequence.ts";
 import { Side, type Wait } from "./side.ts";
 
 /** How long both servers may take to send the same events. */
