@@ -119,7 +119,7 @@ test("each package imports only what its table in ARCHITECTURE.md allows", () =>
 });
 
 /** The packages whose files form no import cycle. Type imports and dynamic imports count. */
-const ACYCLIC = ["ctl"];
+const ACYCLIC = ["client", "ctl"];
 
 test("files form no import cycle", () => {
   const cycles: string[] = [];

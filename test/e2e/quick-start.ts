@@ -51,7 +51,7 @@ function quickStart(readme: string): string[] {
   return [...runnable.filter((line) => !isTest(line)), ...tests];
 }
 
-const dir = makeTempDir("newcomer");
+const dir = makeTempDir("quick-start");
 const clone = join(dir, "kvorum");
 const home = join(dir, "home");
 mkdirSync(clone);

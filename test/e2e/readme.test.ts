@@ -29,7 +29,7 @@ async function run(script: string, cwd: string): Promise<string> {
 }
 
 test("a dev member serves the quick start commands", { skip }, async () => {
-  const [, start = ""] = /^(kvorum dev) /m.exec(blockAfter("## Quick start")) ?? [];
+  const [, start = ""] = /^(kvorum dev) /m.exec(blockAfter("## Install")) ?? [];
   // The UI needs a terminal, and etcdctl is not part of this package.
   const commands = blockAfter("In another terminal")
     .split("\n")
