@@ -277,6 +277,16 @@ test("no file is an orphan", () => {
   assert.deepEqual(orphans, []);
 });
 
+/** Returns the anchors that GitHub generates for a page's headings. */
+function anchorsOf(page: string): string[] {
+  return [...readFileSync(page, "utf8").matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, "")
+      .replaceAll(" ", "-"),
+  );
+}
+
 test("documents have one title and no dead link", () => {
   const wrong: string[] = [];
   for (const file of filesBelow(root, /\.md$/)) {
@@ -284,9 +294,10 @@ test("documents have one title and no dead link", () => {
     const titles = text.match(/^# /gm)?.length ?? 0;
     if (titles !== 1) wrong.push(`${named(file)}: ${titles} titles (#), expected one`);
     for (const [, link = ""] of text.matchAll(/\]\(([^)\s]+)\)/g)) {
-      const path = link.replace(/#.*$/, "");
-      if (path === "" || /^[a-z]+:/.test(path)) continue;
-      if (!existsSync(resolve(dirname(file), path))) {
+      const [path = "", anchor] = link.split("#");
+      if (/^[a-z]+:/.test(path)) continue;
+      const target = path === "" ? file : resolve(dirname(file), path);
+      if (!existsSync(target) || (anchor !== undefined && !anchorsOf(target).includes(anchor))) {
         wrong.push(`${named(file)}: dead link ${link}`);
       }
     }
