@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { fromBytes, toBytes } from "./byte-string.ts";
 
-test("any bytes survive the conversion to a string and back", () => {
+test("arbitrary bytes round-trip through a string", () => {
   fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       assert.deepEqual(new Uint8Array(toBytes(fromBytes(bytes))), bytes);
@@ -15,7 +15,7 @@ test("valid UTF-8 becomes plain text", () => {
   assert.equal(fromBytes(Buffer.from("schlüssel 世界 😀")), "schlüssel 世界 😀");
 });
 
-test("an overlong or cut sequence is kept byte by byte", () => {
+test("an overlong or truncated sequence is preserved byte by byte", () => {
   assert.equal(fromBytes(Uint8Array.of(0xc0, 0x80, 0x41)), "\udcc0\udc80A");
   assert.equal(fromBytes(Uint8Array.of(0xf0, 0x9f, 0x98)), "\udcf0\udc9f\udc98");
 });

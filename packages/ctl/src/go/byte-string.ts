@@ -1,7 +1,7 @@
 /**
- * Keys and values are bytes, arguments and lines are JavaScript strings. A byte that is part of no
- * valid UTF-8 sequence travels in a string as a lone surrogate, U+DC80 to U+DCFF (as Python's
- * "surrogateescape" does), so that nothing is lost on the way.
+ * Converts losslessly between bytes (keys and values) and JavaScript strings (arguments and lines). A byte
+ * that is not part of a valid UTF-8 sequence is represented as a lone surrogate, U+DC80 to U+DCFF, like
+ * Python's "surrogateescape".
  */
 import { isUtf8 } from "node:buffer";
 

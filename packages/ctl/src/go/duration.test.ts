@@ -31,7 +31,7 @@ const read: readonly (readonly [string, number])[] = [
 ];
 
 for (const [text, nanoseconds] of read) {
-  test(`${text} is read`, () => assert.deepEqual(parseDuration(text), { nanoseconds }));
+  test(`parses ${text}`, () => assert.deepEqual(parseDuration(text), { nanoseconds }));
 }
 
 function errorOf(text: string): string | undefined {
@@ -49,5 +49,5 @@ const errors: readonly (readonly [string, string])[] = [
 ];
 
 for (const [text, error] of errors) {
-  test(`"${text}" is refused as Go refuses it`, () => assert.equal(errorOf(text), error));
+  test(`rejects "${text}" with Go's error`, () => assert.equal(errorOf(text), error));
 }

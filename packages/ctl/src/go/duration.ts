@@ -1,4 +1,4 @@
-/** Go's durations. Here they are numbers of nanoseconds (exact up to 104 days). */
+/** Go durations, represented as numbers of nanoseconds (exact up to 104 days). */
 import type { DurationError } from "@kvorum/proto";
 import { quote } from "./quote.ts";
 

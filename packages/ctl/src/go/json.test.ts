@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Event, KeyValue, Member, RangeResponse, ResponseHeader } from "@kvorum/proto";
 import { jsonMessage, jsonString } from "./json.ts";
 
-test("zero values are left out, 64-bit integers are plain numbers, bytes are base64", () => {
+test("zero values are omitted, 64-bit integers are plain numbers, and bytes are base64", () => {
   const header = ResponseHeader.create({ clusterId: 14841639068965178418n, raftTerm: 2 });
   const kvs = [KeyValue.create({ key: Buffer.from("foo"), modRevision: 2, lease: 7n })];
   const response = RangeResponse.create({ header, kvs, count: 1 });
@@ -14,7 +14,7 @@ test("zero values are left out, 64-bit integers are plain numbers, bytes are bas
   );
 });
 
-test("an empty message is an empty object, also as a field", () => {
+test("an empty message encodes as an empty object, including as a field", () => {
   assert.equal(jsonMessage(KeyValue, KeyValue.create()), "{}");
   assert.equal(
     jsonMessage(Event, Event.create({ type: 1, kv: KeyValue.create() })),
@@ -22,7 +22,7 @@ test("an empty message is an empty object, also as a field", () => {
   );
 });
 
-test("names that are not in snake case stay as they are", () => {
+test("field names that are not snake case are preserved", () => {
   const member = Member.create({ ID: 1n, peerURLs: ["http://a?b&c"], isLearner: true });
   assert.equal(
     jsonMessage(Member, member),
@@ -30,6 +30,6 @@ test("names that are not in snake case stay as they are", () => {
   );
 });
 
-test("strings are escaped as Go's encoder escapes them", () => {
+test("strings are escaped like Go's encoder", () => {
   assert.equal(jsonString('<a> "b"\n\u2028\ud800'), '"\\u003ca\\u003e \\"b\\"\\n\\u2028\ufffd"');
 });

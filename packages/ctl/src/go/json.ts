@@ -1,7 +1,6 @@
 /**
- * JSON as Go's encoding/json writes protobuf messages: fields in their order under their protobuf
- * names, zero values left out, bytes in base64, 64-bit integers as plain numbers, and `<`, `>` and
- * `&` escaped.
+ * Encodes protobuf messages like Go's encoding/json: fields in declaration order under their protobuf names,
+ * zero values omitted, bytes in base64, 64-bit integers as plain numbers, and `<`, `>` and `&` escaped.
  */
 import type { FieldInfo, MessageType } from "@kvorum/proto";
 
@@ -24,7 +23,7 @@ export function jsonBytes(bytes: Uint8Array): string {
   return `"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64")}"`;
 }
 
-/** An object of members whose values are JSON already; undefined values are left out. */
+/** Builds an object from values that are already JSON-encoded. Undefined values are omitted. */
 export function jsonObject(members: Readonly<Record<string, string | undefined>>): string {
   const present = Object.entries(members).filter(([, value]) => value !== undefined);
   return `{${present.map(([name, value]) => `${jsonString(name)}:${value}`).join(",")}}`;
@@ -59,7 +58,7 @@ function jsonScalar(info: FieldInfo, value: unknown): string {
   return typeof value === "string" ? jsonString(value) : String(value);
 }
 
-/** One message. `value` must be a message of this type. */
+/** Encodes a message. `value` must be of the given type. */
 export function jsonMessage<T>(type: MessageType<T>, value: T): string {
   const record = value as Readonly<Record<string, unknown>>;
   const parts: string[] = [];

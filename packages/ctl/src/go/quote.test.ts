@@ -20,17 +20,17 @@ for (const [text, quoted] of cases) {
   test(`quote prints ${quoted} as Go does`, () => assert.equal(quote(text), quoted));
 }
 
-test("bytes that are not UTF-8 are printed one by one", () => {
+test("invalid UTF-8 is escaped byte by byte", () => {
   assert.equal(quote(Uint8Array.of(0x61, 0xff, 0xe4, 0xb8, 0x62)), String.raw`"a\xff\xe4\xb8b"`);
 });
 
-test("a rune stands in single quotes", () => {
+test("a rune is enclosed in single quotes", () => {
   assert.equal(quoteRune("x"), "'x'");
   assert.equal(quoteRune("\n"), String.raw`'\n'`);
   assert.equal(quoteRune('"'), `'"'`);
 });
 
-test("any quoted bytes can be read back", () => {
+test("arbitrary bytes round-trip through quoting", () => {
   fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       const text = fromBytes(bytes);

@@ -1,4 +1,4 @@
-/** Quoted strings as Go's `%q` prints and scans them. */
+/** Quotes and unquotes strings like Go's `%q`. */
 import { fromBytes, toBytes, utf8SequenceLength } from "./byte-string.ts";
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
@@ -26,7 +26,7 @@ function quoteCharacter(character: string): string {
   return point < 0x10000 ? `\\u${hex(point, 4)}` : `\\U${hex(point, 8)}`;
 }
 
-/** Made at first use, because most commands quote nothing, and it takes a millisecond of their start. */
+/** Built lazily: it adds a millisecond to startup, and most commands quote nothing. */
 let asciiTable: readonly string[] | undefined;
 
 function quotedAscii(): readonly string[] {
@@ -36,7 +36,7 @@ function quotedAscii(): readonly string[] {
   return asciiTable;
 }
 
-/** Text without any character that needs an escape. */
+/** Matches text that needs no escaping. */
 const PLAIN = /^[ !#-[\]-~]*$/;
 
 /** Quotes bytes or text like Go's `%q`. */
@@ -99,15 +99,15 @@ function unescape(rest: string): { bytes: Buffer; length: number } | undefined {
   return { bytes: Buffer.from(String.fromCodePoint(point), "utf8"), length };
 }
 
-/** A quoted string and where the text after it begins. */
+/** An unquoted string and the offset just past its closing quote. */
 export interface Unquoted {
   readonly value: string;
   readonly end: number;
 }
 
 /**
- * Reads the Go string literal at the start of `text`: in double quotes with escapes, or in back
- * quotes. undefined when there is none or it is not well-formed.
+ * Parses the Go string literal, interpreted or raw, at the start of `text`. Returns undefined if there is
+ * none or it is malformed.
  */
 export function unquotePrefix(text: string): Unquoted | undefined {
   if (text.startsWith("`")) {

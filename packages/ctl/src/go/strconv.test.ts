@@ -24,7 +24,7 @@ test("hexadecimal ids", () => {
   });
 });
 
-test("base zero reads the base from the text", () => {
+test("base 0 infers the base from the prefix", () => {
   const read: readonly (readonly [string, bigint])[] = [
     ["0x1F", 31n],
     ["0b101", 5n],
@@ -47,7 +47,7 @@ test("booleans", () => {
   assert.deepEqual(parseBool("yes"), { error: syntax("ParseBool", "yes") });
 });
 
-test("numbers beyond the safe integers stop at their bound", () => {
+test("numbers beyond the safe integer range are clamped", () => {
   assert.equal(toSafeNumber(2n ** 63n - 1n), Number.MAX_SAFE_INTEGER);
   assert.equal(toSafeNumber(-(2n ** 63n)), -Number.MAX_SAFE_INTEGER);
   assert.equal(toSafeNumber(7n), 7);

@@ -1,4 +1,4 @@
-/** Changes of keys as people and programs read them. */
+/** Formats key changes as text and as JSON. */
 import type { Style } from "../host/style.ts";
 import { shown, textField } from "../printers/key-text.ts";
 import type { Change } from "./history.ts";
@@ -14,7 +14,7 @@ export function kindOf({ before, after, origin }: Change): Kind {
   return before === undefined && after.version === 1 ? "created" : "changed";
 }
 
-/** `alice, 10.0.0.3`; empty if nothing is known. */
+/** Formats the author as `alice, 10.0.0.3`. Empty if unknown. */
 export function authorOf({ origin }: Change): string {
   return [origin?.user, origin?.address]
     .filter((part) => part !== undefined && part !== "")
@@ -32,7 +32,7 @@ function values({ before, after }: Change): string {
   return old === undefined || now === undefined ? (now ?? old ?? "") : `${old} → ${now}`;
 }
 
-/** One line about a change. */
+/** Formats a change as one line. */
 export function changeLine(change: Change, width: number, style: Style): string {
   const kind = kindOf(change);
   const colour = { created: style.good, changed: String, deleted: style.bad, expired: style.bad };
@@ -47,7 +47,7 @@ export function changeLine(change: Change, width: number, style: Style): string 
   return parts.join("  ").trimEnd();
 }
 
-/** A change with its patch, as `git log` shows one. */
+/** Formats a change with its patch, like `git log`. */
 export function changePatch(change: Change, compare: ValueDiff, style: Style): readonly string[] {
   const author = authorOf(change);
   const about = author === "" ? kindOf(change) : `${kindOf(change)}  (${author})`;
@@ -56,7 +56,7 @@ export function changePatch(change: Change, compare: ValueDiff, style: Style): r
   return [`revision ${whenText(change, 0)}  ${about}`, ...patch, ""];
 }
 
-/** A change as programs read it, one on each line. */
+/** Returns the JSON form of a change, which is printed one per line. */
 export function changeJson(change: Change): unknown {
   const { revision, key, before, after, origin } = change;
   const { time = 0, user = "", address = "" } = origin ?? {};

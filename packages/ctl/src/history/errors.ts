@@ -1,10 +1,10 @@
-/** The error for a time or a revision from before history begins. */
+/** Errors for a time or revision that predates the available history. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Moment } from "./history.ts";
 import { zonedTimeText } from "../printers/wall-time.ts";
 
-/** `revision 120 of 2026-12-21 14:00:03 +01:00`. */
+/** Formats a revision with its time, e.g. `revision 120 of 2026-12-21 14:00:03 +01:00`. */
 export function momentText({ revision, time }: Moment): string {
   return time === undefined
     ? `revision ${revision}`
@@ -14,17 +14,23 @@ export function momentText({ revision, time }: Moment): string {
 export class ForgottenError extends CtlError {
   override readonly name = "ForgottenError";
 
-  /** `wanted` names the time or the revision. */
+  /** `requested` describes the requested time or revision. */
   constructor(wanted: string, beginning: Moment) {
-    super(ExitCode.error, `${wanted} is too old: history begins with ${momentText(beginning)}`);
+    super(ExitCode.error, `${wanted} is too old: history starts at ${momentText(beginning)}`);
   }
 }
 
-/** The cluster was restored from a backup after that time, or upgraded from release 0.1.0. */
+/**
+ * No revision timestamps exist for that time: the cluster was later restored from a backup or upgraded from
+ * 0.1.0.
+ */
 export class UntimedError extends CtlError {
   override readonly name = "UntimedError";
 
   constructor(time: string) {
-    super(ExitCode.error, `nobody recorded the times of changes at ${time}: give a revision`);
+    super(
+      ExitCode.error,
+      `no revision timestamps were recorded at ${time}: specify a revision instead`,
+    );
   }
 }

@@ -1,4 +1,4 @@
-/** The past that etcd's own protocol shows: everything since the last compaction, by revision. */
+/** History that is available through the etcd API: all changes since the last compaction, by revision only. */
 import { EtcdError, EtcdErrors, Event } from "@kvorum/proto";
 import { WatchCompactedError } from "@kvorum/client";
 import { CtlError } from "../ctl-error.ts";
@@ -12,8 +12,8 @@ import { type Change, changeOf, type ChangeQuery, type Moment, type Past } from 
 import type { When } from "./time-spec.ts";
 
 const NO_TIMES =
-  "this cluster does not know when its revisions were made: give a revision instead of a time; " +
-  "Kvorum finds the revision of any time";
+  "this cluster does not record revision timestamps: specify a revision instead of a time; " +
+  "lookup by time requires Kvorum";
 
 export class EtcdPast implements Past {
   readonly isKept = false;
@@ -32,7 +32,7 @@ export class EtcdPast implements Past {
 
   async beginning(range: KeyRange): Promise<Moment> {
     try {
-      // The first event, or the end without one, proves that there was no compaction.
+      // Receiving the first event, or reaching the end without one, proves that there was no compaction.
       if (this.#compacted === undefined) await this.#eventsFrom(range, 1, 1).next();
       this.#compacted ??= 0;
     } catch (error) {
@@ -45,7 +45,7 @@ export class EtcdPast implements Past {
     const { limit = Infinity } = query;
     const newest = await this.#newestRevision(range);
     const to = Math.min(query.to ?? newest, newest);
-    // A watch gives the oldest first, and there may be millions.
+    // A watch delivers events oldest first, and there may be millions, so spool them and read them backward.
     const spool = new Spool();
     try {
       await this.#collect(spool, range, { from: query.from, to });
@@ -77,7 +77,7 @@ export class EtcdPast implements Past {
       await addEvents(from ?? 1);
       if (from === undefined) this.#compacted = 0;
     } catch (error) {
-      // A compaction that overtakes the watch would leave a hole.
+      // Resuming after a compaction that overtook the watch would leave a gap.
       if (!(error instanceof WatchCompactedError) || hasAny) throw error;
       const [wanted, revision] = [from ?? to, error.compactRevision];
       if (wanted < revision) throw new ForgottenError(`revision ${wanted}`, { revision });

@@ -1,4 +1,7 @@
-/** The events of a range between two revisions. A watch has no end, so the server is asked how far it has got. */
+/**
+ * Streams the events of a key range between two revisions. A watch never ends, so progress requests detect
+ * completion.
+ */
 import type { Event } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Store } from "../keyspace/pages.ts";

@@ -1,17 +1,20 @@
-/** Members differ in how far back their history reaches: one that has joined by snapshot may still be fetching it. */
+/**
+ * Selects the member with the longest history. A member that joined from a snapshot may still be backfilling
+ * its own.
+ */
 import type { Reach } from "@kvorum/proto";
 import type { Store } from "../keyspace/pages.ts";
 
 export interface HistorySource {
   readonly reach: Pick<Reach, "revision" | "time">;
-  /** Undefined if any member will do. */
+  /** Undefined if any member can be used. */
   readonly endpoint: string | undefined;
 }
 
-/** A member that is down must not delay every command by the whole timeout. */
+/** Keeps a member that is down from delaying every command by the full timeout. */
 const WAIT_MS = 2000;
 
-/** Asks for a key, because the user may read no other. */
+/** Probes with `key`, because the user may not have permission to read any other key. */
 export async function longestHistory(
   { client, call }: Store,
   key: Uint8Array,

@@ -1,6 +1,6 @@
 /**
- * The past of a cluster's keys, as far as its servers know it. Kvorum's members remember every change with its time
- * and its author. etcd's remember changes until a compaction, and neither times nor authors.
+ * Access to a cluster's key history. Kvorum members retain every change with its timestamp and author. etcd
+ * members retain changes only until compaction, without timestamps or authors.
  */
 import {
   EMPTY_BYTES,
@@ -13,7 +13,7 @@ import type { KeyRange } from "../input/key-range.ts";
 import type { Page, PageOptions } from "../keyspace/pages.ts";
 import type { When } from "./time-spec.ts";
 
-/** A revision, and when it was made. */
+/** A revision and its timestamp. */
 export interface Moment {
   readonly revision: number;
   /** Milliseconds since the Unix epoch; undefined if the server does not know it. */
@@ -40,38 +40,38 @@ export function changeOf({ type, kv, prevKv }: Event): Change {
 }
 
 export interface PastPage extends Page {
-  /** Where a key that the pages lack may have existed. */
+  /** Ranges in which keys may have existed that are missing from the pages. */
   readonly unknown?: readonly KeyRange[];
 }
 
 export interface ChangeQuery {
-  /** The first and the last revision, both included. Default: all that is known. */
+  /** The first and last revision, inclusive. Default: all available history. */
   readonly from?: number | undefined;
   readonly to?: number | undefined;
-  /** The number of changes; the newest ones are kept. Default: all. */
+  /** The maximum number of changes, counted from the newest. Default: no limit. */
   readonly limit?: number | undefined;
 }
 
 export interface Past {
-  /** True if history outlives compactions, and changes have times and authors. */
+  /** True if history survives compaction and changes have timestamps and authors. */
   readonly isKept: boolean;
   /**
-   * The revision that was the newest one then: before the first write, that of the empty store. Refuses times and
-   * revisions that history does not reach.
+   * Resolves to the revision that was current at `when`; before the first write, that is the empty store's
+   * revision. Rejects times and revisions outside the available history.
    */
   moment(when: When): Promise<Moment>;
   /**
-   * The oldest revision at which the range can be read. All later changes are known. Revision 0: all changes
-   * ever.
+   * Returns the oldest revision at which the range can be read. All later changes are available. Revision 0
+   * means that the history is complete.
    */
   beginning(range: KeyRange): Promise<Moment>;
-  /** Changes, the newest first. */
+  /** Yields changes, newest first. */
   changes(range: KeyRange, query?: ChangeQuery): AsyncGenerator<Change, void, void>;
-  /** The keys of a range in order, as they were at a revision. */
+  /** Yields the keys of a range in order, as of a revision. */
   pages(
     range: KeyRange,
     options: PageOptions & { readonly revision: number },
   ): AsyncGenerator<PastPage, void, void>;
-  /** False if versions of that revision were purged or damaged. */
+  /** False if versions at that revision were purged or are corrupt. */
   isComplete(range: KeyRange, revision: number): Promise<boolean>;
 }

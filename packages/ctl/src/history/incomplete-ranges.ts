@@ -1,4 +1,4 @@
-/** Where the state at a revision is not fully known, because versions were purged or damaged. */
+/** Tracks key ranges whose state at a revision is unknown because versions were purged or are corrupt. */
 import type { KeyValue } from "@kvorum/proto";
 import { type KeyRange, prefixEnd } from "../input/key-range.ts";
 import { shown } from "../printers/key-text.ts";
@@ -18,7 +18,7 @@ function nameOf(range: KeyRange): string {
   if (isOpenEnded(range)) return "some keys";
   const isPrefix = Buffer.compare(prefixEnd(key), rangeEnd) === 0;
   return isPrefix
-    ? `keys that begin with ${shown(key)}`
+    ? `keys with prefix ${shown(key)}`
     : `keys from ${shown(key)} to ${shown(rangeEnd)}`;
 }
 
@@ -30,7 +30,10 @@ export class UnknownKeys {
     this.#revision = revision;
   }
 
-  /** Passes the pages on. The other methods count from the first page on. */
+  /**
+   * Passes the pages through and records their unknown ranges. The other methods are valid after the first
+   * page.
+   */
   async *noting(pages: AsyncIterable<PastPage>): AsyncGenerator<PastPage, void, void> {
     for await (const page of pages) {
       this.#ranges = page.unknown ?? this.#ranges;
@@ -38,7 +41,7 @@ export class UnknownKeys {
     }
   }
 
-  /** For a key that exists later, and that the pages lack. */
+  /** Reports whether a key that exists later, but is missing from the pages, may have existed at the revision. */
   mayHaveExisted({ key, createRevision }: KeyValue): boolean {
     if (createRevision <= this.#revision) return true;
     // A key can only be created while it does not exist.
@@ -49,11 +52,11 @@ export class UnknownKeys {
     return this.#ranges.some((range) => contains(range, key));
   }
 
-  /** One sentence without its end; undefined if everything is known. */
+  /** A description without final punctuation, or undefined if the state is fully known. */
   get text(): string | undefined {
     const [first, ...others] = this.#ranges;
     if (first === undefined) return undefined;
     const more = others.length === 0 ? "" : ` (and ${others.length} more)`;
-    return `the state of ${nameOf(first)}${more} at revision ${this.#revision} is unknown, because history was purged or damaged`;
+    return `the state of ${nameOf(first)}${more} at revision ${this.#revision} is unknown, because history was purged or is corrupt`;
   }
 }

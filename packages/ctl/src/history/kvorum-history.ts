@@ -1,4 +1,4 @@
-/** The past that Kvorum's members keep, also after compactions, with times and authors. */
+/** History that Kvorum members retain across compactions, with timestamps and authors. */
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -82,7 +82,7 @@ export class KvorumPast implements Past {
       { ...range, revision, keysOnly },
       this.#member,
     );
-    // The caller of a page learns from `more` whether to wait for another one.
+    // Hold back one page, so that `more` tells the caller whether another follows.
     let last: PastPage = { revision, kvs: [], more: false };
     for await (const { kvs, unknown } of parts) {
       if (unknown.length > 0) last = { ...last, unknown };

@@ -1,4 +1,4 @@
-/** Finds the point to which an undo returns. */
+/** Finds the revision that an undo restores. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { fromBytes } from "../go/byte-string.ts";
@@ -10,11 +10,11 @@ import type { Past } from "./history.ts";
 
 export interface Target {
   readonly revision: number;
-  /** The revision of the key that is to be undone: 0 if it was deleted. */
+  /** The mod revision of the change to undo, or 0 if the key was deleted. */
   readonly modRevision: number;
 }
 
-/** The revision before the last change of a key. */
+/** Returns the revision just before the last change of a key. */
 export async function beforeLastChange(store: Store, past: Past, range: KeyRange): Promise<Target> {
   const { key } = range;
   const { kvs } = await store.call((limits) =>
@@ -30,6 +30,6 @@ export async function beforeLastChange(store: Store, past: Past, range: KeyRange
   await refuseFolder(store, fromBytes(key), past);
   throw new CtlError(
     ExitCode.error,
-    `there is no key ${shown(key)}, and no deletion of it is known`,
+    `key ${shown(key)} not found, and no deletion of it is recorded`,
   );
 }

@@ -5,7 +5,7 @@ import type { Store } from "../keyspace/pages.ts";
 import { longestHistory } from "./history-source.ts";
 import type { Past } from "./history.ts";
 
-/** Finds out what kind of history the cluster has, by asking for a key of the range. */
+/** Detects the cluster's history support by probing with a key of the range. */
 export async function openPast(store: Store, { key }: Pick<KeyRange, "key">): Promise<Past> {
   try {
     const source = await longestHistory(store, key);

@@ -1,4 +1,4 @@
-/** Tells a folder that was given without `--prefix` from a key that has no history. */
+/** Distinguishes a prefix that was given without `--prefix` from a key that has no history. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { EtcdError } from "@kvorum/proto";
@@ -20,7 +20,7 @@ async function hasKeys(
   return false;
 }
 
-/** For a command that has found nothing under `name`. Throws if that is a folder rather than a key. */
+/** Called when a command found nothing for `name`. Throws if `name` is a prefix rather than a key. */
 export async function refuseFolder(store: Store, name: string, past?: Past): Promise<void> {
   if (await hasKeys(store, name, past, false)) return;
   const isFolder =
@@ -31,6 +31,6 @@ export async function refuseFolder(store: Store, name: string, past?: Past): Pro
       throw error;
     }));
   if (!isFolder) return;
-  const text = `there is no key ${shown(toBytes(name))}; for the keys that begin with it, add --prefix`;
+  const text = `key ${shown(toBytes(name))} not found; to match keys with this prefix, add --prefix`;
   throw new CtlError(ExitCode.error, text);
 }

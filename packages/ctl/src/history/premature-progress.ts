@@ -1,7 +1,7 @@
 /**
- * etcd 3.4 before 3.4.25, and 3.5 before 3.5.8, claim too early that a watch has sent everything, and whoever believes it
- * misses events. So they are not asked. They serve all watches that are behind in common rounds, and a second watch,
- * which is behind, too, tells when a round is over.
+ * Works around etcd 3.4 before 3.4.25 and 3.5 before 3.5.8, which send progress notifications before a watch
+ * has caught up. Trusting them would lose events, so progress is never requested from these versions. They
+ * serve all unsynced watchers in shared rounds, so a second unsynced watch detects the end of a round.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { WatchCompactedError, type Watcher } from "@kvorum/client";
@@ -10,9 +10,9 @@ import { fromKey, type KeyRange } from "../input/key-range.ts";
 import type { Store } from "../keyspace/pages.ts";
 
 const ROUND_MS = 100;
-/** A response may be on its way for some rounds. */
+/** A response may be in flight for several rounds. */
 const QUIET_ROUNDS = 5;
-/** The first releases, by their minor version, that do not claim it too early. */
+/** The first patch release with the fix, by minor version. */
 const HONEST_PATCH: Readonly<Record<string, number>> = { "3.4": 25, "3.5": 8 };
 
 export async function claimsTooEarly({ client, call }: Store): Promise<boolean> {
@@ -24,14 +24,14 @@ export async function claimsTooEarly({ client, call }: Store): Promise<boolean> 
 export interface QuietWatch {
   readonly store: Store;
   readonly range: KeyRange;
-  /** The last revision that is wanted. */
+  /** The last requested revision. */
   readonly to: number;
   readonly watcher: Watcher;
-  /** The revision of the last event, which the reader of the watch updates. */
+  /** The revision of the last event, updated by the consumer of the watch. */
   readonly progress: { readonly revision: number; readonly isOver: boolean };
 }
 
-/** A key that exists, in the range or else anywhere. Its last change is in the past. */
+/** Returns an existing key, preferably from the range. A watch from its mod revision starts unsynced. */
 async function anyKey({ client, call }: Store, range: KeyRange): Promise<KeyValue | undefined> {
   for (const keys of [range, fromKey("")]) {
     try {
@@ -39,13 +39,13 @@ async function anyKey({ client, call }: Store, range: KeyRange): Promise<KeyValu
       const { kvs } = await call((limits) => client.kv.range(request, limits));
       if (kvs[0] !== undefined) return kvs[0];
     } catch {
-      // The user may read the range alone.
+      // The user may only have permission to read the range.
     }
   }
   return undefined;
 }
 
-/** Resolves when the server has served the watches that are behind. */
+/** Resolves when the server has served its unsynced watchers. */
 async function roundIsOver(store: Store, range: KeyRange): Promise<void> {
   const found = await anyKey(store, range);
   if (found === undefined) return pause(ROUND_MS);
@@ -67,7 +67,7 @@ async function hasMore({ store, range, to, progress }: QuietWatch): Promise<bool
   return kvs.length > 0;
 }
 
-/** Ends a watch when no event has come for some rounds, and none can be missing. */
+/** Cancels a watch once no event has arrived for several rounds and none can be missing. */
 export async function endWhenQuiet(watch: QuietWatch): Promise<void> {
   const { store, range, to, watcher, progress } = watch;
   try {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { jsonLines } from "./pretty-json.ts";
 
-test("each member gets a line, and numbers and strings stay as they are written", () => {
+test("puts each property on its own line and preserves number and string literals", () => {
   const text = '{"id":12345678901234567890,"a":[1.50,{}, []],"b":"{x, \\"y\\"}"}';
   assert.equal(
     jsonLines(text)?.join("\n"),
@@ -19,7 +19,7 @@ test("each member gets a line, and numbers and strings stay as they are written"
   );
 });
 
-test("text that is no object and no array stays whole", () => {
+test("does not split text that is not an object or array", () => {
   const texts = ["", "12", '"{}"', "{x}", "[1,]", "null"];
   assert.deepEqual(
     texts.map(jsonLines),
@@ -27,7 +27,7 @@ test("text that is no object and no array stays whole", () => {
   );
 });
 
-test("the lines are the same value, with the indentation that everybody uses", () => {
+test("preserves the value and uses standard indentation", () => {
   fc.assert(
     fc.property(
       fc.oneof(fc.object(), fc.array(fc.json().map((text) => JSON.parse(text)))),

@@ -1,4 +1,4 @@
-/** Breaks JSON that is stored on one line into lines, so that a change of one member is a change of one line. */
+/** Pretty-prints single-line JSON, so that a change to one property is a one-line diff. */
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
 const OPENED = /[{[]$/;
@@ -14,8 +14,8 @@ function isJson(text: string): boolean {
 }
 
 /**
- * One line for each member. Numbers and strings stay as they are written. undefined if `text` is not an object or an
- * array.
+ * Returns one line per property or element, preserving number and string literals. Returns undefined if
+ * `text` is not an object or array.
  */
 export function jsonLines(text: string): readonly string[] | undefined {
   if (!/^\s*[{[]/.test(text) || !isJson(text)) return undefined;

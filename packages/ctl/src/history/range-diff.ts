@@ -1,8 +1,8 @@
-/** Compares two states of a range of keys, page by page, so that memory does not depend on their size. */
+/** Compares two states of a key range page by page, so that memory use is independent of their size. */
 import type { KeyValue } from "@kvorum/proto";
 import type { Page } from "../keyspace/pages.ts";
 
-/** A key, and its version in both states: undefined where it does not exist. */
+/** A key and its version in each state, undefined where the key does not exist. */
 export interface Difference {
   readonly key: Uint8Array;
   readonly before: KeyValue | undefined;
@@ -17,7 +17,7 @@ async function* pairsOf(pages: AsyncIterable<Page>): AsyncGenerator<KeyValue, vo
   for await (const { kvs } of pages) yield* kvs;
 }
 
-/** The keys whose versions differ, in order. Both states must be in order, too. */
+/** Yields the keys whose versions differ, in key order. Both inputs must be sorted by key. */
 export async function* differences(
   before: AsyncIterable<Page>,
   after: AsyncIterable<Page>,

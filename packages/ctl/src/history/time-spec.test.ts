@@ -5,7 +5,7 @@ import { timeText, wallTimeAt, type Zone, zonedTimeText } from "../printers/wall
 import { parseWhen } from "./time-spec.ts";
 
 const utc: Zone = () => 0;
-/** Clocks an hour ahead of UTC, and in summer, from 29 March to 25 October 2026, two hours. */
+/** UTC+1, with daylight saving time (UTC+2) from March 29 to October 25, 2026. */
 const SUMMER = [Date.UTC(2026, 2, 29, 1), Date.UTC(2026, 9, 25, 1)] as const;
 const middleEurope: Zone = (moment) => (moment >= SUMMER[0] && moment < SUMMER[1] ? 120 : 60);
 const NOW = Date.UTC(2026, 11, 21, 13, 0, 3);
@@ -16,7 +16,7 @@ function read(text: string, zone: Zone = middleEurope): string | number {
   return value.revision ?? new Date(value.time ?? 0).toISOString();
 }
 
-test("a time or a revision is read as people write it", () => {
+test("parses common time formats and revisions", () => {
   const cases: readonly (readonly [text: string, meaning: string | number])[] = [
     ["1234", 1234],
     ["now", "2026-12-21T13:00:03.000Z"],
@@ -43,12 +43,12 @@ test("a time or a revision is read as people write it", () => {
   for (const [text, meaning] of cases) assert.equal(read(text), meaning, text);
 });
 
-test("a text with two meanings is refused with both", () => {
+test("rejects ambiguous input and lists both interpretations", () => {
   assert.equal(
     read("01/02/2026"),
     '! "01/02/2026" can mean "2026-01-02 00:00:00 +01:00" or "2026-02-01 00:00:00 +01:00"; write the one that you mean',
   );
-  // Clocks were put back at 03:00.
+  // Clocks were set back at 03:00.
   assert.equal(
     read("2026-10-25 02:30"),
     '! "2026-10-25 02:30" can mean "2026-10-25 02:30:00 +02:00" or "2026-10-25 02:30:00 +01:00"; write the one that you mean',
@@ -56,7 +56,7 @@ test("a text with two meanings is refused with both", () => {
   assert.equal(read("2026-10-25 02:30:00 +02:00"), "2026-10-25T00:30:00.000Z");
 });
 
-test("anything else is refused with a reason", () => {
+test("rejects other input with a reason", () => {
   for (const text of ["", "soon", "5M", "5 parsecs", "-2h", "1e3", "monday"]) {
     assert.match(String(read(text)), /^! ".*" is neither a revision/, text);
   }
@@ -76,7 +76,7 @@ test("anything else is refused with a reason", () => {
 const SEED = { seed: 20_261_221, numRuns: 300 };
 const past = fc.integer({ min: Date.UTC(1970, 0, 3), max: NOW });
 
-test("every moment that is shown with its offset is read as the same moment", () => {
+test("a timestamp formatted with its offset round-trips", () => {
   const zones = fc.constantFrom(
     utc,
     middleEurope,
@@ -93,7 +93,7 @@ test("every moment that is shown with its offset is read as the same moment", ()
   );
 });
 
-test("a local time is read as a moment at which clocks show it, or refused because there are two", () => {
+test("a local time parses to a matching timestamp, or is rejected as ambiguous", () => {
   fc.assert(
     fc.property(past, (moment) => {
       const shown = timeText(moment, middleEurope);
@@ -105,7 +105,7 @@ test("a local time is read as a moment at which clocks show it, or refused becau
   );
 });
 
-test("no text makes it fail, and no text leads into the future", () => {
+test("arbitrary input never throws or yields a future time", () => {
   const word = fc.constantFrom(
     "1",
     "02",
@@ -137,7 +137,7 @@ test("no text makes it fail, and no text leads into the future", () => {
   );
 });
 
-test("times of day agree with the wall", () => {
+test("times of day match the wall clock", () => {
   const { hour, minute, day } = wallTimeAt(NOW, () => 345);
   assert.deepEqual([day, hour, minute], [21, 18, 45]);
 });

@@ -1,6 +1,7 @@
 /**
- * Points in the past as people write them: `10 min ago`, `2h`, `yesterday 14:00`, ISO 8601, or a revision. Text
- * with two meanings is refused with both of them, because a wrong guess would show, or restore, the wrong data.
+ * Parses a time or revision given by the user: `10 min ago`, `2h`, `yesterday 14:00`, ISO 8601, or a revision
+ * number. Ambiguous input is rejected with both interpretations, because a wrong guess would show or restore
+ * the wrong data.
  */
 import { quote } from "../go/quote.ts";
 import type { Parsed } from "../go/strconv.ts";
@@ -41,20 +42,20 @@ const CLOCK_ALONE = new RegExp(`^${CLOCK_TIME}$`);
 const ISO = new RegExp(
   String.raw`^(?<year>\d{4})-(?<month>\d\d)-(?<day>\d\d)(?:[Tt ]${CLOCK_TIME}(?:${OFFSET})?)?$`,
 );
-/** Day and month come in either order, depending on where the writer lives. */
+/** The order of day and month depends on the user's locale. */
 const NUMBERS = new RegExp(
   String.raw`^(?<one>\d\d?)([/.-])(?<two>\d\d?)\2(?<year>\d{4})(?: ${CLOCK_TIME})?$`,
 );
 
 type Groups = Readonly<Record<string, string | undefined>>;
 
-/** The length of a span such as `1h 30 min`; undefined if it has an unknown unit. */
+/** Parses a duration such as `1h 30 min`. Returns undefined for an unknown unit. */
 function spanMs(text: string): number | undefined {
   let total = 0;
   for (const [, amount, name = ""] of text
     .replace(/ ?ago$/, "")
     .matchAll(new RegExp(AMOUNT, "g"))) {
-    // One letter counts as written: M could mean months.
+    // Single-letter units are case-sensitive, because M could mean months.
     const unit = name.length === 1 ? name : name.toLowerCase();
     const milliseconds = UNITS.find(([pattern]) => pattern.test(unit))?.[1];
     if (milliseconds === undefined) return undefined;
@@ -77,14 +78,14 @@ function clockOf({
   };
 }
 
-/** A zone whose clocks are always ahead of UTC by `offset`, such as `+05:30`. */
+/** Returns a zone with a fixed UTC offset, such as `+05:30`. */
 function fixedZone(offset: string): Zone {
   const [, sign = "+", hours = 0, minutes = 0] = /^([+-])(\d\d):?(\d\d)?$/.exec(offset) ?? [];
   const ahead = (Number(hours) * 60 + Number(minutes)) * (sign === "-" ? -1 : 1);
   return () => ahead;
 }
 
-/** Everything that a date or a time of day can mean; undefined if the text is neither. */
+/** Returns all timestamps that a date or time of day can mean, or undefined if the text is neither. */
 function readings(text: string, { now, zone }: Clock): readonly number[] | undefined {
   const day = (DAY.exec(text) ?? CLOCK_ALONE.exec(text))?.groups;
   if (day !== undefined) {
@@ -110,7 +111,7 @@ function readings(text: string, { now, zone }: Clock): readonly number[] | undef
   return [...new Set(dates.flatMap((wall) => momentsOf(wall, zone)))];
 }
 
-/** Reads a point in the past. The error names the text. */
+/** Parses a past time or a revision. Errors quote the input. */
 export function parseWhen(
   given: string,
   clock: Clock = { now: Date.now(), zone: localZone },
@@ -121,7 +122,7 @@ export function parseWhen(
   if (digits !== undefined) {
     const revision = Number(digits);
     const isRevision = revision > 0 && Number.isSafeInteger(revision);
-    return isRevision ? { value: { revision } } : fail("is no revision");
+    return isRevision ? { value: { revision } } : fail("is not a valid revision");
   }
   if (/^now$/i.test(text)) return { value: { time: clock.now } };
   const span = SPAN.test(text) ? spanMs(text) : undefined;
@@ -132,15 +133,15 @@ export function parseWhen(
     );
   }
   const [time, ...others] = moments;
-  if (time === undefined) return fail("is a date or a time that does not exist");
+  if (time === undefined) return fail("is not a valid date or time");
   if (others.length > 0) {
     const all = moments.map((moment) => quote(zonedTimeText(moment, clock.zone)));
-    return fail(`can mean ${all.join(" or ")}; write the one that you mean`);
+    return fail(`is ambiguous: specify ${all.join(" or ")}`);
   }
-  // A timestamp that was just printed comes from a member's clock, which may be ahead of this one.
+  // A timestamp copied from recent output comes from a member's clock, which may be ahead of the local one.
   const skewMs = /:\d\d\.\d/.test(text) ? MINUTE_MS : 0;
   if (time > clock.now + skewMs) {
-    return fail(`is in the future: it is ${zonedTimeText(clock.now, clock.zone)} now`);
+    return fail(`is in the future: the current time is ${zonedTimeText(clock.now, clock.zone)}`);
   }
   return { value: { time } };
 }

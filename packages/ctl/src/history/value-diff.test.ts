@@ -17,21 +17,21 @@ test("values are compared line by line", () => {
   assert.equal(diff("same", "same"), "");
 });
 
-test("JSON on one long line is compared member by member, unless only white space has changed", () => {
+test("long single-line JSON is compared by property, unless only whitespace changed", () => {
   const text = (port: string): string =>
     `{"port":${port},"about":"a text that makes this line longer than the lines of a terminal are"}`;
   assert.match(diff(text("1"), text("2")), /^ \{\n- {2}"port": 1,\n\+ {2}"port": 2,\n/m);
   assert.match(diff(text("1"), text(" 1")), /^-\{"port":1,.*\n\+\{"port": 1,/m);
 });
 
-test("no control character reaches the terminal, and other bytes have a size", () => {
+test("control characters are escaped, and binary values are shown with their size", () => {
   assert.equal(diff("a\tb", "a\u001b[2J\rb"), "@@ -1 +1 @@\n-a\tb\n+a\\x1b[2J\\rb");
   const lines = compare(Buffer.from([0xff, 0]), Buffer.alloc(100, 0xfe));
   assert.deepEqual(lines.slice(1, 2), ['-"\\xff\\x00"']);
   assert.match(lines[2] ?? "", /^\+100 bytes that are no text, sha256 [0-9a-f]{12}$/);
 });
 
-test("the removed and the common lines are the old value, the added and the common ones the new", () => {
+test("removed and context lines form the old value; added and context lines form the new one", () => {
   const lines = fc.array(fc.constantFrom("a", "b", "c", "", "+", "-"), {
     minLength: 1,
     maxLength: 8,
@@ -53,7 +53,7 @@ test("the removed and the common lines are the old value, the added and the comm
   );
 });
 
-test("values without a common line are compared in no time", () => {
+test("values with no common lines are compared quickly", () => {
   const lines = (name: string): string =>
     Array.from({ length: 20_000 }, (_, i) => `${name}${i}`).join("\n");
   assert.equal(diff(lines("a"), lines("b")).split("\n").length, 40_001);

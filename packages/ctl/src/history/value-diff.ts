@@ -8,14 +8,17 @@ import type { Difference } from "./range-diff.ts";
 import { jsonLines } from "./pretty-json.ts";
 import { colouredDiffLine, linesOf } from "./value-text.ts";
 
-/** One of the two values: undefined where the key does not exist. */
+/** One side of the diff, undefined if the key does not exist. */
 type Value = Uint8Array | undefined;
 export type ValueDiff = (before: Value, after: Value) => readonly string[];
 
-/** More changed lines than this are shown as removed and added without a search for what is common. */
+/**
+ * Beyond this edit distance, the diff shows all lines as removed and added instead of searching for common
+ * lines.
+ */
 const EDITS_MAX = 2000;
 const CONTEXT = 3;
-/** JSON that fits on a line of a terminal is compared as it is. */
+/** JSON that fits on one terminal line is compared without reformatting. */
 const SHORT_LINE = 80;
 
 const isSame = (a: readonly string[], b: readonly string[]): boolean =>
@@ -23,7 +26,7 @@ const isSame = (a: readonly string[], b: readonly string[]): boolean =>
 
 const NEWLINE = 0x0a;
 
-/** Text usually ends with a newline. If both values do, it starts no line of its own. */
+/** Splits both values into lines. If both end with a newline, it does not produce an empty last line. */
 function linesOfBoth(before: Value, after: Value): [readonly string[], readonly string[]] {
   const values = [before, after];
   const isEnded = values.every((value) => value === undefined || value.at(-1) === NEWLINE);
@@ -35,7 +38,7 @@ function linesOfBoth(before: Value, after: Value): [readonly string[], readonly 
   if (!isLong || (a.length > 1 && b.length > 1)) return [a, b];
   const [c, d] = values.map((value) => value && jsonLines(fromBytes(value)));
   const broken: [readonly string[], readonly string[]] = [c ?? a, d ?? b];
-  // White space between members is lost, and may be all that has changed.
+  // Reformatting drops whitespace, which may be the only change.
   return isSame(...broken) ? [a, b] : broken;
 }
 
@@ -52,20 +55,20 @@ function hunks(
     return [sizes, ...before.map((line) => `-${line}`), ...after.map((line) => `+${line}`)];
   }
   return found.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => {
-    // A part without lines stands behind the line that it names.
+    // In the unified format, an empty range is identified by the preceding line.
     const part = (start: number, count: number): string =>
       count === 1 ? String(start) : `${count === 0 ? start - 1 : start},${count}`;
     return [`@@ -${part(oldStart, oldLines)} +${part(newStart, newLines)} @@`, ...lines];
   });
 }
 
-/** Loads the library, which only commands that compare values need. */
+/** Loads the diff library lazily, since few commands need it. */
 export async function loadValueDiff(): Promise<ValueDiff> {
   const { structuredPatch } = await import("diff");
   return (before, after) => hunks(structuredPatch, ...linesOfBoth(before, after));
 }
 
-/** The lines of a patch for one key. */
+/** Returns the patch lines for one key. */
 export function patchOf(
   { key, before, after }: Difference,
   compare: ValueDiff,

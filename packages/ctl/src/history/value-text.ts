@@ -1,4 +1,4 @@
-/** Values as lines that people can read and compare. */
+/** Formats values as readable lines for display and diffing. */
 import { createHash } from "node:crypto";
 import { isUtf8 } from "node:buffer";
 import { quote } from "../go/quote.ts";
@@ -7,7 +7,7 @@ import { shown } from "../printers/key-text.ts";
 
 const ESCAPED_BYTES_MAX = 32;
 const SUMMARY_MAX = 60;
-/** Everything that moves the cursor, changes colours or hides text, but for the tab. */
+/** Matches characters that can move the cursor, change colors or hide text, except tab. */
 const CONTROLS = /[^\P{C}\t]/gu;
 
 const asBuffer = (value: Uint8Array): Buffer =>
@@ -15,14 +15,14 @@ const asBuffer = (value: Uint8Array): Buffer =>
 
 const escaped = (character: string): string => quote(character).slice(1, -1);
 
-/** Bytes that are no text: escaped if they are few, otherwise their size and the start of their hash. */
+/** Formats binary data: escaped if short, otherwise as its size and a hash prefix. */
 function binaryText(value: Uint8Array): string {
   if (value.length <= ESCAPED_BYTES_MAX) return quote(value);
   const hash = createHash("sha256").update(value).digest("hex").slice(0, 12);
-  return `${value.length} bytes that are no text, sha256 ${hash}`;
+  return `${value.length} bytes of binary data, sha256 ${hash}`;
 }
 
-/** The lines of a value, without control characters. The text after a last newline counts, even if empty. */
+/** Splits a value into lines and escapes control characters. A trailing newline produces an empty last line. */
 export function linesOf(value: Uint8Array): readonly string[] {
   const buffer = asBuffer(value);
   if (!isUtf8(buffer)) return [binaryText(value)];
@@ -30,7 +30,7 @@ export function linesOf(value: Uint8Array): readonly string[] {
   return lines.map((line) => line.replaceAll(CONTROLS, escaped));
 }
 
-/** A value in a few words, on one line. */
+/** Returns a short, single-line summary of a value. */
 export function summary(value: Uint8Array): string {
   if (value.length === 0) return '""';
   if (value.length > SUMMARY_MAX) return `${value.length} bytes`;

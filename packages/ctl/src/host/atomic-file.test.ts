@@ -64,7 +64,7 @@ test("racing writers all succeed, and readers see only complete files", async (t
   assert.deepEqual(await readdir(dirname(path)), ["s.db"]);
 });
 
-test("leftovers of killed runs are removed, and do not pass on their mode", async (t) => {
+test("removes files left by killed runs and does not inherit their mode", async (t) => {
   const path = await newPath(t);
   await writeFile(`${path}.part`, "stale", { mode: 0o644 });
   await writeFile(`${path}.0123456789abcdef.part`, "stale");
@@ -72,7 +72,7 @@ test("leftovers of killed runs are removed, and do not pass on their mode", asyn
   await assertOnlyFile(path, "new");
 });
 
-test("a symbolic link stays, whether or not its target exists", async (t) => {
+test("preserves a symbolic link, whether or not its target exists", async (t) => {
   const path = await newPath(t);
   const link = `${path}.link`;
   await symlink("s.db", link);

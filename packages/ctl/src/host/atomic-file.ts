@@ -1,9 +1,10 @@
 /**
  * Replaces a file atomically: readers see the previous content or all of the new one.
  *
- * Data goes to `FILE.part`, as with etcdctl. Node has no file locks, so a run cannot tell a killed run's file from a
- * concurrent run's. It unlinks either and creates its own inode. To commit, it moves `FILE.part` to a unique name,
- * where no other run can swap it, and checks the inode. A run that has lost its file copies from its open descriptor.
+ * Data goes to `FILE.part`, as with etcdctl. Node has no file locks, so a run cannot distinguish a killed
+ * run's file from a concurrent run's. It unlinks either and creates its own inode. To commit, it moves
+ * `FILE.part` to a unique name, where no other run can swap it, and checks the inode. If its file was
+ * replaced, it copies the data from its open descriptor.
  */
 import { randomBytes } from "node:crypto";
 import { type FileHandle, open, readdir, rename, rm, unlink } from "node:fs/promises";
@@ -72,7 +73,7 @@ export class WholeFile implements Destination {
     this.#cancelRemoval = removeOnExit(this.partPath);
   }
 
-  /** A symbolic link stays, and its target is replaced. */
+  /** If `name` is a symbolic link, the link is preserved and its target is replaced. */
   static async create(name: string): Promise<WholeFile> {
     const path = await withOsError("open", name, () => followLinks(name));
     // Leftovers only cost space, so a failure to remove them must not fail this run.

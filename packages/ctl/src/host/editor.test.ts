@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MemoryHost } from "../testing/memory-host.ts";
 import { editorOf } from "./editor.ts";
 
-test("without a terminal, only an editor that somebody has chosen is started", () => {
+test("without a terminal, only an explicitly configured editor is started", () => {
   assert.equal(editorOf(new MemoryHost([], "", { EDITOR: "ed -s" })), "ed -s");
   assert.throws(() => editorOf(new MemoryHost([])), {
     message:

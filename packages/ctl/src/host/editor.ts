@@ -1,4 +1,4 @@
-/** Lets a person edit a text in the editor of their choice. */
+/** Opens text in the user's editor. */
 import { spawn } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -12,7 +12,10 @@ const NAME_LENGTH_MAX = 100;
 const IS_WINDOWS = process.platform === "win32";
 const DEFAULT_EDITOR = IS_WINDOWS ? "notepad" : "vi";
 
-/** The editor's command line, which may have arguments ("code --wait"). Throws CtlError if nobody could use it. */
+/**
+ * Returns the editor command, which may have arguments ("code --wait"). Throws CtlError if the default editor
+ * is needed and there is no terminal.
+ */
 export function editorOf(host: Host): string {
   const { VISUAL, EDITOR } = host.env;
   const chosen = VISUAL || EDITOR;
@@ -20,7 +23,7 @@ export function editorOf(host: Host): string {
   requireTerminal(
     host,
     `the editor ${DEFAULT_EDITOR}`,
-    "set EDITOR to a program that needs none, or use put",
+    "set EDITOR to an editor that does not need one, or use put",
   );
   return DEFAULT_EDITOR;
 }
@@ -35,7 +38,10 @@ export class Draft {
     this.path = path;
   }
 
-  /** The end of `title` names the file, so that the editor recognises "config.json" by its ending. */
+  /**
+   * The file is named after the last segment of `title`, so that the editor can detect the type of
+   * "config.json".
+   */
   static async create(title: string, text: Uint8Array): Promise<Draft> {
     const folder = await mkdtemp(join(tmpdir(), "kvorumctl-"));
     const name = title.replaceAll(/.*\/(?=.)|[^\w.-]/g, "").slice(-NAME_LENGTH_MAX);
@@ -53,9 +59,9 @@ export class Draft {
   }
 }
 
-/** Resolves to the editor's exit status when it has ended. */
+/** Runs the editor and resolves to its exit status. */
 export async function openEditor(editor: string, path: string): Promise<number> {
-  // Ctrl-C belongs to the editor, though the terminal sends it to this process as well.
+  // Ignore Ctrl-C: it is meant for the editor, but the terminal also sends it to this process.
   const interruption = onInterruption();
   try {
     return await new Promise((resolve, reject) => {

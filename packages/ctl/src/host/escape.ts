@@ -1,16 +1,17 @@
 /**
- * Keeps text from servers and files from controlling a terminal or forging lines. Commands put such text into their
- * messages as it is, and it is escaped on the way out: by `escapingHost`, by `Output`, and by whatever draws a screen.
+ * Prevents text from servers and files from controlling the terminal or forging lines. Commands put such text
+ * into their messages unescaped, and it is escaped on output by `escapingHost`, `Output`, or the full-screen
+ * renderer.
  *
- * By then our own colours and line breaks could not be told from those in a name, so they travel as markers, and only
- * `render` turns them into the real thing.
+ * At that point our own colors and line breaks would be indistinguishable from those in a name, so they are
+ * represented as markers until `render` converts them.
  */
 
 /** Starts a marker. It differs in each process and is never printed, so no stored name can contain it. */
 const MARKER = `\ufdd0${Math.random().toString(36).slice(2)}:`;
 const STYLE_MARKERS = new RegExp(`${MARKER}\\d+m`, "g");
 
-/** A line break of our own. A bare newline inside a message is escaped, because it may come from a name. */
+/** An intentional line break. A bare newline inside a message is escaped, because it may come from a name. */
 export const LINE_BREAK: string = `${MARKER}\n`;
 
 /**
@@ -49,7 +50,7 @@ export function escapeCell(text: string): string {
   return escapeLine(text.replaceAll(LINE_BREAK, " ")).replaceAll("\t", "\\t");
 }
 
-/** Declares all newlines of a text as our own. Names in it must have been quoted or escaped before. */
+/** Marks all newlines in the text as intentional. Any names in it must already be quoted or escaped. */
 export const multiline = (text: string): string =>
   text.split(LINE_BREAK).join("\n").replaceAll("\n", LINE_BREAK);
 

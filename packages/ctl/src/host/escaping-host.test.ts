@@ -21,7 +21,7 @@ test("a name can neither control the terminal nor start a line", () => {
   assert.equal(written("日本 👨\u200d👩 \\ \"'"), "日本 👨\u200d👩 \\ \"'");
 });
 
-test("our colours survive, and the same sequence in a name does not", () => {
+test("our color codes are preserved, and the same sequence in a name is escaped", () => {
   assert.equal(written(coloured.bad("\u001b[31mx")), "\u001b[31m\\x1b[31mx\u001b[39m");
   assert.equal(
     written(coloured.strong(`${coloured.dim("a")}b`)),
@@ -29,17 +29,17 @@ test("our colours survive, and the same sequence in a name does not", () => {
   );
 });
 
-test("our own line breaks survive, however often the text is marked or escaped", () => {
+test("intentional line breaks survive repeated marking and escaping", () => {
   assert.equal(written(escapeLine(multiline(multiline("a\n\u001b\n")))), "a\n\\x1b\n");
   assert.equal(escapeCell(escapeCell("a\tb\n")), "a\\tb\\n");
 });
 
-test("bytes, and what etcdctl's commands write to a pipe, stay exact", () => {
+test("bytes and piped output of etcdctl-compatible commands are not escaped", () => {
   assert.equal(written(Buffer.from("\u001b\n\n")), "\u001b\n\n");
   assert.equal(written(`\u001b\n${multiline("\n")}`, false), "\u001b\n\n");
 });
 
-test("escaped JSON means the same", () => {
+test("escaping JSON preserves its meaning", () => {
   const text = String.fromCharCode(...Array.from({ length: 0x10000 }, (_, code) => code));
   assert.equal(JSON.parse(written(JSON.stringify(text))), text);
 });

@@ -1,13 +1,16 @@
-/** The host that commands get: all text that they write passes through `escapeLine`. */
+/** Wraps the host for commands, so that all text they write passes through `escapeLine`. */
 import { escapeLine, render } from "./escape.ts";
 import type { Host } from "./host.ts";
 
 export interface EscapePolicy {
-  /** False for etcdctl's commands, whose output is escaped only for people: programs get etcdctl's bytes. */
+  /**
+   * False for etcdctl-compatible commands, whose output is escaped only on a terminal. Pipes get etcdctl's
+   * exact bytes.
+   */
   escapesInPipes: boolean;
 }
 
-/** A string is one line, with or without its newline. `multiline` marks text that has more. */
+/** A string is treated as one line, with an optional trailing newline. Use `multiline` for multi-line text. */
 function finished(text: string, isEscaped: boolean): string {
   if (!isEscaped) return render(text);
   const end = text.endsWith("\n") ? "\n" : "";

@@ -23,7 +23,10 @@ export function isDescriptorPath(path: string): boolean {
   return DESCRIPTOR_PATH.test(path);
 }
 
-/** The end of a chain of symbolic links. Unlike `realpath`, it need not exist, and may be a descriptor. */
+/**
+ * Resolves a chain of symbolic links. Unlike with `realpath`, the target need not exist and may be a
+ * descriptor.
+ */
 export async function followLinks(path: string): Promise<string> {
   const entry = await lstat(path).catch(() => undefined);
   if (entry?.isSymbolicLink() !== true) return path;

@@ -1,6 +1,6 @@
 /**
- * The process as the commands see it: arguments, environment, and the three streams. Tests put
- * another one in its place.
+ * The process environment of a command: arguments, environment variables and standard streams. Tests
+ * substitute a fake.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Readable } from "node:stream";
@@ -16,20 +16,23 @@ export interface Host {
   readonly env: NodeJS.ProcessEnv;
   readonly stdin: Readable;
   readonly stdoutIsTerminal: boolean;
-  /** The width of the terminal at which a person reads stdout. */
+  /** The terminal width, if stdout is a terminal. */
   readonly columns?: number | undefined;
-  /** True when a person probably reads stderr: it is a terminal, not a pipe or another program. */
+  /** True if stderr is a terminal that a user probably reads, rather than a pipe or another program. */
   readonly stderrHasAudience: boolean;
   readonly stdinIsTerminal: boolean;
   /** A string is one line, and `escapingHost` escapes its control characters. Bytes are written exactly. */
   out(data: string | Uint8Array): void;
   err(text: string): void;
   /**
-   * Resolves when stdout and stderr have accepted all written data. Endless output awaits it, so that a
-   * slow reader slows the writer down. A process that is about to end awaits it, so that no output is lost.
+   * Resolves when stdout and stderr have accepted all written data. Streaming commands await it for
+   * backpressure, and the process awaits it before exiting so that no output is lost.
    */
   flush(): Promise<void>;
-  /** From now on a reader that closes stdout or stderr does not end the process. Further output is dropped. */
+  /**
+   * After this call, a closed stdout or stderr pipe does not terminate the process. Further output is
+   * dropped.
+   */
   ignoreClosedPipes?(): void;
   styleOf(output: "stdout" | "stderr"): Promise<Style>;
 }
@@ -57,7 +60,7 @@ function processArguments(): string[] {
   }
 }
 
-/** The exit status that shells report for a program ended by SIGPIPE. */
+/** The exit status that shells report for a process killed by SIGPIPE. */
 const SIGPIPE_STATUS = 141;
 
 let endsOnClosedPipe = true;
@@ -66,7 +69,7 @@ function endOnClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code === "EPIPE" && endsOnClosedPipe) process.exit(SIGPIPE_STATUS);
 }
 
-/** Lost output is a failure, or a script would go on with a truncated file. */
+/** A write error must fail the command, or a script would continue with a truncated file. */
 function endOnLostOutput(error: NodeJS.ErrnoException): void {
   if (error.code === "EPIPE") return endOnClosedPipe(error);
   process.stderr.write(
@@ -89,8 +92,8 @@ function taken(stream: NodeJS.WriteStream): Promise<void> {
 }
 
 /**
- * Tells people from programs that drive a pseudo-terminal. Such programs seldom set its size, and they
- * expect plain text.
+ * True for a terminal with a size. Programs that drive a pseudo-terminal seldom set its size, and they expect
+ * plain text.
  */
 function hasAudience(stream: NodeJS.WriteStream): boolean {
   return stream.isTTY === true && stream.columns !== 0;

@@ -1,4 +1,4 @@
-/** Log lines on stderr in the form of etcdctl's: one JSON object each. */
+/** Writes log lines to stderr in etcdctl's format, one JSON object per line. */
 import { jsonObject, jsonString } from "../go/json.ts";
 import type { Host } from "./host.ts";
 

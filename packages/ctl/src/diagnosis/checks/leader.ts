@@ -1,4 +1,4 @@
-/** A cluster without a leader, and members that are cut off from theirs. */
+/** Detects a cluster without a leader, and members that are partitioned from the leader. */
 import { quorumOf } from "@kvorum/proto";
 import { answering, type ClusterFacts } from "../observations.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
@@ -13,7 +13,7 @@ function examine(facts: ClusterFacts): readonly Finding[] {
     return alone.map(([{ name }]) => ({
       where: name,
       severity: "critical",
-      problem: "knows no leader, though others do: it is cut off from them",
+      problem: "has no leader while other members do: it is partitioned from them",
       next: ["check the network between the peer ports, and the member's log"],
     }));
   }
@@ -21,7 +21,9 @@ function examine(facts: ClusterFacts): readonly Finding[] {
   const up = voters.filter(({ status }) => "value" in status).length;
   const needed = quorumOf(voters.length);
   const isShort = up < needed;
-  const why = isShort ? `${up} of ${voters.length} voters answer, and ${needed} are needed` : "";
+  const why = isShort
+    ? `${up} of ${voters.length} voters are responding, and quorum requires ${needed}`
+    : "";
   return [
     {
       where: CLUSTER,
@@ -34,14 +36,14 @@ function examine(facts: ClusterFacts): readonly Finding[] {
   ];
 }
 
-/** Advises a person whose members that are down have lost their data. */
+/** Returns the recovery steps for the case that the unreachable members have lost their data. */
 function whenLost(up: ReturnType<typeof answering>): readonly string[] {
   if (up.some(([{ about }]) => about === undefined)) {
     return ["if their data is lost, restore a snapshot"];
   }
   const endpoints = up.map(([{ endpoint }]) => endpoint.replace(/^http:\/\//, ""));
   return [
-    "if their data is lost, go on with what is left:",
+    "if their data is lost, recover from the surviving members:",
     `kvorumctl cluster rescue ${endpoints.join(" ")}`,
   ];
 }

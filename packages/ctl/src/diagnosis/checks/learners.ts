@@ -1,4 +1,4 @@
-/** Learners that have caught up and still have no vote. */
+/** Detects learners that have caught up but have not been promoted. */
 import { hexId } from "../../printers/rows.ts";
 import { valueOf } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
@@ -17,7 +17,7 @@ export const learners: Check = {
         {
           where: name,
           severity: "warning",
-          problem: "is still a learner: it has caught up, and has no vote",
+          problem: "is still a learner: it has caught up but has not been promoted",
           since: startOf(valueOf(metrics)),
           next: [`kvorumctl member promote ${hexId(id)}`],
         },

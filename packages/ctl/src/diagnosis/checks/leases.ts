@@ -1,4 +1,4 @@
-/** Leases that clients grant and never use, and a lease that holds most keys. */
+/** Detects leases that clients grant but never use, and a single lease that holds most keys. */
 import { leaseId } from "../../printers/rows.ts";
 import type { LeaseFacts } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
@@ -17,8 +17,8 @@ export const leases: Check = {
 };
 
 function unseen({ count, keys }: LeaseFacts): readonly Gap[] {
-  const reason = `only ${keys.length} of ${count.toLocaleString("en")} were looked at`;
-  // Some end meanwhile.
+  const reason = `only ${keys.length} of ${count.toLocaleString("en")} leases were inspected`;
+  // Allow for leases that expire during the scan.
   return keys.length < 0.9 * count ? [{ where: CLUSTER, reason }] : [];
 }
 
@@ -30,9 +30,9 @@ function orphans({ count, keys }: LeaseFacts): readonly Finding[] {
     {
       where: CLUSTER,
       severity: "warning",
-      problem: `${empty.length} of ${keys.length} leases looked at hold no key; there are ${count.toLocaleString("en")}`,
+      problem: `${empty.length} of ${keys.length} inspected leases have no keys (${count.toLocaleString("en")} leases in total)`,
       next: [
-        "find the client that grants leases and does not use them; one of them:",
+        "find the client that grants leases without using them; to inspect one:",
         `kvorumctl lease timetolive ${leaseId(empty[0].id)}`,
       ],
     },
@@ -46,9 +46,9 @@ function giants({ keys }: LeaseFacts): readonly Finding[] {
     .map((lease) => ({
       where: CLUSTER,
       severity: "warning",
-      problem: `one lease holds ${lease.keys.toLocaleString("en")} keys, which would all vanish at once`,
+      problem: `one lease holds ${lease.keys.toLocaleString("en")} keys, which would all expire at once`,
       next: [
-        "spread the keys over several leases; see who uses it:",
+        "spread the keys over several leases; to inspect this one:",
         `kvorumctl lease timetolive ${leaseId(lease.id)}`,
       ],
     }));

@@ -1,4 +1,4 @@
-/** Members that do not answer, and how many more the cluster can lose. */
+/** Detects unresponsive members, and reports how many more failures the cluster can tolerate. */
 import { quorumOf } from "@kvorum/proto";
 import { shellWord } from "../../host/shell-word.ts";
 import { hexId } from "../../printers/rows.ts";
@@ -18,36 +18,36 @@ function examine(member: MemberFacts, facts: ClusterFacts): Finding[] {
   const finding = { where: name, severity: "critical" } as const;
   if (!hasStarted) {
     const next = [
-      "if it is running, see its log: after a restore from another snapshot, or on an old disk, it is refused",
-      "otherwise start it with the settings that member add printed, or take it out:",
+      "if it is running, check its log: it is rejected if it was restored from another snapshot or uses an old disk",
+      "otherwise start it with the settings that member add printed, or remove it:",
     ];
     const remove = `kvorumctl member remove ${hexId(id)}`;
     return [{ ...finding, problem: "was added and has not started yet", next: [...next, remove] }];
   }
   const { missing, advice } = status;
   if (advice !== undefined) {
-    return [{ ...finding, problem: `cannot be asked: ${missing}`, next: [advice] }];
+    return [{ ...finding, problem: `cannot be queried: ${missing}`, next: [advice] }];
   }
   if (id === 0n) {
-    const next = ["start the member there, or give the right --endpoints"];
-    return [{ ...finding, problem: `does not answer: ${missing}`, next }];
+    const next = ["start the member at that address, or correct --endpoints"];
+    return [{ ...finding, problem: `is not responding: ${missing}`, next }];
   }
   const spare = spareOf(facts);
   const problem = `down: ${missing}${spare === 0 ? "; if one more fails, writes stop" : ""}`;
   const restart = `on its machine: systemctl restart ${program(facts)}`;
   const replace = `if its data is lost: kvorumctl member replace ${shellWord(name)}`;
-  // Without a quorum, nobody can be replaced; the check `leader` says what helps.
+  // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
   return [{ ...finding, problem, next: spare < 0 ? [restart] : [restart, replace] }];
 }
 
-/** How many more voters may fail before writes stop. Negative if they have stopped. */
+/** Returns how many more voters can fail before quorum is lost. Negative if it is already lost. */
 function spareOf({ members }: ClusterFacts): number {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const up = voters.filter(({ status }) => "value" in status).length;
   return up - quorumOf(voters.length);
 }
 
-/** The name of the service, from the members that answer. */
+/** Returns the service name, inferred from the members that respond. */
 export function program({ members }: ClusterFacts): string {
   const up = members.filter(({ status }) => "value" in status);
   const isEtcd = up.length > 0 && up.every(({ about }) => about === undefined);

@@ -1,4 +1,4 @@
-/** Members that need nearly all memory. The system ends them when there is no more. */
+/** Detects members that use nearly all available memory and risk being OOM-killed. */
 import { type Check, ofEach, ownMetric } from "../finding.ts";
 
 const SHARE_MAX = 0.85;
@@ -15,7 +15,7 @@ export const memory: Check = {
           {
             where: name,
             severity: "warning",
-            problem: `it needs ${Math.floor(share * 100)}% of the memory of its machine or container`,
+            problem: `uses ${Math.floor(share * 100)}% of the memory of its machine or container`,
             next: ["give it more memory, or remove keys and old versions: kvorumctl du --top 10"],
           },
         ];

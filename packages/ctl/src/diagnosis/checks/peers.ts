@@ -1,11 +1,11 @@
-/** Members that are far from each other, by the round trips that they measure. */
+/** Detects high latency between members, from the round-trip times that they report. */
 import { hexId } from "../../printers/rows.ts";
 import type { ClusterFacts, MemberFacts } from "../observations.ts";
 import { type Check, type Finding, ofEach } from "../finding.ts";
 import { slowSeries } from "../histogram.ts";
 import { type Metrics, startOf } from "../metrics.ts";
 
-/** The alert KvorumSlowPeer has the same limit. */
+/** Matches the threshold of the KvorumSlowPeer alert. */
 const ROUND_TRIP_SECONDS = 0.15;
 
 export const peers: Check = {
@@ -27,7 +27,7 @@ function slowPeers(
   return slowSeries(metrics, series, ROUND_TRIP_SECONDS).flatMap(
     ({ labels, slow, total, seconds }) => {
       const peer = members.find(({ id }) => hexId(id) === labels["To"]);
-      // Members that were removed leave their figures behind.
+      // The metrics of removed members are still reported.
       if (peer === undefined) return [];
       return [
         {

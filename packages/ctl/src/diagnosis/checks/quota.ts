@@ -1,4 +1,4 @@
-/** Databases that are nearly full. At the quota, the cluster refuses writes. */
+/** Detects databases that are close to their quota, at which the cluster rejects writes. */
 import { humanizeBytes } from "../../go/humanize.ts";
 import {
   answering,
@@ -9,7 +9,7 @@ import {
 } from "../observations.ts";
 import { type Check, ofEach } from "../finding.ts";
 
-/** A member's log warns at the same shares of its quota. */
+/** Members log warnings at the same thresholds. */
 const WARNING_SHARE = 0.75;
 const CRITICAL_SHARE = 0.9;
 
@@ -24,17 +24,17 @@ function reclaimsSpace({ about }: Pick<MemberFacts, "about">): boolean {
   return about !== undefined && !/^0\.[12]\./.test(about.version);
 }
 
-/** Members before etcd 3.6 tell their quota in their metrics only. */
+/** Members older than etcd 3.6 report their quota only in their metrics. */
 export function spaceOf({ about, status, metrics }: MemberFacts): Fact<Space> {
   if ("missing" in status) return status;
   const { dbSize, dbSizeInUse, dbSizeQuota } = status.value;
   const size = reclaimsSpace({ about }) ? dbSizeInUse : dbSize;
   const quota = dbSizeQuota || valueOf(metrics)?.value("etcd_server_quota_backend_bytes");
   if (quota !== undefined) return { value: { size, quota } };
-  return "missing" in metrics ? metrics : { missing: "its quota is not in its metrics" };
+  return "missing" in metrics ? metrics : { missing: "its metrics do not include the quota" };
 }
 
-/** Removes all history and frees its space. */
+/** Returns the commands that compact all history and reclaim its space. */
 export function makeRoom(facts: ClusterFacts): readonly string[] {
   const revisions = answering(facts).map(([, { header }]) => header?.revision ?? 0);
   const then = answering(facts).every(([member]) => reclaimsSpace(member))
@@ -54,7 +54,7 @@ export const space: Check = {
         {
           where: name,
           severity: size / quota < CRITICAL_SHARE ? "warning" : "critical",
-          problem: `database at ${share}% of its quota of ${humanizeBytes(quota)}; at 100%, writes are refused`,
+          problem: `database at ${share}% of its quota of ${humanizeBytes(quota)}; at 100%, writes are rejected`,
           next: makeRoom(facts),
         },
       ];

@@ -1,4 +1,4 @@
-/** Members that the others refuse, because their release would miss a part of the log. */
+/** Detects members that their peers reject because their release would skip part of the log. */
 import type { RefusedMember } from "@kvorum/proto";
 import { hexId } from "../../printers/rows.ts";
 import { answering, type ClusterFacts, type MemberFacts } from "../observations.ts";
@@ -16,14 +16,14 @@ export const refused: Check = {
         {
           where: member.name,
           severity: "critical",
-          problem: `runs Kvorum ${release}, so the others refuse it: it would miss a part of the log`,
+          problem: `runs Kvorum ${release}, so the other members reject it: it would miss part of the log`,
           next: [`on its machine: install Kvorum ${needed} or newer, and restart the member`],
         },
       ];
     }),
 };
 
-/** Undefined if no other member refuses this one. */
+/** Returns undefined if no peer rejects this member. */
 export function refusalOf({ id }: MemberFacts, facts: ClusterFacts): RefusedMember | undefined {
   return answering(facts)
     .flatMap(([{ about }]) => about?.refused ?? [])

@@ -1,4 +1,4 @@
-/** Settings that all members must share. */
+/** Detects differences in settings that must be the same on all members. */
 import { CLUSTER_SETTINGS, COMPARED_SETTINGS } from "@kvorum/proto";
 import { type ClusterFacts, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, ofEach } from "../finding.ts";
@@ -6,7 +6,7 @@ import { grouped } from "../group-by.ts";
 import { spaceOf } from "./quota.ts";
 
 const QUOTA = "quota-backend-bytes";
-/** The cluster can only set it together with the retention. */
+/** This setting can only be changed cluster-wide together with the retention. */
 const MODE = "auto-compaction-mode";
 
 export const settings: Check = {
@@ -21,9 +21,12 @@ export const settings: Check = {
   ],
 };
 
-/** An unknown value may be a default or come from a variable, so it differs from nothing. */
+/**
+ * Returns undefined if the value is unknown. It may be a default or come from an environment variable, so it
+ * is not compared.
+ */
 function valueIn(member: MemberFacts, name: string): string | undefined {
-  // Members tell their quota even if their settings are unknown.
+  // Members report their quota even if their settings are unknown.
   const quota = name === QUOTA ? valueOf(spaceOf(member))?.quota : undefined;
   return quota === undefined ? valueOf(member.deep.settings)?.get(name) : String(quota);
 }
@@ -53,13 +56,16 @@ function differences({ members }: ClusterFacts, name: string): readonly Finding[
   ];
 }
 
-/** True if the cluster can set it for all members. Those of etcd and of Kvorum 0.1.0 need their flags. */
+/** True if the setting can be changed cluster-wide. etcd and Kvorum 0.1.0 members only support flags. */
 export function canSet(members: readonly MemberFacts[], name: string): boolean {
   const isSetting = (CLUSTER_SETTINGS as readonly string[]).includes(name) && name !== MODE;
   return isSetting && members.every(({ about }) => about !== undefined);
 }
 
-/** Undefined if it is not known, because the setting may come from a variable. */
+/**
+ * Reports whether auto-compaction is enabled. Undefined if unknown, because it may be set by an environment
+ * variable.
+ */
 export function compactsItself({ deep }: MemberFacts): boolean | undefined {
   const retention = valueOf(deep.settings)?.get("auto-compaction-retention");
   return retention === undefined ? undefined : !/^(?:0[a-z]*)?$/.test(retention);

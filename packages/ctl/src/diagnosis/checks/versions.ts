@@ -1,4 +1,4 @@
-/** Members of different releases, as in an upgrade that was not completed. */
+/** Detects members that run different releases, as after an incomplete upgrade. */
 import { answering, type MemberFacts, releaseOf } from "../observations.ts";
 import { type Check, CLUSTER } from "../finding.ts";
 import { grouped } from "../group-by.ts";
@@ -17,14 +17,14 @@ export const versions: Check = {
       {
         where: CLUSTER,
         severity: "warning",
-        problem: `its members run different releases: ${texts.toSorted().join(", ")}`,
+        problem: `members run different releases: ${texts.toSorted().join(", ")}`,
         next: ["complete the upgrade: install the newest release on the others, one by one"],
       },
     ];
   },
 };
 
-/** The first release of Kvorum does not tell its own number. */
+/** Kvorum 0.1.0 does not report its own version. */
 function nameOf(member: MemberFacts, isKvorum: boolean): string {
   return isKvorum && member.about === undefined ? "kvorum 0.1.0" : (releaseOf(member) ?? "");
 }

@@ -1,4 +1,4 @@
-/** An even number of voters, of which one adds work and no safety. */
+/** Detects an even number of voters. The extra voter adds load but no fault tolerance. */
 import { type Check, CLUSTER } from "../finding.ts";
 import { program } from "./members-down.ts";
 
@@ -18,7 +18,7 @@ export const voters: Check = {
         next: [
           program(facts) === "etcd"
             ? "add a member: kvorumctl member add NAME --learner --peer-urls=URL"
-            : "add a member with the line that this prints: kvorumctl member invite",
+            : "add a member by running the command that this prints: kvorumctl member invite",
         ],
       },
     ];

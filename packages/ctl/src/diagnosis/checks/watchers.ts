@@ -1,4 +1,4 @@
-/** Watchers that receive events late, and stay behind. */
+/** Detects watchers that are persistently lagging. */
 import { type Check, ofEach } from "../finding.ts";
 
 export const watchers: Check = {
@@ -13,8 +13,8 @@ export const watchers: Check = {
           {
             where: name,
             severity: "warning",
-            problem: `${count === 1 ? "1 watcher lags" : `${count} watchers lag`} behind the changes`,
-            next: ["find the client that reads its events slowly, or watches too much"],
+            problem: `${count === 1 ? "1 watcher is" : `${count} watchers are`} lagging`,
+            next: ["find the client that consumes its events slowly or watches too many keys"],
           },
         ];
       },

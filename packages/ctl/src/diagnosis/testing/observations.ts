@@ -1,4 +1,4 @@
-/** Facts of a healthy cluster of three, with changes. */
+/** Test fixtures: observations of a healthy three-member cluster, with overrides. */
 import { ResponseHeader, StatusResponse } from "@kvorum/proto";
 import type { ClusterFacts, DeepFacts, Fact, MemberFacts } from "../observations.ts";
 import { Metrics } from "../metrics.ts";
@@ -21,7 +21,7 @@ export function statusOf(id: number, more: Partial<StatusResponse> = {}): Status
   });
 }
 
-/** The metrics of a healthy member that began two hours ago, with changes. */
+/** Returns the metrics of a healthy member that started two hours ago, with overrides. */
 export function metrics(more: Readonly<Record<string, number | undefined>> = {}): Fact<Metrics> {
   const all = {
     process_start_time_seconds: NOW / 1000 - 7200,
@@ -49,7 +49,7 @@ export function deep(more: Partial<DeepFacts> = {}): DeepFacts {
   };
 }
 
-/** Members are m1, m2 and so on. */
+/** Members are named m1, m2 and so on. */
 export function member(id: number, more: Partial<MemberFacts> = {}): MemberFacts {
   return {
     id: BigInt(id),
