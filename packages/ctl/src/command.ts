@@ -14,16 +14,15 @@ export interface CommandContext {
   readonly flags: FlagValues;
   readonly host: Host;
   /**
-   * Opens the session: the client and the printer. Every call returns the same one. Commands check their
-   * arguments first, so that a wrong argument is reported before a failed connection.
+   * Opens the session (client and printer), or returns the one already open. Commands validate their
+   * arguments first, so that an invalid argument is reported before a connection failure.
    */
   readonly session: () => Promise<Session>;
-  /** Prints one report of several, in the output format. */
+  /** Prints a report in the selected output format, for commands that produce several. */
   readonly print: (report: Report) => Promise<void>;
   /**
-   * Prints the causes that the client has found for an error, for errors after which the command goes on.
-   * `run.ts` does the same for the error that ends a command. Resolves to true when there was a cause to
-   * print.
+   * Prints the causes that the client diagnosed for a non-fatal error. `run.ts` does the same for the error
+   * that terminates a command. Resolves to true if a cause was printed.
    */
   readonly explain: (error: unknown) => Promise<boolean>;
 }

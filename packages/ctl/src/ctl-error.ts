@@ -1,4 +1,4 @@
-/** Ends the command with an exit status; the message is printed after "Error: " on stderr. */
+/** Terminates the command with an exit status. The message is printed on stderr after "Error: ". */
 export class CtlError extends Error {
   override readonly name: string = "CtlError";
   readonly exitCode: number;
@@ -9,7 +9,7 @@ export class CtlError extends Error {
   }
 }
 
-/** Ends the command with an exit status and no message, because everything has been printed already. */
+/** Terminates the command with an exit status and no message, because all output has already been printed. */
 export class SilentExit extends Error {
   override readonly name: string = "SilentExit";
   readonly exitCode: number;
@@ -20,9 +20,7 @@ export class SilentExit extends Error {
   }
 }
 
-/**
- * The cause of an error whose own text must be etcdctl's. The cause is printed on a line before that text.
- */
+/** The cause of an error whose message must match etcdctl's. It is printed on the line before that message. */
 export class Explanation extends Error {
   override readonly name: string = "Explanation";
 }

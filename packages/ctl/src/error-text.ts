@@ -1,6 +1,6 @@
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 
-/** Errors that Go's client does not know by name. It prints them in gRPC's full form, with "rpc error". */
+/** Errors that the Go client does not map to named errors. It prints them in gRPC's full "rpc error" form. */
 const NAMELESS: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
   EtcdErrors.watchCanceled,
   EtcdErrors.canceled,
@@ -18,7 +18,7 @@ const NAMELESS: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
   EtcdErrors.unknownMethod,
 ]);
 
-/** Errors that a server writes in gRPC's full form when they cancel a watch. */
+/** Errors that a server formats in gRPC's full form when it uses them as a watch cancel reason. */
 const WRITTEN_IN_FULL: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
   EtcdErrors.permissionDenied,
   EtcdErrors.invalidAuthToken,
@@ -26,14 +26,14 @@ const WRITTEN_IN_FULL: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
   EtcdErrors.authOldRevision,
 ]);
 
-/** etcdctl's text for the end of a watch: the reason as the server wrote it. */
+/** Returns etcdctl's message for a canceled watch: the cancel reason as the server sent it. */
 export function watchErrorText(error: unknown): string {
   if (!(error instanceof EtcdError)) return errorText(error);
   const inFull = error.status !== undefined && WRITTEN_IN_FULL.has(error.status);
   return inFull ? error.toRpcString() : error.message;
 }
 
-/** etcdctl's text for the error of a call. */
+/** Returns etcdctl's message for an RPC error. */
 export function errorText(error: unknown): string {
   if (!(error instanceof EtcdError)) return error instanceof Error ? error.message : String(error);
   const isNamed = error.status !== undefined && !NAMELESS.has(error.status);

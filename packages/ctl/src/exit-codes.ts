@@ -1,9 +1,9 @@
-/** The exit statuses of etcdctl; scripts tell failures apart by them. */
+/** etcdctl's exit codes. Scripts use them to distinguish failures. */
 export const ExitCode = {
   success: 0,
   error: 1,
   badConnection: 2,
-  /** Bad input of a transaction or an interactive watch. */
+  /** Invalid input to a transaction or an interactive watch. */
   invalidInput: 3,
   /** A known flag with a value that is not supported. */
   badFeature: 4,

@@ -1,3 +1,3 @@
-/** The command line, to be run inside another program. */
+/** Entry point for running the CLI inside another process. */
 export type { Host } from "./host/host.ts";
 export { run } from "./run.ts";

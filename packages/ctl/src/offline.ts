@@ -1,11 +1,11 @@
-/** Loads the server's code, only for commands that work on files without a server. */
+/** Lazily loads the server code for commands that operate on files without a running server. */
 import type * as offlineModule from "@kvorum/server/offline";
 import { CtlError } from "./ctl-error.ts";
 import { ExitCode } from "./exit-codes.ts";
 
 export type Offline = typeof offlineModule;
 
-/** Runs `work` with the server's code. Its errors end the command with the general exit status. */
+/** Runs `work` with the server's offline module. Its errors terminate the command with `ExitCode.error`. */
 export async function withOffline<T>(work: (offline: Offline) => Promise<T>): Promise<T> {
   const offline = await import("@kvorum/server/offline");
   try {

@@ -1,4 +1,7 @@
-/** JSON of our own commands, with text as text: etcdctl's JSON has keys and values in base64. */
+/**
+ * JSON output of extension commands. Text stays readable, whereas etcdctl's JSON base64-encodes keys and
+ * values.
+ */
 
 /** Characters that JSON allows in strings, but that control a terminal or hide text from a reader. */
 export const CONTROLS: RegExp = /[\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
@@ -6,7 +9,7 @@ export const CONTROLS: RegExp = /[\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u
 export const escapedControl = (character: string): string =>
   `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 
-/** One line of JSON that is safe on a terminal. */
+/** Serializes a value as one line of JSON that is safe to print on a terminal. */
 export function plainJson(value: unknown): string {
   return JSON.stringify(value).replaceAll(CONTROLS, escapedControl);
 }

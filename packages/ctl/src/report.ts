@@ -42,11 +42,11 @@ export interface EndpointHealth {
 export interface EndpointStatus {
   readonly endpoint: string;
   readonly response: StatusResponse;
-  /** Present if the member is Kvorum's. */
+  /** Present if the member runs Kvorum. */
   readonly about?: AboutMember | undefined;
 }
 
-/** The contents of a snapshot file. Sizes are in bytes. */
+/** The status of a snapshot file. Sizes are in bytes. */
 export interface SnapshotStatus {
   readonly hash: number;
   readonly revision: number;
@@ -63,27 +63,27 @@ export interface FileHash {
   readonly compactRevision: number;
 }
 
-/** A change of users or roles; the response has nothing but its header. */
+/** A change to users or roles. The response contains only a header. */
 export interface AuthChange {
   readonly kind: "authChange";
-  /** Confirms the change, for people. */
+  /** A human-readable confirmation of the change. */
   readonly text: string;
   readonly response: { readonly header: ResponseHeader | undefined };
 }
 
 /**
- * The result of a command that etcdctl does not have. It brings its own form for each format, and only the
- * one that is printed is made.
+ * The result of an extension command. It supplies a renderer for each output format, and only the selected
+ * one is called.
  */
 export interface Listing {
   readonly kind: "listing";
-  /** For people and shells. */
+  /** Renders the plain text output. */
   readonly lines: (style: Style) => readonly string[];
   readonly table?: () => {
     readonly header: readonly string[];
     readonly rows: readonly (readonly string[])[];
   };
-  /** For programs: anything that JSON can hold, and values of keys as StoredValue. */
+  /** Returns the machine-readable output: any JSON-serializable data, with the values of keys as StoredValue. */
   readonly json: () => unknown;
 }
 
@@ -93,7 +93,7 @@ export type Report =
       readonly kind: "get";
       readonly response: RangeResponse;
       readonly valueOnly: boolean;
-      /** The parts that were asked for. Default: pairs. */
+      /** The parts that were requested. Default: pairs. */
       readonly holds?: "pairs" | "keys" | "count";
     }
   | { readonly kind: "put"; readonly response: PutResponse }
@@ -108,7 +108,7 @@ export type Report =
       readonly response: LeaseTimeToLiveResponse;
       readonly keys: boolean;
     }
-  /** `lease keep-alive` found that its lease is gone. */
+  /** `lease keep-alive` found that its lease has expired or been revoked. */
   | { readonly kind: "leaseLost"; readonly id: bigint }
   | { readonly kind: "leaseList"; readonly response: LeaseLeasesResponse }
   | {

@@ -57,7 +57,7 @@ for (const [line, code, stderr] of failures) {
   });
 }
 
-test("wrong arguments are reported before a conflict of flag and environment", async () => {
+test("invalid arguments are reported before a conflict between a flag and the environment", async () => {
   const env = { ETCDCTL_HEX: "true" };
   assert.equal((await ctl("get --hex", env)).code, 128);
   const { code, stderr } = await ctl("get a --hex", env);

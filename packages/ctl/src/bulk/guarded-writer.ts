@@ -1,6 +1,6 @@
 /**
- * Writes many changes in few transactions, each only if its keys are still as they were when they were read.
- * A change is made as a whole or not at all, so a run that was cut off leaves no half of one.
+ * Batches many changes into few transactions, each guarded by the mod revisions that its keys had when they
+ * were read. Each change is atomic, so an interrupted run never leaves one partially applied.
  */
 import { compare } from "@kvorum/client";
 import { type KeyValue, type RequestOp, TxnRequest } from "@kvorum/proto";
@@ -11,19 +11,19 @@ import type { Store } from "../keyspace/pages.ts";
 import { readKeys } from "./read-keys.ts";
 import { BYTES_MAX, inParts, OPERATIONS_MAX } from "./txn-size.ts";
 
-/** A key, and the revision of its last change when it was read: 0 if it did not exist. */
+/** A key and its mod revision when it was read, or 0 if it did not exist. */
 export interface Guard {
   readonly key: Uint8Array;
   readonly modRevision: number;
 }
 
-/** Operations that belong together, at most 128, and the keys that must not have changed. */
+/** An atomic group of at most 128 operations, and the keys that must not have changed. */
 export interface Step {
   readonly guards: readonly Guard[];
   readonly operations: readonly RequestOp[];
 }
 
-/** Somebody else has changed keys since they were read. None of their steps has been written. */
+/** Another client modified keys after they were read. No step that guards those keys was written. */
 export class ChangedMeanwhileError extends CtlError {
   override readonly name = "ChangedMeanwhileError";
   /** The message without its remedy. */
@@ -31,8 +31,8 @@ export class ChangedMeanwhileError extends CtlError {
 
   constructor(keys: readonly Uint8Array[]) {
     const [first = new Uint8Array()] = keys;
-    const others = keys.length > 1 ? ` and ${keys.length - 1} more have` : " has";
-    const reason = `${shown(first)}${others} been changed by somebody else meanwhile`;
+    const others = keys.length > 1 ? ` and ${keys.length - 1} more were` : " has";
+    const reason = `${shown(first)}${others} modified concurrently by another client`;
     super(ExitCode.error, `${reason}; run the command again`);
     this.reason = reason;
   }
@@ -52,7 +52,7 @@ export function requestOf(steps: readonly Step[]): TxnRequest {
   });
 }
 
-/** True if the keys are as the operations leave them. */
+/** Reports whether the keys already reflect the operations. */
 function areApplied(operations: readonly RequestOp[], kvs: readonly KeyValue[]): boolean {
   const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
   const byName = new Map(kvs.map((kv) => [nameOf(kv.key), kv]));
@@ -63,10 +63,10 @@ function areApplied(operations: readonly RequestOp[], kvs: readonly KeyValue[]):
   });
 }
 
-/** Transactions that are under way at the same time. */
+/** The maximum number of transactions in flight. */
 const PARALLEL = 4;
 
-/** `S` may carry more than a step needs: `onWritten` gets it back. */
+/** `S` may extend `Step` with caller data, which is passed back to `onWritten`. */
 export class GuardedWriter<S extends Step> {
   readonly #store: Store;
   readonly #onWritten: (steps: readonly S[]) => void;
@@ -82,7 +82,7 @@ export class GuardedWriter<S extends Step> {
     this.#onWritten = onWritten;
   }
 
-  /** Takes one more step, and waits while too many are under way. Throws when an earlier one has failed. */
+  /** Adds a step, waiting while too many transactions are in flight. Throws if an earlier one failed. */
   async add(step: S): Promise<void> {
     const bytes = step.operations.reduce((sum, operation) => sum + bytesOf(operation), 0);
     const isFull =
@@ -96,13 +96,13 @@ export class GuardedWriter<S extends Step> {
     this.#size.bytes += bytes;
   }
 
-  /** Writes what is left, and waits for all. Throws the first failure. */
+  /** Sends the remaining steps and waits for all transactions. Throws the first failure. */
   async end(): Promise<void> {
     await this.#send();
     await this.#settle();
   }
 
-  /** Waits for the transactions that are under way, and drops the steps that were not sent. Never rejects. */
+  /** Waits for in-flight transactions and drops unsent steps. Never rejects. */
   async abandon(): Promise<void> {
     await Promise.all(this.#underWay);
   }
@@ -137,7 +137,7 @@ export class GuardedWriter<S extends Step> {
       const guards = steps.flatMap((step) => step.guards);
       const keys = guards.map(({ key }) => key);
       const now = await readKeys(this.#store, keys);
-      // An attempt whose response was lost makes the guards of the next one fail.
+      // If an attempt was applied but its response was lost, the guards of the retry fail.
       const present = now.filter((kv) => kv !== undefined);
       if (attempts === 1 || !areApplied(request.success, present)) {
         const changed = keys.filter(

@@ -1,4 +1,4 @@
-/** A server does not say which key of a request the user lacks a permission for. */
+/** The server's error does not identify the key for which the user lacks permission. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -7,8 +7,8 @@ import { shown } from "../printers/key-text.ts";
 export const isDenied = (error: unknown): boolean =>
   error instanceof EtcdError && error.is(EtcdErrors.permissionDenied);
 
-/** Begins with etcd's text, which scripts look for. */
+/** The message starts with etcd's text, which scripts match. */
 export function deniedError(verb: "read" | "write", key: Uint8Array): CtlError {
-  const reason = `${EtcdErrors.permissionDenied.message}: you may not ${verb} ${shown(key)}`;
+  const reason = `${EtcdErrors.permissionDenied.message}: no ${verb} permission for ${shown(key)}`;
   return new CtlError(ExitCode.error, `${reason}; nothing was changed`);
 }

@@ -1,6 +1,7 @@
 /**
- * Prints the changes of a plan alike in every command, before they are made (a dry run) or after. Text, JSON and YAML
- * are printed batch by batch, so that a million changes take no memory. Tables and templates need all at once.
+ * Prints a plan's changes in the same format for every command, as a dry run or after they are applied. Text,
+ * JSON and YAML are streamed in batches, so memory use does not grow with the plan. Tables and templates need
+ * all changes in memory.
  */
 import type { CommandContext } from "../command.ts";
 import type { Style } from "../host/style.ts";
@@ -57,7 +58,7 @@ function summaryOf({ counts, unchanged }: Plan, isDryRun: boolean): string {
   return unchanged === 0 ? parts.join(", ") : `${parts.join(", ")}, ${unchanged} unchanged`;
 }
 
-/** `revision` is that of the last change: 0 if there was none, and undefined in a dry run. */
+/** `revision` is the revision of the last change, 0 if there was none, or undefined in a dry run. */
 function totalsOf({ counts, unchanged }: Plan, revision: number | undefined) {
   return {
     ...(revision ? { revision } : {}),
@@ -106,7 +107,7 @@ async function printDocument(
   const { flags, host, print, session } = context;
   const output = flags.string("output");
   const format = output || (await session()).printer.format;
-  // At a terminal, `--output json` is indented.
+  // On a terminal, `--output json` is indented.
   const isIndented = output === "json" && host.columns !== undefined;
   if (format === "yaml" || (format === "json" && !isIndented)) {
     const head = totalsOf(plan, revision);
@@ -117,7 +118,7 @@ async function printDocument(
   return print(planReport(plan, revision, batches.flat()));
 }
 
-/** Without an outcome, prints a preview. After a failure, only text lists the changes that were made. */
+/** Prints a preview if there is no outcome. After a failure, only the text format lists the applied changes. */
 export async function printPlan(
   context: CommandContext,
   plan: Plan,

@@ -1,4 +1,4 @@
-/** Plans to make the keys of a range what they were at a revision. */
+/** Plans the changes that restore a key range to its state at a revision. */
 import type { KeyValue } from "@kvorum/proto";
 import type { ProgressBar } from "../host/progress.ts";
 import type { KeyRange } from "../input/key-range.ts";
@@ -10,7 +10,7 @@ import { ChangedMeanwhileError } from "./guarded-writer.ts";
 import { type Plan, putEdit } from "./plan.ts";
 import { keyCount, shown } from "../printers/key-text.ts";
 
-/** Counts keys and keeps the first, for a message about any number of them. */
+/** Counts keys and retains the first, to summarize any number of keys in a message. */
 class KeySample {
   count = 0;
   #first = "";
@@ -29,25 +29,25 @@ export interface UndoOrder {
   readonly past: Past;
   readonly range: KeyRange;
   readonly revision: number;
-  /** Refuses a key whose last change is another one: 0 if it must not exist. */
+  /** If set, the key's mod revision must equal this value; 0 means that the key must not exist. */
   readonly modRevision?: number | undefined;
-  /** Restores keys whose lease has ended, without one. */
+  /** Restores keys whose lease no longer exists, without attaching a lease. */
   readonly withoutLease: boolean;
-  /** Leaves all keys alone that exist now. */
+  /** Skips all keys that currently exist. */
   readonly onlyDeleted?: boolean;
 }
 
-/** The keys that stay as they are although they differ, or may. */
+/** The keys that are left unchanged although they differ, or may differ, from the target revision. */
 export interface Skipped {
-  /** Their version of that time had a lease that has ended. */
+  /** Keys whose historical version had a lease that has since expired or been revoked. */
   readonly leaseEnded: KeySample;
-  /** Present keys whose state of that time is unknown. */
+  /** Existing keys whose state at the target revision is unknown. */
   readonly forgotten: KeySample;
-  /** Where keys may be missing that cannot be restored. */
+  /** The ranges that may have held keys that cannot be restored. */
   readonly unknown: UnknownKeys;
 }
 
-/** Knows which leases still live, and asks once for each. */
+/** Caches lease liveness, so that each lease is queried once. */
 class Leases {
   readonly #store: Store;
   readonly #known = new Map<bigint, boolean>([[0n, true]]);

@@ -1,4 +1,7 @@
-/** Everything that a command will change, complete before the first write. It spills to disk, so any size fits. */
+/**
+ * The complete set of changes that a command will make, built before the first write. Large plans spill to
+ * disk.
+ */
 import { deleteOp, putOp } from "@kvorum/client";
 import { EMPTY_BYTES, type KeyValue, type RequestOp } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
@@ -14,7 +17,7 @@ export type Action = (typeof ACTIONS)[number];
 export interface Edit {
   readonly action: Action;
   readonly key: Uint8Array;
-  /** The revision of the key's last change when it was read; 0 if it did not exist. */
+  /** The key's mod revision when it was read, or 0 if it did not exist. */
   readonly modRevision: number;
   readonly value?: Uint8Array | undefined;
   readonly lease?: bigint | undefined;
@@ -22,10 +25,10 @@ export interface Edit {
   readonly previous?: Uint8Array | undefined;
 }
 
-/** Edits that are made in one transaction or not at all, such as both halves of a move. */
+/** Edits that are applied atomically, such as the put and the delete of a move. */
 export type Change = readonly Edit[];
 
-/** `there` is what the store has under the key. */
+/** `existing` is the key's current version in the store, if any. */
 export function putEdit(
   { key, value, lease }: Pick<KeyValue, "key" | "value" | "lease">,
   there: KeyValue | undefined,
@@ -42,7 +45,7 @@ export function putEdit(
 }
 
 export function overwriteError(key: Uint8Array): CtlError {
-  const text = `${shown(key)} exists and has another value; overwrite it with --force`;
+  const text = `${shown(key)} exists with a different value; use --force to overwrite it`;
   return new CtlError(ExitCode.error, text);
 }
 
@@ -96,10 +99,10 @@ export class Plan {
   readonly keepsPrevious: boolean;
   /** The number of changes. */
   length = 0;
-  /** Keys that are as they should be. */
+  /** The number of keys that need no change. */
   unchanged = 0;
   readonly counts: Record<Action, number> = { create: 0, change: 0, delete: 0, keep: 0 };
-  /** The change that makes the largest request. */
+  /** The change that needs the largest request. */
   largest: { readonly change: Change; readonly bytes: number } | undefined;
   /** The lowest and the highest key that is written. */
   bounds: { first: Buffer; last: Buffer } | undefined;
@@ -114,7 +117,7 @@ export class Plan {
     let bytes = 0;
     for (const { action, key, value } of change) {
       this.counts[action]++;
-      // A request has each key in its guard and in its operation.
+      // A request contains each key twice: in its guard and in its operation.
       bytes += 2 * key.length + (value?.length ?? 0);
       if (action !== "keep") this.#cover(key);
     }
@@ -126,7 +129,7 @@ export class Plan {
     return this.#spool.add(...parts);
   }
 
-  /** The changes in order, in batches. */
+  /** Yields the changes in order, in batches. */
   async *changes(): AsyncGenerator<Change[], void, void> {
     for await (const records of this.#spool.read()) yield records.map(decode);
   }

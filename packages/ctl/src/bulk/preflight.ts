@@ -1,7 +1,7 @@
 /**
- * Finds out before the first write whether the server would refuse a later one. etcd's API tells neither its request
- * limit nor a user's own permissions, so the checks send transactions whose condition never holds: the server checks
- * their size and the permissions of both branches, and changes nothing.
+ * Detects before the first write whether the server would reject a later one. The etcd API exposes neither
+ * the request size limit nor the caller's permissions, so the checks send transactions whose condition is
+ * always false. The server validates their size and the permissions of both branches, and changes nothing.
  */
 import { compare, deleteOp } from "@kvorum/client";
 import { type Compare, EtcdError, type RequestOp, TxnRequest } from "@kvorum/proto";
@@ -14,12 +14,12 @@ import { requestOf } from "./guarded-writer.ts";
 import { type Plan, stepOf } from "./plan.ts";
 import { inParts, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";
 
-/** No usable server refuses a smaller request. */
+/** Any usable server accepts requests smaller than this. */
 const UNCHECKED_BYTES = 512;
 
 const never = (key: Uint8Array): Compare => compare(key, "modRevision", "=", -1);
 
-/** A deletion sends the probe through the log, where the limit applies. A put would count against the quota. */
+/** The delete sends the probe through Raft, where the size limit applies. A put would count against the quota. */
 function probeOfSize(key: Uint8Array, bytes: number): TxnRequest {
   const padded = (padding: number): TxnRequest =>
     TxnRequest.create({
@@ -29,7 +29,7 @@ function probeOfSize(key: Uint8Array, bytes: number): TxnRequest {
   return padded(2 * bytes - TxnRequest.encode(padded(bytes)).length);
 }
 
-/** Throws an error that names the key of a change that does not fit into a request. */
+/** Throws an error naming the key if the largest change does not fit in a request. */
 export async function checkSize({ client, call }: Store, { largest }: Plan): Promise<void> {
   if (largest === undefined || largest.bytes < UNCHECKED_BYTES) return;
   const { key, value } = largest.change[0]!;
@@ -37,7 +37,7 @@ export async function checkSize({ client, call }: Store, { largest }: Plan): Pro
   try {
     await call((limits) => client.kv.txn(probeOfSize(key, bytes), limits));
   } catch (error) {
-    // Any other refusal comes after the size check, or will show again.
+    // Any other rejection either follows the size check or will recur on the write.
     if (!(error instanceof EtcdError)) throw error;
     if (!isTooLarge(error)) return;
     const whose = error.message.includes("trying to send")
@@ -45,8 +45,8 @@ export async function checkSize({ client, call }: Store, { largest }: Plan): Pro
       : "the members";
     const name = shown(key.subarray(0, 200));
     const text =
-      `${name} is too large: its value has ${value?.length ?? 0} bytes, and its request ${bytes}; ` +
-      `nothing was changed; shrink it, or raise --max-request-bytes of ${whose}`;
+      `${name} is too large: its value is ${value?.length ?? 0} bytes and its request is ${bytes} bytes; ` +
+      `nothing was changed; shrink the value, or raise --max-request-bytes on ${whose}`;
     throw new CtlError(ExitCode.invalidInput, text);
   }
 }
@@ -81,12 +81,12 @@ async function checkKeys(store: Store, keys: readonly Uint8Array[]): Promise<voi
   });
 }
 
-/** Throws an error that names a key that the user may not write. */
+/** Throws an error naming the key if the user lacks write permission for any key in the plan. */
 export async function checkPermissions(store: Store, plan: Plan): Promise<void> {
   if (plan.bounds === undefined) return;
   const { first, last } = plan.bounds;
   if (await mayDelete(store, first, [deleteOp({ key: first, rangeEnd: after(last) })])) return;
-  // The user's roles may cover every key without covering all between them.
+  // The user's roles may cover every planned key without covering the whole range that spans them.
   for await (const changes of plan.changes()) {
     const keys = changes.flat().flatMap(({ action, key }) => (action === "keep" ? [] : [key]));
     for (let start = 0; start < keys.length; start += OPERATIONS_MAX) {

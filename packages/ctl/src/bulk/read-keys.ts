@@ -1,4 +1,4 @@
-/** Reads keys that are known by name, many in one request. No other key is touched. */
+/** Reads a list of exact keys, many per request, without reading any other key. */
 import { getOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
@@ -6,7 +6,7 @@ import { PinnedReader, type Store } from "../keyspace/pages.ts";
 import { deniedError, isDenied } from "./permission-denied.ts";
 import { inParts, OPERATIONS_MAX } from "./txn-size.ts";
 
-/** The newest version of each key, in the order of `keys`; undefined for a key that does not exist. */
+/** Returns the latest version of each key, in the order of `keys`, or undefined for a key that does not exist. */
 export async function readKeys(
   { client, call }: Store,
   keys: readonly Uint8Array[],
@@ -22,7 +22,7 @@ export async function readKeys(
   return found;
 }
 
-/** As `readKeys`, before anything is written. Its error names a key that the user may not read. */
+/** Like `readKeys`, for use before any write. A permission error names a key that the user cannot read. */
 export async function readKeysToPlan(
   store: Store,
   keys: readonly Uint8Array[],
@@ -38,7 +38,7 @@ export async function readKeysToPlan(
   }
 }
 
-/** True if the range certainly has no key, which saves reading each one. */
+/** Returns true if the range is known to be empty, which lets callers skip reading each key. */
 export async function isEmpty(store: Store, range: KeyRange): Promise<boolean> {
   try {
     return (await new PinnedReader(store).count(range)) === 0;

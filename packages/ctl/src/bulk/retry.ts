@@ -1,11 +1,11 @@
-/** Retries the calls of a long command during a leader election or the failure of one member. */
+/** Retries the RPCs of a long-running command across a leader election or a single member failure. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import type { Store } from "../keyspace/pages.ts";
 
 const BACKOFF_MS = [250, 1000, 2000];
 
-/** True if the request may succeed later. It may also have been applied. */
+/** Reports whether a retry may succeed. The failed request may still have been applied. */
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return false;
   const { code } = error;
@@ -14,8 +14,8 @@ export function isTransient(error: unknown): boolean {
 }
 
 /**
- * Repeats calls after transient errors, so they must be reads or guarded writes. A cluster that has never answered is
- * reported at once.
+ * Retries RPCs after transient errors, so they must be reads or guarded writes. If the cluster has never
+ * responded, the error is thrown immediately.
  */
 export function retrying({ client, call }: Store): Store {
   let hasAnswered = false;

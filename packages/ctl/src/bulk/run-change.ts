@@ -1,7 +1,7 @@
 /**
- * The one path of commands that change many keys: plan, validate, preview or confirm, write with guards, report. A dry
- * run takes the same path up to the first write. Nothing is printed while keys are written, so that a slow or closed
- * stdout cannot stop a change halfway.
+ * The shared flow of commands that change many keys: plan, validate, preview or confirm, write with guards,
+ * report. A dry run follows the same flow up to the first write. Nothing is printed while keys are written,
+ * so that a slow or closed stdout cannot stop a change halfway.
  */
 import type { CommandContext } from "../command.ts";
 import { CtlError } from "../ctl-error.ts";
@@ -23,11 +23,11 @@ import { isTransient, retrying } from "./retry.ts";
 import { writePlan } from "./write-plan.ts";
 
 export interface BulkChange {
-  /** Reads and never writes. It is called again, with a new plan, if a compaction overtakes it. */
+  /** Builds the plan and must not write. It is called again with a new plan if its read revision is compacted. */
   readonly plan: (plan: Plan, store: Store, bar: ProgressBar) => Promise<void>;
-  /** True if the deleted values live on under other keys, so that no confirmation is needed. */
+  /** True if the deleted values are preserved under other keys, so no confirmation is needed. */
   readonly isMove?: boolean;
-  /** How to finish after an interruption. Default: run the command again. */
+  /** Returns advice on how to finish after an interruption. Default: run the command again. */
   readonly remedy?: () => string;
   /** Printed in place of the list of changes after a real run. */
   readonly summary?: (totals: Totals) => Report;
@@ -40,10 +40,10 @@ export interface Totals {
   readonly revision: number;
 }
 
-/** Refuses `--diff` on a real run, which somebody could take for a preview. */
+/** Rejects `--diff` without `--dry-run`, because a user could mistake the real run for a preview. */
 export function checkPreviewFlags({ flags }: CommandContext): void {
   if (flags.bool("diff") && !flags.bool("dry-run")) {
-    throw new CtlError(ExitCode.badArgs, "--diff belongs to a preview: add --dry-run");
+    throw new CtlError(ExitCode.badArgs, "--diff requires --dry-run");
   }
 }
 
@@ -63,7 +63,7 @@ export async function runChange(context: CommandContext, change: BulkChange): Pr
       }),
     );
     if (isDryRun) {
-      // The probe cannot write, so a read-only context need not refuse it.
+      // The probe cannot write, so it is exempt from the guard of a read-only context.
       await checkSize({ ...session, client: session.another({ guard: undefined }) }, plan);
       return await printPlan(context, plan);
     }
@@ -78,7 +78,7 @@ export async function runChange(context: CommandContext, change: BulkChange): Pr
   }
 }
 
-/** A format that cannot show the result must fail before the change, not after it. */
+/** Fails before any write if the output format cannot render the result. */
 async function checkOutputFormat(context: CommandContext, { summary }: BulkChange): Promise<void> {
   const { path, flags, session } = context;
   const printer = await choosePrinter(path, flags, (await session()).flags);
@@ -96,7 +96,7 @@ async function write(
   host.ignoreClosedPipes?.();
   const interruption = onInterruption();
   const { signal } = interruption;
-  // A second signal ends the process at once.
+  // A second signal terminates the process immediately.
   void interruption.happened.then(() => interruption.release());
   const outcome = await withProgressBar(host, { title: "Writing", unit: "keys" }, (bar) =>
     writePlan(store, plan, { signal, onProgress: (count) => bar.advance(count, plan.length) }),
@@ -109,7 +109,7 @@ async function write(
   if (signal.aborted) {
     if (error !== undefined) host.err(`Error: ${errorText(error)}\n`);
     await host.flush();
-    // A shell stops its script only if the signal itself has ended the command.
+    // A shell aborts its script only if the command was terminated by the signal itself.
     process.kill(process.pid, signal.reason as NodeJS.Signals);
   }
   if (error !== undefined) throw error;

@@ -1,20 +1,20 @@
-/** How much fits into one transaction. */
+/** Transaction size limits. */
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 
-/** The most comparisons, and the most operations, that a server takes unless it is told otherwise. */
+/** The server's default limit on the number of comparisons, and on the number of operations, in a transaction. */
 export const OPERATIONS_MAX = 128;
-/** Leaves room for the rest of the request below the 1.5 MiB that a server takes by default. */
+/** Leaves headroom for the rest of the request below the server's default limit of 1.5 MiB. */
 export const BYTES_MAX = 1_048_576;
 
 export function isTooLarge(error: unknown): error is EtcdError {
   if (!(error instanceof EtcdError)) return false;
-  // gRPC has a limit of its own, on both sides.
+  // gRPC enforces its own message size limit on both client and server.
   const isOfGrpc =
     error.code === GrpcCode.ResourceExhausted && /larger than max/.test(error.message);
   return isOfGrpc || error.is(EtcdErrors.tooManyOps) || error.is(EtcdErrors.requestTooLarge);
 }
 
-/** Sends the items at once, or in smaller parts when the server's limits are lower than usual. */
+/** Sends all items in one request, and splits it in half recursively if the server rejects it as too large. */
 export async function inParts<T>(
   items: readonly T[],
   send: (part: readonly T[]) => Promise<void>,

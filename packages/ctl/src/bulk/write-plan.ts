@@ -1,10 +1,10 @@
-/** Writes a plan in guarded transactions, and keeps track of the changes that were made. */
+/** Writes a plan in guarded transactions and tracks which changes were applied. */
 import type { Store } from "../keyspace/pages.ts";
 import { GuardedWriter, type Step } from "./guarded-writer.ts";
 import { type Plan, stepOf } from "./plan.ts";
 
 export interface WriteOutcome {
-  /** 1 for each change of the plan that was made. Transactions overlap, so a failure may leave holes. */
+  /** Holds 1 at the index of each applied change. Transactions run concurrently, so a failure may leave gaps. */
   readonly made: Uint8Array;
   readonly count: number;
   /** The revision of the last transaction; 0 if there was none. */
@@ -13,7 +13,7 @@ export interface WriteOutcome {
 }
 
 export interface WriteOptions {
-  /** Stops after the transactions that are under way. */
+  /** When aborted, writing stops once the in-flight transactions complete. */
   readonly signal?: AbortSignal;
   readonly onProgress?: (count: number) => void;
 }

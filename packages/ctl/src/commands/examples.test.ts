@@ -13,7 +13,7 @@ function pathsBelow(path: CommandPath): CommandPath[] {
 
 const PATHS = pathsBelow([ROOT]);
 
-/** The words of kvorumctl's part of an example, up to a pipe or a redirection. */
+/** Returns the kvorumctl arguments of an example, up to a pipe or a redirection. */
 function wordsOf(line: string): string[] {
   const [, command = ""] = /\bkvorumctl (.*)/.exec(line) ?? [];
   const words = command.replace(/ (?:\||>|<).*|\)$/, "").match(/(?:'[^']*'|[^\s'])+/g) ?? [];
@@ -21,7 +21,7 @@ function wordsOf(line: string): string[] {
 }
 
 for (const path of PATHS) {
-  test(`the help of ${pathName(path)} has examples that it understands`, () => {
+  test(`the help of ${pathName(path)} has examples that parse`, () => {
     const lines = (examplesOf(path) ?? "").split("\n").filter((line) => !/^\s*(?:#|$)/.test(line));
     assert.ok(lines.length > 0, "no example");
     for (const line of lines) {

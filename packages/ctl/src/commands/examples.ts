@@ -4,7 +4,7 @@
  */
 import { commandOf, type CommandPath } from "../grammar/command-spec.ts";
 
-/** The keys are names of commands, without the program's. */
+/** Keyed by command path, without the binary name. */
 export const EXAMPLES: Readonly<Record<string, string>> = {
   "": `  kvorumctl put greeting hello
   kvorumctl get greeting
@@ -169,7 +169,7 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   help: `  kvorumctl help lease grant`,
 };
 
-/** The examples of a command; undefined for an unknown one. */
+/** Returns the examples of a command, or undefined if it has none. */
 export function examplesOf(path: CommandPath): string | undefined {
   const [, ...names] = path.map(({ name }) => name);
   return commandOf(path).example ?? EXAMPLES[names.join(" ")];

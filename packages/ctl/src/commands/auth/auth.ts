@@ -17,7 +17,7 @@ export const authStatus: Command = async ({ args, session }) => {
   return { kind: "authStatus", response };
 };
 
-/** Enables authentication. If the user root lacks the role root, creates the role and grants it first. */
+/** Enables authentication. If the root user lacks the root role, creates and grants the role first. */
 async function enable(client: Client, options: CallOptions): Promise<void> {
   try {
     await client.call(Auth.authEnable, {}, options);

@@ -41,7 +41,7 @@ export const roleList: Command = async ({ args, session }) => {
 
 const BOTH = "--from-key and --prefix flags are mutually exclusive";
 
-/** Sends a single empty key as a zero byte, because a permission cannot name an empty key. */
+/** An empty key without a range is sent as a zero byte, because a permission cannot have an empty key. */
 function permissionRange([key = "", end]: readonly string[], flags: FlagValues): KeyRange {
   const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
   if (prefix && from && (end === undefined || key === "")) throw badArguments(BOTH);

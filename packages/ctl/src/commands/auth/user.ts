@@ -12,7 +12,7 @@ function userName(args: readonly string[], command: string): string {
   throw badArguments(`user ${command} command requires user name as its argument`);
 }
 
-/** Asks twice for a user's new password. Without `--interactive`, reads the first word of stdin instead. */
+/** Prompts twice for a user's new password. With `--interactive=false`, reads the first word of stdin instead. */
 async function newPassword(host: Host, flags: FlagValues, name: string): Promise<string> {
   if (!flags.bool("interactive")) {
     const line = await new StdinLines(host.stdin).nextOrRest();

@@ -1,4 +1,4 @@
-/** `check datascale`: how much memory a member takes for data of a known size. */
+/** `check datascale`: measures a member's memory usage for a data set of known size. */
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { valueOf } from "../../diagnosis/observations.ts";

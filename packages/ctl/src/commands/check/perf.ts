@@ -1,4 +1,4 @@
-/** `check perf`: tests if a cluster keeps up with a minute of writes. */
+/** `check perf`: tests whether a cluster sustains a minute of writes. */
 import type { Client } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
@@ -27,13 +27,13 @@ const DURATION_SECONDS = 60;
 const KEY_BYTES = 256;
 const VALUE_BYTES = 1024;
 
-/** Limits for a pass: the least share of the wanted throughput, and the most seconds. */
+/** Pass thresholds: the minimum fraction of the target throughput, and the latency limits in seconds. */
 const THROUGHPUT_MIN = 0.9;
 const SLOWEST_MAX = 0.5;
 const STDDEV_MAX = 0.1;
 const DECIMALS = 6;
 
-/** Deletes the keys of the check. A failed deletion is printed and does not end the command. */
+/** Deletes the test keys. A failed deletion is printed and does not terminate the command. */
 async function tidy(context: CommandContext, client: Client): Promise<void> {
   let revision: number;
   try {
@@ -46,7 +46,7 @@ async function tidy(context: CommandContext, client: Client): Promise<void> {
   if (context.flags.bool("auto-compact")) await compactAt(context, client, revision);
 }
 
-/** Prints the findings. Returns true when all of them pass. */
+/** Prints the results. Returns true if all of them pass. */
 function judge(context: CommandContext, stats: LoadStats, perSecond: number): boolean {
   const { host } = context;
   const { writesPerSecond, slowest, stddev, errors } = stats;

@@ -1,4 +1,4 @@
-/** Shared by the checks: names of the load models, and the clean-up of the cluster afterwards. */
+/** Helpers shared by the checks: load model names and cluster cleanup. */
 import { CompactionRequest, DeleteRangeRequest, RangeRequest } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";
@@ -29,8 +29,8 @@ export function loadModel(name: string): LoadModel {
 }
 
 /**
- * Throws when the prefix has keys, because the check deletes the whole prefix at its end. The error names
- * `command`, which deletes them.
+ * Throws if the prefix has keys, because the check deletes the whole prefix when it finishes. The error
+ * suggests `command` for deleting them.
  */
 export async function refuseLeftovers(
   client: Client,

@@ -4,7 +4,7 @@ import type { Client } from "@kvorum/client";
 import { onInterruption } from "../../host/signals.ts";
 import { runWriteLoad } from "./write-load.ts";
 
-test("many waiting clients do not cause a warning of Node", async (t) => {
+test("many waiting clients do not trigger a Node warning", async (t) => {
   const warnings: Error[] = [];
   const onWarning = (warning: Error): void => void warnings.push(warning);
   process.on("warning", onWarning);

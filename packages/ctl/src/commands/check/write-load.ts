@@ -1,4 +1,4 @@
-/** A write load from many clients at once, and its statistics. */
+/** Generates a write load from concurrent clients and collects its statistics. */
 import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
@@ -8,28 +8,28 @@ import { errorText } from "../../error-text.ts";
 import { toBytes } from "../../go/byte-string.ts";
 
 export interface WriteLoad {
-  /** Each client makes one write at a time. */
+  /** Each client has one write in flight at a time. */
   readonly clients: readonly Client[];
   readonly prefix: string;
-  /** Bytes of each key after the prefix. */
+  /** The key length in bytes, excluding the prefix. */
   readonly keyBytes: number;
   readonly valueBytes: number;
   /** Total number of writes; unlimited when absent. */
   readonly count?: number;
-  /** Maximum rate at which writes begin. A client still waits for each response before its next write. */
+  /** Maximum rate at which writes start. A client still waits for each response before its next write. */
   readonly perSecond?: number;
-  /** No write begins after this time; unlimited when absent. */
+  /** No write starts after this duration; unlimited when absent. */
   readonly durationMs?: number;
   readonly signal: AbortSignal;
   readonly onWrite?: (done: number) => void;
 }
 
-/** Times are seconds. */
+/** Latencies are in seconds. */
 export interface LoadStats {
   readonly writesPerSecond: number;
   readonly slowest: number;
   readonly stddev: number;
-  /** Count of each error text. */
+  /** The number of occurrences of each error message. */
   readonly errors: ReadonlyMap<string, number>;
 }
 
@@ -100,7 +100,7 @@ class LoadRun {
   }
 }
 
-/** Resolves when every write that was begun has been answered. */
+/** Resolves when every started write has completed. */
 export function runWriteLoad(load: WriteLoad): Promise<LoadStats> {
   setMaxListeners(0, load.signal); // Every waiting client adds a listener, more than Node's default limit.
   return new LoadRun(load).run();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { dangerOf } from "./confirm-voter.ts";
 
-test("a voter that does not run yet is dangerous where it takes the margin away", () => {
+test("adding an unstarted voter is a risk when it removes the cluster's fault tolerance", () => {
   const danger = (voters: number, running = voters): string | undefined =>
     dangerOf({ voters, running, quorum: Math.floor(voters / 2) + 1 });
   assert.equal(danger(1), "the cluster stops: 2 of 2 members have to run");

@@ -1,6 +1,7 @@
 /**
- * Members as arguments: by their id, as for etcdctl, or by their name. What can be read as a hexadecimal number is
- * always an id, so that no script written for etcdctl ever means a name.
+ * Resolves a member argument, which is an ID (as in etcdctl) or a name. Any argument that parses as a
+ * hexadecimal number is treated as an ID, so that a script written for etcdctl never selects a member by
+ * name.
  */
 import { EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
 import { CtlError, Explanation } from "../../ctl-error.ts";
@@ -14,12 +15,12 @@ import { hexId } from "../../printers/rows.ts";
 import type { Session } from "../../session/session.ts";
 
 export interface MemberChange<T> {
-  /** etcdctl's error for an argument that is no id. `%s` stands for the reason. */
+  /** etcdctl's error for an argument that is not an ID. `%s` is replaced with the parse error. */
   readonly notAnId: string;
   readonly make: (id: bigint) => Promise<T>;
 }
 
-/** Makes a change of the member that the argument means. */
+/** Applies a change to the member that the argument identifies. */
 export async function changeMember<T>(
   session: Session,
   argument: string,
@@ -38,7 +39,7 @@ export async function changeMember<T>(
   }
 }
 
-/** `refusal` is the last line of the error, because scripts may look for it. */
+/** `invalidIdText` stays the last line of the error, because scripts may match it. */
 async function idOfName(session: Session, name: string, refusal: string): Promise<bigint> {
   const refused = (why: string): CtlError =>
     new CtlError(ExitCode.badArgs, refusal, { cause: new Explanation(why) });
@@ -47,15 +48,15 @@ async function idOfName(session: Session, name: string, refusal: string): Promis
   const [member, ...others] = list.value.filter((each) => each.name === name);
   if (member === undefined) {
     const names = list.value.map((each) => plain(each.name) || hexId(each.ID)).toSorted();
-    throw refused(`${plain(name)}: no member has this name; there are ${names.join(", ")}`);
+    throw refused(`${plain(name)}: no member has this name; the members are ${names.join(", ")}`);
   }
   if (others.length === 0) return member.ID;
   const ids = [member, ...others].map(({ ID }) => hexId(ID)).join(" or ");
-  const text = `${others.length + 1} members are named ${plain(name)}: say which one by its id, ${ids}`;
+  const text = `${others.length + 1} members are named ${plain(name)}: specify one by ID, ${ids}`;
   throw new CtlError(ExitCode.badArgs, text);
 }
 
-/** Explains why the name of a member was not understood, if the argument is one. */
+/** Adds a hint to the error if the argument was parsed as an ID but matches a member's name. */
 async function remindOfName(session: Session, argument: string, error: unknown): Promise<unknown> {
   const isUnknown =
     error instanceof EtcdError &&
@@ -64,7 +65,7 @@ async function remindOfName(session: Session, argument: string, error: unknown):
   const list = await listMembers(session);
   const named = "value" in list ? list.value.find(({ name }) => name === argument) : undefined;
   if (named === undefined) return error;
-  const why = `${argument}: no member has this id, and a name of hexadecimal digits counts as one; the member with this name is ${hexId(named.ID)}`;
+  const why = `${argument}: no member has this ID (a hexadecimal argument is always treated as an ID); the member with this name has ID ${hexId(named.ID)}`;
   return new CtlError(ExitCode.error, errorText(error), { cause: new Explanation(why) });
 }
 

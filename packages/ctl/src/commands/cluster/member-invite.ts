@@ -1,17 +1,18 @@
-/** `member invite`: prints the one line that starts a new member. */
+/** `member invite`: prints the command that starts a new member. */
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { answerOfKvorum } from "../shared/kvorum-rpc.ts";
 
-const NOT_HERE = "etcd knows no invitations: use member add; Kvorum does from 0.2.0 on";
+const NOT_HERE =
+  "etcd does not support invitations: use member add; Kvorum supports them since 0.2.0";
 const NEEDS_FILES =
-  "The member that answers cannot sign certificates (its flag --authority-key-file), so the new machine needs its own: " +
-  "put their names in place of FILE.\n";
+  "The responding member cannot sign certificates (see its --authority-key-file flag), so the new host needs its own: " +
+  "replace each FILE with the path of the corresponding file.\n";
 
 export const memberInvite: Command = async ({ args, flags, host, session }) => {
   if (args.length > 0) throw badArguments("member invite takes no arguments");
   const ttlSeconds = Math.ceil(flags.number("ttl") / 1e9);
-  if (ttlSeconds < 1) throw badArguments("--ttl must be a second or more");
+  if (ttlSeconds < 1) throw badArguments("--ttl must be at least one second");
   const { client, call } = await session();
   const invitation = { name: flags.string("name"), ttlSeconds };
   const { token, name, expires, neededFlags } = await answerOfKvorum(

@@ -1,4 +1,4 @@
-/** `member replace`: puts a new member in the place of another one without stopping the cluster. */
+/** `member replace`: replaces a member without cluster downtime. */
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { plain } from "../../diagnosis/findings-text.ts";
@@ -13,7 +13,7 @@ import { planReplacement, planReport } from "./replacement/plan.ts";
 import { Replacer } from "./replacement/replacer.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-/** The new member takes the old one's name and URLs if it has none of its own. */
+/** Fills in defaults: the new member inherits the old member's name and peer URLs unless they were specified. */
 export function beginReplacement(
   members: readonly MemberState[],
   { old, name, peerUrls }: Replacement,
@@ -26,7 +26,9 @@ export function beginReplacement(
     return { old, name: newName, peerUrls };
   }
   if (twin !== undefined) {
-    throw refusal(`several members are named ${plain(old)}: name the new one's --peer-urls, too`);
+    throw refusal(
+      `several members are named ${plain(old)}: also specify the new member's --peer-urls`,
+    );
   }
   const newcomer =
     known ?? members.find((each) => each.isLearner && ["", newName].includes(each.name));
@@ -35,8 +37,8 @@ export function beginReplacement(
 }
 
 /**
- * True if a member may have been removed by a replacement that was then interrupted. Clusters have an odd number of
- * voters, so that a mistyped name seldom passes for such a member.
+ * Reports whether an interrupted replacement may already have removed a member. Clusters normally have an odd
+ * number of voters, so a mistyped name is rarely mistaken for such a member.
  */
 function lacksOne(members: readonly MemberState[]): boolean {
   return members.filter(({ isLearner }) => !isLearner).length % 2 === 0;
@@ -45,12 +47,12 @@ function lacksOne(members: readonly MemberState[]): boolean {
 function unknown(members: readonly MemberState[], old: string): Error {
   const names = members.map(nameOf).toSorted().join(", ");
   const more = lacksOne(members)
-    ? "; to go on with a replacement that was interrupted, add --peer-urls, the new member's address"
+    ? "; to resume an interrupted replacement, pass the new member's address with --peer-urls"
     : "";
-  return refusal(`${plain(old)}: no member has this name; there are ${names}${more}`);
+  return refusal(`${plain(old)}: no member has this name; the members are ${names}${more}`);
 }
 
-/** Reads the command line. The cluster's members tell the rest later. */
+/** Parses the arguments. Omitted values are filled in later from the cluster's membership. */
 function wishOf({ args, flags }: CommandContext): Replacement {
   const [old] = args;
   if (old === undefined || args.length !== 1) {
@@ -62,7 +64,10 @@ function wishOf({ args, flags }: CommandContext): Replacement {
   return { old, name: flags.string("name"), peerUrls };
 }
 
-/** This command goes on even in the moment in which the old member is out and the new one is not yet in. */
+/**
+ * Returns a command that resumes the replacement, even between removing the old member and adding the new
+ * one.
+ */
 function resumingLine({ old, name, peerUrls }: Replacement): string {
   const words = [old, `--name=${name}`, `--peer-urls=${peerUrls.join(",")}`];
   return plain(`kvorumctl member replace ${words.map(shellWord).join(" ")}`);
@@ -76,7 +81,7 @@ export const memberReplace: Command = async (context) => {
   const members = await view.read();
   const replacement = beginReplacement(members, wish);
   const plan = planReplacement(members, replacement);
-  // Other formats than text have the plan on stdout and the rest on stderr.
+  // In formats other than text, the plan goes to stdout and progress messages go to stderr.
   const isText = open.printer.format === "simple";
   const tell = (...lines: readonly string[]): void => {
     const text = `${lines.join(LINE_BREAK)}\n`;
@@ -86,18 +91,19 @@ export const memberReplace: Command = async (context) => {
   if (plan.steps.length > 0 || !isText) await print(planReport(plan, replacement));
   if (plan.steps.length === 0) {
     const where = `${plain(replacement.name)} at ${plain(replacement.peerUrls.join(","))}`;
-    const move = wish.peerUrls.length > 0 ? "" : "; to move it, say where to by --peer-urls";
-    tell(`${where} has its vote: nothing is left to do${move}.`);
+    const move =
+      wish.peerUrls.length > 0 ? "" : "; to move it, pass the new address with --peer-urls";
+    tell(`${where} is already a voter: nothing to do${move}.`);
     return undefined;
   }
   if (flags.bool("dry-run")) return undefined;
   await open.checkWritable();
-  if (!(await isAgreed(host, "Go on?"))) {
+  if (!(await isAgreed(host, "Continue?"))) {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
   }
-  tell("", "If this is interrupted, go on with:", `  ${resumingLine(replacement)}`, "");
+  tell("", "If interrupted, resume with:", `  ${resumingLine(replacement)}`, "");
   const explainWait = (reason: string): void => host.err(`Waiting: ${reason}\n`);
   await new Replacer(replacement, { view, call: open.call, tell, explainWait }).run();
-  tell(`${plain(replacement.old)} is replaced.`);
+  tell(`Replaced ${plain(replacement.old)}.`);
   return undefined;
 };

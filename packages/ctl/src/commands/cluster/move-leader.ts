@@ -9,7 +9,7 @@ interface Transfer {
   readonly response: MoveLeaderResponse;
 }
 
-/** Only the leader takes the request, so it must be among the endpoints. */
+/** Only the leader accepts the request, so it must be among the endpoints. */
 async function transfer({ client, call, endpoints }: Session, to: bigint): Promise<Transfer> {
   for (const endpoint of endpoints) {
     const status = await call((options) => client.maintenance.status(endpoint, options));
