@@ -4,7 +4,7 @@ import { quote } from "../../go/quote.ts";
 const SCHEME = /^([a-zA-Z][a-zA-Z0-9+.-]*):(?:\/\/([^/?#]*))?([^?#]*)/;
 const HOST_AND_PORT = /^(?:\[[^\]]*\]|[^:[\]]*):[^:]*$/;
 
-/** The error of a URL in Go's words, or undefined. */
+/** Returns the Go client's error message for an invalid URL, or undefined if the URL is valid. */
 function whyNot(url: string): string | undefined {
   if (url.startsWith(":")) return `parse ${quote(url)}: missing protocol scheme`;
   const [, scheme = "", authority = "", path = ""] = SCHEME.exec(url) ?? [];

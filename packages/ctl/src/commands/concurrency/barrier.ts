@@ -8,12 +8,12 @@ import { withLease, holderTimes } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { LOST, runHeld } from "./run-while-held.ts";
 
-const LOST_TEXT = "the place inside the barrier is lost, and the program has ended";
+const LOST_TEXT = "lost the barrier slot; the program was terminated";
 
 function barrierName({ args }: CommandContext, command: string): Uint8Array {
   const [name] = args;
   if (name === undefined || name === "" || args.length > 1) {
-    throw badArguments(`barrier ${command} takes the name of a barrier`);
+    throw badArguments(`barrier ${command} takes a barrier name`);
   }
   return toBytes(name);
 }
@@ -39,19 +39,20 @@ export const barrierRelease: Command = async (context) => {
 export const barrierWait: Command = async (context) => {
   const name = barrierName(context, "wait");
   const { client, call } = await context.session();
-  // The wait for the barrier has no limit, that for the cluster has the usual one.
+  // Waiting for the barrier has no timeout, so first check that the cluster responds within the command
+  // timeout.
   await call((options) => client.kv.get(name, options));
   await new Barrier(client, name).wait();
   return stateIs("released");
 };
 
-/** Waits for the others, runs the program if there is one, and waits for the others again. */
+/** Waits for all participants to enter, runs the program if there is one, and waits for all to leave. */
 export const barrierEnter: Command = async ({ args, flags, host, session }) => {
   const [name, countText = "", ...program] = args;
   const count = /^[1-9]\d{0,8}$/.test(countText) ? Number(countText) : undefined;
   if (name === undefined || name === "" || count === undefined) {
     throw badArguments(
-      "barrier enter takes the name of a barrier, the number of those who enter, and an optional command to execute",
+      "barrier enter takes a barrier name, a participant count and an optional command to execute",
     );
   }
   await withLease(await session(), holderTimes(flags, program), async ({ lease, interruption }) => {

@@ -11,7 +11,7 @@ interface Campaign extends HeldLease {
   readonly election: Election;
 }
 
-/** Prints every new leader until a signal comes. */
+/** Prints each new leader until interrupted. */
 async function observe(
   context: CommandContext,
   { election, interruption }: Campaign,
@@ -23,7 +23,7 @@ async function observe(
   if (!interruption.signal.aborted) throw new CtlError(ExitCode.error, "elect: observer lost");
 }
 
-/** Campaigns, leads until a signal comes, then resigns. */
+/** Campaigns, holds leadership until interrupted, then resigns. */
 async function campaign(
   context: CommandContext,
   { election, lease, interruption }: Campaign,

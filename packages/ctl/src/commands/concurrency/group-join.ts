@@ -1,4 +1,4 @@
-/** `group join`: is a member of a group while a program runs, or until a signal comes. */
+/** `group join`: holds a group membership while a program runs, or until interrupted. */
 import { Group, type Membership } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -20,7 +20,7 @@ function argumentsOf({ args, dashAt = args.length }: CommandContext): Arguments 
   const member = path.slice(slash + 1);
   if (slash < 0 || member === "" || more.length > 0) {
     throw badArguments(
-      "group join takes <group>/<member> and an optional value; a program comes after --",
+      "group join takes <group>/<member>, an optional value, and an optional program after --",
     );
   }
   return { group: path.slice(0, slash), member, value, program: args.slice(dashAt) };
@@ -55,7 +55,7 @@ async function stay(
 export const groupJoin: Command = async (context) => {
   const { group, member: name, value, program } = argumentsOf(context);
   const { client, call } = await context.session();
-  // The wait for the name has no limit, that for the cluster has the usual one.
+  // Waiting for the name has no timeout, so first check that the cluster responds within the command timeout.
   await call((options) => client.kv.get(toBytes(`${group}/`), options));
   const interruption = onInterruption();
   try {

@@ -1,4 +1,4 @@
-/** `group members`: who is in a group, and with `--watch` who comes and goes. */
+/** `group members`: lists a group's members and, with `--watch`, follows membership changes. */
 import { Group, type GroupMember } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
@@ -17,7 +17,7 @@ function memberJson({
   return { name, ...textField("value", value), joinedAt: createRevision };
 }
 
-/** Prints the members, and then everybody who joins, leaves or has a new value, until a signal comes. */
+/** Prints the current members, then every join, departure and value change until interrupted. */
 async function follow({ print }: CommandContext, group: Group): Promise<void> {
   const interruption = onInterruption();
   const say = async (event: string, members: readonly GroupMember[]): Promise<void> => {

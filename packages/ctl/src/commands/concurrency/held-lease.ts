@@ -1,4 +1,4 @@
-/** Shared by `lock` and `elect`, which hold something until a signal comes. */
+/** Lease handling for commands such as `lock` and `elect`, which hold a resource until interrupted. */
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
 import { type Interruption, onInterruption } from "../../host/signals.ts";
 import type { Session } from "../../session/session.ts";
@@ -10,12 +10,12 @@ export interface HeldLease {
   readonly interruption: Interruption;
 }
 
-/** Seconds; see SessionOptions. */
+/** In seconds; see SessionOptions. */
 type Times = Pick<SessionOptions, "ttlSeconds" | "graceSeconds">;
 
 /**
- * Runs `work` with a lease of its own, for 60 s unless `ttlSeconds` is given. Revokes the lease at the end,
- * so that the next in line takes over at once.
+ * Runs `work` with a dedicated lease, whose TTL is 60 s unless `ttlSeconds` is set. Revokes the lease
+ * afterward, so that the next waiter takes over immediately.
  */
 export async function withLease(
   { client, call }: Session,
@@ -30,7 +30,7 @@ export async function withLease(
     await work({ lease, interruption });
   } finally {
     interruption.release();
-    // A lost lease ends by itself, and the reason is worth more than a failure to revoke it.
+    // A lost lease expires on its own, and a failed revoke would mask the original error.
     if (lease?.isAlive) await lease.close();
   }
 }
@@ -38,8 +38,8 @@ export async function withLease(
 const MARGIN_SECONDS = 1;
 
 /**
- * The times of a session for `--ttl` and `--grace`. The program gets the grace period to end before others can take over,
- * and a margin makes up for late timers.
+ * Returns the session timing for `--ttl` and `--grace`. The program has the grace period to exit before
+ * others can take over, and a margin allows for late timers.
  */
 export function holderTimes(
   flags: FlagValues,
@@ -47,7 +47,7 @@ export function holderTimes(
 ): { readonly ttlSeconds: number; readonly graceSeconds: number } {
   const [ttlSeconds, graceSeconds] = [flags.number("ttl"), flags.number("grace")];
   if (ttlSeconds < 1 || graceSeconds < 0) {
-    throw badArguments("--ttl takes a second at least, and --grace no negative number");
+    throw badArguments("--ttl must be at least 1 second, and --grace must not be negative");
   }
   return { ttlSeconds, graceSeconds: program.length === 0 ? 0 : graceSeconds + MARGIN_SECONDS };
 }

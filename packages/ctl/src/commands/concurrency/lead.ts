@@ -1,4 +1,4 @@
-/** `lead`: runs a program on one machine at a time, and ends it when the lead is lost. */
+/** `lead`: runs a program on one host at a time, and terminates it when leadership is lost. */
 import { hostname } from "node:os";
 import type { Election, LeaderWork } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
@@ -11,7 +11,7 @@ import { badArguments } from "../shared/arguments.ts";
 import { holderTimes } from "./held-lease.ts";
 import { LOST, runHeld } from "./run-while-held.ts";
 
-const LOST_TEXT = "the lead is lost, and the program has ended";
+const LOST_TEXT = "lost leadership; the program was terminated";
 
 function environmentOf({ host }: CommandContext, election: Election): NodeJS.ProcessEnv {
   return {
@@ -21,7 +21,7 @@ function environmentOf({ host }: CommandContext, election: Election): NodeJS.Pro
   };
 }
 
-/** Runs the program until it ends or must end. */
+/** Returns the leader task, which runs the program until it exits or must be terminated. */
 function workOf(
   context: CommandContext,
   program: readonly string[],
@@ -31,7 +31,7 @@ function workOf(
   return async (held, election) => {
     const env = environmentOf(context, election);
     const outcome = await runHeld(flags, { held, interruption }, program, env);
-    if (outcome === LOST && flags.bool("again")) host.err(`${LOST_TEXT}; waiting to lead again\n`);
+    if (outcome === LOST && flags.bool("again")) host.err(`${LOST_TEXT}; campaigning again\n`);
     return outcome;
   };
 }
@@ -45,7 +45,8 @@ export const lead: Command = async (context) => {
   const times = holderTimes(flags, program);
   const { client, call } = await context.session();
   const again = flags.bool("again");
-  // The wait for the lead has no limit. With --again, neither has that for the cluster.
+  // The campaign has no timeout, so first check that the cluster responds. With --again, wait for the cluster
+  // too.
   if (!again) await call((options) => client.kv.get(toBytes(`${name}/`), options));
   const interruption = onInterruption();
   const { signal } = interruption;
@@ -60,7 +61,7 @@ export const lead: Command = async (context) => {
     if (outcome !== undefined) throw new CtlError(outcome.exitCode, outcome.text);
     return undefined;
   } catch (error) {
-    // Whoever ends a machine that only waits for its turn has no failure to look after.
+    // Interrupting a candidate that is still waiting is not an error.
     if (signal.aborted && !(error instanceof CtlError)) return undefined;
     throw error;
   } finally {

@@ -12,7 +12,10 @@ function failed(message: string): CtlError {
   return new CtlError(ExitCode.error, message);
 }
 
-/** Only `lock`, which has no default for --grace, leaves its program alone without it, as etcdctl does. */
+/**
+ * Reports whether the program is terminated on lock loss. Only `lock` has no default --grace; without the
+ * flag it leaves the program running, as etcdctl does.
+ */
 function endsProgram({ flags }: CommandContext): boolean {
   return flags.changed("grace") || flags.number("grace") > 0;
 }
@@ -34,11 +37,11 @@ async function holdFor(
   const failure = await (endsProgram(context)
     ? runHeld(flags, holding, program, env)
     : runProgram(program, env));
-  if (failure === LOST) throw failed("the lock is lost, and the program has ended");
+  if (failure === LOST) throw failed("lost the lock; the program was terminated");
   if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
 }
 
-/** Prints the lock's key, then holds the lock until a signal comes or the session is lost. */
+/** Prints the lock's key, then holds the lock until interrupted or the session is lost. */
 async function holdUntilSignal(
   context: CommandContext,
   mutex: QueueLock,
@@ -52,7 +55,7 @@ async function holdUntilSignal(
   if (!interruption.signal.aborted) throw failed("session expired");
 }
 
-/** Waits for a lock and holds it while the program runs; without a program, until a signal comes. */
+/** Acquires a lock and holds it while the program runs, or until interrupted if there is no program. */
 export async function hold(
   context: CommandContext,
   lockOf: (lease: Session) => QueueLock,
@@ -99,7 +102,7 @@ export const semaphore: Command = async (context) => {
     throw badArguments("semaphore takes a name, a limit and an optional program to run");
   }
   const holders = /^\d{1,9}$/.test(limit) ? Number(limit) : 0;
-  if (holders === 0) throw badArguments(`the limit is a whole number from 1 on, not ${limit}`);
+  if (holders === 0) throw badArguments(`the limit must be a positive integer, got ${limit}`);
   await hold(context, (lease) => new Semaphore(lease, toBytes(name), holders), program);
   return undefined;
 };

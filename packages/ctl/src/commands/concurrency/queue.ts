@@ -10,15 +10,16 @@ import { badArguments } from "../shared/arguments.ts";
 
 const PRIORITY_MAX = 65_535;
 const LOST_TEXT =
-  "the cluster was out of reach for too long: the program has ended, and the next taker gets the item";
+  "the cluster was unreachable for too long: the program was terminated, and the item goes to the next consumer";
 
-/** The value of the arguments, or else of standard input. */
+/** Returns the value from the arguments, or else from stdin. */
 async function valueOf({ args, host }: CommandContext): Promise<Uint8Array> {
   const [, argument] = args;
   if (argument !== undefined) return toBytes(argument);
   const { readAll } = await import("../../host/stdin-lines.ts");
   const input = await readAll(host.stdin);
-  if (input.length === 0) throw badArguments("queue add needs a value, or one on standard input");
+  if (input.length === 0)
+    throw badArguments("queue add requires a value as an argument or on stdin");
   return input;
 }
 
@@ -33,7 +34,7 @@ export const queueAdd: Command = async (context) => {
   const { args, session } = context;
   const [name] = args;
   if (name === undefined || name === "" || args.length > 2) {
-    throw badArguments("queue add takes the name of a queue and a value");
+    throw badArguments("queue add takes a queue name and a value");
   }
   const priority = priorityOf(context);
   const value = await valueOf(context);
@@ -56,8 +57,8 @@ async function printNext(context: CommandContext, queue: Queue, options: WaitOpt
 }
 
 /**
- * Runs the program with the value of the next item as its input. Ends it when the item may go to another taker, or a
- * signal comes. Resolves to false when there is no item.
+ * Runs the program with the next item's value on stdin. Terminates it if the item may be redelivered to
+ * another consumer, or on a signal. Resolves to false if there is no item.
  */
 async function workOff(
   { flags, host }: CommandContext,
@@ -81,7 +82,7 @@ export const queueTake: Command = async (context) => {
   const { args, flags, session } = context;
   const [name, ...program] = args;
   if (name === undefined || name === "") {
-    throw badArguments("queue take takes the name of a queue and an optional command to execute");
+    throw badArguments("queue take takes a queue name and an optional command to execute");
   }
   const times = holderTimes(flags, program);
   await withLease(await session(), times, async ({ lease, interruption }) => {

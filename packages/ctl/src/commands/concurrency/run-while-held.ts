@@ -2,20 +2,20 @@ import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { ProgramFailure } from "../../host/run-program.ts";
 import { runUntil } from "../../host/run-until.ts";
 
-/** The outcome of a program that had to end, because what it needs is lost. */
+/** The outcome of a program that was terminated because the resource it depends on was lost. */
 export const LOST: unique symbol = Symbol("lost");
 
-/** The exit status that shells have for a program ended by SIGTERM. */
+/** The exit status that shells report for a process terminated by SIGTERM. */
 const SIGTERM_STATUS = 143;
 
 interface Holding {
-  /** Aborts when what the program needs is lost. */
+  /** Aborts when the held resource is lost. */
   readonly held: AbortSignal;
-  /** Aborts when this command gets a signal, which ends the program, too. */
+  /** Aborts when this command receives a signal, which also terminates the program. */
   readonly interruption: AbortSignal;
 }
 
-/** Runs a program until it ends by itself, or must end; `--grace` says how long it may take to. */
+/** Runs a program until it exits or must be terminated. `--grace` limits how long it may take to exit. */
 export async function runHeld(
   flags: FlagValues,
   { held, interruption }: Holding,

@@ -5,7 +5,7 @@ const group = "Concurrency commands";
 const TTL_SECONDS = 10;
 const GRACE_SECONDS = 5;
 
-/** For commands of our own that hold something. */
+/** The --ttl flag of extension commands that hold a lease. */
 const HOLDER_TTL: FlagSpec = {
   name: "ttl",
   kind: "int",
@@ -14,7 +14,7 @@ const HOLDER_TTL: FlagSpec = {
   usage: "lease TTL in seconds: how long others wait if this process dies",
 };
 
-/** For commands of our own that end a program when they no longer hold what it needs. */
+/** The --grace flag of extension commands that terminate a program when the held resource is lost. */
 const HOLDER_GRACE: FlagSpec = {
   name: "grace",
   kind: "int",

@@ -1,11 +1,11 @@
-/** `config set` and `config unset`: flags for all members at once. */
+/** `config set` and `config unset`: change cluster-wide settings. */
 import { toGoDuration } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { answerOfKvorum } from "../shared/kvorum-rpc.ts";
 
 export const NO_SETTINGS =
-  "this server has no settings of the cluster: give each member the flag; Kvorum has them from 0.2.0 on";
+  "this server does not support cluster-wide settings: set the flag on each member; Kvorum supports them since 0.2.0";
 
 export const configSet: Command = async ({ args, session }) => {
   if (args.length === 0 || args.length % 2 !== 0) {
@@ -16,8 +16,8 @@ export const configSet: Command = async ({ args, session }) => {
   });
   const set = Object.fromEntries(pairs);
   const twice = pairs.find(([name, value]) => set[name] !== value);
-  if (twice !== undefined) throw badArguments(`${twice[0]} has two values`);
-  // The member that is asked may still run a release that knows no days and weeks.
+  if (twice !== undefined) throw badArguments(`${twice[0]} is given two different values`);
+  // The member may run an older release that does not parse day and week units.
   const sent = Object.fromEntries(
     pairs.map(([name, value]) => [name, name.endsWith("-retention") ? toGoDuration(value) : value]),
   );
@@ -34,7 +34,7 @@ export const configSet: Command = async ({ args, session }) => {
 };
 
 export const configUnset: Command = async ({ args: unset, session }) => {
-  if (unset.length === 0) throw badArguments("config unset takes names of settings");
+  if (unset.length === 0) throw badArguments("config unset takes one or more setting names");
   const { client, call } = await session();
   await answerOfKvorum(
     call((options) => client.cluster.changeSettings({ unset }, options)),

@@ -1,4 +1,4 @@
-/** `config list`: what the cluster has set, and where the members' own flags say something else. */
+/** `config list`: shows the cluster-wide settings and where the members' own flags differ. */
 import type { SettingState } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { type Fact, valueOf } from "../../diagnosis/observations.ts";
@@ -12,9 +12,9 @@ import { openCollector } from "../../diagnosis/collect.ts";
 
 interface Setting {
   readonly name: string;
-  /** Undefined if the members go by their own flags. */
+  /** Undefined if each member uses its own flag. */
   readonly cluster: string | undefined;
-  /** The flag of each member that has told it. */
+  /** The flag value of each member that reported one. */
   readonly flags: readonly { readonly member: string; readonly value: string }[];
 }
 
@@ -40,7 +40,7 @@ function byValue(flags: Setting["flags"]): string {
   return texts.join(", ");
 }
 
-/** Name, value in force, and where it comes from. */
+/** Returns the name, the effective value and its source. */
 function cells({ name, cluster, flags }: Setting): readonly [string, string, string] {
   if (cluster === undefined) {
     const isSame = flags.every(({ value }) => value === flags[0]?.value);
@@ -73,7 +73,7 @@ export const configList: Command = async (context) => {
   );
   for (const { member, settings } of answers) {
     if ("missing" in settings) {
-      context.host.err(`The flags of ${member} are not known: ${settings.missing}\n`);
+      context.host.err(`Cannot read the flags of ${member}: ${settings.missing}\n`);
     }
   }
   const settings = known.map((state) => settingOf(state, answers));

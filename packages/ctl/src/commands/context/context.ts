@@ -1,4 +1,4 @@
-/** `context`: keeps how to reach clusters. */
+/** `context`: manages saved cluster endpoints and credentials. */
 import { resolve } from "node:path";
 import { withScheme } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
@@ -26,7 +26,8 @@ import type { Report } from "../../report.ts";
 import { withEnvironment } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-const NO_PLACE = "there is no place for contexts: set HOME, or KVORUMCTL_CONTEXTS to a file";
+const NO_PLACE =
+  "cannot locate the contexts file: set HOME, or set KVORUMCTL_CONTEXTS to a file path";
 const FILES: ReadonlySet<string> = new Set(["cacert", "cert", "key"]);
 
 function open({ host }: CommandContext): { path: string; contexts: Contexts } {
@@ -47,7 +48,7 @@ const done = (text: string, facts: Readonly<Record<string, unknown>>): Report =>
   json: () => facts,
 });
 
-/** The settings that flags and variables give. Files keep their place when the working folder changes. */
+/** Returns the settings from flags and environment variables. File paths are made absolute. */
 function settings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
   const found = new Map<string, FlagValue>();
   for (const { name, kind } of CONTEXT_FLAGS) {
@@ -56,13 +57,16 @@ function settings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
     else if (kind === "strings") found.set(name, flags.strings(name));
     else found.set(name, FILES.has(name) ? resolve(flags.string(name)) : flags.string(name));
   }
-  // A password behind the name would win over one that a command gives.
+  // Split user:password, because an embedded password would override one passed to a later command.
   const [, user, password] = /^([^:]*):(.*)$/s.exec(String(found.get("user") ?? "")) ?? [];
   if (user === undefined || password === undefined || found.has("password")) return found;
   return found.set("user", user).set("password", password);
 }
 
-/** Notes the id by which a read-only cluster is recognised. If the cluster is down, a later command does. */
+/**
+ * Records the cluster ID that identifies a read-only cluster. If the cluster is down, a later command records
+ * it.
+ */
 async function learnId({ flags, host }: CommandContext, context: Context): Promise<void> {
   if (!context.isReadOnly) return;
   const { ContextCluster } = await import("../../contexts/context-cluster.ts");
@@ -82,19 +86,21 @@ function addedText(name: string, earlier: Context | undefined, flags: FlagValues
 export const contextAdd: Command = async (command) => {
   const name = nameArgument(command, "add");
   if (!CONTEXT_NAME.test(name)) {
-    throw badArguments("a context's name has letters, digits and . _ @ - only, no - in front");
+    throw badArguments(
+      "a context name may contain only letters, digits and . _ @ -, and must not start with -",
+    );
   }
   const flags = await withEnvironment(command.path, command.flags, command.host);
   if (!flags.changed("endpoints") && !flags.changed("discovery-srv")) {
-    throw badArguments("context add needs --endpoints, or --discovery-srv");
+    throw badArguments("context add requires --endpoints or --discovery-srv");
   }
   for (const endpoint of flags.strings("endpoints")) {
     if (URL.canParse(withScheme(endpoint.trim(), "http"))) continue;
-    throw badArguments(`an endpoint has the form host:port, unlike ${quote(endpoint)}`);
+    throw badArguments(`invalid endpoint ${quote(endpoint)}: expected host:port`);
   }
   const { checkConnectionFlags, tlsOptions } = await import("../../connection/client-options.ts");
   checkConnectionFlags(flags);
-  await tlsOptions(flags); // Reports wrong files now rather than at the first use.
+  await tlsOptions(flags); // Report invalid TLS files now rather than on first use.
   const { path, contexts } = open(command);
   const earlier = contexts.all.get(name);
   const isKept = earlier?.isReadOnly === true && !flags.changed("read-only");
@@ -133,7 +139,7 @@ export const contextRemove: Command = async (command) => {
   return done(text, { context: name, wasInUse });
 };
 
-/** Everything but secrets, which are only said to be there. */
+/** Returns the fields of a context with secrets redacted. */
 function openFields({ flags, isReadOnly }: Context): Readonly<Record<string, FlagValue>> {
   const fields = [...flags].map(([name, value]) => [name, SECRETS.has(name) ? "(kept)" : value]);
   return { ...Object.fromEntries(fields), ...(isReadOnly && { "read-only": true }) };

@@ -1,4 +1,4 @@
-/** The members of a cluster as the replacement of one needs to know them: who votes, and who runs. */
+/** The cluster membership as a replacement needs it: which members vote and which are running. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
 import type { Member, StatusResponse } from "@kvorum/proto";
@@ -8,12 +8,12 @@ import type { Session } from "../../../session/session.ts";
 
 export interface MemberState {
   readonly id: bigint;
-  /** Empty until it has started for the first time. */
+  /** Empty until the member first starts. */
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   readonly isLearner: boolean;
-  /** True if it answers at one of the known endpoints. */
+  /** True if the member responds at one of the known endpoints. */
   readonly isRunning: boolean;
   readonly isLeader: boolean;
 }
@@ -23,11 +23,11 @@ interface Answer {
   readonly status: StatusResponse;
 }
 
-/** A busy member gets a second chance, because a member that is taken for dead may be removed. */
+/** The delay before a failed probe is retried. A busy member that is mistaken for dead could be removed. */
 const SECOND_CHANCE_MS = 500;
 
 export class ClusterView {
-  /** Its calls go to all voting members that answer, so the loss of one does not end the work. */
+  /** Uses all responsive voters as endpoints, so that losing one does not abort the replacement. */
   readonly client: Client;
   readonly #session: Session;
   readonly #prober: Prober;
@@ -40,7 +40,7 @@ export class ClusterView {
     this.client = session.another({ onWait: undefined });
   }
 
-  /** The name of the members' program. */
+  /** The name of the server binary that the members run. */
   get program(): "kvorum" | "etcd" {
     return this.#isKvorum ? "kvorum" : "etcd";
   }
@@ -49,13 +49,13 @@ export class ClusterView {
     return this.#answers.get(id)?.endpoint;
   }
 
-  /** The members as a quorum knows them. */
+  /** Reads the member list linearizably and probes each member. */
   async read(): Promise<readonly MemberState[]> {
     const { endpoints, call } = this.#session;
     const { header, members } = await call((options) => this.client.cluster.memberList(options));
     const urls = new Set([...endpoints, ...members.flatMap(({ clientURLs }) => clientURLs)]);
     const answers = await Promise.all([...urls].map((endpoint) => this.#ask(endpoint)));
-    // An address that a member announces may lead to another cluster from here, such as http://localhost:2379.
+    // An advertised URL such as http://localhost:2379 may reach a different cluster from this host.
     const own = answers.flatMap((answer) =>
       answer !== undefined && answer.status.header?.clusterId === header?.clusterId ? [answer] : [],
     );
@@ -95,7 +95,7 @@ export class ClusterView {
   }
 }
 
-/** The leader of the newest term. */
+/** Returns the leader of the highest term. */
 function leaderIn(answers: readonly Answer[]): bigint {
   const terms = answers.map(({ status }) => status.raftTerm);
   return answers[terms.indexOf(Math.max(...terms))]?.status.leader ?? 0n;

@@ -1,9 +1,9 @@
 /**
- * Finds the next step of a replacement. The answer depends on nothing but the cluster's present members, so a
- * replacement that was interrupted goes on when the same command is typed again.
+ * Determines the next step of a replacement. The result depends only on the current membership, so rerunning
+ * the same command resumes an interrupted replacement.
  *
- * A member that is down is removed first: it only counts against the quorum, and etcd accepts no new member while a
- * voting one is down. A member that runs keeps its vote until the new one has its own.
+ * A member that is down is removed first: it only counts against the quorum, and etcd rejects new members
+ * while a voter is down. A running member remains a voter until the new member is promoted.
  */
 import { CtlError } from "../../../ctl-error.ts";
 import { plain } from "../../../diagnosis/findings-text.ts";
@@ -13,23 +13,23 @@ import { hexId } from "../../../printers/rows.ts";
 import type { MemberState } from "./cluster-view.ts";
 
 export interface Replacement {
-  /** The name or id of the old member. */
+  /** The name or ID of the old member. */
   readonly old: string;
   /** The name of the new member. */
   readonly name: string;
   readonly peerUrls: readonly string[];
-  /** The id of the new member once it is known, so that it is never taken for the old one. */
+  /** The ID of the new member once it is known, so that it is never mistaken for the old one. */
   readonly newId?: bigint | undefined;
 }
 
 export type Step =
   | { readonly kind: "remove"; readonly member: MemberState }
   | { readonly kind: "add" }
-  /** Wait until somebody has started the new member. */
+  /** Wait until the operator starts the new member. */
   | { readonly kind: "start"; readonly member: MemberState }
   | { readonly kind: "promote"; readonly member: MemberState };
 
-/** A member's name as people read it; without one, its address. */
+/** Returns a member's display name, or its peer URLs if it has no name. */
 export function nameOf({ name, peerUrls }: MemberState): string {
   return plain(name === "" ? peerUrls.join(",") : name);
 }
@@ -38,7 +38,7 @@ export function refusal(message: string): CtlError {
   return new CtlError(ExitCode.error, message);
 }
 
-/** The members that an argument means: the one with this id, or else all with this name. */
+/** Returns the member whose ID matches the argument, or else all members with that name. */
 export function membersCalled(
   members: readonly MemberState[],
   argument: string,
@@ -53,7 +53,10 @@ interface Pair {
   readonly fresh: MemberState | undefined;
 }
 
-/** Tells the old member from the new one. They may share their name, and one after the other also their address. */
+/**
+ * Identifies the old and the new member. They may have the same name, and the new one may reuse the old one's
+ * URL.
+ */
 export function pairIn(members: readonly MemberState[], replacement: Replacement): Pair {
   const { old, peerUrls, newId } = replacement;
   const called = membersCalled(members, old);
@@ -70,12 +73,12 @@ export function pairIn(members: readonly MemberState[], replacement: Replacement
   const [first, ...others] = called.filter((member) => member !== fresh);
   if (others.length > 0) {
     const ids = [first, ...others].map((member) => hexId(member?.id ?? 0n)).join(" or ");
-    throw refusal(`several members are named ${plain(old)}: say which one by its id, ${ids}`);
+    throw refusal(`several members are named ${plain(old)}: specify one by ID, ${ids}`);
   }
   return { old: first, fresh };
 }
 
-/** Undefined when nothing is left to do. Throws if another member is in the way. */
+/** Returns undefined when the replacement is complete. Throws if another member conflicts with it. */
 export function nextStep(
   members: readonly MemberState[],
   replacement: Replacement,
@@ -87,28 +90,30 @@ export function nextStep(
   }
   if (fresh.name !== "" && fresh.name !== replacement.name) {
     const url = plain(replacement.peerUrls.join(","));
-    throw refusal(`${url} is the address of ${nameOf(fresh)}; give that of the new member`);
+    throw refusal(`${url} is the address of ${nameOf(fresh)}; specify the new member's address`);
   }
   if (fresh.isLearner) return { kind: fresh.name === "" ? "start" : "promote", member: fresh };
   return old && { kind: "remove", member: old };
 }
 
-/** Refuses a second new member beside one that is on its way, and a name that is taken. */
+/** Throws if another member is still joining or the name is already in use. */
 function checkRoom(
   members: readonly MemberState[],
   { name, newId }: Replacement,
   old: MemberState | undefined,
 ): void {
-  if (newId !== undefined) throw refusal("somebody has removed the new member meanwhile");
+  if (newId !== undefined) throw refusal("the new member was removed by another client");
   const learner = members.find(({ isLearner }) => isLearner);
   if (learner !== undefined) {
     const remove = `kvorumctl member remove ${hexId(learner.id)}`;
     throw refusal(
-      `another new member is on its way, ${nameOf(learner)}: wait until it has its vote, or take it out: ${remove}`,
+      `another member, ${nameOf(learner)}, is still joining: wait until it is promoted, or remove it: ${remove}`,
     );
   }
   const namesake = members.find((member) => member.name === name);
   if (namesake === undefined || (namesake === old && !old.isRunning)) return;
-  const what = namesake === old ? "still runs" : "is another member";
-  throw refusal(`${nameOf(namesake)} ${what}: give the new member a name of its own by --name`);
+  const what = namesake === old ? "is still running" : "is another member";
+  throw refusal(
+    `${nameOf(namesake)} ${what}: choose a different name for the new member with --name`,
+  );
 }

@@ -29,7 +29,7 @@ const typed = (old: string, name = "", ...peerUrls: string[]): Replacement => ({
   peerUrls,
 });
 
-/** The kinds of the steps, each with voters, quorum and running members after it. */
+/** Returns each step's kind, with the resulting voter count, quorum and running count. */
 function steps(members: readonly MemberState[], wish: Replacement): string[] {
   const plan = planReplacement(members, beginReplacement(members, wish));
   return plan.steps.map(({ step, voters, quorum, running }) =>
@@ -40,7 +40,7 @@ function steps(members: readonly MemberState[], wish: Replacement): string[] {
 const refused = (members: readonly MemberState[], wish: Replacement, why: RegExp): void =>
   assert.throws(() => steps(members, wish), { message: why });
 
-test("a member that is down goes before the new one comes", () => {
+test("a member that is down is removed before the new one is added", () => {
   const expected = ["remove 2 2 2", "add 2 2 2", "start 2 2 2", "promote 3 2 3"];
   const members = [voter(1), voter(2), voter(3, down)];
   assert.deepEqual(steps(members, typed("m3")), expected);
@@ -48,7 +48,7 @@ test("a member that is down goes before the new one comes", () => {
   assert.deepEqual(steps(members, typed("m3", "m4", urlOf(4))), expected);
 });
 
-test("a member that runs keeps its vote until the new one has its own", () => {
+test("a running member remains a voter until the new one is promoted", () => {
   const expected = ["add 3 2 3", "start 3 2 3", "promote 4 3 4", "remove 3 2 3"];
   const members = [voter(1), voter(2), voter(3)];
   assert.deepEqual(steps(members, typed("m3", "m4", urlOf(4))), expected);
@@ -56,7 +56,7 @@ test("a member that runs keeps its vote until the new one has its own", () => {
   assert.deepEqual(steps([voter(1)], typed("m1", "m2", urlOf(2))), alone);
 });
 
-test("the same command goes on after an interruption at any step", () => {
+test("rerunning the command resumes after an interruption at any step", () => {
   for (const size of [1, 2, 3, 4, 5]) {
     for (const isDown of [3, 5].includes(size) ? [false, true] : [false]) {
       const wish = typed("m1", "new", urlOf(9));
@@ -79,7 +79,7 @@ test("the same command goes on after an interruption at any step", () => {
   }
 });
 
-test("without an address, the new one of a begun replacement is found", () => {
+test("the new member of an in-progress replacement is found without --peer-urls", () => {
   const begun = voter(9, { ...learner, ...down, name: "", peerUrls: [urlOf(3)], clientUrls: [] });
   assert.deepEqual(steps([voter(1), voter(2), begun], typed("m3")), [
     "start 2 2 2",
@@ -91,7 +91,7 @@ test("without an address, the new one of a begun replacement is found", () => {
   refused([voter(1), voter(2)], typed("m3"), /^m3: no member .* go on .* add --peer-urls/);
 });
 
-test("what could stop the cluster is refused", () => {
+test("a step that could cause quorum loss is rejected", () => {
   refused(
     [voter(1), voter(2, down)],
     typed("m1", "m3", urlOf(3)),
@@ -99,7 +99,7 @@ test("what could stop the cluster is refused", () => {
   );
 });
 
-test("a second replacement beside another one is refused", () => {
+test("a second concurrent replacement is rejected", () => {
   const other = voter(9, { ...learner, name: "" });
   refused(
     [voter(1), voter(2, down), other],
@@ -108,7 +108,7 @@ test("a second replacement beside another one is refused", () => {
   );
 });
 
-test("mistakes get a sentence", () => {
+test("invalid arguments produce a descriptive error", () => {
   const members = [voter(1), voter(2), voter(3, down)];
   refused(
     members,
@@ -122,7 +122,7 @@ test("mistakes get a sentence", () => {
   refused(twins, typed("m1"), /^several members are named m1/);
 });
 
-test("the line for the new machine has the ports of the others", () => {
+test("the start command for the new host uses the same ports as the other members", () => {
   const lines = (members: readonly MemberState[], url: string): string =>
     startLines("kvorum", members, typed("m3", "m4", url)).join("\n");
   const added = (url: string): MemberState => voter(4, { ...learner, name: "", peerUrls: [url] });

@@ -1,4 +1,4 @@
-/** The steps that a replacement has left, each with the quorum after it. */
+/** The remaining steps of a replacement, each with the resulting quorum. */
 import { quorumOf } from "@kvorum/proto";
 import type { Style } from "../../../host/style.ts";
 import { plain } from "../../../diagnosis/findings-text.ts";
@@ -10,7 +10,7 @@ import { nameOf, nextStep, refusal, type Replacement, type Step } from "./next-s
 
 export interface Votes {
   readonly voters: number;
-  /** The number of voters that must run. */
+  /** The number of voters that must be running. */
   readonly quorum: number;
   readonly running: number;
 }
@@ -30,7 +30,7 @@ export function votesOf(members: readonly MemberState[]): Votes {
   return { voters: voters.length, quorum: quorumOf(voters.length), running };
 }
 
-/** The members after a step. */
+/** Returns the membership after a step. */
 export function membersAfter(
   members: readonly MemberState[],
   step: Step,
@@ -77,7 +77,7 @@ export function planReplacement(members: readonly MemberState[], replacement: Re
   return { before, steps };
 }
 
-/** Says why a step has to wait: it would leave fewer running members than the quorum needs. */
+/** Returns the reason why a step must wait if it would leave fewer running voters than a quorum. */
 export function quorumProblem(
   members: readonly MemberState[],
   step: Step,
@@ -89,7 +89,7 @@ export function quorumProblem(
   if (running >= quorum) return undefined;
   const down = after.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(nameOf);
   const what = stepText(step, replacement);
-  return `"${what}" could stop the cluster, because ${down.join(" and ")} cannot be reached from here`;
+  return `"${what}" could cause quorum loss, because ${down.join(" and ")} cannot be reached from this host`;
 }
 
 export function stepText(step: Step, { name, peerUrls }: Replacement): string {
@@ -97,11 +97,11 @@ export function stepText(step: Step, { name, peerUrls }: Replacement): string {
     case "remove":
       return `remove ${nameOf(step.member)} (${hexId(step.member.id)})`;
     case "add":
-      return `add ${plain(name)} at ${plain(peerUrls.join(","))}, without a vote`;
+      return `add ${plain(name)} at ${plain(peerUrls.join(","))} as a learner`;
     case "start":
-      return `start ${plain(name)} on its machine`;
+      return `start ${plain(name)} on its host`;
     case "promote":
-      return `give ${plain(name)} its vote when it has the data`;
+      return `promote ${plain(name)} once it has caught up`;
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Carries a replacement out, step by step. After each step, and after each failure, it asks the cluster anew how far
- * it is, so it goes on when a leader is lost, and so does the next run of the same command.
+ * Executes a replacement step by step. It rereads the membership after each step and each failure, so it
+ * survives the loss of a leader, and rerunning the command resumes where it stopped.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { CallOptions } from "@kvorum/client";
@@ -16,15 +16,18 @@ import { joinLines, startLines } from "./start-command.ts";
 export interface ReplacerOptions {
   readonly view: ClusterView;
   readonly call: Session["call"];
-  /** Tells people what has been done, and what they have to do. */
+  /** Reports progress and instructions to the user. */
   readonly tell: (...lines: readonly string[]) => void;
-  /** Tells why nothing happens. */
+  /** Reports why the replacement is waiting. */
   readonly explainWait: (reason: string) => void;
 }
 
 const POLL_MS = 1000;
 
-/** Errors that the same request would meet again. All others may pass, such as those of an election. */
+/**
+ * Codes of errors that a retry cannot fix. All others, such as those during an election, are treated as
+ * transient.
+ */
 const LASTING: ReadonlySet<number> = new Set([
   GrpcCode.InvalidArgument,
   GrpcCode.PermissionDenied,
@@ -36,7 +39,7 @@ export class Replacer {
   readonly #options: ReplacerOptions;
   #replacement: Replacement;
   #lastWait = "";
-  /** The kinds of waiting that have been announced. */
+  /** The waiting steps that have already been announced to the user. */
   readonly #announced = new Set<Step["kind"]>();
 
   constructor(replacement: Replacement, options: ReplacerOptions) {
@@ -44,7 +47,7 @@ export class Replacer {
     this.#options = options;
   }
 
-  /** Resolves when the old member is out and the new one has its vote. */
+  /** Resolves when the old member is removed and the new one is a voter. */
   async run(): Promise<void> {
     for (;;) {
       let members: readonly MemberState[] = [];
@@ -91,7 +94,7 @@ export class Replacer {
     tell(`Removed ${nameOf(member)} (${hexId(member.id)}).`);
   }
 
-  /** Spares the cluster an election without a candidate in sight. */
+  /** Transfers leadership before the leader is removed, to avoid waiting for an election timeout. */
   async #handOver({ id }: MemberState, members: readonly MemberState[]): Promise<void> {
     const { view, call } = this.#options;
     const endpoint = view.endpointOf(id);
@@ -106,7 +109,7 @@ export class Replacer {
     const { member } = await call((options) => view.client.cluster.memberAdd(request, options));
     const id = member?.ID ?? 0n;
     this.#replacement = { ...this.#replacement, newId: id };
-    tell(`Added ${this.#replacement.name} (${hexId(id)}), without a vote.`);
+    tell(`Added ${this.#replacement.name} (${hexId(id)}) as a learner.`);
   }
 
   async #askForStart({ id }: MemberState, members: readonly MemberState[]): Promise<void> {
@@ -114,9 +117,11 @@ export class Replacer {
     if (this.#announced.has("start")) return;
     const lines = await this.#startLines(members);
     this.#announced.add("start");
-    const how = "Now start it on its machine, with an empty data directory:";
+    const how = "Now start it on its host with an empty data directory:";
     this.#options.tell(how, "", ...lines, "");
-    this.#explainWait("until it runs; if this is interrupted, the same command goes on");
+    this.#explainWait(
+      "the new member has not started yet; if interrupted, rerun the same command to resume",
+    );
   }
 
   async #startLines(members: readonly MemberState[]): Promise<readonly string[]> {
@@ -128,7 +133,7 @@ export class Replacer {
           view.client.cluster.memberInvite({ name }, options);
         return joinLines(await call(invite), this.#replacement);
       } catch (error) {
-        // Members of older releases invite nobody.
+        // Older releases do not support invitations.
         if (!(error instanceof EtcdError)) throw error;
       }
     }
@@ -138,18 +143,18 @@ export class Replacer {
   async #promote(member: MemberState): Promise<void> {
     const { view, call, tell } = this.#options;
     this.#replacement = { ...this.#replacement, newId: member.id };
-    if (!this.#announced.has("promote")) tell(`${nameOf(member)} runs, and receives the data.`);
+    if (!this.#announced.has("promote")) tell(`${nameOf(member)} has started and is catching up.`);
     this.#announced.add("promote");
     try {
       await call((options) => view.client.cluster.memberPromote(member.id, options));
     } catch (error) {
-      // The cluster promotes a member that came by an invitation, and may have been faster.
+      // The cluster automatically promotes a member that joined by invitation, and may already have done so.
       if (!(error instanceof EtcdError && error.is(EtcdErrors.memberNotLearner))) throw error;
     }
-    tell(`${nameOf(member)} has its vote.`);
+    tell(`Promoted ${nameOf(member)} to voter.`);
   }
 
-  /** Tells each reason once, as long as it stays the same. */
+  /** Reports a reason only when it differs from the previous one. */
   #explainWait(reason: string): void {
     if (reason !== this.#lastWait) this.#options.explainWait(reason);
     this.#lastWait = reason;
@@ -160,6 +165,6 @@ function reasonOf(error: EtcdError, members: readonly MemberState[]): string {
   if (!error.is(EtcdErrors.unhealthy)) return problemText(error);
   const down = members.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(nameOf);
   return down.length === 0
-    ? "the other members have to be connected for some seconds"
-    : `the cluster takes no new member while ${down.join(" and ")} is down: start or remove it`;
+    ? "the other members must stay connected for a few seconds first"
+    : `the cluster rejects new members while ${down.join(" and ")} is down: start or remove it`;
 }

@@ -1,10 +1,10 @@
-/** The command that starts a new member on its machine. */
+/** Builds the command that starts a new member on its host. */
 import type { InvitationCreateResponse } from "@kvorum/proto";
 import { shellWord } from "../../../host/shell-word.ts";
 import type { MemberState } from "./cluster-view.ts";
 import type { Replacement } from "./next-step.ts";
 
-/** The member asks the cluster for all but its address if it has an invitation. */
+/** With an invitation, the member fetches all configuration except its own address from the cluster. */
 export function joinLines(
   { token, neededFlags }: Pick<InvitationCreateResponse, "token" | "neededFlags">,
   { peerUrls }: Replacement,
@@ -12,10 +12,12 @@ export function joinLines(
   const files = neededFlags.map((flag) => ` --${flag}=FILE`).join("");
   const address = shellWord(peerUrls.join(","));
   const command = `kvorum --join ${token} --initial-advertise-peer-urls ${address}${files}`;
-  return files === "" ? [command] : [command, "", "Put the machine's own files in place of FILE."];
+  return files === ""
+    ? [command]
+    : [command, "", "Replace each FILE with the path of the corresponding file on that host."];
 }
 
-/** The flags that etcd has, too. */
+/** Builds the start command from flags that etcd also supports. */
 export function startLines(
   program: string,
   members: readonly MemberState[],
@@ -40,7 +42,10 @@ export function startLines(
   ];
 }
 
-/** The port is that of the other members, or if they share a machine, the one before the peer port. */
+/**
+ * Uses the other members' client port, or the peer port minus one if their ports differ or one shares the
+ * host.
+ */
 function clientUrlBeside(peerUrl: string, others: readonly MemberState[]): string {
   const url = new URL(peerUrl);
   const known = others.flatMap(({ clientUrls }) => clientUrls).map((text) => new URL(text));
@@ -52,7 +57,7 @@ function clientUrlBeside(peerUrl: string, others: readonly MemberState[]): strin
   return `${first?.protocol ?? url.protocol}//${url.hostname}:${port}`;
 }
 
-/** Members listen at addresses, not at names. */
+/** Converts advertised URLs to listen URLs, which require an IP address rather than a host name. */
 function listening(urls: readonly string[]): string {
   const all = urls.map((text) => {
     const { protocol, hostname, port } = new URL(text);

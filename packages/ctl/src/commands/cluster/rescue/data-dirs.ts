@@ -1,4 +1,4 @@
-/** Rescues a cluster from the data directories of stopped members. */
+/** Recovers a cluster from the data directories of stopped members. */
 import type { RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
@@ -27,7 +27,7 @@ function leftMember({ own, last, dataDir, ...rest }: Survivor): LeftMember {
   };
 }
 
-/** True if an earlier rescue has done everything. */
+/** Reports whether an earlier recovery has already completed. */
 function isDone({ survivors: [newest, ...others] }: RecoverableData): boolean {
   const isAlone = newest.members.length === 1 && newest.leftBehind === undefined;
   return isAlone && others.every(({ leftBehind }) => leftBehind !== undefined);
@@ -40,7 +40,7 @@ function verdict({
   isQuorum,
 }: RecoverableData): readonly string[] {
   const name = nameOf(newest.own);
-  if (newest.members.length === 1) return [`${plain(name)} is a cluster of its own already.`];
+  if (newest.members.length === 1) return [`${plain(name)} is already a single-member cluster.`];
   const { revision } = newest;
   const lines = verdictLines({
     newest: { name, revision },
@@ -48,7 +48,7 @@ function verdict({
     mayLackWrites,
   });
   const advice =
-    "These members are a quorum: if all of them can start as before, no rescue is needed.";
+    "These members form a quorum: if all of them can be restarted, no recovery is needed.";
   return isQuorum ? [...lines, advice] : lines;
 }
 
@@ -56,13 +56,13 @@ function remarks(remains: RecoverableData): readonly string[] {
   const { own, leftBehind } = remains.survivors[0];
   const lines = [...verdict(remains)];
   if (leftBehind !== undefined) {
-    const since = "What was written since then is missing.";
+    const since = "Writes made since then are missing.";
     lines.push(
-      `An earlier rescue left ${plain(nameOf(own))} behind: ${plain(leftBehind)}. ${since}`,
+      `An earlier recovery excluded ${plain(nameOf(own))}: ${plain(leftBehind)}. ${since}`,
     );
   }
   for (const { dataDir, reason } of remains.damaged) {
-    lines.push(`${plain(dataDir)} is damaged and stays as it is: ${plain(reason)}`);
+    lines.push(`${plain(dataDir)} is corrupt and is left untouched: ${plain(reason)}`);
   }
   return lines;
 }
@@ -77,17 +77,18 @@ async function agree({ flags, host }: CommandContext, remains: RecoverableData):
   if (!hasPerson(host)) {
     throw new CtlError(
       ExitCode.badArgs,
-      "nothing was changed: give --yes to go on without a question",
+      "nothing was changed: pass --yes to continue without a prompt",
     );
   }
   const name = plain(nameOf(remains.survivors[0].own));
-  if (await isAgreed(host, `Go on with ${name} alone? All others must join anew.`)) return;
+  if (await isAgreed(host, `Continue with ${name} as the only member? All others must rejoin.`))
+    return;
   throw new CtlError(ExitCode.interrupted, "nothing was changed");
 }
 
 export interface Places {
   readonly directories: readonly string[];
-  /** The only directory has its log here. If this is empty, the log is inside the directory. */
+  /** The WAL directory, if a single data directory is given. If empty, the WAL is inside the data directory. */
   readonly walDir: string;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Compares members that still run without a quorum. They cannot be changed from here: one of them must stop first, and
- * go on alone from its data directory. So this prints the commands for their machines.
+ * Compares members that are still running without a quorum. They cannot be recovered remotely: one must be
+ * stopped and restarted as a single-member cluster from its data directory. This prints the commands to run
+ * on their hosts.
  */
 import { quorumOf } from "@kvorum/proto";
 import type { CommandContext } from "../../../command.ts";
@@ -15,7 +16,7 @@ import type { Session } from "../../../session/session.ts";
 import { type LeftMember, remainsReport } from "./report.ts";
 import { listed, verdictLines } from "./verdict.ts";
 
-/** The session, with the endpoints of the arguments in place of `--endpoints`. */
+/** Returns the session with the given endpoints instead of `--endpoints`. */
 function sessionAt(session: Session, endpoints: readonly string[]): Session {
   return {
     ...session,
@@ -24,7 +25,10 @@ function sessionAt(session: Session, endpoints: readonly string[]): Session {
   };
 }
 
-/** The newest first, by Raft's rule. Members of older releases do not tell their last entry. */
+/**
+ * Returns the most up-to-date member first, by Raft's rule. Older releases do not report their last log
+ * entry.
+ */
 function runningMembers(facts: ClusterFacts): readonly LeftMember[] {
   return answering(facts)
     .map(([member, status]) => ({
@@ -41,21 +45,21 @@ function runningMembers(facts: ClusterFacts): readonly LeftMember[] {
 }
 
 function refuseWorking(facts: ClusterFacts, running: readonly LeftMember[]): void {
-  if (running.length === 0) throw new CtlError(ExitCode.badConnection, "no member answers");
+  if (running.length === 0) throw new CtlError(ExitCode.badConnection, "no member is responding");
   const [, follower] = answering(facts).find(([, { leader }]) => leader !== 0n) ?? [];
   if (follower !== undefined) {
     const leader = facts.members.find(({ id }) => id === follower.leader);
     throw new CtlError(
       ExitCode.error,
-      `the cluster still has its quorum, led by ${plain(leader?.name ?? "another member")}: see "kvorumctl status"`,
+      `the cluster still has a quorum, led by ${plain(leader?.name ?? "another member")}: see "kvorumctl status"`,
     );
   }
   const silent = running.find(({ term }) => term === undefined);
   if (silent === undefined) return;
   throw new CtlError(
     ExitCode.badFeature,
-    `${plain(silent.name)} does not tell how new its data is: stop all members, and name their data directories; ` +
-      "members of etcd need --force-new-cluster instead",
+    `${plain(silent.name)} does not report its last log entry: stop all members and pass their data directories; ` +
+      "for etcd members, use --force-new-cluster instead",
   );
 }
 
@@ -64,9 +68,9 @@ function steps([newest, ...others]: readonly LeftMember[]): readonly string[] {
   const names = [newest, ...others].map(({ name }) => name);
   return [
     "",
-    "Nothing was changed, because members that run cannot be changed from here.",
+    "Nothing was changed, because running members cannot be recovered remotely.",
     `1. Stop ${listed(names)}.`,
-    `2. On the machine of ${plain(newest.name)}:`,
+    `2. On the host of ${plain(newest.name)}:`,
     `     kvorumctl cluster rescue ${shellWord(newest.dataDir ?? "DATA_DIRECTORY")}`,
   ];
 }

@@ -26,7 +26,7 @@ const left: readonly LeftMember[] = [
   },
 ];
 
-test("the members that are left come as a table, with what may be missing below it", () => {
+test("surviving members are listed in a table, followed by the possible data loss", () => {
   const verdict = { newest: left[0]!, lost: ["m3", "m4", "m5"], mayLackWrites: true };
   const report = remainsReport(
     { left, lost: verdict.lost, remarks: verdictLines(verdict), facts: { rescued: false } },
@@ -55,7 +55,7 @@ Writes after revision 981 may be missing: those that only lost members had confi
   });
 });
 
-test("too few members are lost to have confirmed a write alone", () => {
+test("no write is missing when the lost members are fewer than a quorum", () => {
   const [newest] = left;
   const lines = verdictLines({ newest: newest!, lost: ["m2"], mayLackWrites: false });
   assert.deepEqual(lines, [
@@ -64,7 +64,7 @@ test("too few members are lost to have confirmed a write alone", () => {
   ]);
 });
 
-test("the next commands can be pasted into a shell", () => {
+test("the follow-up commands can be pasted into a shell", () => {
   const lines = nextLines({
     name: "m1",
     dataDir: "/var/lib/my data",

@@ -1,34 +1,34 @@
-/** Reports what is left of a cluster, as text for people and as data for programs. */
+/** Reports the surviving members of a cluster, as text and as machine-readable data. */
 import { plain } from "../../../diagnosis/findings-text.ts";
 import type { Style } from "../../../host/style.ts";
 import { alignedLines } from "../../../printers/columns.ts";
 import type { Listing } from "../../../report.ts";
 import { ageText } from "../../../printers/age-text.ts";
 
-/** A member that is left. What is not known is undefined. */
+/** A surviving member. Unknown values are undefined. */
 export interface LeftMember {
   readonly name: string;
   /** The term and the index of the last entry in its log. */
   readonly term: number | undefined;
   readonly lastIndex: number | undefined;
   readonly appliedIndex: number;
-  /** The revision of the applied entries. Later entries of the log may make more. */
+  /** The revision as of the applied index. Unapplied log entries may advance it. */
   readonly revision: number;
-  /** The time of its newest revision, in milliseconds since 1970. */
+  /** The time of its latest revision, in Unix milliseconds. */
   readonly writtenMs: number | undefined;
-  /** The address of a member that runs. */
+  /** The endpoint, if the member is running. */
   readonly endpoint?: string;
   readonly dataDir: string | undefined;
 }
 
 export interface RemainsReport {
-  /** The newest first. */
+  /** The most up-to-date member comes first. */
   readonly left: readonly LeftMember[];
-  /** Names of members whose data is not there. */
+  /** The names of the members whose data is unavailable. */
   readonly lost: readonly string[];
-  /** Lines below the table, for people. */
+  /** Lines printed below the table in text output. */
   readonly remarks: readonly string[];
-  /** More facts for programs. */
+  /** Additional fields for machine-readable output. */
   readonly facts: Readonly<Record<string, unknown>>;
 }
 

@@ -1,4 +1,4 @@
-/** `cluster rescue`: goes on with the newest data after most members are lost. */
+/** `cluster rescue`: recovers from the most up-to-date member after quorum loss. */
 import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Command } from "../../../command.ts";
@@ -11,7 +11,7 @@ const ENDPOINT = /^(?:https?|unixs?):\/\/.|^[^/]+:\d+$/;
 
 const isDirectory = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
 
-/** The directories as absolute paths; undefined if the arguments are endpoints. */
+/** Returns the directories as absolute paths, or undefined if the arguments are endpoints. */
 function directoriesOf(args: readonly string[]): readonly string[] | undefined {
   const directories = args.filter(isDirectory);
   const others = args.filter((argument) => !directories.includes(argument));
@@ -24,11 +24,11 @@ function directoriesOf(args: readonly string[]): readonly string[] | undefined {
   if (others.length === 0) return directories.map((directory) => resolve(directory));
   if (directories.length === 0) return undefined;
   throw badArguments(
-    "name data directories or endpoints, not both: stop the members that run, and name their directories",
+    "pass data directories or endpoints, not both: stop the running members and pass their data directories",
   );
 }
 
-/** The member could not read files that another user creates in its directory. */
+/** Throws unless run as the directory's owner or root, because the member could not read another user's files. */
 function refuseOtherUser(directory: string): void {
   const own = process.getuid?.();
   const ownerOf = (path: string): number | undefined =>
@@ -39,7 +39,7 @@ function refuseOtherUser(directory: string): void {
   if (existsSync(join(directory, "member/STORE")) && ownerOf("member/STORE") === own) return;
   throw new CtlError(
     ExitCode.error,
-    `${directory} belongs to user ${uid}: run this as that user, or as root`,
+    `${directory} is owned by user ${uid}: run this command as that user or as root`,
   );
 }
 
@@ -47,13 +47,13 @@ export const clusterRescue: Command = async (context) => {
   const { args, flags } = context;
   if (args.length === 0) {
     throw badArguments(
-      "cluster rescue needs the data directories, or the endpoints, of all members that are left",
+      "cluster rescue requires the data directories or the endpoints of all surviving members",
     );
   }
   const directories = directoriesOf(args);
   const walDir = flags.string("wal-dir");
   if (walDir !== "" && directories?.length !== 1) {
-    throw badArguments("--wal-dir goes with a single data directory");
+    throw badArguments("--wal-dir requires a single data directory");
   }
   if (directories === undefined) return (await import("./endpoints.ts")).rescueHosts(context, args);
   for (const directory of directories) refuseOtherUser(directory);

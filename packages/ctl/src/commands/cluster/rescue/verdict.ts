@@ -1,4 +1,4 @@
-/** Says which member is the newest, what may be missing, and what to do next. */
+/** Describes which member is most up to date, which writes may be missing, and what to do next. */
 import { plain } from "../../../diagnosis/findings-text.ts";
 import { shellWord } from "../../../host/shell-word.ts";
 
@@ -11,20 +11,20 @@ export function listed(names: readonly string[]): string {
 
 export interface Verdict {
   readonly newest: { readonly name: string; readonly revision: number };
-  /** Voting members whose data is not there. */
+  /** The voters whose data is unavailable. */
   readonly lost: readonly string[];
-  /** True if the lost members were enough to confirm a write. */
+  /** True if the lost members formed a quorum, and so could have committed a write on their own. */
   readonly mayLackWrites: boolean;
 }
 
 export function verdictLines({ newest, lost, mayLackWrites }: Verdict): readonly string[] {
   const name = plain(newest.name);
-  if (lost.length === 0) return [`${name} has the newest data, and no member is lost.`];
+  if (lost.length === 0) return [`${name} is the most up to date, and no member is lost.`];
   return [
-    `${name} has the newest data. Lost: ${listed(lost)}.`,
+    `${name} is the most up to date. Lost: ${listed(lost)}.`,
     mayLackWrites
-      ? `Writes after revision ${newest.revision} may be missing: those that only lost members had confirmed.`
-      : "No write that the cluster has confirmed is missing.",
+      ? `Writes after revision ${newest.revision} may be missing if only the lost members had acknowledged them.`
+      : "No committed write is missing.",
   ];
 }
 
@@ -34,14 +34,14 @@ export interface Start {
   readonly clientUrls: readonly string[];
 }
 
-/** The commands after a rescue. */
+/** Returns the commands to run after a recovery. */
 export function nextLines({ name, dataDir, clientUrls }: Start): readonly string[] {
   const endpoints =
     clientUrls.length === 0 ? "" : ` --endpoints=${shellWord(clientUrls.join(","))}`;
   return [
-    `Start ${plain(name)} with its flags or its service, as before:`,
+    `Start ${plain(name)} with its usual flags or service:`,
     `  kvorum --name ${shellWord(name)} --data-dir ${shellWord(dataDir)} …`,
-    "Then add new members, one after the other. This prints the line that starts one on its machine:",
+    "Then add new members one at a time. This prints the command that starts a member on its host:",
     `  kvorumctl${endpoints} member invite`,
   ];
 }
