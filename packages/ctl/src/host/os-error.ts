@@ -1,4 +1,4 @@
-/** Errors of the file system in the words of Go, which etcd's tools print. */
+/** Formats file system errors with Go's wording, as etcd's tools print them. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 
@@ -16,7 +16,7 @@ const TEXTS: Readonly<Record<string, string>> = {
   EROFS: "read-only file system",
 };
 
-/** As "open /x: no such file or directory". */
+/** Formats an error such as "open /x: no such file or directory". */
 export function osErrorText(operation: string, error: unknown, path: string): string {
   const { code, message } = error as NodeJS.ErrnoException;
   return `${operation} ${path}: ${TEXTS[code ?? ""] ?? message}`;
@@ -26,7 +26,7 @@ export function openErrorText(error: unknown, path: string): string {
   return osErrorText("open", error, path);
 }
 
-/** Runs a file operation whose failure ends the command. */
+/** Runs a file operation and converts its failure to a CtlError. */
 export async function withOsError<T>(
   operation: string,
   path: string,

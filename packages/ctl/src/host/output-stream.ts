@@ -12,7 +12,7 @@ export interface Destination {
   append(data: string | Uint8Array): Promise<void>;
   /** Makes the data durable, where the destination allows it. */
   commit(): Promise<void>;
-  /** Must be called at the end, also after a failure. */
+  /** Must always be called, even after a failure. */
   close(): Promise<void>;
 }
 
@@ -22,7 +22,10 @@ export interface OutputStream extends Destination {
   readonly isTerminal: boolean;
 }
 
-/** Undefined if `path` names a regular file, a directory or nothing. Opening a FIFO waits for its reader. */
+/**
+ * Returns undefined if `path` is a regular file, is a directory or does not exist. Opening a FIFO blocks
+ * until it has a reader.
+ */
 export async function openOutputStream(path: string): Promise<OutputStream | undefined> {
   const stats = await tryStat(path);
   if (path === "-" || isOpenAs(STDOUT, stats)) {

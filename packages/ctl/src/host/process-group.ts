@@ -1,4 +1,4 @@
-/** The end of a group of processes: a program, and all that it has started. */
+/** Terminates a process group: a process and all its descendants. */
 import { execFile, spawn } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,8 +9,8 @@ const POLL_MS = 50;
 export const HAS_PROCESS_GROUPS: boolean = process.platform !== "win32";
 
 /**
- * Asks the group with SIGTERM to end, and kills what is left of it after the grace period. Resolves when nothing is
- * left, or all is killed.
+ * Sends SIGTERM to the group, then SIGKILL after the grace period. Resolves when the group has exited or
+ * SIGKILL has been sent.
  */
 export async function endGroup(leader: number, graceMs: number): Promise<void> {
   if (!HAS_PROCESS_GROUPS) return killTree(leader);
@@ -26,7 +26,7 @@ export async function endGroup(leader: number, graceMs: number): Promise<void> {
   }
 }
 
-/** Kills a Windows process and its descendants, or the process alone if `taskkill` fails. */
+/** Kills a Windows process and its descendants, or only the process if `taskkill` fails. */
 async function killTree(pid: number): Promise<void> {
   // Windows would look for a bare name in the working directory first.
   const taskkill = join(process.env["SystemRoot"] ?? "C:/Windows", "System32/taskkill.exe");
@@ -36,7 +36,7 @@ async function killTree(pid: number): Promise<void> {
   if (error !== null) signalGroup(pid, "SIGKILL");
 }
 
-/** False when the group has no process any more. */
+/** Returns false if the group has no processes left. */
 function signalGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(HAS_PROCESS_GROUPS ? -leader : leader, signal);
@@ -45,21 +45,21 @@ function signalGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
   }
 }
 
-/** Waits for the end of its input, which comes when the process at the other end is gone. */
+/** Watchdog script. It blocks until EOF on stdin, which occurs when the parent process dies. */
 const GUARD = 'read -r end; kill -s TERM -- "-$1"; sleep "$2"; kill -s KILL -- "-$1"';
 
 /**
- * Ends the group in the same way if this process is killed meanwhile, which it could not notice itself. Returns a
- * function that ends the guard.
+ * Starts a watchdog that terminates the group if this process is killed and cannot clean up. Returns a
+ * function that stops the watchdog.
  */
 export function guardGroup(leader: number, graceMs: number): () => void {
-  // On Windows, libuv puts the program in a job object that ends with this process.
+  // On Windows, libuv puts the child in a job object that is terminated with this process.
   if (!HAS_PROCESS_GROUPS) return () => undefined;
   const seconds = Math.ceil(graceMs / 1000);
   const guard = spawn("sh", ["-c", GUARD, "guard", String(leader), String(seconds)], {
     stdio: ["pipe", "ignore", "ignore"],
-    detached: true, // Ctrl-C at a terminal would end it, too
+    detached: true, // otherwise Ctrl-C in a terminal would also kill it
   });
-  guard.on("error", () => undefined); // A system without a shell has no guard.
+  guard.on("error", () => undefined); // Without a shell, run without a watchdog.
   return () => void guard.kill("SIGKILL");
 }

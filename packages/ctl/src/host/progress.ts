@@ -1,6 +1,6 @@
 /**
- * Progress of a long command on stderr: a spinner with bytes and rate on a terminal, etcdctl's log lines
- * elsewhere.
+ * Reports the progress of a long-running command on stderr: a spinner with bytes and rate on a terminal, and
+ * etcdctl's log lines otherwise.
  */
 import { humanizeBytes } from "../go/humanize.ts";
 import { escapeCell } from "./escape.ts";
@@ -15,7 +15,7 @@ export interface Progress {
   end(): void;
 }
 
-/** Shows the state of a long command on a terminal, and nothing elsewhere. */
+/** Shows the status of a long-running command. Does nothing if stderr is not a terminal. */
 export interface Spinner {
   show(text: string): void;
   /** Removes the spinner. */
@@ -32,7 +32,7 @@ function logProgress(host: Host): Progress {
   };
 }
 
-/** Loads ora only when a person can see the spinner. */
+/** Loads ora only if stderr is a terminal. */
 export async function openSpinner(
   host: Pick<Host, "stderrHasAudience">,
   title: string,
@@ -50,7 +50,7 @@ export async function openSpinner(
   };
 }
 
-/** Loads ora only when a person can see the spinner. */
+/** Loads ora only if stderr is a terminal. */
 export async function openProgress(host: Host, title: string): Promise<Progress> {
   if (!host.stderrHasAudience) return logProgress(host);
   const { default: ora } = await import("ora");
@@ -77,7 +77,7 @@ export interface ProgressBar {
 }
 
 const BAR_CELLS = 20;
-/** Quick work shows no bar. */
+/** Operations that finish within this time show no bar. */
 const BAR_DELAY_MS = 300;
 
 function barText(done: number, total: number | undefined, format: (n: number) => string): string {

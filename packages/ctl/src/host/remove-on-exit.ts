@@ -1,4 +1,4 @@
-/** Removes a temporary file when a signal or `process.exit` ends the process before its owner can. */
+/** Removes a temporary file if a signal or `process.exit` terminates the process before normal cleanup. */
 import { unlinkSync } from "node:fs";
 
 const SIGNALS = ["SIGHUP", "SIGINT", "SIGTERM"] as const;
@@ -9,7 +9,7 @@ export function removeOnExit(path: string): () => void {
     try {
       unlinkSync(path);
     } catch {
-      // The process is ending, and its exit status must remain that of the original cause.
+      // The process is exiting, and its exit status must reflect the original cause.
     }
   };
   const onSignal = (signal: NodeJS.Signals): void => {

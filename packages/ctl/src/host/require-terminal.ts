@@ -2,7 +2,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Host } from "./host.ts";
 
-/** Throws CtlError for a program without a person. `instead` tells what a program can use. */
+/** Throws CtlError unless stdin and stdout are terminals. `alternative` is the advice for non-interactive use. */
 export function requireTerminal(
   { stdinIsTerminal, stdoutIsTerminal }: Host,
   what: string,
@@ -10,6 +10,6 @@ export function requireTerminal(
 ): void {
   if (stdinIsTerminal && stdoutIsTerminal) return;
   const missing = stdinIsTerminal ? "stdout" : "stdin";
-  const text = `${what} needs a terminal, and ${missing} is none; ${instead}`;
+  const text = `${what} requires a terminal, but ${missing} is not one; ${instead}`;
   throw new CtlError(ExitCode.badFeature, text);
 }

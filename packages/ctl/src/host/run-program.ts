@@ -1,13 +1,16 @@
-/** Runs a program as etcdctl's commands do: with our stdout and stderr, and without input unless it is given some. */
+/**
+ * Runs a child process like etcdctl does: it inherits stdout and stderr, and has no stdin unless input is
+ * provided.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { quote } from "../go/quote.ts";
 
-/** How a program failed, in Go's words. */
+/** Describes a child process failure, with Go's wording. */
 export interface ProgramFailure {
   readonly text: string;
-  /** The program's own status; 1 when it did not start, 255 when a signal ended it. */
+  /** The exit status: 1 if the process failed to start, 255 if it was killed by a signal. */
   readonly exitCode: number;
-  /** The signal that ended it. */
+  /** The signal that killed the process. */
   readonly signal?: NodeJS.Signals;
 }
 
@@ -21,9 +24,9 @@ const SIGNAL_NAMES: Readonly<Record<string, string>> = {
 
 export interface StartOptions {
   readonly env: NodeJS.ProcessEnv;
-  /** Default: the program has no input. */
+  /** Default: no stdin. */
   readonly input?: Uint8Array | undefined;
-  /** Starts a process group, which signals can end as a whole. */
+  /** Starts a new process group, which can be signaled as a whole. */
   readonly detached?: boolean;
 }
 
@@ -41,12 +44,12 @@ export function startProgram(
 ): ChildProcess {
   const stdin = input === undefined ? "ignore" : "pipe";
   const child = spawn(program, args, { env, stdio: [stdin, "inherit", "inherit"], detached });
-  child.stdin?.on("error", () => undefined); // The program may end without reading its input.
+  child.stdin?.on("error", () => undefined); // The child may exit without reading its input.
   child.stdin?.end(input);
   return child;
 }
 
-/** How the started program ends; undefined when it exits with status 0. */
+/** Resolves to the child's failure, or to undefined if it exits with status 0. */
 export function outcomeOf(
   [program = ""]: readonly string[],
   child: ChildProcess,

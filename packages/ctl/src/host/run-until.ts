@@ -1,15 +1,15 @@
 import { endGroup, guardGroup, HAS_PROCESS_GROUPS } from "./process-group.ts";
 import { outcomeOf, type ProgramFailure, startProgram, type StartOptions } from "./run-program.ts";
 
-/** When a program must end, and how long it may take to. */
+/** The signal that terminates a child process, and the grace period before it is killed. */
 export interface Ending {
   readonly signal: AbortSignal;
   readonly graceMs: number;
 }
 
 /**
- * Like `runProgram`, but ends the program, and what it has started, when the signal aborts or this process is killed.
- * Resolves when all of them are gone.
+ * Like `runProgram`, but terminates the child and its descendants when the signal aborts or this process is
+ * killed. Resolves when all of them have exited.
  */
 export async function runUntil(
   { signal, graceMs }: Ending,

@@ -1,7 +1,7 @@
 /** Characters that no shell interprets. */
 const HARMLESS = /^[\w@%+=:,./-]+$/;
 
-/** An argument as a shell takes it, for commands that people copy. */
+/** Quotes an argument for a shell, for commands that users copy and paste. */
 export function shellWord(text: string): string {
   return HARMLESS.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -1,12 +1,15 @@
-/** Turns SIGINT and SIGTERM into an AbortSignal, for commands that must release or clean up something. */
+/** Converts SIGINT and SIGTERM to an AbortSignal, for commands that must clean up before exiting. */
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 export interface Interruption {
-  /** Aborts at the first SIGINT or SIGTERM, whose name is the reason. Neither ends the process before `release` is called. */
+  /**
+   * Aborts on the first SIGINT or SIGTERM, with the signal name as the reason. Neither terminates the process
+   * until `release` is called.
+   */
   readonly signal: AbortSignal;
   /** Resolves when `signal` aborts. */
   readonly happened: Promise<void>;
-  /** Restores the usual effect of both signals. */
+  /** Restores the default handling of both signals. */
   release(): void;
 }
 

@@ -12,7 +12,7 @@ export class StdinLines {
     this.#chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   }
 
-  /** The next line without its newline; undefined when the input ends before one. */
+  /** Returns the next line without its newline, or undefined if EOF comes first. */
   async next(): Promise<string | undefined> {
     for (;;) {
       const end = this.#buffered.indexOf(NEWLINE);
@@ -27,7 +27,7 @@ export class StdinLines {
     }
   }
 
-  /** The next line. At the end of the input, the rest without a newline, which may be empty. */
+  /** Returns the next line or, at EOF, the unterminated remainder, which may be empty. */
   async nextOrRest(): Promise<string> {
     const line = await this.next();
     if (line !== undefined) return line;

@@ -1,6 +1,6 @@
 /**
- * Colours for people at terminals. Pipes, files and programs get plain text. Styled text holds markers, which become
- * colours when it is written: see `escape.ts`.
+ * Terminal colors. Pipes, files and programs get plain text. Styled text contains markers that become colors
+ * on output: see `escape.ts`.
  */
 import { styleMarker } from "./escape.ts";
 
@@ -17,7 +17,7 @@ export const unstyled: Style = { good: same, bad: same, strong: same, dim: same 
 
 function styled(on: number, off: number): (text: string) => string {
   const [open, close] = [styleMarker(on), styleMarker(off)];
-  // An inner style may end with the same parameter, which would end this one too.
+  // A nested style may close with the same parameter, so reopen this one after it.
   return (text) => (text === "" ? "" : open + text.replaceAll(close, close + open) + close);
 }
 
@@ -29,8 +29,8 @@ export const coloured: Style = {
 };
 
 /**
- * The style of an output. chalk decides whether the terminal has colours, from TERM, NO_COLOR and
- * FORCE_COLOR; it is loaded for terminals only.
+ * Returns the style for an output stream. chalk detects color support from TERM, NO_COLOR and FORCE_COLOR,
+ * and is loaded only for terminals.
  */
 export async function styleOf(
   output: "stdout" | "stderr",

@@ -1,4 +1,4 @@
-/** Splits a line like etcdctl's interactive modes: at blanks, with 'plain' and "escaped" quotes. */
+/** Splits a line like etcdctl's interactive modes: on whitespace, with 'literal' and "escaped" quoting. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { unquotePrefix } from "../go/quote.ts";

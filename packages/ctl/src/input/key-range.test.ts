@@ -8,14 +8,14 @@ const shown = ({ key, rangeEnd }: KeyRange): [string, string] => [
   fromBytes(rangeEnd),
 ];
 
-test("one key, a range, all keys from one on, and a prefix", () => {
+test("builds single-key, range, from-key and prefix ranges", () => {
   assert.deepEqual(shown(oneKey("a")), ["a", ""]);
   assert.deepEqual(shown(rangeOf("a", "c")), ["a", "c"]);
   assert.deepEqual(shown(fromKey("a")), ["a", "\0"]);
   assert.deepEqual(shown(withPrefix("foo")), ["foo", "fop"]);
 });
 
-test("an empty prefix and an empty first key mean all keys", () => {
+test("an empty prefix or start key selects all keys", () => {
   assert.deepEqual(shown(withPrefix("")), ["\0", "\0"]);
   assert.deepEqual(shown(fromKey("")), ["\0", "\0"]);
 });

@@ -1,4 +1,4 @@
-/** The keys that a command works on: one key, a range, a prefix, or all from a key on. */
+/** The key range of a command: a single key, a range, a prefix, or all keys from a given key. */
 import { type KeyRange, prefixEnd } from "@kvorum/proto";
 import { toBytes } from "../go/byte-string.ts";
 
@@ -15,12 +15,12 @@ export function rangeOf(key: string, end: string): KeyRange {
   return { key: toBytes(key), rangeEnd: toBytes(end) };
 }
 
-/** Every key from `key` on; an empty key means all keys. */
+/** Returns the range of all keys greater than or equal to `key`. An empty key selects all keys. */
 export function fromKey(key: string): KeyRange {
   return { key: key === "" ? ZERO_BYTE : toBytes(key), rangeEnd: ZERO_BYTE };
 }
 
-/** Every key that begins with `prefix`; all keys for an empty one. */
+/** Returns the range of all keys with `prefix`. An empty prefix selects all keys. */
 export function withPrefix(prefix: string): KeyRange {
   if (prefix === "") return fromKey("");
   const key = toBytes(prefix);

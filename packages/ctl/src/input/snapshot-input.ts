@@ -1,6 +1,6 @@
 /**
- * Turns a snapshot argument into a plain file: stdin, pipes and gzip are copied to a temporary one. Input that cannot
- * be a snapshot is refused with a description of what it is.
+ * Resolves a snapshot argument to a regular file. Stdin, pipes and gzip input are copied to a temporary file.
+ * Input that cannot be a snapshot is rejected with a description of what it is.
  */
 import { createReadStream, existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
@@ -20,19 +20,19 @@ export interface SnapshotArgument {
   readonly path: string;
   /** The verb that etcdutl prints when the file cannot be read. */
   readonly operation: "open" | "stat";
-  /** Directories for the temporary copy if the system's is not writable. */
+  /** Fallback directories for the temporary copy if the system temporary directory is not writable. */
   readonly spoolFallbacks?: readonly string[];
 }
 
 const STDIN = 0;
 const CHUNK_BYTES = 1024 * 1024;
-const REMEDY = 'give a file that "snapshot save" has written';
+const REMEDY = 'specify a file written by "snapshot save"';
 
 interface Packing {
   readonly name: string;
-  /** The first bytes of such a file, in hexadecimal. */
+  /** The format's magic bytes, in hexadecimal. */
   readonly start: string;
-  /** The program that unpacks such a file in its own folder. */
+  /** The command that decompresses the file in place. */
   readonly command: string;
 }
 
@@ -77,9 +77,9 @@ function problemOf(start: Buffer, { file }: Source): string | undefined {
   }
   const packing = packingOf(start);
   if (packing !== undefined) {
-    return `is packed by ${packing.name}; unpack it first: ${packing.command} ${file ?? "-c"}`;
+    return `is compressed with ${packing.name}; decompress it first: ${packing.command} ${file ?? "-c"}`;
   }
-  return hasMark(start) ? undefined : `is no snapshot; ${REMEDY}`;
+  return hasMark(start) ? undefined : `is not a snapshot; ${REMEDY}`;
 }
 
 async function openSource({ host, path, operation }: SnapshotArgument): Promise<Source> {
@@ -140,12 +140,15 @@ async function peek(stream: Readable, name: string): Promise<Peeked> {
   return { start, chunks: all() };
 }
 
-/** Errors of either stream reach the reader of the result. */
+/** Errors from either stream propagate to the returned stream. */
 function gunzip(chunks: AsyncIterable<Buffer>): Readable {
   return pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
 }
 
-/** Calls `work` with the path of an uncompressed regular file. Its errors name the argument instead of a copy. */
+/**
+ * Calls `work` with the path of an uncompressed regular file. Errors refer to the original argument, not to
+ * the temporary copy.
+ */
 export async function withSnapshotFile<T>(
   argument: SnapshotArgument,
   work: (file: string) => Promise<T>,

@@ -1,4 +1,4 @@
-/** A private temporary file, for input that arrives as a stream but is read in random order. */
+/** A private temporary file, for input that arrives as a stream but needs random access. */
 import { randomBytes } from "node:crypto";
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

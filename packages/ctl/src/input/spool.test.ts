@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Spool } from "./spool.ts";
 
-test("records come back in order, as often as needed, from memory and from the file", async (t) => {
+test("records can be read back in order repeatedly, from memory and from the file", async (t) => {
   const spool = new Spool(600_000);
   t.after(() => spool.close());
   const sizes = [0, 1, 300_000, 5, ...Array.from({ length: 900 }, (_, i) => i * 3), 2_000_000, 0];

@@ -6,7 +6,7 @@ const MIB = 1024 * 1024;
 const LENGTH_BYTES = 4;
 /** Records are packed into blocks of about this size, which are written and read as a whole. */
 const BLOCK_BYTES = MIB / 4;
-/** Input of the usual size needs no writable temporary directory. */
+/** Input of typical size stays in memory and needs no writable temporary directory. */
 const MEMORY_BYTES_MAX = 16 * MIB;
 
 export class Spool {
@@ -37,7 +37,10 @@ export class Spool {
     }
   }
 
-  /** All records in order, a block at a time. A record keeps its block alive: copy what is kept for long. */
+  /**
+   * Yields all records in order, one block at a time. A record keeps its block alive, so copy records that
+   * are retained.
+   */
   async *read(): AsyncGenerator<Buffer[], void, void> {
     for (const block of this.#blocks) yield recordsOf(block);
     if (this.#file !== undefined) {
@@ -55,7 +58,7 @@ export class Spool {
     if (this.#used > 0) yield recordsOf(this.#block.subarray(0, this.#used));
   }
 
-  /** All records from the last to the first. */
+  /** Yields all records in reverse order. */
   async *readBackward(): AsyncGenerator<Buffer[], void, void> {
     yield recordsOf(this.#block.subarray(0, this.#used)).reverse();
     if (this.#file !== undefined) {

@@ -14,7 +14,7 @@ async function names(prefix: string, depth = 1, separator = "/"): Promise<string
   );
 }
 
-test("a folder is everything up to the next separator", async () => {
+test("a directory name extends to the next separator", async () => {
   assert.deepEqual(await names(""), ["/", "//e/ 1", "/a/ 4", "/ab/ 1", "z"]);
   assert.deepEqual(await names("/a/"), ["/a// 1", "/a/b/ 2", "/a/c"]);
   assert.deepEqual(await names("/a"), ["/a/ 4", "/ab/ 1"]);
@@ -23,7 +23,7 @@ test("a folder is everything up to the next separator", async () => {
   assert.deepEqual(await names("none"), []);
 });
 
-test("keys of a large folder are counted by the server instead of read", async () => {
+test("keys in a large directory are counted by the server instead of read", async () => {
   const many = Array.from({ length: 50_000 }, (_, i) => `/big/${i}`);
   const store = new MemoryStore([...many, "/last", "/small/1"]);
   const query = { prefix: "/", separator: "/", depth: 1 };
@@ -39,7 +39,7 @@ test("keys of a large folder are counted by the server instead of read", async (
   assert.equal(store.requests.length, 3);
 });
 
-test("a tree has every folder once, with the sum of its keys", async () => {
+test("a tree contains each directory once, with its total key count", async () => {
   const { session } = new MemoryStore(KEYS);
   const { entries } = await readEntries(session, { prefix: "/a", separator: "/", depth: 2 });
   const root = keyTree(Buffer.from("/a"), entries);

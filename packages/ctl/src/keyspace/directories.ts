@@ -1,6 +1,6 @@
 /**
- * Reads keys as a tree: a separator ends the name of a folder, as "/" does in a path. A folder is nothing but
- * the keys that begin with its name.
+ * Presents keys as a tree, in which a separator ends a directory name like "/" in a path. A directory is just
+ * the set of keys with its name as a prefix.
  */
 import type { KeyValue } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
@@ -9,16 +9,16 @@ import { toBytes } from "../go/byte-string.ts";
 import { type KeyRange, prefixEnd, startsWith, withPrefix } from "../input/key-range.ts";
 import { after, PinnedReader, type Store } from "./pages.ts";
 
-/** A key, or a folder with the number of its keys. */
+/** A key, or a directory with its key count. */
 export interface Entry {
-  /** The whole key. A folder's name ends with the separator. */
+  /** The full key. A directory name ends with the separator. */
   readonly name: Uint8Array;
-  /** Lengths of the names of the folders around it, the outermost first. */
+  /** The name lengths of the ancestor directories, outermost first. */
   readonly parents: readonly number[];
   readonly isFolder: boolean;
   /** 1 for a key. */
   keys: number;
-  /** Of a key: the revision of its last change. */
+  /** For a key, the revision of its last change. */
   readonly modRevision: number;
   readonly version: number;
 }
@@ -28,7 +28,7 @@ export interface Entries {
   readonly entries: readonly Entry[];
 }
 
-/** Where the folders of keys end, in keys that begin with `prefix`. */
+/** Finds the directory boundaries in keys that start with `prefix`. */
 export class FolderNames {
   readonly #start: number;
   readonly #separator: Buffer;
@@ -39,13 +39,13 @@ export class FolderNames {
     this.#separator = toBytes(separator);
   }
 
-  /** The lengths of the names of the folders that hold the key, the outermost first; `depthMax` at most. */
+  /** Returns the name lengths of the key's ancestor directories, outermost first, up to `depthMax` of them. */
   ends(key: Uint8Array, depthMax: number): number[] {
     const bytes = Buffer.from(key.buffer, key.byteOffset, key.byteLength);
     const { length } = this.#separator;
     const ends: number[] = [];
     let start = this.#start;
-    // A separator at the very beginning belongs to the first name: "/app/" is a folder, "/" is none.
+    // A leading separator belongs to the first name: "/app/" is a directory, but "/" is not.
     if (start === 0) while (this.#isAt(bytes, start)) start += length;
     while (ends.length < depthMax) {
       const found = bytes.indexOf(this.#separator, start);
@@ -64,7 +64,7 @@ export class FolderNames {
 interface TreeQuery {
   readonly prefix: string;
   readonly separator: string;
-  /** Folders at this depth are counted and not opened. */
+  /** Directories at this depth are counted instead of expanded. */
   readonly depth: number;
 }
 
@@ -99,7 +99,8 @@ class EntryReader {
     const current = this.#entries.at(-1);
     if (end === undefined) {
       const name = Buffer.from(key);
-      // Neighbours mostly share their folders, and with millions of keys these lists count.
+      // Adjacent keys usually have the same ancestors, and sharing the array saves memory with millions of
+      // keys.
       const parents = isSameList(current?.parents, ends) ? current.parents : ends;
       this.#entries.push({ name, parents, isFolder: false, keys: 1, modRevision, version });
     } else if (current?.isFolder === true && startsWith(key, current.name)) {
@@ -111,7 +112,10 @@ class EntryReader {
     }
   }
 
-  /** What is left of the range after this key. Keys of a closed folder are counted instead of read. */
+  /**
+   * Returns the rest of the range after this key. Keys in an unexpanded directory are counted instead of
+   * read.
+   */
   async #afterKey(key: Uint8Array): Promise<KeyRange | undefined> {
     const current = this.#entries.at(-1);
     const { rangeEnd } = this.#range;
@@ -127,7 +131,7 @@ function isSameList<T extends readonly number[]>(a: T | undefined, b: readonly n
   return a?.length === b.length && a.every((value, i) => value === b[i]);
 }
 
-/** Reads keys and folders in the order of their names. No value crosses the network. */
+/** Reads keys and directories in name order, without fetching values. */
 export function readEntries(store: Store, query: TreeQuery): Promise<Entries> {
   return new EntryReader(store, query).read();
 }

@@ -1,29 +1,28 @@
 /**
- * Chooses how many keys to ask for at once. A server counts the whole rest of the range for each page, so few
- * large pages are quicker. But old servers read every value of a page even if only keys are wanted, and a
- * page of large values takes much memory. So pages begin small, and grow as long as that makes keys come
- * faster.
+ * Adapts the number of keys per request. The server counts the entire remaining range for each page, so
+ * fewer, larger pages are faster. However, old servers read every value even for keys-only requests, and
+ * large values use a lot of memory. Pages therefore start small and grow as long as throughput improves.
  */
 const FIRST_KEYS = 1000;
 const KEYS_MAX = 50_000;
 const BYTES_AIM = 4 * 1024 * 1024;
 const GROWTH = 4;
 const QUICK_MS = 100;
-/** Half of the default time limit of a request. */
+/** Half of the default request timeout. */
 const SLOW_MS = 2500;
-/** How much faster keys must come to make a larger page worth it. */
+/** The minimum throughput gain that justifies a larger page. */
 const GAIN_MIN = 1.3;
 
 export class PageSize {
   #keys = FIRST_KEYS;
-  /** Keys per millisecond in the page before. */
+  /** The previous page's throughput, in keys per millisecond. */
   #rate = 0;
 
   get keys(): number {
     return this.#keys;
   }
 
-  /** Notes the size of a page of `keys` keys, and the time that it took. */
+  /** Adjusts the page size from the size and latency of a completed page. */
   learn(keys: number, bytes: number, tookMs: number): void {
     if (keys === 0) return;
     const rate = keys / Math.max(tookMs, 1);
@@ -35,7 +34,7 @@ export class PageSize {
     this.#keys = Math.max(1, Math.floor(Math.min(bySize, this.#keys * factor, KEYS_MAX)));
   }
 
-  /** Begins small again after a page that has not come in time. Returns false if it was small already. */
+  /** Resets the page size after a timeout. Returns false if it was already at or below the initial size. */
   shrink(): boolean {
     const wasLarge = this.#keys > FIRST_KEYS;
     this.#keys = Math.min(this.#keys, FIRST_KEYS);

@@ -16,7 +16,7 @@ async function readAll(store: MemoryStore): Promise<string[]> {
   return keys;
 }
 
-test("all pages are of the revision of the first one, and none leaves the range", async () => {
+test("all pages use the first page's revision and stay within the range", async () => {
   const keys = numbered(5000);
   const store = new MemoryStore([...keys, "/b", "/"]);
   store.afterwards = () => void store.revision++;
@@ -25,7 +25,7 @@ test("all pages are of the revision of the first one, and none leaves the range"
   assert.deepEqual(new Set(store.requests.slice(1).map(({ revision }) => revision)), new Set([10]));
 });
 
-test("a read that a compaction overtakes begins again at a newer revision", async () => {
+test("a read restarts at a newer revision after a compaction", async () => {
   const store = new MemoryStore(numbered(3000));
   store.afterwards = (requests) => {
     if (requests === 1) store.compacted = ++store.revision;
@@ -34,21 +34,21 @@ test("a read that a compaction overtakes begins again at a newer revision", asyn
   assert.equal(store.requests.at(-1)?.revision, 11);
 });
 
-test("a read that compactions overtake again and again says so", async () => {
+test("a read reports an error after repeated compactions", async () => {
   const store = new MemoryStore(numbered(3000));
   store.afterwards = () => void (store.compacted = ++store.revision);
   const reading = despiteCompactions(() => readAll(store));
   await assert.rejects(reading, CompactedMeanwhileError);
 });
 
-test("a large page that does not come in time is asked for again in smaller ones", async () => {
+test("a large page that times out is retried with smaller pages", async () => {
   const keys = numbered(9000);
   const store = new MemoryStore(keys);
   store.limitMax = 3000;
   assert.deepEqual(await readAll(store), keys);
 });
 
-test("pages grow while keys come faster, and shrink when they are large or late", () => {
+test("pages grow while throughput improves, and shrink when they are large or slow", () => {
   const size = new PageSize();
   size.learn(1000, 50_000, 500);
   assert.equal(size.keys, 4000, "the time may be that of counting the rest");

@@ -1,6 +1,6 @@
 /**
- * Reads a range of any size, page by page, at one revision. All other code that reads many keys builds on
- * it. It touches no key outside the range, so a permission for the range is enough.
+ * Paginates a range of any size at a single revision. All bulk reads build on this module. It reads no key
+ * outside the range, so permission for the range is sufficient.
  */
 import {
   EtcdError,
@@ -15,29 +15,29 @@ import type { KeyRange } from "../input/key-range.ts";
 import type { Session } from "../session/session.ts";
 import { PageSize } from "./page-size.ts";
 
-/** The parts of a session that reading and writing keys needs. */
+/** The subset of a session that is needed to read and write keys. */
 export type Store = Pick<Session, "client" | "call">;
 
-/** The bytes of its keys and values belong to the page: copy those that outlive it. */
+/** The page owns the bytes of its keys and values. Copy any that must outlive it. */
 export interface Page {
   readonly revision: number;
   readonly kvs: readonly KeyValue[];
-  /** True when keys of the range follow. */
+  /** True if the range has more keys. */
   readonly more: boolean;
 }
 
 export interface PageOptions {
-  /** Default: the newest revision when the first page is read. */
+  /** Default: the current revision when the first page is read. */
   readonly revision?: number;
   readonly keysOnly?: boolean;
 }
 
-/** A compaction has removed the revision at which a range was being read. */
+/** The revision was compacted while a range was being read at it. */
 export class CompactedMeanwhileError extends CtlError {
   override readonly name = "CompactedMeanwhileError";
 
   constructor(revision: number, cause: unknown) {
-    const text = `revision ${revision} was compacted while its keys were read; run the command again`;
+    const text = `revision ${revision} was compacted while its keys were being read; run the command again`;
     super(ExitCode.error, text, { cause });
   }
 }
@@ -51,7 +51,7 @@ const sizeOf = (kvs: readonly KeyValue[]): number =>
 
 type Answer = Pick<RangeResponse, "kvs" | "more" | "count">;
 
-/** Makes requests at one revision: the given one, or that of the first answer. */
+/** Sends all requests at one revision: the given one, or that of the first response. */
 export class PinnedReader {
   readonly #store: Store;
   readonly #size = new PageSize();
@@ -64,7 +64,7 @@ export class PinnedReader {
     this.#isPinnedByCaller = revision !== 0;
   }
 
-  /** The next keys of the range, as many as are good for one page. */
+  /** Reads the next page of the range. */
   async page(range: KeyRange, keysOnly: boolean): Promise<Page> {
     const start = performance.now();
     const ask = (): Promise<Answer> => this.#range({ ...range, keysOnly, limit: this.#size.keys });
@@ -77,7 +77,7 @@ export class PinnedReader {
     return { revision: this.revision, kvs, more: more && kvs.length > 0 };
   }
 
-  /** The number of keys in the range; none of them is sent. */
+  /** Counts the keys in the range without fetching them. */
   async count(range: KeyRange): Promise<number> {
     return (await this.#range({ ...range, countOnly: true })).count;
   }
@@ -97,7 +97,7 @@ export class PinnedReader {
   }
 }
 
-/** The keys of a range in order, as of one revision. There is at least one page, which may be empty. */
+/** Yields the keys of a range in order, at a single revision. There is at least one page, which may be empty. */
 export async function* pagesOf(
   store: Store,
   range: KeyRange,
@@ -117,8 +117,8 @@ export async function* pagesOf(
 const ATTEMPTS = 5;
 
 /**
- * Runs `read` again from its start, at a newer revision, when a compaction has overtaken it. For reads that
- * have no effect before their end.
+ * Restarts `read` at a newer revision if its revision is compacted. `read` must have no side effects until it
+ * completes.
  */
 export async function despiteCompactions<T>(read: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {

@@ -1,4 +1,4 @@
-/** Turns bytes into text: UTF-8, or the UTF-16 that Windows PowerShell writes. Invalid bytes are never replaced. */
+/** Decodes bytes as UTF-8, or as the UTF-16 that Windows PowerShell writes. Invalid bytes are never replaced. */
 import { isUtf8 } from "node:buffer";
 import { InputError } from "./input-error.ts";
 import { peek } from "./peek.ts";
@@ -7,7 +7,7 @@ const SNIFFED_BYTES = 32;
 const BOLT_MAGIC = Buffer.of(0xed, 0xda, 0x0c, 0xed);
 const BOLT_MAGIC_OFFSET = 16;
 const NEWLINE = 0x0a;
-/** The starts of zip, zstd, xz and bzip2 files. */
+/** The magic bytes of zip, zstd, xz and bzip2 files. */
 const ARCHIVES = ["504b0304", "28b52ffd", "fd377a58", "425a6839"];
 
 export function countLines(text: string): number {
@@ -16,7 +16,7 @@ export function countLines(text: string): number {
   return count;
 }
 
-/** Recognizes the byte order mark, or else two ASCII characters. */
+/** Detects UTF-16 from the byte order mark, or else from two leading ASCII characters. */
 function utf16Of(start: Buffer): string | undefined {
   const hex = start.toString("hex", 0, 4);
   if (/^fffe(?!0000)|^(?:(?!00)..00){2}/.test(hex)) return "utf-16le";
@@ -25,10 +25,10 @@ function utf16Of(start: Buffer): string | undefined {
 
 function binaryProblem(start: Buffer): string | undefined {
   if (start.indexOf(BOLT_MAGIC) === BOLT_MAGIC_OFFSET) {
-    return "this is a snapshot, not a file of keys; restore it with kvorumctl snapshot restore";
+    return "this is a snapshot, not a key file; restore it with kvorumctl snapshot restore";
   }
   if (ARCHIVES.includes(start.toString("hex", 0, 4))) {
-    return "this is an archive; unpack it first, only gzip is read directly";
+    return "this is an archive; extract it first (only gzip is read directly)";
   }
   if (utf16Of(start) !== undefined || !start.subarray(0, SNIFFED_BYTES).includes(0)) {
     return undefined;
@@ -36,7 +36,7 @@ function binaryProblem(start: Buffer): string | undefined {
   return "this is binary data, not JSON, YAML or .env in UTF-8 or UTF-16; to store it as one value, use kvorumctl put KEY < FILE";
 }
 
-/** The length without a last character that may continue in the next chunk. */
+/** Returns the length excluding a trailing character that may continue in the next chunk. */
 function completeLength(bytes: Buffer): number {
   for (let at = bytes.length - 1; at >= Math.max(0, bytes.length - 3); at--) {
     if (bytes[at]! >= 0xc0) return at;
@@ -52,7 +52,10 @@ function notUtf8(bytes: Buffer, firstLine: number): InputError {
     if (end < 0 || !isUtf8(bytes.subarray(start, end))) break;
     start = end + 1;
   }
-  return new InputError(line, "not UTF-8; save the file as UTF-8, or give such bytes in base64");
+  return new InputError(
+    line,
+    "not valid UTF-8; save the file as UTF-8, or encode binary data in base64",
+  );
 }
 
 /** Called without a chunk at the end of the input. */
@@ -81,7 +84,7 @@ function utf16Decoder(encoding: string): Decoder {
   };
 }
 
-/** The text in chunks, without a byte order mark. */
+/** Yields the decoded text in chunks, without a byte order mark. */
 export async function* textOf(bytes: AsyncGenerator<Buffer>): AsyncGenerator<string> {
   const { head, all } = await peek(bytes, SNIFFED_BYTES);
   const start = Buffer.concat(head);

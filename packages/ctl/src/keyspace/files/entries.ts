@@ -1,4 +1,4 @@
-/** Chooses the parser for a text, and reads its entries. */
+/** Selects the parser for the input and reads its entries. */
 import { MIB } from "./limits.ts";
 import { peek } from "./peek.ts";
 import type { FileEntry } from "./record.ts";
@@ -9,7 +9,7 @@ import { ASSIGNMENT, variablesOf } from "./syntax/env.ts";
 import { jsonPieces } from "./syntax/json-chunks.ts";
 
 export interface EntryOptions extends ReadOptions {
-  /** The file's name ends with ".env", so a malformed first line is not taken for YAML. */
+  /** True if the file name ends with ".env", so that a malformed first line is not mistaken for YAML. */
   readonly isEnvByName: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Checks the rules that span the entries of a file, and collects what the file as a whole says. */
+/** Validates the constraints that span entries, and collects file-level metadata. */
 import { shown } from "../../printers/key-text.ts";
 import { InputError } from "./input-error.ts";
 import { KeyIndex } from "./key-index.ts";
@@ -30,9 +30,9 @@ export class FileSummary {
     const prefix = this.#current;
     if (key.length === 0) throw new InputError(line, "key must not be empty");
     if (prefix !== undefined && Buffer.compare(key.subarray(0, prefix.length), prefix) !== 0) {
-      throw new InputError(line, `${shown(key)} is not below the file's prefix ${shown(prefix)}`);
+      throw new InputError(line, `${shown(key)} is outside the file's prefix ${shown(prefix)}`);
     }
-    if (!this.index.add(key)) throw new InputError(line, `${shown(key)} is there twice`);
+    if (!this.index.add(key)) throw new InputError(line, `duplicate key ${shown(key)}`);
     if (lease !== 0n) this.leases.add(lease);
     const exceeded = this.#exceededLimit();
     if (exceeded !== undefined) throw new InputError(line, `more than ${exceeded}; split the file`);

@@ -1,4 +1,4 @@
-/** The names that `--format` takes. The command tree loads this module, so it imports no code. */
+/** The values of `--format`. The command tree loads this module, so it must not import code. */
 import type { Fields } from "../../plain-json.ts";
 
 /** The formats of `export`. */
@@ -6,8 +6,8 @@ export const FORMAT_NAMES = ["jsonl", "yaml"] as const;
 export type FormatName = (typeof FORMAT_NAMES)[number];
 
 /**
- * The formats of `import` and `apply`. The first three fix only the syntax, and the content is still detected. The others
- * say what the content means, in JSON or YAML.
+ * The formats of `import` and `apply`. The first three select only the syntax, and the structure is still
+ * detected. The others select the structure, in JSON or YAML.
  */
 export const INPUT_FORMATS = [
   "jsonl",
@@ -23,7 +23,7 @@ export const INPUT_FORMATS = [
 export type InputFormat = (typeof INPUT_FORMATS)[number];
 
 export interface OutputFormat {
-  /** The text of one entry, with its last newline. */
+  /** Formats one entry, including the trailing newline. */
   readonly write: (fields: Fields) => string;
 }
 

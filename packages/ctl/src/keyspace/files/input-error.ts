@@ -1,7 +1,7 @@
-/** Says what is wrong with the input; `readKeyFile` adds the file's name. The text never contains a value. */
+/** An error in the input. `readKeyFile` adds the file name. The message never contains a value. */
 export class InputError extends Error {
   override readonly name: string = "InputError";
-  /** Counted from 1. Undefined if the input as a whole is at fault. */
+  /** 1-based. Undefined if the error applies to the whole input. */
   readonly line: number | undefined;
 
   constructor(line: number | undefined, message: string) {

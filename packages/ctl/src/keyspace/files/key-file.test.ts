@@ -12,7 +12,7 @@ import { assertKeys, assertRefused, readInput, recordsOf } from "./testing/read-
 
 const entry = (key: string): string => `{"key":"${key}","value":""}\n`;
 
-test("a mistake is named with its line", async () => {
+test("an error includes its line number", async () => {
   const good = Array.from({ length: 6999 }, (_, i) => entry(`${10_000 + i}`)).join("");
   const cases: readonly (readonly [string | Buffer, RegExp])[] = [
     [`${good}{"key":"x","value":"cut o`, /^standard input:7000: not valid JSON$/],
@@ -58,7 +58,7 @@ test("entries may be spread over lines, in a sequence or in an array", async () 
   }
 });
 
-test("input without entries covers no prefix, whatever the flags say", async () => {
+test("input without entries covers no prefix, regardless of flags", async () => {
   for (const [text, format] of [
     ["", "env"],
     ["# a\n", "env"],
@@ -71,7 +71,7 @@ test("input without entries covers no prefix, whatever the flags say", async () 
   }
 });
 
-test("UTF-16 and gzip are decoded, and other binary input is named", async () => {
+test("UTF-16 and gzip are decoded, and other binary input is identified", async () => {
   const text = "- key: é\r\n  value: |\r\n    😀\r\n";
   const utf16 = (start: string): Buffer => Buffer.from(start + text, "utf16le");
   for (const bytes of [

@@ -1,4 +1,4 @@
-/** Reads a file of keys exactly once, validates all of it, and keeps its records for any number of passes. */
+/** Reads a key file exactly once, validates all of it, and spools its records for any number of passes. */
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Host } from "../../host/host.ts";
@@ -27,7 +27,7 @@ class EntrySizeGuard {
     for await (const chunk of chunks) {
       if (this.#length > ENTRY_BYTES_MAX || this.#lines > ENTRY_LINES_MAX) {
         const limit = `${sizeText(ENTRY_BYTES_MAX)} or ${countText(ENTRY_LINES_MAX)} lines`;
-        const text = `no entry ends within ${limit} from here, the limit for one entry or nested map; split it, or list the keys as export does`;
+        const text = `the entry that starts here exceeds ${limit}, the limit for one entry or nested map; split it, or list the keys in the format of export`;
         throw new InputError(this.#lastEntryLine, text);
       }
       this.#length += chunk.length;
@@ -38,18 +38,24 @@ class EntrySizeGuard {
 }
 
 export interface KeyFile {
-  /** For messages. */
+  /** The name to use in messages. */
   readonly name: string;
   readonly keys: number;
-  /** The prefix that the file says it covers; for a nested map or .env file with keys, the given one. */
+  /** The prefix that the file declares, or `--prefix` for a non-empty nested map or .env file. */
   readonly prefix: Uint8Array | undefined;
-  /** True if the file may lack keys of its range: a listing that a limit cut short, or exports of several prefixes. */
+  /**
+   * True if the file may be missing keys of its range: a listing truncated by a limit, or exports of several
+   * prefixes.
+   */
   readonly isPartial: boolean;
   /** True if the keys are named relative to the given prefix. */
   readonly isRelative: boolean;
   readonly leases: ReadonlySet<bigint>;
   has(key: Uint8Array): boolean;
-  /** Batches in file order. A record keeps its whole batch in memory: copy what is kept for long. */
+  /**
+   * Yields batches in file order. A record keeps its whole batch in memory, so copy records that are
+   * retained.
+   */
   records(): AsyncGenerator<readonly PlacedRecord[], void, void>;
   close(): Promise<void>;
 }
@@ -96,7 +102,7 @@ async function fill(
   return summary;
 }
 
-/** Reads a file, a pipe, or standard input for "-". Throws an error that names the line of the first mistake. */
+/** Reads a file, a pipe, or stdin for "-". Throws with the line number of the first error. */
 export async function readKeyFile(
   path: string,
   host: Host,

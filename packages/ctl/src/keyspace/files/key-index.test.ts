@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { KeyIndex } from "./key-index.ts";
 
-test("the index answers like a set, whether keys arrive in order or not", () => {
+test("the index behaves like a set for sorted and unsorted input", () => {
   const name = fc.string({ unit: fc.constantFrom("a", "b", "\0", "x".repeat(130)), maxLength: 5 });
   const names = fc.array(name, { maxLength: 80, size: "max" });
   const property = fc.property(names, names, names, (sorted, unsorted, probes) => {
@@ -22,7 +22,7 @@ test("the index answers like a set, whether keys arrive in order or not", () => 
   fc.assert(property, { seed: 7, numRuns: 20 });
 });
 
-test("keys are found across pages, also ones that are larger than a page", () => {
+test("keys are found across pages, including keys larger than a page", () => {
   const keys = Array.from({ length: 400 }, (_, i) =>
     Buffer.from(`${1000 + i}`.padEnd(i === 200 ? 300_000 : 2000)),
   );
@@ -31,7 +31,7 @@ test("keys are found across pages, also ones that are larger than a page", () =>
   assert.ok(keys.every((key) => index.has(key) && !index.has(key.subarray(0, -1))));
 });
 
-test("keys with the same hash stay apart", () => {
+test("keys with the same hash remain distinct", () => {
   const index = new KeyIndex();
   for (const key of ["z", "costarring"]) index.add(Buffer.from(key));
   assert.equal(index.has(Buffer.from("liquid")), false);

@@ -1,6 +1,6 @@
 /**
- * An exact set of keys that takes a few bytes for each, outside the JavaScript heap. Keys that arrive in order are
- * found by bisection. The first one out of order adds a hash table.
+ * An exact key set that uses a few bytes per key, outside the JavaScript heap. Keys that arrive in sorted
+ * order are found by binary search. The first out-of-order key triggers building a hash table.
  */
 import { KeyLog } from "./key-log.ts";
 
@@ -14,7 +14,7 @@ function hashOf(key: Uint8Array): number {
   return (hash ^ (hash >>> 13)) >>> 0;
 }
 
-/** A table has two numbers in each slot: a hash, and the position of its key plus 1, or 0 if the slot is free. */
+/** Each slot holds two numbers: a hash, and the key's position plus 1 (0 if the slot is free). */
 function insert(table: Uint32Array, hash: number, position: number): void {
   const mask = table.length - 1;
   let at = (hash << 1) & mask;
@@ -38,7 +38,7 @@ export class KeyIndex {
     return this.#log.bytes;
   }
 
-  /** Returns false if the key is there already. */
+  /** Returns false if the key is already present. */
   add(key: Uint8Array): boolean {
     const log = this.#log;
     if (this.#table !== undefined || (log.length > 0 && Buffer.compare(key, log.last) <= 0)) {

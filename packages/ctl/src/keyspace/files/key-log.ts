@@ -1,7 +1,7 @@
-/** Keys in the order of their arrival, each stored without the start that it shares with the previous one. */
+/** Stores keys in insertion order, each prefix-compressed against the previous key. */
 import { VarintReader, writeVarint } from "@kvorum/proto";
 
-/** Every group starts with a whole key, so that it can be decoded alone. */
+/** Each group starts with a full key, so that it can be decoded independently. */
 const GROUP_KEYS = 16;
 const PAGE_BYTES = 256 * 1024;
 /** Two lengths of up to 5 bytes each. */
@@ -18,7 +18,7 @@ export class KeyLog {
   readonly #groupPages: number[] = [];
   readonly #groupOffsets: number[] = [];
   #lastSpace: Buffer = Buffer.alloc(0);
-  /** As long as the longest key. */
+  /** Decode buffer, large enough for the longest key. */
   #decoded: Buffer = Buffer.alloc(0);
 
   add(key: Uint8Array): void {

@@ -8,7 +8,7 @@ function* endless(start: string, repeated: string): Generator<Buffer> {
   for (;;) yield chunk;
 }
 
-test("endless input is refused", async () => {
+test("endless input is rejected", async () => {
   const tooLong = /no entry ends within 32 MiB/;
   const line = `${"y".repeat(99)}\n`;
   await assertRefused(endless("", line), tooLong);
@@ -20,12 +20,12 @@ test("endless input is refused", async () => {
   await assertRefused(endless("", "\0"), /binary data/);
 });
 
-test("YAML that is parsed as a whole is bounded", async () => {
+test("YAML that is parsed in one unit is limited in size", async () => {
   await assertRefused(`a: ${"[".repeat(10_000)}`, /100 levels deep/);
   await assertRefused(`a: [${"1,".repeat(60_000)}]`, /50,000 elements/);
 });
 
-test("lists may be larger than what is parsed as a whole", async () => {
+test("lists may exceed the limit for one parsed unit", async () => {
   const count = 1200;
   const value = "v".repeat(30_000);
   const layouts: readonly (readonly [string, (key: string) => string, string, string])[] = [

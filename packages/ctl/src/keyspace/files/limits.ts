@@ -1,10 +1,10 @@
-/** Bounds on the input of `import` and `apply`, so that no file or endless pipe exhausts memory or disk. */
+/** Limits on the input of `import` and `apply`, so that no file or endless pipe can exhaust memory or disk. */
 export const MIB: number = 1024 * 1024;
 
 /** After decompression. */
 export const INPUT_BYTES_MAX: number = 16 * 1024 * MIB;
 export const KEYS_MAX = 20_000_000;
-/** The memory for the names of all keys, which are stored without the start that they share with the previous one. */
+/** The memory limit for all key names, after prefix compression. */
 export const KEY_NAME_BYTES_MAX: number = 512 * MIB;
 export const LEASES_MAX = 1_000_000;
 
@@ -12,7 +12,7 @@ export const LEASES_MAX = 1_000_000;
 export const ENTRY_BYTES_MAX: number = 32 * MIB;
 export const ENTRY_LINES_MAX = 1_000_000;
 export const JSON_VALUES_MAX = 250_000;
-/** Lower than for JSON, because the YAML library needs about a kilobyte for each. Names count too. */
+/** Lower than for JSON, because the YAML library needs about a kilobyte per scalar. Map keys also count. */
 export const YAML_SCALARS_MAX = 50_000;
 export const DEPTH_MAX = 100;
 export const EMPTY_DOCUMENTS_MAX = 10_000;

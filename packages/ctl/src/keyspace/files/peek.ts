@@ -1,9 +1,9 @@
-/** Looks at the start of a stream that can be read only once. */
+/** Peeks at the start of a stream that can be read only once. */
 export interface Peeked<T> {
   readonly head: readonly T[];
   /** True if `head` is the whole stream. */
   readonly isComplete: boolean;
-  /** The stream from its start. */
+  /** The entire stream, including `head`. */
   readonly all: AsyncGenerator<T>;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The entries of a file of keys. The first one may name the prefix that the file covers; each other one is a
- * key. JSON and YAML have the same fields: text as text, other bytes in base64 under another name.
+ * The entries of a key file. The first may declare the prefix that the file covers, and each of the others is
+ * a key. JSON and YAML use the same fields: text is stored as is, and binary data as base64 in a separate
+ * field.
  */
 import { hexId } from "../../printers/rows.ts";
 import { textField } from "../../printers/key-text.ts";
@@ -13,7 +14,7 @@ export interface KeyRecord {
   readonly lease: bigint;
 }
 
-/** A key, with the line of the file on which its entry starts. */
+/** A record with the line on which its entry starts. */
 export type PlacedRecord = KeyRecord & { readonly line: number };
 
 export interface PrefixEntry {
@@ -25,7 +26,7 @@ export interface PrefixEntry {
   readonly isGiven?: true;
 }
 
-/** The output of the readers of all formats. `isPartial` says that the file omits keys of the range it lists. */
+/** The output of all format readers. `isPartial` means that the file omits keys of the range that it lists. */
 export type FileEntry = PlacedRecord | PrefixEntry | { readonly isPartial: true };
 
 export function prefixFields(prefix: Uint8Array): Fields {

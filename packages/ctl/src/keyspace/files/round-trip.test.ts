@@ -51,7 +51,7 @@ async function exported(format: FormatName, records: readonly KeyRecord[], prefi
 }
 
 for (const format of FORMAT_NAMES) {
-  test(`every prefix, key and value comes back from ${format}`, async () => {
+  test(`all prefixes, keys and values round-trip through ${format}`, async () => {
     const property = fc.asyncProperty(
       awkwardBytes,
       someRecords,
@@ -71,7 +71,7 @@ for (const format of FORMAT_NAMES) {
   });
 }
 
-test("YAML shows the lines of a value as lines, unless only escapes are exact", async () => {
+test("YAML prints multi-line values as blocks, unless they need escapes to be exact", async () => {
   const values = ["x: 1\n \ny: yes\n", "8080", " \n", "a\tb"];
   const text = await exported(
     "yaml",
@@ -92,7 +92,7 @@ const PRINTERS: Record<string, () => Promise<Printer> | Printer> = {
 };
 
 for (const [name, load] of Object.entries(PRINTERS)) {
-  test(`every key and value comes back from ${name}`, async () => {
+  test(`all keys and values round-trip through ${name}`, async () => {
     const property = fc.asyncProperty(
       someRecords,
       chunkSizes,
@@ -113,7 +113,7 @@ for (const [name, load] of Object.entries(PRINTERS)) {
   });
 }
 
-test("every value comes back from a Consul export", async () => {
+test("all values round-trip through a Consul export", async () => {
   const values = fc.array(awkwardBytes, { maxLength: 6 });
   const property = fc.asyncProperty(values, chunkSizes, async (all, size) => {
     const records = all.map((value, i) => ({ key: Buffer.from(`app/${i}`), value, lease: 0n }));
@@ -127,7 +127,7 @@ test("every value comes back from a Consul export", async () => {
   await fc.assert(property, RUNS);
 });
 
-test("every text comes back from a nested map and from .env", async () => {
+test("all text round-trips through a nested map and .env", async () => {
   const property = fc.asyncProperty(awkwardText, chunkSizes, async (text, chunkBytes) => {
     const flags = { prefix: "/p/", chunkBytes };
     await assertKeys(JSON.stringify({ a: { b: text } }), { "/p/a/b": text }, flags);

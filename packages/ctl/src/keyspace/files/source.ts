@@ -1,4 +1,4 @@
-/** The bytes of the input, read once and in order, so that pipes work like files. */
+/** Reads the input once and sequentially, so that pipes work like files. */
 import { open } from "node:fs/promises";
 import { pipeline, Readable } from "node:stream";
 import { CtlError } from "../../ctl-error.ts";
@@ -28,7 +28,7 @@ async function* fileChunks(path: string, onSize: (bytes: number) => void): Async
   try {
     const stats = await file.stat();
     if (stats.isFile()) onSize(stats.size);
-    // No stream: it would read ahead, and a pending read on a silent pipe delays the exit after an error.
+    // Avoid a stream: it would read ahead, and a pending read on an idle pipe delays exit after an error.
     for (;;) {
       const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
       const read = () => file.read(chunk, 0, CHUNK_BYTES, null);
@@ -81,11 +81,11 @@ async function* gunzipped(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
     ) as AsyncIterable<Buffer>;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code?.startsWith("Z_") !== true) throw error;
-    throw new InputError(undefined, "the gzip data is damaged or truncated; copy the file again");
+    throw new InputError(undefined, "the gzip data is corrupt or truncated; copy the file again");
   }
 }
 
-/** The content of a file, or of standard input for "-", decompressed if it is gzip. */
+/** Yields the content of a file, or of stdin for "-", decompressing gzip. */
 export async function* bytesOf(
   path: string,
   host: Host,

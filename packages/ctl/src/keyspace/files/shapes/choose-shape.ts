@@ -1,6 +1,7 @@
 /**
- * Tells from its first piece what a JSON or YAML file holds. Almost anything is a valid nested map, so whatever
- * resembles another shape is read as that one: a typo must give an error, not other keys.
+ * Detects the structure of a JSON or YAML file from its first fragment. Almost anything is a valid nested
+ * map, so input that resembles another shape is read as that shape: a typo must cause an error rather than
+ * write different keys.
  */
 import type { InputFormat } from "../formats.ts";
 import { InputError } from "../input-error.ts";
@@ -13,14 +14,17 @@ import { requirePrefix } from "./relative-keys.ts";
 import { MAP_ADVICE, type Shape } from "./shape.ts";
 
 export interface ReadOptions {
-  /** The flag `--format`. Without it, the format is detected. */
+  /** The `--format` flag. If undefined, the format is detected. */
   readonly format?: InputFormat | undefined;
-  /** The flag `--prefix`, below which the keys of nested maps and .env files go. Other formats ignore it. */
+  /**
+   * The `--prefix` flag, which is prepended to the keys of nested maps and .env files. Other formats ignore
+   * it.
+   */
   readonly prefix?: Uint8Array | undefined;
 }
 
 const ENTRY_FIELDS = /^(?:(?:key|value|prefix)(?:Base64)?|lease)$/i;
-/** Top-level names in error messages, and in the answers of other commands and of etcd's v2 API. */
+/** Top-level fields of error messages, of other commands' output, and of etcd v2 API responses. */
 const ANSWER_FIELDS = /^(?:error|errorCode|header|action)$/i;
 
 function detect({ kind, node }: Piece): "exported" | "listing" | "consul" | "map" {
@@ -41,7 +45,7 @@ function detect({ kind, node }: Piece): "exported" | "listing" | "consul" | "map
   if (!names.some((name) => ANSWER_FIELDS.test(name)) && names[0] !== "revision") return "map";
   throw new InputError(
     node.line,
-    `this looks like an error or the answer of another command${MAP_ADVICE}`,
+    `this looks like an error or the output of another command${MAP_ADVICE}`,
   );
 }
 

@@ -1,4 +1,7 @@
-/** The output of `consul kv export`. Its folders are keys that end with "/", and are kept as such. */
+/**
+ * Reads the output of `consul kv export`. Consul folders are keys that end with "/", and are imported as
+ * such.
+ */
 import { InputError } from "../input-error.ts";
 import { isNull, isScalar } from "../syntax/tree.ts";
 import { EntryFields } from "./entry-fields.ts";
@@ -11,8 +14,8 @@ function checkFlags(fields: EntryFields): void {
   if (flags !== undefined && isScalar(flags) && flags.text === "0") return;
   const text =
     flags === undefined
-      ? "this entry lacks the flags of a Consul export; if its value is in base64 too, give --format consul"
-      : "Consul's flags cannot be stored; give --format consul to write the keys without them";
+      ? "this entry lacks the flags field of a Consul export; if its value is also base64, use --format consul"
+      : "Consul flags cannot be stored; use --format consul to write the keys without them";
   throw new InputError(fields.line, text);
 }
 

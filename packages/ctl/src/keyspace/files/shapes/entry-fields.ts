@@ -6,7 +6,7 @@ import { isScalar, type Member, memberOf, type Node } from "../syntax/tree.ts";
 
 const SHOWN_NAME_LENGTH = 40;
 
-/** Undefined for a text with half of a surrogate pair, which UTF-8 cannot hold. */
+/** Returns undefined if the text has a lone surrogate, which UTF-8 cannot encode. */
 export function utf8Of(text: string): Buffer | undefined {
   return /\p{Surrogate}/u.test(text) ? undefined : Buffer.from(text);
 }
@@ -16,7 +16,7 @@ export class EntryFields {
   readonly #members: readonly Member[];
   readonly #takesNumbers: boolean;
 
-  /** With `takesNumbers`, a JSON number or boolean stands for its text, as in YAML. */
+  /** With `acceptsNumbers`, a JSON number or boolean is read as its text, as in YAML. */
   constructor(node: Node, takesNumbers = false) {
     this.line = node.line;
     if (node.kind !== "map") throw this.mistake('expected an object with "key" and "value"');
@@ -36,19 +36,19 @@ export class EntryFields {
     return this.get(name) !== undefined;
   }
 
-  /** Refuses other fields and repeated ones. `advice` ends the message for the former. */
+  /** Rejects unknown and duplicate fields. `advice` is appended to the message for an unknown field. */
   allowOnly(known: ReadonlySet<string>, advice = ""): void {
     for (const { name, value } of this.#members) {
       if (!known.has(name)) {
         throw this.mistake(`unknown field ${plainJson(name.slice(0, SHOWN_NAME_LENGTH))}${advice}`);
       }
       if (this.get(name) !== value) {
-        throw this.mistake(`field "${name}" is there twice; remove one`);
+        throw this.mistake(`duplicate field "${name}"; remove one`);
       }
     }
   }
 
-  /** `label` is the name in messages. */
+  /** `label` is the field's name in messages. */
   text(name: string, label: string = name): string {
     const node = this.get(name);
     if (node === undefined) throw this.mistake(`${label} is missing`);
@@ -58,7 +58,7 @@ export class EntryFields {
     ) {
       return node.text;
     }
-    throw this.mistake(`${label} must be a text in quotes`);
+    throw this.mistake(`${label} must be a quoted string`);
   }
 
   base64(name: string, label: string = name): Buffer {
@@ -66,37 +66,37 @@ export class EntryFields {
     const bytes = Buffer.from(text, "base64");
     const canonical = bytes.toString("base64");
     if (canonical === text || canonical === text.replaceAll(/\s/g, "")) return bytes;
-    throw this.mistake(`${name} is no valid base64`);
+    throw this.mistake(`${name} is not valid base64`);
   }
 
-  /** Reads the bytes of `name` or of its form in base64. Exactly one of the two must be there. */
+  /** Reads the bytes of `name` or of its base64 variant. Exactly one of the two must be present. */
   bytes(name: string): Buffer {
     const encoded = `${name}Base64`;
     if (this.has(encoded)) {
-      if (this.has(name)) throw this.mistake(`${name} and ${encoded} exclude each other`);
+      if (this.has(name)) throw this.mistake(`${name} and ${encoded} are mutually exclusive`);
       return this.base64(encoded, name);
     }
     const bytes = utf8Of(this.text(name));
     if (bytes !== undefined) return bytes;
-    throw this.mistake(`${name} is no valid text; give it in base64 as ${encoded}`);
+    throw this.mistake(`${name} is not valid text; specify it in base64 as ${encoded}`);
   }
 
-  /** Negative ids are printed as unsigned numbers. */
+  /** Accepts negative IDs in the unsigned form in which they are printed. */
   hexLease(): bigint {
     const node = this.get("lease");
     if (node === undefined) return 0n;
     const text = isScalar(node) && (node.kind !== "literal" || this.#takesNumbers) ? node.text : "";
     const id = parseInt64(text, 16).value ?? parseUint64(text, 16).value;
     if (id !== undefined) return BigInt.asIntN(64, id);
-    throw this.mistake('lease must be an id in hexadecimal, such as "694d71ddacfda227"');
+    throw this.mistake('lease must be a hexadecimal ID, such as "694d71ddacfda227"');
   }
 
-  /** A 64-bit number, with or without quotes; 0 if the field is absent. */
+  /** Reads a 64-bit integer, quoted or not. Returns 0 if the field is absent. */
   integer(name: string): bigint {
     const node = this.get(name);
     if (node === undefined) return 0n;
     const { value } = parseInt64(isScalar(node) ? node.text : "", 10);
     if (value !== undefined) return value;
-    throw this.mistake(`${name} must be a whole number with all its digits`);
+    throw this.mistake(`${name} must be an integer written out in full`);
   }
 }

@@ -1,4 +1,4 @@
-/** One key as `etcdctl get -w json` and `kvorumctl get -o json|yaml` print it. */
+/** Parses one key-value pair as printed by `etcdctl get -w json` or `kvorumctl get -o json|yaml`. */
 import { isDeepStrictEqual } from "node:util";
 import type { PlacedRecord } from "../record.ts";
 import { compactJson, isScalar, type Node } from "../syntax/tree.ts";
@@ -14,7 +14,7 @@ const GET_FIELDS: ReadonlySet<string> = new Set([
   "kubernetes",
 ]);
 
-/** Keys and values are in base64, also with `--hex`. An empty value is left out. */
+/** Keys and values are base64, even with `--hex`. An empty value is omitted. */
 export function etcdctlPair(fields: EntryFields): PlacedRecord {
   fields.allowOnly(ETCDCTL_FIELDS);
   const value = fields.has("value") ? fields.base64("value") : Buffer.alloc(0);
@@ -32,7 +32,10 @@ function isSameJson(left: string, right: string): boolean {
   }
 }
 
-/** `get` embeds a JSON value as JSON, which loses its spacing and escapes; `valueText` then tells the exact bytes. */
+/**
+ * `get` embeds a JSON value as JSON, which loses its spacing and escapes; `valueText` then holds the exact
+ * bytes.
+ */
 function embeddedValue(fields: EntryFields, value: Node): Buffer {
   const compact = compactJson(value);
   if (!fields.has("valueText")) return Buffer.from(compact);
@@ -53,7 +56,7 @@ function valueOf(fields: EntryFields): Buffer {
     return embeddedValue(fields, value);
   }
   if (forms.includes("valueText")) {
-    throw fields.mistake(`${forms[0]} and valueText exclude each other`);
+    throw fields.mistake(`${forms[0]} and valueText are mutually exclusive`);
   }
   return fields.bytes("value");
 }

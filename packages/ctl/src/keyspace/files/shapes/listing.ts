@@ -1,4 +1,7 @@
-/** The answers of `etcdctl get -w json` and `kvorumctl get -o json|yaml`, or only their `kvs`, as jq extracts them. */
+/**
+ * Reads the output of `etcdctl get -w json` and `kvorumctl get -o json|yaml`, or just its `kvs` as extracted
+ * by jq.
+ */
 import type { InputFormat } from "../formats.ts";
 import { InputError } from "../input-error.ts";
 import type { FileEntry, PlacedRecord } from "../record.ts";
@@ -25,7 +28,7 @@ export const LISTING_FIELDS: ReadonlySet<string> = new Set([
 
 type Dialect = "etcdctl" | "get";
 
-/** Which program printed a pair, judged by the names of its revisions. */
+/** Detects which CLI printed a pair, from the names of its revision fields. */
 export function dialectOf(node: Node): Dialect | undefined {
   if (node.kind !== "map") return undefined;
   const has = (name: string): boolean => memberOf(node.members, name) !== undefined;
@@ -35,7 +38,7 @@ export function dialectOf(node: Node): Dialect | undefined {
 
 export class ListingShape implements Shape {
   readonly #format: InputFormat | undefined;
-  /** These describe the current answer; a file may hold several. */
+  /** State of the current response. A file may contain several. */
   #dialect: Dialect | undefined;
   #pairs = 0;
   #hasValues = false;
@@ -56,7 +59,7 @@ export class ListingShape implements Shape {
   end(): void {
     if (this.#last === undefined || this.#hasValues || this.#format === "etcdctl-keys") return;
     const text =
-      "no key has a value, as with get --keys-only; if all values are really empty, give --format etcdctl-keys";
+      "no key has a value, as with get --keys-only; if all values are really empty, use --format etcdctl-keys";
     throw new InputError(this.#last.line, text);
   }
 
@@ -66,7 +69,7 @@ export class ListingShape implements Shape {
     if (isEtcdctl || memberOf(head, "header") !== undefined) return "etcdctl";
     const dialect = dialectOf(node) ?? (memberOf(head, "revision") && "get");
     if (dialect !== undefined) return dialect;
-    const text = `give --format etcdctl if the keys and values of kvs are in base64, or --format get if they are text${MAP_ADVICE}`;
+    const text = `use --format etcdctl if the keys and values of kvs are base64, or --format get if they are text${MAP_ADVICE}`;
     throw new InputError(node.line, text);
   }
 
@@ -84,21 +87,21 @@ export class ListingShape implements Shape {
     fields.allowOnly(LISTING_FIELDS, MAP_ADVICE);
     const list = fields.get(PAIRS);
     const count = Number(fields.integer("count"));
-    // etcdctl leaves out an empty list.
+    // etcdctl omits an empty list.
     if (list === undefined ? count > 0 || !fields.has("header") : list.kind !== "list") {
       throw fields.mistake(
-        `this answer lists no keys, as with get --count-only; list the keys with their values${MAP_ADVICE}`,
+        `this output lists no keys, as with get --count-only; list the keys with their values${MAP_ADVICE}`,
       );
     }
     if (list?.kind === "list") for (const item of list.items) yield this.#pair(item, node.members);
     this.end();
     const more = fields.get("more");
     const hasMore = more !== undefined && compactJson(more) !== "false";
-    // YAML has no closing bracket that would be missed, but the revisions follow the value.
+    // YAML has no closing bracket to reveal truncation, so check for the revisions, which follow the value.
     const last = this.#dialect === "get" && count >= this.#pairs ? this.#last : undefined;
     if (last !== undefined && dialectOf(last) === undefined && this.#format !== "get") {
       const text =
-        "the last entry lacks its revisions, so the file may be truncated; if it is complete, give --format get";
+        "the last entry lacks its revisions, so the file may be truncated; if it is complete, use --format get";
       throw new InputError(last.line, text);
     }
     if (hasMore || count > this.#pairs) yield { isPartial: true };

@@ -1,4 +1,4 @@
-/** Nested maps: the names on the way to a value, joined with "/", are its key. */
+/** Flattens nested maps: the path to a value, joined with "/", is its key. */
 import { shown } from "../../../printers/key-text.ts";
 import { InputError } from "../input-error.ts";
 import { ENTRY_BYTES_MAX, sizeText } from "../limits.ts";
@@ -7,14 +7,14 @@ import { compactJson, isNull, isScalar, type MapNode, type Node } from "../synta
 import { relativeRecord } from "./relative-keys.ts";
 import type { Shape } from "./shape.ts";
 
-/** The length of all texts. With aliases it can far exceed that of the file. */
+/** Returns the total length of all strings. With aliases, it can far exceed the file size. */
 function lengthOf(node: Node): number {
   if (isScalar(node)) return node.text.length;
   if (node.kind === "list") return node.items.reduce((sum, item) => sum + lengthOf(item), 0);
   return node.members.reduce((sum, { name, value }) => sum + name.length + lengthOf(value), 0);
 }
 
-/** A list or an empty map becomes one value in JSON, which keeps its order and its existence. */
+/** A list or an empty map is stored as a single JSON value, so that order and empty maps are preserved. */
 function valueText(node: Node, line: number): string {
   if (isScalar(node)) return node.text;
   if (lengthOf(node) <= ENTRY_BYTES_MAX) return compactJson(node);
@@ -26,10 +26,10 @@ function* flatten(prefix: Buffer, path: string, { members }: MapNode): Generator
   for (const { name, line, value } of members) {
     const mistake = (text: string): InputError =>
       new InputError(line, `${shown(Buffer.concat([prefix, Buffer.from(path + name)]))} ${text}`);
-    if (names.has(name)) throw mistake("is there twice");
+    if (names.has(name)) throw mistake("is a duplicate key");
     names.add(name);
     if (isNull(value)) {
-      throw mistake('is null, which no key can hold; write "" or "null", or remove it');
+      throw mistake('is null, which cannot be stored; use "" or "null", or remove it');
     }
     if (value.kind === "map" && value.members.length > 0) {
       yield* flatten(prefix, `${path}${name}/`, value);
@@ -47,7 +47,8 @@ export function nestedMapShape(prefix: Buffer): Shape {
           'expected a map of names and values, such as "name: value"',
         );
       }
-      // An empty map covers nothing, like an empty file: it often comes from a program that has failed.
+      // Like an empty file, an empty map covers no prefix, because it is often the output of a failed
+      // program.
       if (node.members.length === 0) return;
       if (isFirst) yield { line: node.line, prefix, startsDocument: false, isGiven: true };
       isFirst = false;

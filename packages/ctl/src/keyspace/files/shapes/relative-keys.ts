@@ -4,16 +4,16 @@ import { InputError } from "../input-error.ts";
 import type { PlacedRecord } from "../record.ts";
 import { utf8Of } from "./entry-fields.ts";
 
-/** `what` names the kind of file. */
+/** `fileKind` describes the kind of file for error messages. */
 export function requirePrefix(prefix: Uint8Array | undefined, what: string): Buffer {
   if (prefix === undefined) {
     throw new InputError(
       undefined,
-      `${what} needs --prefix to say where its keys go, such as --prefix /app/`,
+      `${what} requires --prefix for its keys, such as --prefix /app/`,
     );
   }
   const bytes = Buffer.from(prefix);
-  // "/app" would give "/appname", and --prune would reach "/apple".
+  // "/app" would produce "/appname", and --prune would also match "/apple".
   if (!/[\p{L}\p{N}]$/u.test(bytes.toString())) return bytes;
   const suggested = shown(Buffer.concat([bytes, Buffer.from("/")]));
   throw new InputError(
@@ -29,12 +29,12 @@ export function relativeRecord(
   line: number,
 ): PlacedRecord {
   if (name.startsWith("/") && prefix.at(-1) === "/".charCodeAt(0)) {
-    const problem = `a name that starts with "/" would give a key with "//"; for names that are whole keys, give --prefix ""`;
+    const problem = `a name that starts with "/" would produce a key with "//"; if the names are full keys, use --prefix ""`;
     throw new InputError(line, problem);
   }
   const [path, value] = [utf8Of(name), utf8Of(text)];
   if (path === undefined || value === undefined) {
-    throw new InputError(line, "half of a surrogate pair is not valid text; remove the escape");
+    throw new InputError(line, "a lone surrogate is not valid text; remove the escape");
   }
   return { line, key: Buffer.concat([prefix, path]), value, lease: 0n };
 }

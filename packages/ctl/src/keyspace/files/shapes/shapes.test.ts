@@ -8,7 +8,7 @@ const EMPTY = '{"key":"Yg==","mod_revision":3}';
 const listed = (fields: string): string =>
   `{"revision":2,"count":1,"more":false,"kvs":[{"key":"a",${fields}"modRevision":2}]}`;
 
-test("etcdctl's JSON is read with all digits of its leases", async () => {
+test("etcdctl JSON is read without losing lease ID precision", async () => {
   const text = `{${HEADER},"kvs":[${FULL},${EMPTY}],"count":2}`;
   await assertKeys(text, { a: "x", b: "" });
   await assertKeys(`[${FULL},${EMPTY}]`, { a: "x", b: "" });
@@ -24,7 +24,7 @@ test("a listing that omits keys is partial", async () => {
   }
 });
 
-test("a listing without values blanks none", async () => {
+test("a listing without values does not clear any value", async () => {
   const keysOnly = `{${HEADER},"kvs":[${EMPTY}],"count":1}`;
   await assertRefused(keysOnly, /--keys-only.*--format etcdctl-keys$/);
   await assertRefused(keysOnly, /--keys-only/, { format: "etcdctl" });
@@ -40,14 +40,14 @@ test("a listing without values blanks none", async () => {
   }
 });
 
-test("a truncated listing in YAML is refused", async () => {
+test("a truncated YAML listing is rejected", async () => {
   await assertRefused(
     "revision: 2\ncount: 1\nmore: false\nkvs:\n  - key: a\n    value: sec",
     /:5: .*truncated/,
   );
 });
 
-test("an embedded JSON value gives its exact bytes, or is refused", async () => {
+test("an embedded JSON value yields its exact bytes or is rejected", async () => {
   await assertKeys(listed('"value":{"b": 1},'), { a: '{"b":1}' });
   await assertKeys(listed('"value":[1],"valueText":"[ 1.0 ]",'), { a: "[ 1.0 ]" });
   await assertRefused(listed('"value":[2],"valueText":"[ 1 ]",'), /value and valueText differ/);
@@ -62,7 +62,7 @@ test("pairs that may be text or base64 need --format", async () => {
   await assertKeys(text, { "YQ==": "eA==" }, { format: "get" });
 });
 
-test("a Consul export is told from our entries by its flags", async () => {
+test("a Consul export is distinguished from export entries by its flags", async () => {
   const text = '[{"key":"app/","flags":0,"value":null},{"key":"app/a","flags":0,"value":"eA=="}]';
   await assertKeys(text, { "app/": "", "app/a": "x" });
   await assertKeys('[{"key":"a","value":"eA=="}]', { a: "eA==" });
@@ -71,7 +71,7 @@ test("a Consul export is told from our entries by its flags", async () => {
   await assertKeys(flagged, { a: "x" }, { format: "consul" });
 });
 
-test("a nested map is flattened below the prefix", async () => {
+test("a nested map is flattened under the prefix", async () => {
   const expected = {
     "/p/a/b": "1.10",
     "/p/a/c": "12345678901234567890",
@@ -88,7 +88,7 @@ test("a nested map is flattened below the prefix", async () => {
   }
 });
 
-test("a nested map loses nothing silently", async () => {
+test("a nested map never drops data silently", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['{"a/b":"secret",\n"a":{"b":2}}', /:2: \/p\/a\/b is there twice$/],
     ["a:\n  b: 1\na:\n  c: 2\n", /:3: \/p\/a is there twice$/],
@@ -101,7 +101,7 @@ test("a nested map loses nothing silently", async () => {
   await assertRefused("a: b\n", /--prefix \/app\/$/, { prefix: "/app" });
 });
 
-test("what resembles another format is a nested map only with --format", async () => {
+test("input that resembles another format is read as a nested map only with --format", async () => {
   for (const text of [
     '{"kye":"a","value":"b"}',
     "Error: context deadline exceeded\n",

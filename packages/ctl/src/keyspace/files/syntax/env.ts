@@ -1,4 +1,7 @@
-/** Reads .env files. Tools disagree about their syntax, so what they would read differently is refused. */
+/**
+ * Parses .env files. Tools disagree on the syntax, so input that they would interpret differently is
+ * rejected.
+ */
 import { InputError } from "../input-error.ts";
 import { checkTrailingComment } from "./trailing-comment.ts";
 import { wholeLines } from "./whole-lines.ts";
@@ -73,7 +76,7 @@ class EnvParser {
     if (NO_CONTENT.test(text)) return undefined;
     const [start, name] = ASSIGNMENT.exec(text) ?? [];
     if (start === undefined || name === undefined) {
-      throw new InputError(line, "expected NAME=value; put a value of several lines in quotes");
+      throw new InputError(line, "expected NAME=value; quote a multi-line value");
     }
     const rest = text.slice(start.length);
     const [opening, quote] = /^[ \t]*(["'])/.exec(rest) ?? [];
@@ -89,7 +92,7 @@ class EnvParser {
     lines.push(end < 0 ? text : text.slice(0, end));
     if (end < 0) return undefined;
     if (!/^(?:[ \t]+#|[ \t]*$)/.test(text.slice(end + 1))) {
-      const problem = `text follows the quote that closes the value of line ${line}; use the other kind of quotes around it`;
+      const problem = `unexpected text after the closing quote of the value from line ${line}; enclose it in the other kind of quotes`;
       throw new InputError(this.#line, problem);
     }
     this.open = undefined;
