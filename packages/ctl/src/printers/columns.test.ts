@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { alignedLines } from "./columns.ts";
 
-test("figures end below one another, texts begin there, and wide characters count twice", () => {
+test("numbers are right-aligned, text is left-aligned, and wide characters count as two columns", () => {
   const rows = [
     ["name", "keys", "place"],
     ["日本", "12", "/a "],

@@ -1,4 +1,4 @@
-/** Tables without a frame: cells below one another, with two blanks between them. */
+/** Borderless tables: aligned columns separated by two spaces. */
 import { escapeCell } from "../host/escape.ts";
 import { alignLeft, alignRight, displayWidth } from "./display-width.ts";
 
@@ -17,12 +17,12 @@ export function widthsOf(rows: readonly Row[]): readonly number[] {
   return widths;
 }
 
-/** Cells as wide as their columns. Figures end below one another, texts begin there. */
+/** Pads cells to their column width. Numbers are right-aligned and text is left-aligned. */
 export function alignedCells(
   rows: readonly Row[],
   isFigure: (column: number) => boolean,
 ): readonly Row[] {
-  // Escapes take room, so they must be there before the cells are measured.
+  // Escape before measuring, because escapes add width.
   const escaped = rows.map((row) => row.map(escapeCell));
   const widths = widthsOf(escaped);
   return escaped.map((row) =>

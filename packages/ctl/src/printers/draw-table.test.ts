@@ -9,7 +9,7 @@ const rows: Rows = {
   optional: ["is the leader"],
 };
 
-test("a narrow table breaks its titles, then leaves out columns, then cuts cells, then turns", () => {
+test("a narrow table wraps titles, then omits columns, then truncates cells, then goes vertical", () => {
   const shown = (room: number): [string, number] => {
     const { text, leftOut } = fitTable(rows, room);
     const width = Math.max(...text.split("\n").map((line) => line.length));

@@ -1,5 +1,6 @@
 /**
- * Draws tables that fit the terminal. Pipes, files and programs always get the whole table, as etcdctl draws it.
+ * Draws tables that fit the terminal. Pipes, files and programs always get the full table, as etcdctl draws
+ * it.
  */
 import { escapeCell } from "../host/escape.ts";
 import { displayWidth, truncate } from "./display-width.ts";
@@ -8,15 +9,15 @@ import type { Output } from "./output.ts";
 import { columnWidths, type Grid, gridOf, renderGrid } from "./render-table.ts";
 import type { Rows } from "./rows.ts";
 
-/** Narrower columns say nothing, so the table is turned instead. */
+/** Narrower columns are unreadable, so the table is printed vertically instead. */
 const CUT_WIDTH_MIN = 12;
-/** Two blanks and a line for each column. */
+/** Two spaces and a border per column. */
 const FRAME = 3;
 
 const tableWidth = (widths: readonly number[]): number =>
   widths.reduce((sum, width) => sum + width + FRAME, 1);
 
-/** Breaks titles where that makes their columns narrower. */
+/** Wraps titles where that makes their columns narrower. */
 function withShortTitles(grid: Grid): Grid {
   const { titles, cells } = grid;
   const broken = titles.map(([title = ""], column) => {
@@ -46,7 +47,7 @@ function without(grid: Grid, column: number): Grid {
   };
 }
 
-/** Cuts the widest cells. Undefined when little would be left of them. */
+/** Truncates the widest cells. Returns undefined if they would become too narrow. */
 function withShortCells(grid: Grid, room: number): Grid | undefined {
   const widths = columnWidths(grid);
   for (let excess = tableWidth(widths) - room; excess > 0; excess--) {
@@ -58,7 +59,7 @@ function withShortCells(grid: Grid, room: number): Grid | undefined {
   return { ...grid, cells };
 }
 
-/** One line for each cell, and an empty one between rows. */
+/** Prints the table vertically: one line per cell, with a blank line between rows. */
 function blocks({ header, rows }: Rows): string {
   const width = Math.max(...header.map(displayWidth));
   const block = (row: readonly string[]): string =>

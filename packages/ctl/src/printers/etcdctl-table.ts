@@ -1,13 +1,19 @@
-/** Tables of etcdctl's commands in a pipe: the same bytes as Go's tablewriter draws, whatever the cells hold. */
+/**
+ * Renders piped tables of etcdctl-compatible commands, byte-identical to Go's tablewriter for any cell
+ * content.
+ */
 import { codePointsWidth } from "./display-width.ts";
 import { gridOf, renderGrid } from "./render-table.ts";
 import type { Rows } from "./rows.ts";
 
-/** tablewriter's default; it also guesses other widths from the environment and the working folder. */
+/**
+ * tablewriter's default tab width. It may also infer other widths from the environment and the working
+ * directory.
+ */
 const TAB = " ".repeat(8);
 /** Go's white space differs from that of JavaScript's `trim`. */
 const OUTER_SPACE = /^\p{White_Space}+|\p{White_Space}+$/gu;
-/** The CSI and OSC sequences to which tablewriter gives no width. */
+/** The CSI and OSC sequences that tablewriter treats as zero-width. */
 // oxlint-disable-next-line no-control-regex -- finding them is the purpose
 const SEQUENCES = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\n]*?(?:\x1b\\|\x07)/g;
 
@@ -18,7 +24,7 @@ function linesOf(cell: string): readonly string[] {
   return lines.filter((line) => trimmed(line) !== "");
 }
 
-/** A row takes as many lines as its highest cell. */
+/** A row has as many lines as its tallest cell. */
 function lineRows(row: readonly string[]): readonly (readonly string[])[] {
   const cells = row.map(linesOf);
   const length = Math.max(1, ...cells.map((lines) => lines.length));

@@ -18,7 +18,7 @@ import { hexId } from "./rows.ts";
 
 const PERMISSION_NAMES: readonly string[] = ["READ", "WRITE", "READWRITE"];
 
-/** Prints the fields of messages. With `hex`, the ids of clusters, members and leases are hexadecimal. */
+/** Prints the fields of messages. With `hex`, cluster, member and lease IDs are hexadecimal. */
 class FieldForms {
   readonly #hex: boolean;
 
@@ -30,7 +30,7 @@ class FieldForms {
     output.line(`"${name}" : ${value}`);
   }
 
-  /** A member's or a cluster's id. */
+  /** Prints a member or cluster ID. */
   id(output: Output, name: string, id: bigint): void {
     this.field(output, name, this.#hex ? hexId(id) : id);
   }
@@ -39,7 +39,7 @@ class FieldForms {
     this.field(output, name, this.#hex ? hexId(id).padStart(16, "0") : id);
   }
 
-  /** Leaves out a revision of 0. */
+  /** Omits a revision of 0. */
   header(output: Output, header: ResponseHeader | undefined): void {
     this.id(output, "ClusterID", header?.clusterId ?? 0n);
     this.id(output, "MemberID", header?.memberId ?? 0n);

@@ -1,6 +1,6 @@
 /**
- * JSON as Go's encoding/json writes the structs of etcd's Go client: mostly the messages, but leases
- * with the header's fields beside their own, and watch responses with Go's field names.
+ * Prints JSON like Go's encoding/json does for the structs of etcd's Go client. Most match the protobuf
+ * messages, but lease responses inline the header's fields, and watch responses use Go field names.
  */
 import {
   AlarmResponse,
@@ -39,7 +39,7 @@ import { valuesAsText } from "./plain/stored-value.ts";
 import { createPrinter, type Forms, type Printer } from "./printer.ts";
 import { hexId } from "./rows.ts";
 
-/** Returns undefined for 0 and false, which leaves the field out. */
+/** Returns undefined for 0 and false, which omits the field. */
 const unlessZero = (value: number | boolean): string | undefined =>
   value === 0 || value === false ? undefined : String(value);
 
@@ -151,7 +151,7 @@ function hexMember(value: Member): string {
   return rest === "{}" ? `${id}}` : `${id},${rest.slice(1)}`;
 }
 
-/** Member responses with ids as hexadecimal strings. */
+/** Prints member responses with IDs as hexadecimal strings. */
 function hexMembers(
   report: {
     readonly response: {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { shown, textField } from "./key-text.ts";
 
-test("text is shown as it is, anything else with escapes", () => {
+test("text is printed as is, and anything else is escaped", () => {
   const cases: readonly (readonly [string | Buffer, string])[] = [
     ["/app/ключ 日本", "/app/ключ 日本"],
     ["back\\slash", "back\\slash"],
@@ -16,7 +16,7 @@ test("text is shown as it is, anything else with escapes", () => {
   for (const [bytes, text] of cases) assert.equal(shown(Buffer.from(bytes as string)), text);
 });
 
-test("only bytes that are no text are in base64", () => {
+test("only invalid UTF-8 is base64-encoded", () => {
   assert.deepEqual(textField("key", Buffer.from("/ключ\n")), { key: "/ключ\n" });
   assert.deepEqual(textField("key", Buffer.of(0xff, 0)), { keyBase64: "/wA=" });
 });

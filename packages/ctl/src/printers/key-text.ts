@@ -1,16 +1,16 @@
-/** Keys and values as people and programs read them: text as text, other bytes without loss. */
+/** Formats keys and values for output: text as is, and binary data losslessly. */
 import { isUtf8 } from "node:buffer";
 import { quote } from "../go/quote.ts";
 
-/** Characters that move no cursor and change no colour. */
+/** Characters that cannot move the cursor or change colors. */
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
 /**
- * One line that is safe on a terminal. Control characters and bytes that are no text are escaped, in double
- * quotes. Text that begins with such a quote is quoted, too.
+ * Formats bytes as one terminal-safe line. Input with control characters or invalid UTF-8 is escaped and
+ * double-quoted. Text that starts with a double quote is also quoted.
  */
 export function shown(bytes: Uint8Array): string {
   const buffer = asBuffer(bytes);
@@ -19,8 +19,8 @@ export function shown(bytes: Uint8Array): string {
 }
 
 /**
- * Bytes as a member of a JSON object: text under `name`, anything else in base64 under `name` with "Base64"
- * behind it.
+ * Returns bytes as a JSON field: text under `name`, and binary data as base64 under `name` plus the suffix
+ * "Base64".
  */
 export function textField(name: string, bytes: Uint8Array): Readonly<Record<string, string>> {
   const buffer = asBuffer(bytes);

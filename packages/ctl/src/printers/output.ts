@@ -1,4 +1,4 @@
-/** Collects a printed report: any bytes for stdout, and lines for stderr. */
+/** Buffers a printed report: arbitrary bytes for stdout, and lines for stderr. */
 import { fromBytes } from "../go/byte-string.ts";
 import { escapeLine, render } from "../host/escape.ts";
 import { type Style, unstyled } from "../host/style.ts";
@@ -7,7 +7,7 @@ export type Part = string | Uint8Array;
 
 export class Output {
   readonly style: Style;
-  /** The width of the terminal that a person reads; undefined for pipes, files and programs. */
+  /** The terminal width, or undefined for pipes, files and programs. */
   readonly columns: number | undefined;
   /** False only where programs expect etcdctl's exact bytes. */
   readonly isEscaped: boolean;
@@ -35,7 +35,7 @@ export class Output {
     this.#pending += "\n";
   }
 
-  /** Writes lines that a printer has laid out: the newlines are its own, the rest is escaped. */
+  /** Writes preformatted lines. Newlines are preserved, and other control characters are escaped. */
   block(text: string): void {
     this.#pending += text
       .split("\n")
@@ -43,7 +43,7 @@ export class Output {
       .join("\n");
   }
 
-  /** Writes data that is never escaped: values that the user asked for, and binary formats. */
+  /** Writes data without escaping: requested values and binary formats. */
   exact(part: Part): void {
     if (typeof part === "string") {
       this.#pending += part;

@@ -1,6 +1,6 @@
 /**
- * The one interface of all output formats. A printer turns a report into text; it never talks to a
- * server and knows nothing of flags.
+ * The common interface of all output formats. A printer converts a report to text, independently of servers
+ * and flags.
  */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -12,20 +12,20 @@ export type Format = (typeof FORMATS)[number];
 
 export interface Printer {
   readonly format: Format;
-  /** True for the formats of `--output`, which take every kind of report as plain data. */
+  /** True for the `--output` formats, which accept every kind of report as plain data. */
   readonly isPlain?: boolean;
-  /** Throws CtlError when the format has no form for this kind of report. */
+  /** Throws CtlError if the format does not support this kind of report. */
   print(report: Report, output: Output): void;
   /** Called once, after the last report. */
   end?(output: Output): void;
 }
 
-/** How a format prints each kind of report it knows. */
+/** A format's print function for each kind of report that it supports. */
 export type Forms = {
   readonly [K in ReportKind]?: (report: ReportOf<K>, output: Output) => void;
 };
 
-/** Remarks for people. All formats but `simple` leave them out. */
+/** Informational reports, which all formats except `simple` omit. */
 export const SIMPLE_ONLY: ReadonlySet<ReportKind> = new Set(["leaseLost"]);
 
 /** The error for a report that a format cannot print. */

@@ -39,7 +39,7 @@ const get: Report = {
   valueOnly: false,
 };
 
-test("simple prints keys and values byte by byte", async () => {
+test("simple prints keys and values verbatim", async () => {
   assert.deepEqual(await print("simple", get), Buffer.from("foo\nb\xff\n", "latin1"));
   assert.deepEqual(
     await print("simple", { ...get, valueOnly: true }),
@@ -47,7 +47,7 @@ test("simple prints keys and values byte by byte", async () => {
   );
 });
 
-test("hex changes each format in its own way", async () => {
+test("--hex has a format-specific effect", async () => {
   assert.equal(String(await print("simple", get, true)), "\\x66\\x6f\\x6f\n\\x62\\xff\n");
   assert.match(
     String(await print("fields", get, true)),
@@ -56,7 +56,7 @@ test("hex changes each format in its own way", async () => {
   assert.deepEqual(await print("json", get, true), await print("json", get, false));
 });
 
-test("protobuf prints the message, but only the header of a lease's response", async () => {
+test("protobuf prints the message, but only the header of a lease response", async () => {
   assert.deepEqual(RangeResponse.decode(await print("protobuf", get)), get.response);
   const response = LeaseGrantResponse.create({ header, ID: 1n, TTL: 5 });
   const bytes = await print("protobuf", { kind: "leaseGrant", response });
@@ -71,7 +71,7 @@ test("events are printed as PUT or DELETE", async () => {
   assert.equal(text, "PUT\nfoo\nb\xff\nDELETE\nfoo\nb\xff\nfoo\n\n");
 });
 
-test("members in hexadecimal keep the order of their fields", async () => {
+test("hexadecimal member output preserves field order", async () => {
   const members = [Member.create({ ID: 10n, name: "m", clientURLs: ["http://a"] })];
   const response = MemberListResponse.create({ header: { ...header, revision: 0 }, members });
   assert.equal(
@@ -89,7 +89,7 @@ test("alarms are printed as protobuf text", async () => {
   );
 });
 
-test("a format refuses reports that it does not support", async () => {
+test("a format rejects reports that it does not support", async () => {
   await assert.rejects(
     print("table", get),
     new CtlError(4, "table not supported as output format"),
@@ -106,7 +106,7 @@ test("only the simple format prints that a lease is lost", async () => {
 
 const withoutTable: readonly ReportKind[] = ["get", "put", "del", "txn", "watch", "leaseGrant"];
 
-test("reports without rows have no table", async () => {
+test("reports without rows cannot be printed as a table", async () => {
   for (const kind of withoutTable) {
     await assert.rejects(print("table", { ...get, kind } as Report), CtlError);
   }

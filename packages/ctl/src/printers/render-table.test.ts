@@ -5,7 +5,7 @@ import type { Rows } from "./rows.ts";
 
 const renderTable = (rows: Rows): string => renderGrid(gridOf(rows));
 
-test("titles are centred in capitals, cells are aligned to the right", () => {
+test("titles are centered and uppercase, and cells are right-aligned", () => {
   const table = renderTable({
     header: ["ID", "peer_addrs"],
     rows: [
@@ -27,6 +27,6 @@ test("titles are centred in capitals, cells are aligned to the right", () => {
   );
 });
 
-test("without rows there is no line below the titles", () => {
+test("a table without rows has no separator below the titles", () => {
   assert.equal(renderTable({ header: ["a"], rows: [] }), "┌───┐\n│ A │\n└───┘\n");
 });

@@ -1,14 +1,14 @@
-/** Draws a table like Go's tablewriter: centred titles in capitals, cells aligned to the right. */
+/** Draws a table like Go's tablewriter: centered uppercase titles and right-aligned cells. */
 import { escapeCell } from "../host/escape.ts";
 import { displayWidth } from "./display-width.ts";
 import type { Rows } from "./rows.ts";
 
-/** A table with the lines of its titles, all of which fit their columns. */
+/** A table whose titles are split into lines that fit their columns. */
 export interface Grid {
   readonly titles: readonly (readonly string[])[];
   readonly cells: readonly (readonly string[])[];
   readonly isLeftAligned: boolean;
-  /** The columns that a cell takes. */
+  /** Returns the display width of a cell. */
   readonly measure: (cell: string) => number;
 }
 
@@ -26,7 +26,7 @@ function rowLine(cells: readonly string[]): string {
   return `│${cells.map((cell) => ` ${cell} `).join("│")}│\n`;
 }
 
-/** The titles and cells of a table, before its width is considered. The cells are escaped. */
+/** Builds the grid of titles and escaped cells, before it is fitted to a width. */
 export function gridOf({ header, rows, isLeftAligned = false }: Rows): Grid {
   return {
     titles: header.map((title) => [title.replaceAll("_", " ").toUpperCase()]),

@@ -6,16 +6,16 @@ import type { FileHash, Report, ReportOf, SnapshotStatus } from "../report.ts";
 export interface Rows {
   readonly header: readonly string[];
   readonly rows: readonly (readonly string[])[];
-  /** Columns that a narrow terminal can do without, the least important first. */
+  /** Columns that may be omitted on a narrow terminal, least important first. */
   readonly optional?: readonly string[];
-  /** Text begins at the left. etcd's tables have everything at the right. */
+  /** Left-aligns text. etcd's tables right-align everything. */
   readonly isLeftAligned?: boolean;
 }
 
-/** An id as etcd's tools write it in text. */
+/** Formats an ID like etcd's tools. */
 export const hexId = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
 
-/** The id of a lease, which etcdctl prints with all its digits. */
+/** Formats a lease ID zero-padded to 16 digits, like etcdctl. */
 export const leaseId = (id: bigint): string => hexId(id).padStart(16, "0");
 
 function memberRow(member: Member): string[] {

@@ -1,4 +1,7 @@
-/** The format for people and shell scripts. Values are printed as they are stored, and so are keys in a pipe. */
+/**
+ * The default format, for users and shell scripts. Values are printed verbatim, as are keys when the output
+ * is a pipe.
+ */
 import {
   AlarmType,
   type DeleteRangeResponse,

@@ -5,7 +5,7 @@ import { plainJson } from "../plain-json.ts";
 type Fields = Readonly<Record<string, unknown>>;
 
 export interface StreamedList {
-  /** The fields before the list. All data must be what JSON can hold. */
+  /** The fields before the list. All data must be JSON-serializable. */
   readonly head: Fields;
   readonly name: string;
   readonly batches: AsyncIterable<readonly Fields[]>;
@@ -34,7 +34,7 @@ async function* yamlParts({ head, name, batches }: StreamedList): AsyncGenerator
   if (isFirst) yield yamlText({ [name]: [] });
 }
 
-/** The text equals that of the format's printer. */
+/** Produces the same text as the format's regular printer. */
 export async function printStreamed(
   host: Host,
   format: "json" | "yaml",

@@ -1,4 +1,4 @@
-/** Draws tables for people. Only reports that consist of rows have this format. */
+/** The table format. It supports only reports that consist of rows. */
 import { drawTable } from "./draw-table.ts";
 import { noForm, type Printer, SIMPLE_ONLY } from "./printer.ts";
 import { reportRows } from "./rows.ts";

@@ -1,4 +1,4 @@
-/** Dates and times of day as a clock on the wall shows them, and the moments that they name. */
+/** Converts between wall-clock times and timestamps. */
 
 export interface WallTime {
   readonly year: number;
@@ -11,16 +11,16 @@ export interface WallTime {
   readonly millisecond: number;
 }
 
-/** How far clocks are ahead of UTC at a moment, in minutes. */
+/** Returns the UTC offset at a timestamp, in minutes. */
 export type Zone = (moment: number) => number;
 
 const DAY_MS = 86_400_000;
 const MINUTE_MS = 60_000;
 
-/** The time zone of this process: that of TZ, or the machine's. */
+/** The process's time zone, from TZ or the system. */
 export const localZone: Zone = (moment) => -new Date(moment).getTimezoneOffset();
 
-/** The time that clocks show at a moment. */
+/** Returns the wall-clock time at a timestamp. */
 export function wallTimeAt(moment: number, zone: Zone): WallTime {
   const date = new Date(moment + zone(moment) * MINUTE_MS);
   return {
@@ -34,7 +34,7 @@ export function wallTimeAt(moment: number, zone: Zone): WallTime {
   };
 }
 
-/** The moment at which clocks in UTC show this time; undefined if there is no such date or time. */
+/** Interprets a wall-clock time as UTC. Returns undefined for an invalid date or time. */
 function inUtc({
   year,
   month,
@@ -52,8 +52,8 @@ function inUtc({
 }
 
 /**
- * All moments at which clocks show this time, in order. Usually there is one. The hour that comes twice when
- * clocks are put back has two; the hour that is left out when they are put forward has none.
+ * Returns all timestamps with this wall-clock time, in order. Usually there is one. At daylight saving
+ * transitions, the repeated hour has two and the skipped hour has none.
  */
 export function momentsOf(wall: WallTime, zone: Zone): readonly number[] {
   const utc = inUtc(wall);
@@ -79,8 +79,8 @@ function offsetText(moment: number, zone: Zone): string {
 }
 
 /**
- * `2026-12-21 14:00:03.250`, which reads back as exactly this moment. The hour that comes twice when clocks are put back
- * also has its offset.
+ * Formats a timestamp as `2026-12-21 14:00:03.250`, which parses back exactly. In the repeated hour of a
+ * daylight saving transition, the offset is appended.
  */
 export function timestampText(moment: number, zone: Zone = localZone): string {
   const wall = wallTimeAt(moment, zone);

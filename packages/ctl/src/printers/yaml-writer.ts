@@ -1,8 +1,8 @@
-/** Writes YAML for people, with the lines of a value as lines, that every parser reads back exactly. */
+/** Writes readable YAML, with multi-line values as blocks, that every parser reads back exactly. */
 import { parse, Scalar, type ScalarTag, stringify } from "yaml";
 import { CONTROLS, escapedControl, type Fields } from "../plain-json.ts";
 
-/** A text that is written like a JSON string: on one line, in double quotes. */
+/** A string that is written like a JSON string: on one line, in double quotes. */
 class EscapedText {
   readonly text: string;
 
@@ -20,7 +20,7 @@ const ESCAPED_TEXT: ScalarTag = {
     JSON.stringify((value as EscapedText).text).replaceAll(/[\ufeff\ufffe\uffff]/g, escapedControl),
 };
 
-/** Quotes what YAML 1.1 takes for a number or a boolean, and never folds a line. */
+/** Quotes strings that YAML 1.1 would parse as numbers or booleans, and never folds lines. */
 const STYLE = {
   lineWidth: 0,
   compat: "yaml-1.1",
@@ -28,11 +28,14 @@ const STYLE = {
   customTags: [ESCAPED_TEXT],
 };
 
-/** The library garbles some texts that have such a line. */
+/** The library corrupts some strings that contain a whitespace-only line. */
 const BLANK_LINE = /^[ \t]+$/m;
 /** Characters that YAML forbids unless they are escaped. */
 const NONCHARACTERS = /[\ufffe\uffff]/;
-/** Without quotes, PyYAML rejects a tab, and takes the others for operators or times. The library misses some. */
+/**
+ * PyYAML rejects an unquoted tab and parses the other patterns as operators or timestamps. The library does
+ * not quote all of them.
+ */
 const NEEDS_QUOTES =
   /\t|^(?:=|<<|\d{4}-\d\d?-\d\d?(?:[Tt]| +)\d\d?:\d\d:\d\d(?:\.\d*)?(?: *(?:Z|[-+]\d\d?(?::\d\d)?))?)$/;
 
@@ -42,7 +45,7 @@ function preferredScalar(text: string): Scalar {
   return scalar;
 }
 
-/** Ends with a newline. Texts in `value` must have gone through `exactScalar`. */
+/** The result ends with a newline. Strings in `value` must have been passed through `exactScalar`. */
 export function yamlDocument(value: unknown): string {
   return stringify(value, STYLE).replaceAll(CONTROLS, escapedControl);
 }
@@ -50,7 +53,7 @@ export function yamlDocument(value: unknown): string {
 function survives(text: string): boolean {
   const written = yamlDocument({ text: preferredScalar(text) });
   const isPlain = written === `text: ${text}\n`;
-  // libyaml takes a tab at the start of a block for indentation.
+  // libyaml treats a tab at the start of a block as indentation.
   if (isPlain || /^text: \|[+-]?[\n ]+\t/.test(written)) return false;
   try {
     return (parse(written, { schema: "failsafe" }) as Fields)["text"] === text;
@@ -59,7 +62,7 @@ function survives(text: string): boolean {
   }
 }
 
-/** A node for the text: in the library's style where that is exact, and escaped otherwise. */
+/** Returns a node in the library's style if that round-trips exactly, and an escaped node otherwise. */
 export function exactScalar(text: string): Scalar {
   const isSuspect = BLANK_LINE.test(text) || NEEDS_QUOTES.test(text);
   const isExact = !NONCHARACTERS.test(text) && (!isSuspect || survives(text));

@@ -1,4 +1,4 @@
-/** A store in memory with one version of its keys, which answers ranges as a server does. */
+/** An in-memory, single-version store that serves range requests like a server. */
 import {
   EtcdError,
   EtcdErrors,
@@ -13,17 +13,17 @@ export class MemoryStore {
   revision = 10;
   /** Requests for revisions below this one fail. */
   compacted = 0;
-  /** Requests for more keys take too long. */
+  /** Requests with a higher limit time out. */
   limitMax = Infinity;
   readonly requests: Partial<RangeRequest>[] = [];
-  /** Called after each answer. */
+  /** Called after each response. */
   afterwards: (requests: number) => void = () => undefined;
 
   constructor(keys: Iterable<string>) {
     this.keys = [...keys].toSorted();
   }
 
-  /** The store as commands see it. */
+  /** The `Store` to pass to commands. */
   get session(): Store {
     const range = (input: Partial<RangeRequest>): Promise<RangeResponse> => this.#range(input);
     const client = { kv: { range } } as unknown as Store["client"];

@@ -1,4 +1,4 @@
-/** The answers about members, endpoints and leases as plain data. */
+/** Converts member, endpoint and alarm responses to plain data. */
 import { AlarmType, type Member, type ResponseHeader, type StatusResponse } from "@kvorum/proto";
 import type { EndpointStatus, ReportOf } from "../../report.ts";
 import type { Document, Fields } from "./document.ts";

@@ -1,22 +1,22 @@
-/** An answer as plain data, from which all formats of `--output` are made. */
+/** A response as plain data, from which all `--output` formats are rendered. */
 import { textField } from "../key-text.ts";
 import { kubernetesObject } from "./kubernetes.ts";
 import { JsonText, jsonText } from "./json-text.ts";
 import { StoredValue } from "./stored-value.ts";
 
 /**
- * Values are what JSON can hold, and these: bytes for keys, StoredValue for values, bigints for ids. Undefined
- * stands for a field that this answer lacks and others have.
+ * Values are JSON-serializable, or bytes for keys, StoredValue for values, and bigints for IDs. Undefined
+ * marks an optional field that this response does not have.
  */
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface Document {
   readonly fields: Fields;
-  /** The field that lists what was asked for. Templates and tables have a line for each of its entries. */
+  /** The field that lists the results. Templates and tables print one line per entry. */
   readonly each?: string;
 }
 
-/** The entries, or the whole answer if it is about one thing. */
+/** Returns the entries, or the whole response if it describes a single item. */
 export function entriesOf({ fields, each }: Document): readonly Fields[] {
   return each === undefined ? [fields] : ((fields[each] ?? []) as readonly Fields[]);
 }
@@ -30,7 +30,10 @@ function valueFields(name: string, value: StoredValue): Fields {
   return { ...(object && { kubernetes: object }), ...textField(name, value.bytes) };
 }
 
-/** Text as text, JSON as JSON, other bytes in base64 under another name, ids in hexadecimal. */
+/**
+ * Converts to JSON-compatible data: text and JSON as is, binary data as base64 in a separate field, and IDs
+ * in hexadecimal.
+ */
 export function readable(value: unknown): unknown {
   if (typeof value === "bigint") return idText(value);
   if (typeof value === "number") return Number.isSafeInteger(value) ? value : String(value);
@@ -45,7 +48,7 @@ export function readable(value: unknown): unknown {
   return Object.fromEntries(members);
 }
 
-/** A field within a line: words of a list with commas between them, anything else that is nested as JSON. */
+/** Formats a field inline: a list of scalars is comma-separated, and other nested values are JSON. */
 export function inlineText(value: unknown): string {
   const plain = readable(value);
   if (plain === undefined || plain === null) return "";

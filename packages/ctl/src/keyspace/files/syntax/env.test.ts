@@ -1,7 +1,7 @@
 import { test } from "node:test";
 import { assertKeys, assertRefused } from "../testing/read-input.ts";
 
-test("a .env file is read below the prefix", async () => {
+test("a .env file is read under the prefix", async () => {
   const lines = [
     "# comment",
     "export A=1 # comment",
@@ -29,7 +29,7 @@ test("a .env file is read below the prefix", async () => {
   await assertKeys("A=1", { "/app/A": "1" }, { prefix: "/app/" });
 });
 
-test("no line of a .env file is skipped or cut", async () => {
+test("no line of a .env file is skipped or truncated", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ["secret", /:2: expected NAME=value/],
     ["export B", /:2: expected NAME=value/],

@@ -1,4 +1,4 @@
-/** Reads a sequence of JSON values piece by piece, however they are spread over lines. */
+/** Reads a sequence of JSON values incrementally, regardless of line breaks. */
 import { ENTRY_BYTES_MAX } from "../limits.ts";
 import { INCOMPLETE, JsonParser } from "./json-parser.ts";
 import { emptiedPairs, type Member, type Node, PAIRS, type Piece } from "./tree.ts";
@@ -14,7 +14,7 @@ class JsonStream {
     this.#chunks = chunks;
   }
 
-  /** Runs `step`, and runs it again from the same place with more input until that suffices. */
+  /** Runs `step`, retrying from the same position with more input until it has enough. */
   async read<T>(step: (parser: JsonParser) => T): Promise<T> {
     const parser = this.#parser;
     for (;;) {
@@ -43,7 +43,7 @@ class JsonStream {
   }
 }
 
-/** The next item of a list whose bracket has been read. */
+/** Parses the next item of a list whose opening bracket has been consumed. */
 function nextItem(parser: JsonParser, isFirst: boolean): Node | undefined {
   parser.endEntry();
   if (!parser.hasNext("]", isFirst)) return undefined;
@@ -56,7 +56,7 @@ type Start =
   | { readonly kind: "pairs"; readonly line: number; readonly head: readonly Member[] }
   | { readonly kind: "document"; readonly node: Node };
 
-/** Reads a top-level value, or its start if the rest comes item by item. */
+/** Reads a top-level value, or only its start if the rest is streamed item by item. */
 function nextStart(parser: JsonParser, splitsPairs: boolean): Start {
   while (SEPARATORS.has(parser.peek())) parser.at++;
   if (parser.peek() === "") return { kind: "end" };

@@ -1,9 +1,9 @@
-/** Parses JSON values from a window of the input. `JSON.parse` would round numbers and hide repeated names. */
+/** Parses JSON values from a window of the input. `JSON.parse` would round numbers and hide duplicate keys. */
 import { InputError } from "../input-error.ts";
 import { DEPTH_MAX, JSON_VALUES_MAX } from "../limits.ts";
 import { isJsonLiteral, type Member, type Node, tooDeep, tooManyElements } from "./tree.ts";
 
-/** Thrown where the window ends but the input does not. */
+/** Thrown when the parser reaches the end of the window before the end of the input. */
 export const INCOMPLETE: Error = new Error("more input is needed");
 
 const WORD = /[\w.+-]*/y;
@@ -14,13 +14,16 @@ export class JsonParser {
   text = "";
   at = 0;
   line = 1;
-  /** True if the window reaches to the end of the input. */
+  /** True if the window extends to the end of the input. */
   isLast = false;
   #values = 0;
-  /** Where mistakes are reported while an entry is read that is not spread over lines. */
+  /** The line to report in errors while a single-line entry is being parsed. */
   #entryLine: number | undefined;
 
-  /** Starts an entry. If one in JSON Lines is cut off, that shows only on a later line, but its own is named. */
+  /**
+   * Starts an entry. A truncated JSON Lines entry is only detected on a later line, so record its own line
+   * for the error.
+   */
   startEntry(): void {
     this.#values = 0;
     this.#entryLine = undefined;
@@ -76,7 +79,7 @@ export class JsonParser {
     return { kind: "list", line, items };
   }
 
-  /** Adds the remaining members of a map. Returns true if it stopped inside a list called `stopAt`. */
+  /** Appends the remaining members of a map. Returns true if it stopped inside the list named `stopAt`. */
   members(members: Member[], depth: number, stopAt?: string): boolean {
     while (this.hasNext("}", members.length === 0)) {
       if (this.peek() !== '"') throw this.invalid();

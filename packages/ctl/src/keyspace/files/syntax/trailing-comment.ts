@@ -1,14 +1,14 @@
-/** In YAML and .env files, " #" after a value without quotes starts a comment, and so cuts off `pass #word`. */
+/** In YAML and .env files, " #" after an unquoted value starts a comment, which would truncate `pass #word`. */
 import { InputError } from "../input-error.ts";
 
-/** Set off as linters ask for, "  # text" is no part of a value that someone typed or pasted. */
+/** A comment that is spaced as linters require (" # text") is assumed not to be part of the value. */
 const SET_OFF = /^(?:[ \t]{2,}|\t)#[ \t]/;
 const NUMBER_OR_BOOLEAN = /^(?:true|false|-?\d+(?:\.\d+)?)$/;
 
-/** `rest` is what follows the value, from the blanks before the "#". */
+/** `rest` is the text after the value, including the whitespace before the "#". */
 export function checkTrailingComment(value: string, rest: string, line: number): void {
   if (SET_OFF.test(rest) || (/^ #[ \t]/.test(rest) && NUMBER_OR_BOOLEAN.test(value))) return;
   const text =
-    '" #" would cut off a value without quotes; put the value in quotes, or start a comment with two spaces and "# "';
+    '" #" would truncate an unquoted value; quote the value, or start a comment with two spaces and "# "';
   throw new InputError(line, text);
 }

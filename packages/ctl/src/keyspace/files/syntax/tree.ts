@@ -1,12 +1,12 @@
 /**
- * The output of the JSON and YAML parsers. Unlike JavaScript values, it keeps the digits of numbers, repeated names
- * and lines.
+ * The syntax tree of the JSON and YAML parsers. Unlike JavaScript values, it preserves number literals,
+ * duplicate keys and line numbers.
  */
 import { InputError } from "../input-error.ts";
 import { countText, DEPTH_MAX } from "../limits.ts";
 
 export interface ScalarNode {
-  /** "literal" is a JSON number, boolean or null; "plain" is a YAML scalar without quotes. */
+  /** "literal" is a JSON number, boolean or null; "plain" is an unquoted YAML scalar. */
   readonly kind: "string" | "literal" | "plain";
   readonly line: number;
   readonly text: string;
@@ -32,19 +32,22 @@ export interface MapNode {
 
 export type Node = ScalarNode | ListNode | MapNode;
 
-/** The member in which `get` and etcdctl list their keys. */
+/** The field in which `get` and etcdctl list their keys. */
 export const PAIRS = "kvs";
 
-/** A part of the input that is parsed as a whole. The two lists that grow with the number of keys come item by item. */
+/**
+ * A part of the input that is parsed as a unit. The two lists that grow with the number of keys are streamed
+ * item by item.
+ */
 export type Piece =
   /** An item of a top-level list. */
   | { readonly kind: "item"; readonly node: Node; readonly startsDocument: boolean }
   /** An item of the list `kvs` in a top-level map, with the members that precede the list. */
   | { readonly kind: "pair"; readonly node: Node; readonly head: readonly Member[] }
-  /** Any other top-level value. A map follows its pairs, and lacks them. */
+  /** Any other top-level value. A map is yielded after its pairs and does not include them. */
   | { readonly kind: "document"; readonly node: Node };
 
-/** Stands for the list whose items were separate pieces. */
+/** A placeholder for the list whose items were yielded as separate fragments. */
 export const emptiedPairs = (line: number): Member => ({
   name: PAIRS,
   line,
@@ -64,7 +67,7 @@ const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?
 
 export const isJsonLiteral = (text: string): boolean => JSON_LITERAL.test(text);
 
-/** JSON without spaces. Numbers keep their text. */
+/** Serializes to JSON without whitespace, preserving number literals. */
 export function compactJson(node: Node): string {
   if (node.kind === "list") return `[${node.items.map(compactJson).join(",")}]`;
   if (node.kind === "map") {
@@ -84,5 +87,5 @@ export const tooDeep = (line: number): InputError =>
 export const tooManyElements = (line: number, limit: number): InputError =>
   new InputError(
     line,
-    `more than ${countText(limit)} elements in one entry or map; split it, or list the keys as export does`,
+    `more than ${countText(limit)} elements in one entry or map; split it, or list the keys in the format of export`,
   );

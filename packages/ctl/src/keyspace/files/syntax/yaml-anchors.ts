@@ -1,4 +1,4 @@
-/** Resolves aliases across the sections of a document, and bounds what they expand to. */
+/** Resolves aliases across the sections of a document, and limits their expansion. */
 import { InputError } from "../input-error.ts";
 import {
   ALIAS_BYTES_MAX,
@@ -12,7 +12,7 @@ import { isScalar, type Node, tooDeep } from "./tree.ts";
 
 interface Anchor {
   readonly node: Node;
-  /** False for a scalar that nothing refers to yet: its "&word" may be meant as a part of the value. */
+  /** False for a scalar that no alias has referenced yet, whose "&word" may be meant as part of the value. */
   isIntended: boolean;
 }
 
@@ -28,7 +28,7 @@ export class Anchors {
     if (source !== this.#source) this.#retainedLength += source.length;
     this.#source = source;
     if (this.#retainedLength > ENTRY_BYTES_MAX) {
-      const text = `more than ${sizeText(ENTRY_BYTES_MAX)} of entries with anchors; write the values out`;
+      const text = `more than ${sizeText(ENTRY_BYTES_MAX)} of entries with anchors; inline the values`;
       throw new InputError(node.line, text);
     }
     refuseUnused(this.#anchors.get(name));
@@ -38,7 +38,10 @@ export class Anchors {
   resolve(name: string, line: number, depth: number): Node {
     const anchor = this.#anchors.get(name);
     if (anchor === undefined) {
-      throw new InputError(line, 'a value starts with "*" but names no anchor; put it in quotes');
+      throw new InputError(
+        line,
+        'a value starts with "*" but does not match an anchor; put it in quotes',
+      );
     }
     anchor.isIntended = true;
     this.#charge(anchor.node, line, depth);
@@ -52,13 +55,13 @@ export class Anchors {
     this.#retainedLength = 0;
   }
 
-  /** The walk ends at the limit, however large the expansion is. */
+  /** Counts an expansion against the limits. The walk stops at the limit, however large the expansion is. */
   #charge(node: Node, line: number, depth: number): void {
     if (depth > DEPTH_MAX) throw tooDeep(line);
     if (isScalar(node)) this.#bytes += node.text.length;
     if (++this.#values > ALIAS_VALUES_MAX || this.#bytes > ALIAS_BYTES_MAX) {
       const limit = `${countText(ALIAS_VALUES_MAX)} values or ${sizeText(ALIAS_BYTES_MAX)}`;
-      throw new InputError(line, `aliases expand to more than ${limit}; write the values out`);
+      throw new InputError(line, `aliases expand to more than ${limit}; inline the values`);
     }
     if (node.kind === "list") for (const item of node.items) this.#charge(item, line, depth + 1);
     if (node.kind !== "map") return;

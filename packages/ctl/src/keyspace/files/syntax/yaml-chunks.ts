@@ -1,4 +1,4 @@
-/** Reads YAML documents piece by piece. */
+/** Reads YAML documents incrementally. */
 import { InputError } from "../input-error.ts";
 import { countText, EMPTY_DOCUMENTS_MAX } from "../limits.ts";
 import { emptiedPairs, type MapNode, type Node, type Piece } from "./tree.ts";
@@ -41,7 +41,7 @@ export async function* yamlPieces(
     const isEmpty = node === undefined || (node.kind === "list" && node.items.length === 0);
     emptyDocuments = isEmpty ? emptyDocuments + 1 : 0;
     if (emptyDocuments > EMPTY_DOCUMENTS_MAX) {
-      const text = `more than ${countText(EMPTY_DOCUMENTS_MAX)} empty documents in a row; is this a file of keys?`;
+      const text = `more than ${countText(EMPTY_DOCUMENTS_MAX)} empty documents in a row; is this a key file?`;
       throw new InputError(section.line, text);
     }
     if (section.kind === "head") {

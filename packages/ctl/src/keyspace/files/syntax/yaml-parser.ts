@@ -6,18 +6,21 @@ import { tooDeep, tooManyElements } from "./tree.ts";
 
 export interface ParsedYaml {
   readonly text: string;
-  /** Undefined if there are only comments and markers. */
+  /** Undefined if the section has only comments and document markers. */
   readonly root: ParsedNode | undefined;
   readonly lineAt: (offset: number) => number;
 }
 
-/** In this schema every scalar is text. The library's check for repeated names takes quadratic time. */
+/**
+ * In this schema every scalar is a string. The library's duplicate-key check is disabled because it takes
+ * quadratic time.
+ */
 const OPTIONS = { schema: "failsafe", uniqueKeys: false, merge: false } as const;
 
 /** Comments and indentation take memory too. A member on a line of its own has two scalars in eight tokens. */
 const TOKENS_MAX = 5 * YAML_SCALARS_MAX;
 
-/** The library's messages for these quote a part of the value. */
+/** Replacements for library messages that would leak part of the value. */
 const MESSAGES: Readonly<Record<string, string>> = {
   BAD_DQ_ESCAPE: "invalid escape sequence; double the backslash, or use single quotes",
   BAD_SCALAR_START: "a value starts with a reserved character; put it in quotes",
@@ -43,11 +46,11 @@ function* tokensOf(
     if (++tokens > TOKENS_MAX || scalars > YAML_SCALARS_MAX) {
       throw tooManyElements(lineAt(parser.offset), YAML_SCALARS_MAX);
     }
-    // The library takes a lone CR for text, so a comment would swallow the lines after it.
+    // The library does not treat a lone CR as a line break, so a comment would swallow the following lines.
     if (lexeme[0] === "#" && /\r[^\r\n]/.test(lexeme)) {
       throw new InputError(
         lineAt(parser.offset),
-        "a line ends with CR alone; save the file with LF or CRLF",
+        "a line ends with a bare CR; save the file with LF or CRLF",
       );
     }
     // The stack also holds the document and the current scalar.

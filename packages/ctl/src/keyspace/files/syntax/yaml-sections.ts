@@ -1,7 +1,7 @@
 /**
- * Cuts YAML into sections that can be parsed separately, because the library needs many times the size of what it
- * parses. Lines suffice for that: whatever belongs to an item of a block list is indented further than its dash, and
- * document markers mean the same everywhere.
+ * Splits YAML into sections that can be parsed separately, because the library needs many times the input
+ * size in memory. A line-based scan is sufficient: the content of a block list item is always indented
+ * further than its dash, and document markers are context-independent.
  */
 import { PAIRS } from "./tree.ts";
 import { wholeLines } from "./whole-lines.ts";
@@ -44,7 +44,7 @@ class Splitter {
     this.#splitsPairs = splitsPairs;
   }
 
-  /** Says whether the current section, which has `length` so far, ends before the line at `at`. */
+  /** Reports whether the current section, which has `length` characters so far, ends before the line at `at`. */
   cutBefore(text: string, at: number, length: number): Cut | undefined {
     let indent = 0;
     while (text[at + indent] === " ") indent++;

@@ -1,4 +1,4 @@
-/** Turns the YAML library's nodes into a tree, and refuses syntax that would silently drop a part of a value. */
+/** Converts the YAML library's nodes to a tree, and rejects syntax that would silently drop part of a value. */
 import { isAlias, isMap, isScalar, isSeq, type ParsedNode, Scalar, type YAMLMap } from "yaml";
 import { InputError } from "../input-error.ts";
 import { checkTrailingComment } from "./trailing-comment.ts";
@@ -6,7 +6,7 @@ import type { Member, Node, ScalarNode } from "./tree.ts";
 import type { Anchors } from "./yaml-anchors.ts";
 import type { ParsedYaml } from "./yaml-parser.ts";
 
-/** Tags that leave the text as it is. */
+/** Tags that do not change the text. */
 const HARMLESS_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|timestamp|map|seq)$/;
 const COMMENT = /([ \t]*#.?)/y;
 const COMMENT_AFTER_NAME = /[ \t]*:([ \t]+#.?)/y;
@@ -35,10 +35,10 @@ export class TreeBuilder {
     if (isAlias(source)) return this.#anchors.resolve(source.source, line, depth);
     if (source.tag !== undefined && !HARMLESS_TAG.test(source.tag)) {
       const text =
-        'YAML would drop the word that starts with "!" as a tag; put the value in quotes, or give bytes as valueBase64';
+        'YAML would drop the word that starts with "!" as a tag; put the value in quotes, or use valueBase64 for binary data';
       throw new InputError(line, text);
     }
-    // A document that is only text is refused later, with a message that fits files in other formats.
+    // A scalar-only document is rejected later, with a message that also suits files in other formats.
     if (depth === 0 && isScalar(source)) return { kind: "string", line, text: source.source };
     let node: Node;
     if (isMap(source)) node = { kind: "map", line, members: this.#members(source, depth + 1) };
@@ -58,10 +58,10 @@ export class TreeBuilder {
     if (type !== Scalar.PLAIN) return { kind: "string", line, text };
     if (this.#yaml.text.slice(start, end).includes("\n")) {
       const problem =
-        'YAML would join the lines of a value without quotes; start it with "|" to keep them, or ">" to join them';
+        'YAML would join the lines of an unquoted value; start it with "|" to keep them, or ">" to join them';
       throw new InputError(line, problem);
     }
-    // An empty scalar is placed after the blanks that precede its comment.
+    // An empty scalar is positioned after the whitespace that precedes its comment.
     let blanks = end;
     while (/[ \t]/.test(this.#yaml.text[blanks - 1] ?? "")) blanks--;
     this.#checkComment(COMMENT, blanks, text);
@@ -74,18 +74,18 @@ export class TreeBuilder {
     if (comment !== undefined) checkTrailingComment(value, comment, this.#yaml.lineAt(at));
   }
 
-  /** A line that starts with "#" and is indented below its name looks like a part of the value. */
+  /** Rejects a "#" line that is indented under its key, because it looks like part of the value. */
   #checkIndentedComment(key: ParsedNode, { type, source, range }: Scalar.Parsed): void {
     if (type === Scalar.QUOTE_DOUBLE || type === Scalar.QUOTE_SINGLE) return;
     const { text } = this.#yaml;
     const column = key.range[0] - text.lastIndexOf("\n", key.range[0]) - 1;
     const isPlain = type === Scalar.PLAIN;
-    // A block's range ends behind its last newline.
+    // A block scalar's range ends after its last newline.
     const lineEnds = isPlain ? [key.range[1], range[1]] : [range[1] - 1];
     for (const from of lineEnds) {
       COMMENT_BELOW.lastIndex = from;
       const [, indent = "", after] = COMMENT_BELOW.exec(text) ?? [];
-      // "# " continues the comment behind a value of one line.
+      // "# " continues the trailing comment of a single-line value.
       if (indent.length <= column || (isPlain && source !== "" && after === " ")) continue;
       const problem =
         "YAML would drop this line as a comment; put the value in quotes, or indent the comment less";
@@ -112,7 +112,7 @@ export class TreeBuilder {
     if (maps.length > 0 && maps.every((map) => map.kind === "map")) {
       return maps.flatMap(({ members }) => members);
     }
-    const text = '"<<" merges maps, as in "<<: *name"; put it in quotes if it is a name';
+    const text = '"<<" merges maps, as in "<<: *name"; put it in quotes if it is a key';
     throw new InputError(this.#yaml.lineAt(key.range[0]), text);
   }
 
@@ -120,13 +120,13 @@ export class TreeBuilder {
     const name = isMap(key) || isSeq(key) ? undefined : this.build(key, depth, false);
     const line = this.#yaml.lineAt(key.range[0]);
     if (name === undefined || !("text" in name)) {
-      const text = 'a name must be text; put a value that starts with "{" or "[" in quotes';
+      const text = 'a map key must be a string; put a value that starts with "{" or "[" in quotes';
       throw new InputError(line, text);
     }
     if (value === null) {
       throw new InputError(
         line,
-        'a name lacks its ":"; within braces, put values with commas in quotes',
+        'a map key is missing its ":"; within braces, put values with commas in quotes',
       );
     }
     if (isScalar(value) && value.type === Scalar.PLAIN) {

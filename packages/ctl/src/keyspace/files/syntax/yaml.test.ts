@@ -7,7 +7,7 @@ const withValue = (value: string): string => `- key: a\n  value: ${value}\n`;
 const filler = (indent = ""): string =>
   Array.from({ length: 600 }, (_, i) => `${indent}- key: k${i}\n${indent}  value: v\n`).join("");
 
-test("syntax that would drop a part of a value is refused", async () => {
+test("syntax that would drop part of a value is rejected", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ["pass #secret", /:2: " #" would cut off/],
     ["pass # secret", /:2: " #" would cut off/],
@@ -62,14 +62,14 @@ test("syntax that drops nothing is accepted", async () => {
   for (const [value, expected] of cases) await assertKeys(withValue(value), { a: expected });
 });
 
-test("aliases and line numbers reach across sections", async () => {
+test("aliases and line numbers work across sections", async () => {
   const text = `${withValue("&shared b")}${filler()}- key: z\n  value: *shared\n`;
   const last = (await recordsOf(await readInput(text))).at(-1);
   assert.deepEqual([last?.value.toString(), last?.line], ["b", 1203]);
   await assertRefused(`${filler("  ")}- key: z\n  value: b\n`, /:1201: not valid YAML/);
 });
 
-test("members may follow the list of a listing", async () => {
+test("fields may follow the kvs list of a listing", async () => {
   const file = await readInput(`revision: 2\nkvs:\n${filler()}more: true\n`);
   assert.deepEqual([file.keys, file.isPartial], [600, true]);
 });
@@ -80,7 +80,7 @@ test("every document is read", async () => {
   await assertKeys(text, { a: "no", b: "2", c: "3" });
 });
 
-test("exports of different prefixes cover neither", async () => {
+test("concatenated exports of different prefixes cover neither prefix", async () => {
   const exported = (prefix: string, name: string): string =>
     `---\n- prefix: ${prefix}\n- key: ${prefix}${name}\n  value: x\n`;
   const same = await readInput(exported("/a/", "1") + exported("/a/", "2"));
@@ -99,7 +99,7 @@ test("merges keep the map's own members", async () => {
   await assertRefused("<<: secret\n", /:1: "<<" merges maps/, { prefix: "" });
 });
 
-test("alias bombs and cycles are refused", async () => {
+test("alias bombs and cycles are rejected", async () => {
   const levels = Array.from(
     { length: 12 },
     (_, i) => `l${i + 1}: &l${i + 1} [${`*l${i},`.repeat(9)}]\n`,

@@ -1,4 +1,4 @@
-/** Bytes that are hard to write as text. */
+/** Bytes that are hard to represent as text. */
 import fc from "fast-check";
 
 const PARTS = [

@@ -52,7 +52,7 @@ export async function assertKeys(
   assert.deepEqual(Object.fromEntries(pairs), expected);
 }
 
-/** Also checks that the message is one line, and lacks the word "secret", which tests use for values. */
+/** Also checks that the message is a single line and does not contain "secret", which tests use as a value. */
 export async function assertRefused(input: Input, message: RegExp, flags?: Flags): Promise<void> {
   const isExpected = (error: unknown): boolean => {
     assert.ok(error instanceof CtlError, String(error));
