@@ -1,24 +1,24 @@
 /**
- * Prints the causes of an error whose own text says little, such as "context deadline exceeded". Each cause
- * has a line of its own before etcdctl's final line. Loaded only after a command has failed.
+ * Prints the causes of an uninformative error such as "context deadline exceeded". Each cause gets its own
+ * line before etcdctl's final line. Loaded only after a command has failed.
  */
 import { NoLeaderError, UnreachableError, type UnreachableReason } from "@kvorum/client";
 import { Explanation } from "../ctl-error.ts";
 import type { Host } from "../host/host.ts";
 
-/** Advice for the command line, by the reason of the failure. */
+/** CLI advice, by failure reason. */
 const ADVICE: Partial<Record<UnreachableReason, string>> = {
-  authorityUnknown: "give the authority's certificate by --cacert",
-  clientCertificateRequired: "give one by --cert and --key",
-  connectionRefused: "start the member, or give the right --endpoints",
+  authorityUnknown: "specify the CA certificate with --cacert",
+  clientCertificateRequired: "specify one with --cert and --key",
+  connectionRefused: "start the member, or correct --endpoints",
 };
 
-/** Advice on what to change on the command line; undefined if the fault is not there. */
+/** Returns advice on which flags to change, or undefined if the flags are not the problem. */
 export function connectionAdvice(reason: UnreachableReason): string | undefined {
   return reason === "connectionRefused" ? undefined : ADVICE[reason];
 }
 
-/** One line for all endpoints that fail alike. */
+/** Groups endpoints with the same failure on one line. */
 function unreachableLines({ failures }: UnreachableError): string[] {
   const addresses = new Map<string, string[]>();
   for (const { address, reason, text } of failures) {
@@ -35,7 +35,7 @@ function causeLines(error: unknown): string[] {
   return error instanceof Error ? causeLines(error.cause) : [];
 }
 
-/** Prints the causes that are not yet in `told`. Returns true when the error has any cause. */
+/** Prints the causes that are not yet in `reported`. Returns true if the error has any cause. */
 export async function printCauses(host: Host, error: unknown, told: Set<string>): Promise<boolean> {
   const lines = causeLines(error);
   const { bad } = await host.styleOf("stderr");

@@ -1,4 +1,4 @@
-/** The printer that `--write-out` or `--output` asks for. */
+/** Selects the printer for `--write-out` or `--output`. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { commandOf, type CommandPath } from "../grammar/command-spec.ts";
@@ -6,25 +6,28 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Printer } from "../printers/printer.ts";
 
 /**
- * `given` are the flags of the command line, `flags` also those of the environment. Throws CtlError for an unknown
- * format: commands that read files call this first.
+ * `cliFlags` has only the command-line flags, and `flags` also has those from the environment. Throws
+ * CtlError for an unknown format, so commands that read files call this first.
  */
 export async function choosePrinter(
   path: CommandPath,
   given: FlagValues,
   flags: FlagValues = given,
 ): Promise<Printer> {
-  // `export` has an --output of its own, which names a file.
+  // `export` has its own --output flag, which names a file.
   const isFile = commandOf(path).flags?.some(({ name }) => name === "output") === true;
   const output = isFile ? "" : given.string("output");
   if (output === "") return loadPrinter(flags.string("write-out"), flags.bool("hex"));
   if (given.changed("write-out")) {
-    throw new CtlError(ExitCode.badArgs, "-w and -o exclude each other: -w is etcdctl's, -o ours");
+    throw new CtlError(
+      ExitCode.badArgs,
+      "-w and -o are mutually exclusive: -w selects an etcdctl format, -o a kvorumctl format",
+    );
   }
   return (await import("../printers/plain/plain-printer.ts")).loadPlainPrinter(output);
 }
 
-/** Loads the printer of a format and no other. Throws CtlError for an unknown one. */
+/** Loads only the requested format's printer. Throws CtlError for an unknown format. */
 export async function loadPrinter(format: string, hex: boolean): Promise<Printer> {
   switch (format) {
     case "simple":

@@ -1,6 +1,6 @@
 /**
- * Opens a session: the client of the cluster, and the printer of the output format. Flags and environment
- * are checked in etcdctl's order.
+ * Opens a session: the cluster client and the printer for the output format. Flags and environment variables
+ * are validated in the same order as in etcdctl.
  */
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
 import { chooseContexts, inContext, isElsewhere } from "../contexts/choose-context.ts";
@@ -26,7 +26,7 @@ import {
 } from "../connection/client-options.ts";
 import { guardElsewhere, guardSession, learnId } from "./write-guard.ts";
 
-/** Variables of the watch command that do not stand for a flag. */
+/** Environment variables of the watch command that do not correspond to a flag. */
 const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
 
 const CONFLICT =
@@ -34,19 +34,23 @@ const CONFLICT =
   "(either unset environment variable or disable flag))";
 
 export interface Session {
-  /** The flags of the command line, of the environment and of the context. */
+  /** The merged flags from the command line, the environment and the context. */
   readonly flags: FlagValues;
-  /** Rejects with the error that the first write would get from a read-only context. For use before prompts and work. */
+  /**
+   * Rejects with the error that the first write would get in a read-only context. Call it before prompting or
+   * starting work.
+   */
   readonly checkWritable: () => Promise<void>;
   readonly printer: Printer;
   readonly endpoints: readonly string[];
   readonly client: Client;
   /**
-   * One more client of the same cluster, with connections of its own; closed with the session. `more` replaces
-   * options of the first one; with `guard: undefined`, no read-only context restricts it.
+   * Creates an additional client for the same cluster, with its own connections. It is closed with the
+   * session. `overrides` replaces options of the first client; `guard: undefined` exempts it from a read-only
+   * context.
    */
   readonly another: (more?: Partial<ClientOptions>) => Client;
-  /** Makes a call within `--command-timeout`. */
+  /** Runs an RPC with `--command-timeout`. */
   readonly call: <T>(make: (options: CallOptions) => Promise<T>) => Promise<T>;
 }
 
@@ -59,7 +63,10 @@ function etcdctlFlags(path: CommandPath): FlagSpec[] {
   return inheritedFlags(path).filter((flag) => flag.own !== true);
 }
 
-/** Adds the environment's flags. Ends a command of etcdctl's when a flag is given both ways; in our own, the flag wins. */
+/**
+ * Merges in flags from the environment. If a flag is set both ways, etcdctl-compatible commands fail, and
+ * Kvorum's own commands use the command-line flag.
+ */
 export async function withEnvironment(
   path: CommandPath,
   flags: FlagValues,
@@ -73,7 +80,7 @@ export async function withEnvironment(
   const { logLine } = await import("../host/log.ts");
   if (found.conflict !== undefined) {
     if (host.stderrHasAudience) {
-      const text = `leave out ${found.conflict} or its flag, because both are given`;
+      const text = `both ${found.conflict} and its flag are set; remove one of them`;
       throw new CtlError(ExitCode.error, text);
     }
     logLine(host, "fatal", CONFLICT, { "environment-variable": found.conflict });
@@ -95,8 +102,8 @@ function showFlags(path: CommandPath, flags: FlagValues, host: Host): void {
 }
 
 /**
- * Creates a client and gets its auth token before the first call, because a wrong password must end the
- * command as a bad connection. The client asks for a new token when a server rejects the old one.
+ * Creates a client and authenticates before the first RPC, because a wrong password must fail the command as
+ * a bad connection. The client requests a new token when a server rejects the old one.
  */
 async function signedIn(options: ClientOptions): Promise<Client> {
   const { authToken: source } = options;
@@ -118,15 +125,15 @@ async function signedIn(options: ClientOptions): Promise<Client> {
   }
 }
 
-/** A client of another cluster; the caller closes it. `question` asks for a missing password. */
+/** Opens a client for another cluster. The caller must close it. `prompt` is shown if the password is missing. */
 export async function openClient(flags: FlagValues, host: Host, question: string): Promise<Client> {
   const authToken = await authTokenSource(flags, host, question);
   return signedIn(await clientOptions(flags, host, authToken));
 }
 
 /**
- * Lends `work` a client of another cluster that it is going to change. Rejects at once if a read-only context protects
- * that cluster.
+ * Runs `work` with a client for a destination cluster that it will modify. Rejects immediately if a read-only
+ * context protects that cluster.
  */
 export async function withDestination<T>(
   flags: FlagValues,
@@ -136,7 +143,7 @@ export async function withDestination<T>(
 ): Promise<T> {
   const contexts = chooseContexts(flags, host.env);
   const options = await clientOptions(flags, host, await authTokenSource(flags, host, question));
-  // The context in use is that of the source, so any other may be that of the destination.
+  // The current context belongs to the source, so any context may refer to the destination.
   const writes = await guardElsewhere(
     { ...contexts, others: contexts.all ?? [] },
     options,
@@ -146,7 +153,7 @@ export async function withDestination<T>(
   const client = await signedIn({ ...options, guard: writes.guard });
   try {
     await writes.checkWritable(client).catch((error: unknown) => {
-      // The work may wait for a cluster that is down. The guard then checks its first write.
+      // `work` may wait for a cluster that is down. In that case, the guard checks its first write.
       if (error instanceof CtlError) throw error;
     });
     return await work(client);
@@ -156,7 +163,7 @@ export async function withDestination<T>(
   }
 }
 
-/** Throws CtlError or SilentExit with the exit status that etcdctl has for each mistake. */
+/** Throws CtlError or SilentExit with etcdctl's exit status for each error. */
 export async function openSession(
   path: CommandPath,
   given: FlagValues,

@@ -1,4 +1,7 @@
-/** Chooses what keeps a client from changing a read-only cluster. Without such a context, nothing is loaded or asked. */
+/**
+ * Selects the guard that blocks writes to a read-only cluster. Without a read-only context, nothing is loaded
+ * or queried.
+ */
 import type { Client, ClientOptions } from "@kvorum/client";
 import type { ChosenContexts } from "../contexts/choose-context.ts";
 import type { Context } from "../contexts/context-file.ts";
@@ -15,7 +18,10 @@ const UNGUARDED: WriteGuard = {
 const isReadOnly = (context: Context | undefined): context is Context =>
   context?.isReadOnly === true;
 
-/** For a client whose endpoints did not come from a context. `others` count beside the named one and the one in use. */
+/**
+ * Returns the guard for a client whose endpoints did not come from a context. It checks the named context,
+ * the current context and `others`.
+ */
 export async function guardElsewhere(
   { named, inUse, others = [] }: ChosenContexts & { readonly others?: readonly Context[] },
   options: ClientOptions,
@@ -29,7 +35,10 @@ export async function guardElsewhere(
   return new Protection({ readOnly, permitted }, options, flags, host);
 }
 
-/** For the client of a session. A writable context permits changes even if another one for its cluster does not. */
+/**
+ * Returns the guard for a session's client. A writable context permits writes even if another context for the
+ * same cluster is read-only.
+ */
 export async function guardSession(
   contexts: ChosenContexts,
   options: ClientOptions,
@@ -45,13 +54,13 @@ export async function guardSession(
 const LEARN_MS = 1000;
 
 /**
- * Notes the id of a read-only context's cluster while a command uses it, because the cluster may have been down when
- * the context was added, or restored since. The command does not wait for the answer.
+ * Records the cluster ID of a read-only context while a command uses it, because the cluster may have been
+ * down when the context was added, or restored since. The command does not wait for the response.
  */
 export async function learnId(context: Context, client: Client, host: Host): Promise<void> {
   const { rememberId } = await import("../contexts/known-ids.ts");
   void client.cluster.identify({ timeoutMs: LEARN_MS }).then(
     ({ clusterId }) => rememberId(host.env, context, clusterId),
-    () => undefined, // The command reports a cluster that does not answer.
+    () => undefined, // The command itself reports an unreachable cluster.
   );
 }

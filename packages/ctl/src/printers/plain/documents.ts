@@ -1,4 +1,4 @@
-/** Turns each kind of report into plain data. Names are stable: programs read them. */
+/** Converts each kind of report to plain data. Field names are stable, because programs depend on them. */
 import { type Permission, Permission_Type } from "@kvorum/proto";
 import type { Report, ReportKind, ReportOf } from "../../report.ts";
 import {
@@ -28,7 +28,7 @@ function permission({ permType, key, rangeEnd }: Permission): Fields {
   return { permission: type, key, rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd };
 }
 
-/** A listing brings its own data: an object, which may have one list of objects. */
+/** A listing supplies its own data: an object that may contain one list of objects. */
 function listing({ json }: ReportOf<"listing">): Document {
   const fields = json() as Fields;
   const isObject = (value: unknown): boolean => typeof value === "object" && value !== null;
@@ -53,7 +53,7 @@ const DOCUMENTS: Documents = {
   leaseRevoke: ({ id, response }) => whole({ id, revision: response.header?.revision }),
   leaseKeepAlive: ({ response: { ID, TTL } }) => whole({ id: ID, ttl: TTL }),
   leaseTimeToLive: ({ keys, response: { ID, TTL, grantedTTL, keys: attached } }) => {
-    // -1 stands for a lease that does not exist.
+    // A TTL of -1 means that the lease does not exist.
     const fields = { id: ID, exists: TTL >= 0, ttl: TTL, grantedTtl: grantedTTL };
     return whole({ ...fields, keys: keys ? attached.map((key) => ({ key })) : undefined });
   },
@@ -88,7 +88,7 @@ const DOCUMENTS: Documents = {
   hashKv: ({ hash }) => whole({ ...hash }),
 };
 
-/** An answer is one document; a watch has one for each event. */
+/** Returns one document per response, or one per event for a watch. */
 export function documentsOf(report: Report): readonly Document[] {
   const make = DOCUMENTS[report.kind] as (report: Report) => Document | readonly Document[];
   const made = make(report);

@@ -1,4 +1,4 @@
-/** JSON as text. It is never rebuilt from JavaScript's numbers, which would round long ones. */
+/** JSON that is kept as text. It is never rebuilt from JavaScript numbers, which would round long ones. */
 import { CONTROLS, escapedControl } from "../../plain-json.ts";
 
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}:,]|[^\s"[\]{}:,]+/g;
@@ -13,7 +13,7 @@ export class JsonText {
     this.text = text;
   }
 
-  /** Undefined for a text that is not JSON. */
+  /** Returns undefined if the text is not valid JSON. */
   static parse(text: string): JsonText | undefined {
     try {
       JSON.parse(text);
@@ -23,7 +23,7 @@ export class JsonText {
     }
   }
 
-  /** For reading single fields. Numbers that JavaScript would round are strings. */
+  /** Parses the text for field access. Numbers that JavaScript would round become strings. */
   parsed(): unknown {
     const tokens = this.text.match(TOKENS) ?? [];
     const exact = tokens.map((token) => (LONG_NUMBER.test(token) ? `"${token}"` : token));
@@ -39,7 +39,7 @@ function compact(value: unknown): string {
   return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${compact(member)}`).join(",")}}`;
 }
 
-/** Gives each member a line of its own. */
+/** Puts each member on its own line. */
 function indented(json: string): string {
   let [text, indent, previous] = ["", "\n", ""];
   for (const token of json.match(TOKENS) ?? []) {
@@ -54,7 +54,7 @@ function indented(json: string): string {
   return text;
 }
 
-/** One line of JSON for programs, or many for people. Both are safe on a terminal. */
+/** Serializes to single-line or indented JSON. Both are safe to print on a terminal. */
 export function jsonText(value: unknown, isForPeople: boolean): string {
   const line = compact(value);
   return (isForPeople ? indented(line) : line).replaceAll(CONTROLS, escapedControl);

@@ -1,4 +1,4 @@
-/** The answers about keys as plain data. */
+/** Converts key-value responses to plain data. */
 import type {
   DeleteRangeResponse,
   KeyValue,
@@ -28,7 +28,7 @@ function range({ count, kvs, more }: RangeResponse): Fields {
   return { count, more, kvs: kvs.map((kv) => keyFields(kv)) };
 }
 
-/** The revisions stay last, so that `import` notices a truncated file. */
+/** The revisions stay last, so that `import` can detect a truncated file. */
 function withExactValue(row: Fields): Fields {
   const { key, value } = row;
   return value instanceof StoredValue ? { key, value, ...value.exactFields, ...row } : row;
@@ -47,7 +47,8 @@ export function getDocument({ response, holds = "pairs" }: ReportOf<"get">): Doc
       return rows.map(withExactValue);
     },
   };
-  // Tables and templates get the entries without those fields. JSON and YAML skip what is not enumerable.
+  // Tables and templates get the entries without the exact-value fields. JSON and YAML skip non-enumerable
+  // properties.
   return { fields: Object.defineProperty(fields, "rows", { value: rows }), each: "rows" };
 }
 

@@ -7,7 +7,7 @@ import { BinaryReader } from "@kvorum/proto";
 export interface KubernetesObject {
   readonly apiVersion: string;
   readonly kind: string;
-  /** Empty for objects of the whole cluster. */
+  /** Empty for cluster-scoped objects. */
   readonly namespace: string;
   readonly name: string;
   readonly bytes: number;
@@ -21,7 +21,7 @@ const [API_VERSION, KIND] = [1, 2];
 const [NAME, NAMESPACE] = [1, 3];
 const WIRE_BYTES = 2;
 
-/** The fields of a message that hold bytes, the last one of each number. */
+/** Returns the length-delimited fields of a message by field number. The last occurrence wins. */
 function parts(message: Uint8Array): ReadonlyMap<number, Buffer> {
   const found = new Map<number, Buffer>();
   const reader = new BinaryReader(message);
@@ -34,7 +34,7 @@ function parts(message: Uint8Array): ReadonlyMap<number, Buffer> {
   return found;
 }
 
-/** Undefined for everything else. */
+/** Returns undefined if the value is not a Kubernetes object. */
 export function kubernetesObject(value: Buffer): KubernetesObject | undefined {
   if (!value.subarray(0, MAGIC.length).equals(MAGIC)) return undefined;
   try {
@@ -52,6 +52,6 @@ export function kubernetesObject(value: Buffer): KubernetesObject | undefined {
       bytes: value.length,
     };
   } catch {
-    return undefined; // Bytes that only begin like such an object.
+    return undefined; // The value has the magic prefix but is malformed.
   }
 }

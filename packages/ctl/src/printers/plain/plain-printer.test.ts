@@ -34,7 +34,7 @@ function message(fields: Readonly<Record<number, string | Uint8Array>>): Buffer 
   return writer.finish();
 }
 
-test("a value is JSON if it holds an object or an array, and text otherwise", async () => {
+test("a value is JSON if it contains an object or array, and text otherwise", async () => {
   assert.equal(
     await valueIn(' {"b": 1.10, "a": [ ], "b": 12345678901234567890}'),
     '"value":{"b":1.10,"a":[],"b":12345678901234567890},"valueText":" {\\"b\\": 1.10, \\"a\\": [ ], \\"b\\": 12345678901234567890}"',
@@ -45,7 +45,7 @@ test("a value is JSON if it holds an object or an array, and text otherwise", as
   assert.equal(await valueIn(Buffer.of(0xff)), '"valueBase64":"/w=="');
 });
 
-test("people get a line for each member", async () => {
+test("JSON is indented on a terminal", async () => {
   const text = await print("json", '{"a":{},"b":[{"c":"{,"}]}', 80);
   const lines = [
     '      "value": {',
@@ -57,7 +57,7 @@ test("people get a line for each member", async () => {
   assert.ok(text.includes(`${lines.join("\n")}\n`), text);
 });
 
-test("objects of Kubernetes are named", async () => {
+test("Kubernetes objects are identified", async () => {
   const type = message({ 1: "v1", 2: "Pod" });
   const metadata = message({ 1: "web-1", 3: "shop" });
   const value = Buffer.concat([
@@ -70,7 +70,7 @@ test("objects of Kubernetes are named", async () => {
   assert.doesNotMatch((await valueIn(value.subarray(0, -1))) ?? "", /kubernetes/);
 });
 
-test("a template has the bytes of keys and values, and the digits of long numbers", async () => {
+test("a template preserves the bytes of keys and values and the digits of long numbers", async () => {
   assert.equal(await print("template={{.key}}\\t{{ .value }}", Buffer.of(0xff)), "k\t\xff\n");
   assert.equal(
     await print("template={{.value.id}}", '{"id":12345678901234567890}'),

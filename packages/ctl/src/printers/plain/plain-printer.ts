@@ -1,4 +1,4 @@
-/** The formats of `--output`. They take every kind of report, because they all start from plain data. */
+/** The `--output` formats. They support every kind of report, because they all render plain data. */
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { quote } from "../../go/quote.ts";
@@ -9,10 +9,7 @@ import { readable } from "./document.ts";
 import { documentsOf } from "./documents.ts";
 import { jsonText } from "./json-text.ts";
 
-/**
- * Commands treat these printers like the one for `--write-out=json`: they hand over data, one document for each
- * thing that they find.
- */
+/** Commands treat these printers like the `--write-out=json` printer: they pass data, one document per result. */
 function plainPrinter(
   print: (report: Report, output: Output) => void,
   end?: (output: Output) => void,
@@ -64,7 +61,7 @@ async function rawPrinter(): Promise<Printer> {
 
 const TEMPLATE = /^(?:template|go-template)=/;
 
-/** Throws CtlError for an unknown format, and for a template that cannot be filled in. */
+/** Throws CtlError for an unknown format or an invalid template. */
 export function loadPlainPrinter(name: string): Promise<Printer> {
   const template = TEMPLATE.exec(name);
   if (template !== null) return templatePrinter(name.slice(template[0].length));
@@ -80,7 +77,7 @@ export function loadPlainPrinter(name: string): Promise<Printer> {
     case "template":
       throw new CtlError(
         ExitCode.badFeature,
-        "write the template behind it: -o template='{{.key}}'",
+        "the template is missing; for example: -o template='{{.key}}'",
       );
     default: {
       const text = `unknown output ${quote(name)}, expected json, yaml, table, raw or template='{{.key}}'`;

@@ -1,4 +1,4 @@
-/** Writes the bytes of values and nothing else, so that a file comes out as it went in. */
+/** Writes only the raw bytes of values, so that a stored file is reproduced exactly. */
 import type { KeyValue, TxnResponse } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -34,7 +34,7 @@ function pairsOf(report: Report): readonly KeyValue[] | undefined {
 export function writeValues(report: Report, output: Output): void {
   const pairs = pairsOf(report);
   if (pairs === undefined) {
-    const text = "-o raw writes the values of keys, and this command reads none; take -o json";
+    const text = "-o raw prints key values, but this command returns none; use -o json";
     throw new CtlError(ExitCode.badFeature, text);
   }
   for (const { value } of pairs) output.exact(value);

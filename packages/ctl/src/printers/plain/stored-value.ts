@@ -1,4 +1,7 @@
-/** The value of a key, which a format shows as what it holds: JSON, text, an object of Kubernetes, or bytes. */
+/**
+ * A key's value, which formats display according to its content: JSON, text, a Kubernetes object or binary
+ * data.
+ */
 import { isUtf8 } from "node:buffer";
 import { textField } from "../key-text.ts";
 import { JsonText } from "./json-text.ts";
@@ -14,7 +17,7 @@ function isCompact(json: string): boolean {
   }
 }
 
-/** Its bytes belong to the response: print them before the next one comes. */
+/** The response owns the bytes, so print them before the next response arrives. */
 export class StoredValue {
   readonly bytes: Buffer;
 
@@ -22,14 +25,14 @@ export class StoredValue {
     this.bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
-  /** Undefined for bytes that are no text. */
+  /** Undefined if the value is not valid UTF-8. */
   get text(): string | undefined {
     return isUtf8(this.bytes) ? this.bytes.toString("utf8") : undefined;
   }
 
   /**
-   * An object or an array in JSON. Numbers and other single words stay texts, so that a value does not change its
-   * type when somebody writes 10 for "ten".
+   * The value as a JSON object or array. Scalars remain text, so that a value's type does not change when
+   * "ten" is replaced with 10.
    */
   get json(): JsonText | undefined {
     const first = this.bytes.find((byte) => !SPACES.has(byte));
@@ -38,8 +41,8 @@ export class StoredValue {
   }
 
   /**
-   * Embedded JSON loses its spacing, its escapes, and in YAML the spelling of numbers. Where that matters, this
-   * field tells `import` the exact bytes.
+   * Embedded JSON loses its whitespace, its escapes and, in YAML, its number formatting. If that changes the
+   * value, this field gives `import` the exact bytes.
    */
   get exactFields(): Readonly<Record<string, unknown>> {
     const text = this.json?.text;
@@ -47,7 +50,7 @@ export class StoredValue {
   }
 }
 
-/** For `--write-out=json`, in which a value is always a text, whatever it holds. */
+/** Converts values for `--write-out=json`, which always prints them as strings. */
 export function valuesAsText(json: unknown): unknown {
   if (typeof json !== "object" || json === null || Array.isArray(json)) return json;
   const members = Object.entries(json).flatMap(([name, member]) =>

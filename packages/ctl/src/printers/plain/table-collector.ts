@@ -1,4 +1,7 @@
-/** `--output=table`: one table for all that a command finds, also where `--write-out` has none. */
+/**
+ * `--output=table`: collects all results of a command into one table, even if `--write-out` has no table for
+ * it.
+ */
 import { shown } from "../key-text.ts";
 import type { Report } from "../../report.ts";
 import { truncate } from "../display-width.ts";
@@ -12,7 +15,7 @@ import { StoredValue } from "./stored-value.ts";
 
 const VALUE_MAX = 60;
 
-/** A value in one cell. */
+/** Formats a value for one cell. */
 function valueCell({ bytes, text }: StoredValue): string {
   const object = kubernetesObject(bytes);
   if (object !== undefined) {
@@ -33,17 +36,17 @@ function cell(value: unknown): string {
 const isNested = (value: unknown): boolean =>
   Array.isArray(value) && value.some((item) => typeof item === "object");
 
-/** "modRevision" as "mod revision". */
+/** Converts "modRevision" to "mod revision". */
 const title = (name: string): string =>
   name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
-/** Columns of keys that are left out first. */
+/** Key columns that are omitted first on a narrow terminal. */
 const OPTIONAL = ["create revision", "lease", "version", "mod revision"];
 
 function rowsOf(entries: readonly Fields[]): Rows {
   const isShown = (name: string): boolean =>
     entries.some(({ [name]: value }) => value !== undefined && !isNested(value));
-  // A field that the first entry leaves undefined keeps its place.
+  // A field that is undefined in the first entry keeps its position.
   const names = [...new Set(entries.flatMap(Object.keys))].filter(isShown);
   const header = names.map(title);
   const rows = entries.map((entry) => names.map((name) => cell(entry[name])));
@@ -52,7 +55,7 @@ function rowsOf(entries: readonly Fields[]): Rows {
 }
 
 export class TableCollector {
-  /** What a command lists piece by piece becomes one table. */
+  /** The entries of incremental listings, which are merged into one table. */
   readonly #entries: Fields[] = [];
 
   add(report: Report, output: Output): void {

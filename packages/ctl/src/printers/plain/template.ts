@@ -1,7 +1,7 @@
 /**
- * Templates: text with fields in double braces, `{{.key}}={{.value}}`. They are filled in once for each entry of the
- * answer, each on a line of its own. `{{.value.spec.size}}` goes into a value in JSON. There is nothing else, no
- * conditions and no functions: programs that need them read JSON.
+ * Templates are text with fields in double braces, such as `{{.key}}={{.value}}`. They are rendered once per
+ * entry of the response, one per line. `{{.value.spec.size}}` selects a field of a JSON value. Conditions and
+ * functions are not supported; programs that need them should use JSON output.
  */
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -22,7 +22,7 @@ function bad(text: string): CtlError {
 }
 
 function plainText(text: string): string {
-  if (text.includes("{{")) throw bad(`a field of the template does not end: ${quote(text)}`);
+  if (text.includes("{{")) throw bad(`unterminated field in template: ${quote(text)}`);
   return text.replaceAll(/\\[nt\\]/g, (escape) => ESCAPES[escape] ?? escape);
 }
 
@@ -46,7 +46,7 @@ function asText(value: unknown): Part {
   return bytesOf(value) ?? inlineText(value);
 }
 
-/** Values are printed exactly, because the user asked for them. Keys and other names are escaped. */
+/** Values are printed verbatim, because the user requested them. Keys and other names are escaped. */
 function isValue(entry: Fields, [name = "", ...rest]: readonly string[]): boolean {
   return [name, ...rest].includes("value") || entry[name] instanceof StoredValue;
 }
@@ -77,20 +77,18 @@ export class Template {
     if (typeof encoded === "string") return Buffer.from(encoded, "base64");
     if (known.has(name)) return asText(rest.length === 0 ? entry[name] : below(entry[name], rest));
     if (known.has(name + BASE64)) return "";
-    throw bad(`there is no field .${name} here; there are .${[...known].join(", .")}`);
+    throw bad(`unknown field .${name}; available fields: .${[...known].join(", .")}`);
   }
 }
 
-/** Throws CtlError for anything in braces that is no field. */
+/** Throws CtlError if anything in braces is not a field reference. */
 export function parseTemplate(text: string): Template {
   const pieces: Piece[] = [];
   let end = 0;
   for (const found of text.matchAll(FIELD)) {
     const [whole, path = ""] = found;
     if (!PATH.test(path)) {
-      throw bad(
-        `${quote(whole)} is no field; a template has fields such as {{.key}} and {{.value.name}}`,
-      );
+      throw bad(`${quote(whole)} is not a field; use fields such as {{.key}} and {{.value.name}}`);
     }
     pieces.push(plainText(text.slice(end, found.index)), { path: path.slice(1).split(".") });
     end = found.index + whole.length;

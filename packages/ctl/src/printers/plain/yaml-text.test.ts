@@ -9,7 +9,7 @@ import { yamlText } from "./yaml-text.ts";
 const UNITS =
   "a|#|: |-|'|\"|\\| |\t|\n|\n|\r|\0|\u001b|\u007f|\u0085|\u00a0|\u200e|\u202e|\u2028|\ufeff|😀|a long run of words";
 
-test("YAML has no control characters, and reads back as the same names and values", () => {
+test("YAML has no control characters, and its names and values round-trip", () => {
   const text = fc.string({ unit: fc.constantFrom(...UNITS.split("|")), maxLength: 8 });
   const property = fc.property(text, text, (name, value) => {
     const data = { [name]: [value], value };

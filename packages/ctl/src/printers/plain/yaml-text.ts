@@ -1,15 +1,15 @@
-/** Plain data as YAML for people: the lines of a text are lines. */
+/** Formats plain data as readable YAML, with multi-line strings as blocks. */
 import { parseDocument, visit } from "yaml";
 import { exactScalar, yamlDocument } from "../yaml-writer.ts";
 import { JsonText } from "./json-text.ts";
 
-/** JSON is YAML, too. Read as such, its long numbers keep all digits, and it takes the same shape as the rest. */
+/** Parses JSON as YAML, so that long numbers keep all digits and the style matches the rest of the document. */
 function fromJson({ text }: JsonText): unknown {
   const document = parseDocument(text, { intAsBigInt: true, uniqueKeys: false });
   visit(document, {
     Collection: (_, node) => void (node.flow = node.items.length === 0),
     Scalar: (_, node) => {
-      // Without JSON's quotes, unless they are needed.
+      // Drop JSON's quotes unless they are needed.
       if (typeof node.value !== "string") return;
       const { value, type } = exactScalar(node.value);
       Object.assign(node, { value, type });
@@ -26,7 +26,7 @@ function nodes(value: unknown): unknown {
   return new Map(Object.entries(value).map(([name, member]) => [exactScalar(name), nodes(member)]));
 }
 
-/** Ends with a newline. */
+/** The result ends with a newline. */
 export function yamlText(value: unknown): string {
   return yamlDocument(nodes(value));
 }
