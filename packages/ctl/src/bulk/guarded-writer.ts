@@ -31,8 +31,8 @@ export class ChangedMeanwhileError extends CtlError {
 
   constructor(keys: readonly Uint8Array[]) {
     const [first = new Uint8Array()] = keys;
-    const others = keys.length > 1 ? ` and ${keys.length - 1} more were` : " has";
-    const reason = `${shown(first)}${others} modified concurrently by another client`;
+    const others = keys.length > 1 ? ` and ${keys.length - 1} more have` : " has";
+    const reason = `${shown(first)}${others} been modified concurrently by another client`;
     super(ExitCode.error, `${reason}; run the command again`);
     this.reason = reason;
   }
