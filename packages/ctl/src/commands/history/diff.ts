@@ -1,4 +1,4 @@
-/** `diff`: what differs between two states of the keys: two moments, two clusters or two snapshot files. */
+/** `diff`: compares keys between two points in time, two clusters or two snapshot files. */
 import { isIP } from "node:net";
 import type { Command, CommandContext } from "../../command.ts";
 import { onlyContext } from "../../contexts/choose-context.ts";
@@ -29,12 +29,13 @@ import {
 import { errorText } from "../../error-text.ts";
 import { Output } from "../../printers/output.ts";
 
-/** The sign of a difference in summaries. */
+/** The category of a difference in summaries. */
 type Kind = "added" | "removed" | "changed";
 
 /**
- * The context that a list of endpoints names instead, if any. Whatever is certainly an endpoint stays one: a list, a
- * text with a port or a scheme, an IP address, and `localhost`. Any other host needs its port to win over a context.
+ * Returns the context that `--against` names, if any. An unambiguous endpoint is never treated as a context
+ * name: a list, a value with a port or a scheme, an IP address, or `localhost`. Any other host needs a port
+ * to take precedence over a context with the same name.
  */
 function contextInPlaceOf(
   endpoints: readonly string[],
@@ -62,7 +63,10 @@ function json(difference: Difference): unknown {
   };
 }
 
-/** Prints differences as they are found, and resolves to true if there are any. People also get their number. */
+/**
+ * Prints differences as they are found, and resolves to true if there are any. On a TTY, also prints their
+ * counts.
+ */
 async function show(
   { host, print }: CommandContext,
   found: AsyncIterable<Difference> | Iterable<Difference>,
@@ -84,7 +88,7 @@ async function show(
 }
 
 async function files(context: CommandContext, before: string, after: string): Promise<boolean> {
-  await choosePrinter(context.path, context.flags); // Reports an unknown format before a bad file.
+  await choosePrinter(context.path, context.flags); // Report an unknown format before an invalid file.
   if (before === "-" && after === "-") throw badArguments("only one snapshot can come from stdin");
   const input = { host: context.host, operation: "open" } as const;
   const found = await withSnapshotFile({ ...input, path: before }, (first) =>
@@ -119,12 +123,15 @@ async function moments(context: CommandContext, prefix: string): Promise<boolean
   const differs = await show(context, known());
   const gap = then.unknown.text ?? later.unknown.text;
   if (gap === undefined) return differs;
-  if (!differs) throw new CtlError(ExitCode.error, `${gap}; the other keys are the same`);
+  if (!differs) throw new CtlError(ExitCode.error, `${gap}; the other keys are identical`);
   host.err(`Warning: ${gap}, so differences may be missing\n`);
   return true;
 }
 
-/** A context has its own user and certificates. Endpoints take those of the first cluster. */
+/**
+ * Returns the other cluster's flags. A context supplies its own credentials; endpoints reuse the first
+ * cluster's.
+ */
 function otherFlags(here: FlagValues, env: NodeJS.ProcessEnv): FlagValues {
   const against = here.strings("against");
   const context = contextInPlaceOf(against, env);
@@ -140,7 +147,7 @@ function otherFlags(here: FlagValues, env: NodeJS.ProcessEnv): FlagValues {
 async function clusters(context: CommandContext, prefix: string): Promise<boolean> {
   const { flags, host, session } = context;
   if (flags.strings("against").length === 0) {
-    throw badArguments("--against is empty; give the name of a context, or endpoints");
+    throw badArguments("--against is empty; specify a context name or endpoints");
   }
   const here = await session();
   const question = "Password of the other cluster: ";
@@ -161,8 +168,8 @@ function compareStates(context: CommandContext): Promise<boolean> {
   const { args, flags } = context;
   const [first, second] = args;
   const [isMoments, isClusters] = [flags.string("from") !== "", flags.changed("against")];
-  if (flags.string("to") !== "" && !isMoments) throw badArguments("--to needs --from");
-  if (isMoments && isClusters) throw badArguments("--from and --against exclude each other");
+  if (flags.string("to") !== "" && !isMoments) throw badArguments("--to requires --from");
+  if (isMoments && isClusters) throw badArguments("--from and --against are mutually exclusive");
   if (isMoments || isClusters) {
     if (first === undefined || args.length > 1) throw badArguments(HOW);
     return (isMoments ? moments : clusters)(context, first);
@@ -172,7 +179,7 @@ function compareStates(context: CommandContext): Promise<boolean> {
 }
 
 const DIFFERENT = 1;
-/** As in diff(1). */
+/** The exit status for errors, as in diff(1). */
 const TROUBLE = 2;
 
 type Comparison = (context: CommandContext) => Promise<boolean>;
@@ -184,7 +191,10 @@ function withOtherStatus(error: unknown): unknown {
   return new CtlError(TROUBLE, errorText(error), { cause: error });
 }
 
-/** `-o table` prints at the end, which a command that ends with a status never reaches. So it is finished here. */
+/**
+ * Runs the comparison and flushes the printer. `-o table` prints only when a command returns normally, which
+ * does not happen when it exits with a status.
+ */
 async function printedInFull(context: CommandContext, compare: Comparison): Promise<boolean> {
   const { path, flags, host } = context;
   const printer = await choosePrinter(path, flags);
@@ -197,7 +207,7 @@ async function printedInFull(context: CommandContext, compare: Comparison): Prom
   return true;
 }
 
-/** `compare` resolves to true if it has found differences. */
+/** `compare` resolves to true if it found differences. */
 async function withExitCode(context: CommandContext, compare: Comparison): Promise<void> {
   const isDifferent = await printedInFull(context, compare).catch((error: unknown) => {
     throw withOtherStatus(error);

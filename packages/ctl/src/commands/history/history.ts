@@ -1,4 +1,4 @@
-/** `history`: the changes of a key or a prefix, the newest first. */
+/** `history`: lists the changes to a key or a prefix, newest first. */
 import type { Command, CommandContext } from "../../command.ts";
 import type { Style } from "../../host/style.ts";
 import type { KeyRange } from "../../input/key-range.ts";
@@ -16,11 +16,11 @@ import { whenFlag } from "../shared/time-flag.ts";
 interface Bounds {
   readonly from: number | undefined;
   readonly to: number | undefined;
-  /** True if `--since` is from before history begins. All that is known is newer. */
+  /** True if `--since` predates the start of the retained history. */
   readonly isCut: boolean;
 }
 
-/** The first revision after `since`. The change at a time itself happened before it. */
+/** Returns the first revision that `--since` selects. A revision is inclusive, and a time is exclusive. */
 async function firstSince(past: Past, since: When): Promise<number> {
   try {
     return (await past.moment(since)).revision + (since.revision === undefined ? 1 : 0);
@@ -30,7 +30,7 @@ async function firstSince(past: Past, since: When): Promise<number> {
   }
 }
 
-/** `--since` and `--until` as revisions. */
+/** Converts `--since` and `--until` to revisions. */
 async function bounds(past: Past, range: KeyRange, { flags }: CommandContext): Promise<Bounds> {
   const [since, until] = ["since", "until"].map((name) => {
     const text = flags.string(name);
@@ -42,7 +42,7 @@ async function bounds(past: Past, range: KeyRange, { flags }: CommandContext): P
   return { from: Math.max(wanted, revision + 1), to, isCut: revision > 0 && wanted <= revision };
 }
 
-/** The version that a key had when history began. Nothing is known of the one before. */
+/** Yields the version that a key had at the start of the history. Its previous version is unknown. */
 async function* firstKnown(
   past: Past,
   range: KeyRange,
@@ -75,18 +75,18 @@ async function* changesOf(
   }
 }
 
-/** What the server does not know, in one sentence. Empty if it knows everything. */
+/** Returns a note on what the server's history lacks, or an empty string if it is complete. */
 async function missing(past: Past, range: KeyRange): Promise<string> {
   const beginning = await past.beginning(range);
   if (past.isKept) {
-    return beginning.revision === 0 ? "" : `History begins with ${momentText(beginning)}.`;
+    return beginning.revision === 0 ? "" : `History starts at ${momentText(beginning)}.`;
   }
   return beginning.revision === 0
-    ? "etcd records neither times nor authors; Kvorum does."
-    : `Changes before revision ${beginning.revision} are compacted; Kvorum keeps them, with times and authors.`;
+    ? "etcd does not record timestamps or users; Kvorum does."
+    : `Changes before revision ${beginning.revision} are compacted; Kvorum retains them, with timestamps and users.`;
 }
 
-/** Changes that are printed together. */
+/** The number of changes printed at a time. */
 const BATCH = 200;
 
 export const history: Command = async (context) => {

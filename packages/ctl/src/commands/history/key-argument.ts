@@ -1,4 +1,4 @@
-/** The keys whose past a command is about: one key, or with `--prefix` all that begin with it. */
+/** Returns the key range that a history command operates on: one key or, with `--prefix`, a prefix. */
 import type { CommandContext } from "../../command.ts";
 import { type KeyRange, oneKey, withPrefix } from "../../input/key-range.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -7,6 +7,6 @@ export function pastRange(command: string, { args, flags }: CommandContext): Key
   const [key] = args;
   if (args.length > 1) throw badArguments(`${command} takes one key, or one prefix with --prefix`);
   if (flags.bool("prefix")) return withPrefix(key ?? "");
-  if (key === undefined || key === "") throw badArguments(`${command} needs a key, or --prefix`);
+  if (key === undefined || key === "") throw badArguments(`${command} requires a key or --prefix`);
   return oneKey(key);
 }

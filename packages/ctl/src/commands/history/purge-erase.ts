@@ -1,24 +1,26 @@
-/** Has the members remove purged values from their files. */
+/** Asks the members to erase purged values from their files. */
 import type { Client } from "@kvorum/client";
 import { EtcdError, EtcdErrors, type EraseRequest, GrpcCode } from "@kvorum/proto";
 import { shown } from "../../printers/key-text.ts";
 
-const NOT_ROOT = "erasing the members' files needs the role root; sign in with it";
-const TOO_OLD = "the endpoint runs a release before 0.3.0, which cannot erase; upgrade all members";
+const NOT_ROOT =
+  "erasing values from the members' files requires the root role; authenticate as a user that has it";
+const TOO_OLD =
+  "the endpoint runs a release older than 0.3.0, which does not support erasure; upgrade all members";
 
 export interface MemberErasure {
-  /** Hexadecimal. */
+  /** The member ID in hexadecimal. */
   readonly id: string;
   readonly name: string;
-  /** Why its files may still hold the values; empty if they do not. */
+  /** The reason why the member's files may still contain the values; empty on success. */
   readonly error: string;
 }
 
 export interface Erasure {
   readonly members: readonly MemberErasure[];
-  /** Why the job as a whole was refused or broke off. */
+  /** The reason why the whole operation was rejected or aborted. */
   readonly failure?: string;
-  /** True if the answering member does not know the request. */
+  /** True if the responding member does not implement the RPC. */
   readonly isTooOld?: boolean;
 }
 
@@ -26,7 +28,7 @@ export function isComplete({ members, failure }: Erasure): boolean {
   return failure === undefined && members.length > 0 && members.every(({ error }) => error === "");
 }
 
-/** One sentence for each reason why files may still hold the values. */
+/** Returns one message for each reason why files may still contain the values. */
 export function obstacles({ members, failure }: Erasure): string[] {
   const safe = (text: string): string => shown(Buffer.from(text));
   return [
@@ -40,7 +42,10 @@ export function obstacles({ members, failure }: Erasure): string[] {
   ];
 }
 
-/** Takes no `--command-timeout`: rewriting a large store takes minutes, and the members limit their own waits. */
+/**
+ * Ignores `--command-timeout`: rewriting a large store takes minutes, and the members enforce their own
+ * timeouts.
+ */
 export async function eraseFiles(client: Client, request: EraseRequest): Promise<Erasure> {
   const members: MemberErasure[] = [];
   try {

@@ -1,4 +1,4 @@
-/** `history purge --dry-run`: the keys that have old versions. */
+/** `history purge --dry-run`: lists the keys that have historical versions. */
 import { Event_EventType } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
 import { shown, textField } from "../../printers/key-text.ts";
@@ -36,7 +36,7 @@ export async function previewPurge(
   };
 }
 
-/** Every change but a key's current value is an old version, and so is a deletion. */
+/** Counts the historical versions of each key: every change except its current value, including deletions. */
 async function oldVersions(
   client: Client,
   { range }: PurgeScope,

@@ -11,7 +11,7 @@ import type { Session } from "../../session/session.ts";
 export interface PurgeScope {
   readonly isExact: boolean;
   readonly range: KeyRange;
-  /** For sentences: "the key a", "all keys that begin with a". */
+  /** A description for messages, such as "the key a" or "all keys that begin with a". */
   readonly text: string;
 }
 
@@ -24,39 +24,49 @@ export function prefixScope(name: string): PurgeScope {
   return { isExact: false, range: withPrefix(name), text };
 }
 
-/** Refuses a mistyped name, whose purge would report a secret as gone that it has not touched. */
+/**
+ * Rejects an unknown key. Purging a mistyped name would report success and leave the intended secret in
+ * place.
+ */
 export async function knownKeyScope(name: string, session: Session): Promise<PurgeScope> {
   const scope = exactScope(name);
   if ((await isKnown(scope.range, session)) !== false) return scope;
-  const remedy = "check the name, or give --prefix for a folder or a key whose history has expired";
+  const remedy =
+    "check the name, or use --prefix for a prefix or for a key whose history has expired";
   throw new CtlError(
     ExitCode.error,
-    `neither the store nor the history has ${scope.text}; ${remedy}`,
+    `${scope.text} was not found in the store or the history; ${remedy}`,
   );
 }
 
-/** Without a flag, a known key means only itself, so that purging `/db/password` spares `/db/password2`. */
+/**
+ * Without a flag, a known key selects only itself, so that purging `/db/password` does not affect
+ * `/db/password2`.
+ */
 export async function inferScope(name: string, session: Session, host: Host): Promise<PurgeScope> {
   const [exact, prefix] = [exactScope(name), prefixScope(name)];
   if (name.endsWith("/")) return prefix;
   const isKey = await isKnown(exact.range, session);
   if (isKey === undefined) {
     host.err(
-      `note: you may not read ${exact.text}, so its name is taken as a prefix; --exact purges only the key\n`,
+      `note: no read permission for ${exact.text}, so the name is treated as a prefix; use --exact to purge only the key\n`,
     );
   }
   if (isKey !== true) return prefix;
   const longer = { ...prefix.range, key: Buffer.concat([exact.range.key, Buffer.of(0)]) };
-  // The purge does not depend on the note, whose query may time out on a large prefix.
+  // Ignore errors: this query only decides whether to print the note, and may time out on a large prefix.
   if ((await isKnown(longer, session).catch(() => false)) === true) {
     host.err(
-      `note: this covers only ${exact.text}; --prefix includes the longer keys that begin with it\n`,
+      `note: this covers only ${exact.text}; use --prefix to include all keys that start with it\n`,
     );
   }
   return exact;
 }
 
-/** True if the range has a key now, in the history, or among those purged by name. Undefined if it may not be read. */
+/**
+ * Reports whether the range has a current key, a key in the history, or a key that was purged by name.
+ * Returns undefined if the user lacks read permission.
+ */
 function isKnown(range: KeyRange, { client, call }: Session): Promise<boolean | undefined> {
   return call(async (options) => {
     try {

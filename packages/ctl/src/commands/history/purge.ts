@@ -1,4 +1,4 @@
-/** `history purge`: removes the past of a key or a prefix for good. */
+/** `history purge`: permanently removes the history of a key or a prefix. */
 import type { PurgeResponse } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -12,7 +12,7 @@ import { badArguments } from "../shared/arguments.ts";
 import { answerOfKvorum } from "../shared/kvorum-rpc.ts";
 
 const NOT_HERE =
-  "etcd cannot remove the past of some keys: a compaction removes that of all; Kvorum can";
+  "etcd cannot purge the history of individual keys, only compact all keys; this command requires Kvorum";
 const REMAINS =
   "what remains: the current values, exports, backups made before the compaction, key names (the purged name too), " +
   "and freed disk blocks until the file system reuses them";
@@ -20,7 +20,7 @@ const REMAINS =
 interface Outcome {
   readonly scope: PurgeScope;
   readonly response: PurgeResponse;
-  /** Undefined if none was attempted, because etcd's API still serves the values. */
+  /** Undefined if no erasure was attempted because the etcd API still serves the values. */
   readonly erasure: Erasure | undefined;
   /** True with `--erase`. */
   readonly mustErase: boolean;
@@ -48,9 +48,9 @@ export const historyPurge: Command = async (context) => {
   const report = reportOf({ scope, response, erasure, mustErase });
   if (!mustErase || isComplete(erasure!)) return report;
   await print(report);
-  // A member of an earlier release does not remember that the name was a key.
+  // Members of older releases do not record that a purged name was an exact key.
   const how = scope.isExact && !flags.bool("exact") ? ", with --exact," : "";
-  const text = `${obstacles(erasure!).join("; ")}; run this command again${how} when that is resolved`;
+  const text = `${obstacles(erasure!).join("; ")}; run this command again${how} once that is resolved`;
   throw new CtlError(ExitCode.error, text);
 };
 
@@ -60,19 +60,19 @@ async function scopeOf({ args, flags, host, session }: CommandContext): Promise<
   if (name === undefined || args.length > 1) {
     throw badArguments("history purge takes one key or prefix");
   }
-  if (isExact && isPrefix) throw badArguments("--exact and --prefix exclude each other; give one");
+  if (isExact && isPrefix) throw badArguments("--exact and --prefix are mutually exclusive");
   // An empty name is usually an unset variable, and a purge cannot be undone.
   if (!isPrefix && name === "") {
-    throw badArguments("the name is empty; to purge all keys, give --prefix ''");
+    throw badArguments("the name is empty; to purge all keys, pass --prefix ''");
   }
   if (isExact) return knownKeyScope(name, await session());
   return isPrefix ? prefixScope(name) : inferScope(name, await session(), host);
 }
 
 function questionOf({ text, isExact }: PurgeScope, mustErase: boolean): string {
-  const compaction = mustErase ? " It may compact the store, for all keys." : "";
-  const present = `${isExact ? "Its" : "Their"} present stays.`;
-  return `This removes the past of ${text} for good. ${present}${compaction} Go on?`;
+  const compaction = mustErase ? " It may also compact the store, which affects all keys." : "";
+  const present = `${isExact ? "Its current value is" : "Their current values are"} kept.`;
+  return `This permanently removes the history of ${text}. ${present}${compaction} Continue?`;
 }
 
 const revisionOf = ({ header }: PurgeResponse): number => header?.revision ?? 0;
@@ -123,7 +123,7 @@ function aboutFiles({ response, erasure, mustErase }: Outcome): string[] {
   if (erased > 0) {
     lines.push(`the old values are gone from the files of ${counted(erased, "member")}`);
   }
-  // A member of release 0.2.0 does not tell whether the store still has any.
+  // A 0.2.0 member does not report whether the store still contains purged values.
   if (erasure.isTooOld === true && revision > response.compactRevision) {
     lines.push(
       "those that no compaction has dropped yet can still be read until the next one:",

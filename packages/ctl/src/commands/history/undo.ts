@@ -1,4 +1,4 @@
-/** `undo`: makes a key, or all keys with a prefix, what they were before. */
+/** `undo`: reverts a key, or all keys under a prefix, to an earlier state. */
 import { planUndo, type Skipped, type UndoOrder } from "../../bulk/plan-undo.ts";
 import { checkPreviewFlags, runChange } from "../../bulk/run-change.ts";
 import type { Command } from "../../command.ts";
@@ -15,7 +15,7 @@ import { badArguments } from "../shared/arguments.ts";
 import { pastRange } from "./key-argument.ts";
 import { optionalWhen } from "../shared/time-flag.ts";
 
-/** A timestamp that `history` printed for two versions of a key names neither. */
+/** Rejects a timestamp that `history` prints for two versions of the key, because it is ambiguous. */
 async function refuseTie(
   past: Past,
   range: KeyRange,
@@ -28,7 +28,7 @@ async function refuseTie(
   }
   if (tied.length < 2) return;
   throw badArguments(
-    `--to: revisions ${tied[1]} and ${tied[0]} changed the key in that millisecond; give one of them`,
+    `--to is ambiguous: revisions ${tied[1]} and ${tied[0]} both changed the key in that millisecond; specify one of them`,
   );
 }
 
@@ -46,17 +46,17 @@ async function targetOf(
   return { revision };
 }
 
-/** Tells about keys that stay as they are, and why. */
+/** Returns notes that explain why keys were skipped. */
 function notesOn({ leaseEnded, forgotten, unknown }: Skipped, isOneKey: boolean): string[] {
   const notes: string[] = [];
   if (leaseEnded.count > 0) {
     notes.push(
-      `${leaseEnded.text} had a lease that has ended, so nothing is restored there; --without-lease restores the values without one`,
+      `${leaseEnded.text} had a lease that no longer exists, so nothing is restored there; use --without-lease to restore the values without a lease`,
     );
   }
   if (forgotten.count > 0) {
     notes.push(
-      `${forgotten.text} had a value that is not known any more, so nothing is changed there`,
+      `${forgotten.text} had a value that is no longer in the history, so nothing is changed there`,
     );
   }
   if (unknown.text !== undefined && !(isOneKey && notes.length > 0)) {
@@ -69,10 +69,11 @@ export const undo: Command = async (context) => {
   const { args, flags, host, session } = context;
   const range = pastRange("undo", context);
   const isOneKey = !flags.bool("prefix");
-  // An unquoted variable that is unset leaves no argument.
-  if (args.length === 0) throw badArguments("undo --prefix needs a prefix; for all keys, give ''");
+  // An unset, unquoted shell variable expands to no argument.
+  if (args.length === 0)
+    throw badArguments("undo --prefix requires a prefix; for all keys, pass ''");
   const to = optionalWhen(flags, "to");
-  if (!isOneKey && to === undefined) throw badArguments("undo --prefix needs --to");
+  if (!isOneKey && to === undefined) throw badArguments("undo --prefix requires --to");
   checkPreviewFlags(context);
   const open = await session();
   const past = await openPast(open, range);

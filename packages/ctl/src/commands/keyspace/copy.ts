@@ -21,10 +21,10 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
   if (isNameless) throw badArguments("a key must not be empty");
   checkPreviewFlags(context);
   const isMove = name === "mv";
-  // `/app` would take `/app2/` along, and an unset variable would strip the prefix.
+  // Moving `/app` would also move `/app2/`, and an unset variable as the destination would strip the prefix.
   const isUneven = isPrefix && source !== "" && source.endsWith("/") !== destination.endsWith("/");
   if (isMove && isUneven && !flags.bool("yes")) {
-    throw badArguments("only one of the two prefixes ends with /; if that is meant, add --yes");
+    throw badArguments("only one of the two prefixes ends with /; if this is intended, add --yes");
   }
   const order = { source, destination, isPrefix, isMove, force: flags.bool("force") };
   let readAt = 0;
@@ -34,7 +34,7 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
       readAt = await planCopy(plan, store, order, bar);
       if (isPrefix || plan.length + plan.unchanged > 0) return;
       await refuseFolder(store, source);
-      throw new CtlError(ExitCode.error, `there is no key ${shown(toBytes(source))}`);
+      throw new CtlError(ExitCode.error, `key ${shown(toBytes(source))} not found`);
     },
     summary: ({ changes, unchanged, revision }) => ({
       kind: "listing",

@@ -1,4 +1,4 @@
-/** `du`: the sizes of folders. */
+/** `du`: reports space usage by key prefix. */
 import type { Command } from "../../command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { openSpinner } from "../../host/progress.ts";

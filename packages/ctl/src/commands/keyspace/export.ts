@@ -1,4 +1,4 @@
-/** `export`: writes keys as text that people can read, compare and keep in git. */
+/** `export`: writes keys as human-readable text that suits diffs and version control. */
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -31,7 +31,7 @@ interface Written {
   readonly revision: number;
 }
 
-/** The keys as they are, or with `--at` as they were. */
+/** Yields the current keys or, with `--at`, the historical ones. */
 async function* pagesToExport(
   { flags, session }: CommandContext,
   range: KeyRange,
@@ -43,7 +43,7 @@ async function* pagesToExport(
   const { revision } = await past.moment(at);
   const unknown = new UnknownKeys(revision);
   for await (const page of unknown.noting(past.pages(range, { revision }))) {
-    // The export would claim to cover its prefix, and `apply --prune` would delete what it lacks.
+    // An incomplete export would still declare its prefix, so `apply --prune` would delete the missing keys.
     if (unknown.text !== undefined) {
       throw new CtlError(ExitCode.error, `${unknown.text}; get --prefix --at shows the other keys`);
     }
@@ -51,7 +51,7 @@ async function* pagesToExport(
   }
 }
 
-/** Writes the file piece by piece. */
+/** Passes the export to `emit` in chunks. */
 async function write(
   context: CommandContext,
   take: (text: string) => Promise<void>,
@@ -69,7 +69,7 @@ async function write(
       written.revision = revision;
     }
   } catch (error) {
-    // The reader of a pipe does not see the exit status, and must not take what it has for all.
+    // A pipe's reader cannot see the exit status, so mark the output as incomplete.
     if (written.revision !== 0) await take(format.write(INCOMPLETE)).catch(() => undefined);
     throw error;
   }
@@ -88,15 +88,18 @@ async function writeStream(context: CommandContext, stream: Destination): Promis
 
 const OUTPUTS: ReadonlySet<string> = new Set(["json", "jsonl", "yaml", "table", "raw"]);
 
-/** The file to write. For other commands -o names a format, which here would become a file called "yaml". */
+/**
+ * Returns the output path. Rejects format names: -o selects a format in other commands, but here it would
+ * create a file named "yaml".
+ */
 function fileOf(flags: FlagValues): string {
   const path = flags.string("output");
   if (!OUTPUTS.has(path)) return path;
-  const text = `-o names the file of an export: give --format jsonl or yaml, or -o ./${path} for the file`;
+  const text = `for export, -o is the output file: use --format jsonl or yaml, or -o ./${path} for a file with that name`;
   throw badArguments(text);
 }
 
-/** Named differently because `export` is a word of the language. */
+/** The `export` command, whose name is a reserved word. */
 export const exportKeys: Command = async (context) => {
   const { flags, host, session } = context;
   const path = fileOf(flags);

@@ -1,4 +1,4 @@
-/** `import` and `apply`: write the keys of a file. */
+/** `import` and `apply`: write keys from a file. */
 import { planFile } from "./plan-file.ts";
 import { pruneScope } from "./prune-scope.ts";
 import { checkPreviewFlags, runChange, type Totals } from "../../bulk/run-change.ts";
@@ -31,7 +31,7 @@ async function withFile(
       `unknown format ${quote(flags.string("format"))}, expected ${INPUT_FORMATS.join(", ")}`,
     );
   }
-  // A bar would disturb somebody who types the input.
+  // A progress bar would interfere with typed input.
   const isTyped = path === "-" && host.stdinIsTerminal;
   const audience = { stderrHasAudience: host.stderrHasAudience && !isTyped };
   const file = await withProgressBar(audience, { title: "Reading", unit: "bytes" }, (bar) =>
@@ -45,15 +45,15 @@ async function withFile(
   return undefined;
 }
 
-/** Refuses a file with keys outside `--prefix`, because the flag suggests that nothing else is written. */
+/** Rejects a file with keys outside `--prefix`, because the flag implies that no other keys are written. */
 async function refuseKeysOutside(file: KeyFile, prefix: Uint8Array | undefined): Promise<void> {
   if (prefix === undefined) return;
   for await (const records of file.records()) {
     const outside = records.find(({ key }) => !startsWith(key, prefix));
     if (outside === undefined) continue;
-    const problem = `${shown(outside.key)} is not below --prefix ${shown(prefix)}`;
+    const problem = `${shown(outside.key)} is not under --prefix ${shown(prefix)}`;
     throw badArguments(
-      `${file.name}:${outside.line}: ${problem}; this file has full key names, so leave the flag out`,
+      `${file.name}:${outside.line}: ${problem}; this file contains full key names, so omit the flag`,
     );
   }
 }
@@ -67,7 +67,7 @@ function imported({ changes: written, unchanged, revision }: Totals): Report {
   };
 }
 
-/** Named differently because `import` is a word of the language. */
+/** The `import` command, whose name is a reserved word. */
 export const importKeys: Command = (context) =>
   withFile(context, "import", async (file) => {
     const { flags } = context;

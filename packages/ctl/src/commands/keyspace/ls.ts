@@ -1,4 +1,4 @@
-/** `ls`: the keys and folders directly below a prefix. */
+/** `ls`: lists the keys and directories directly under a prefix. */
 import type { Command } from "../../command.ts";
 import { keyCount, shown, textField } from "../../printers/key-text.ts";
 import { type Entry, readEntries } from "../../keyspace/directories.ts";
@@ -16,7 +16,7 @@ function row({ name, isFolder, keys, modRevision, version }: Entry): readonly st
   return [shown(name), String(keys), ...own];
 }
 
-/** An entry as a program reads it. */
+/** Returns the JSON form of an entry. */
 export function entryJson(entry: Entry): Readonly<Record<string, unknown>> {
   const { name, isFolder, keys, modRevision, version } = entry;
   if (isFolder) return { ...textField("folder", name), keys };

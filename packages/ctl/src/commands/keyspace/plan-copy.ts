@@ -1,4 +1,4 @@
-/** Plans to copy or move keys to other names. */
+/** Plans a copy or a move of keys. */
 import type { KeyValue } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -13,10 +13,10 @@ import { isEmpty, readKeysToPlan } from "../../bulk/read-keys.ts";
 export interface CopyOrder {
   readonly source: string;
   readonly destination: string;
-  /** True if the names are prefixes, false if each is one key. */
+  /** True if the source and the destination are prefixes, false if they are single keys. */
   readonly isPrefix: boolean;
   readonly isMove: boolean;
-  /** Overwrites keys with another value. */
+  /** Overwrites destination keys that have a different value. */
   readonly force: boolean;
 }
 
@@ -51,7 +51,7 @@ function renamer(order: CopyOrder): (key: Uint8Array) => Uint8Array {
       throw new CtlError(ExitCode.badArgs, `${shown(key)} would become an empty key`);
     }
     if (!order.isPrefix || !startsWith(target, source)) return target;
-    const text = `${shown(key)} would become ${shown(target)}, which begins with the source again`;
+    const text = `${shown(key)} would become ${shown(target)}, which is still under the source prefix`;
     throw new CtlError(ExitCode.badArgs, text);
   };
 }

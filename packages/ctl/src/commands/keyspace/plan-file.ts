@@ -1,4 +1,4 @@
-/** Plans to make keys as a file has them. Keys that are right already are left alone. */
+/** Plans the changes that sync keys to match a file. Keys that already match are left unchanged. */
 import type { KeyValue } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -15,10 +15,10 @@ import { isEmpty, readKeysToPlan } from "../../bulk/read-keys.ts";
 
 export interface FileOrder {
   readonly file: KeyFile;
-  /** Compares and writes values only: keys keep their leases, and new ones have none. */
+  /** Compares and writes values only: existing keys keep their leases, and new keys get none. */
   readonly ignoresLeases: boolean;
   readonly overwrites: boolean;
-  /** Where keys that the file lacks are deleted. */
+  /** The scope in which keys missing from the file are deleted. */
   readonly prune?: PruneScope | undefined;
 }
 
@@ -29,7 +29,7 @@ export async function planFile(
   bar: ProgressBar,
 ): Promise<void> {
   const { file, overwrites, prune } = order;
-  // Nested maps and .env files cannot name a lease, so they do not remove one either.
+  // Nested maps and .env files cannot specify a lease, so they do not detach one either.
   const ignoresLeases = order.ignoresLeases || file.isRelative;
   if (!ignoresLeases) await refuseLostLeases(store, file.leases);
   const isFresh =
@@ -71,7 +71,7 @@ async function planPrune(
   }
 }
 
-/** Throws an error that names a lease of the file that has expired, or belongs to another cluster. */
+/** Throws if the file references a lease that has expired or belongs to another cluster. */
 async function refuseLostLeases(
   { client, call }: Store,
   leases: ReadonlySet<bigint>,
@@ -79,7 +79,7 @@ async function refuseLostLeases(
   for (const ID of leases) {
     const { TTL } = await call((limits) => client.lease.timeToLive({ ID }, limits));
     if (TTL > 0) continue;
-    const text = `there is no lease ${hexId(ID)}, which the file names; write the keys without leases by --ignore-leases`;
+    const text = `lease ${hexId(ID)}, which the file references, does not exist; use --ignore-leases to write the keys without leases`;
     throw new CtlError(ExitCode.error, text);
   }
 }

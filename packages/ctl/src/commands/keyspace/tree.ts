@@ -1,4 +1,4 @@
-/** `tree`: the keys below a prefix as a tree. */
+/** `tree`: prints the keys under a prefix as a tree. */
 import type { Command } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { Style } from "../../host/style.ts";
@@ -20,7 +20,7 @@ interface Folder {
 
 const isFolder = (node: Leaf | Folder): node is Folder => "children" in node;
 
-/** The folder of `prefix` with everything in it. Folders that were not opened are leaves. */
+/** Builds the tree rooted at `prefix`. Directories that were not expanded are leaves. */
 export function keyTree(prefix: Uint8Array, entries: readonly Entry[]): Folder {
   const root: Folder = { name: prefix, keys: 0, children: [] };
   let open: Folder[] = [root];
@@ -43,7 +43,7 @@ function contains({ name }: Folder, key: Uint8Array): boolean {
   return Buffer.compare(key.subarray(0, name.length), name) === 0;
 }
 
-/** Adds the lines of everything in a folder. */
+/** Appends the lines for a directory's contents. */
 function draw(folder: Folder, indent: string, style: Style, lines: string[]): void {
   const last = folder.children.length - 1;
   for (const [i, node] of folder.children.entries()) {

@@ -1,16 +1,19 @@
-/** Adds up the sizes of keys and values, folder by folder. Values are read and forgotten; only sums stay. */
+/**
+ * Sums the sizes of keys and values per directory. Values are discarded after reading; only the totals are
+ * retained.
+ */
 import type { KeyValue } from "@kvorum/proto";
 import { toBytes } from "../../go/byte-string.ts";
 import { withPrefix } from "../../input/key-range.ts";
 import { FolderNames } from "../../keyspace/directories.ts";
 import { pagesOf, type Store } from "../../keyspace/pages.ts";
 
-/** A folder with everything in it, or a key. */
+/** The usage of a single key, or of a directory and all its contents. */
 export interface Usage {
   readonly name: Uint8Array;
   readonly isFolder: boolean;
   keys: number;
-  /** Of keys and values, without earlier versions and what the server adds. */
+  /** The size of keys and values, excluding historical versions and storage overhead. */
   bytes: number;
   /** The newest revision among the keys. */
   modRevision: number;
@@ -19,22 +22,22 @@ export interface Usage {
 export interface UsageQuery {
   readonly prefix: string;
   readonly separator: string;
-  /** Levels of folders that are told apart. */
+  /** The number of directory levels to report separately. */
   readonly depth: number;
-  /** If set, only so many are kept: the largest folders and keys. */
+  /** If set, only this many of the largest directories and keys are retained. */
   readonly top: number | undefined;
 }
 
 export interface Usages {
   readonly revision: number;
   readonly total: Usage;
-  /** Folders by name, or with `top` folders and keys by size. */
+  /** Directories sorted by name or, with `top`, directories and keys sorted by size. */
   readonly parts: readonly Usage[];
 }
 
 const bySize = (a: Usage, b: Usage): number => b.bytes - a.bytes;
 
-/** The largest of all that it has seen. */
+/** Retains the N largest entries offered to it. */
 class Largest {
   readonly #max: number;
   #all: Usage[] = [];
@@ -59,7 +62,7 @@ class UsageSums {
   readonly #names: FolderNames;
   readonly #folders: Usage[] = [];
   readonly #largest: Largest;
-  /** The folders around the current key. The first one is the total. */
+  /** The stack of directories that contain the current key. The first holds the total. */
   readonly #open: [Usage, ...Usage[]];
 
   constructor(query: UsageQuery) {
@@ -84,7 +87,7 @@ class UsageSums {
     this.#largest.see(bytes, () => ({ name: Buffer.from(key), ...own }));
   }
 
-  /** Closes the innermost folder: what is in it is in its parent, too. */
+  /** Pops the innermost directory and adds its totals to its parent. */
   #close(): void {
     const closed = this.#open.pop() as Usage;
     grow(this.#open.at(-1) as Usage, closed);

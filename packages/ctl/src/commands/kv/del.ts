@@ -27,8 +27,8 @@ function keyRange(args: readonly string[], flags: FlagValues): KeyRange {
 }
 
 /**
- * The request of `del`, on the command line or in a transaction. `onRange` is called for a range without
- * `--range`; by default it warns, and waits for second thoughts.
+ * Builds the request for `del`, on the command line or in a transaction. `onRange` is called for a range
+ * without `--range`; by default it warns and gives the user time to interrupt.
  */
 export async function deleteRequest(
   args: readonly string[],
@@ -51,7 +51,7 @@ export async function deleteRequest(
   return DeleteRangeRequest.create({ ...keyRange(args, flags), prevKv: flags.bool("prev-kv") });
 }
 
-/** Prints the keys of the range. Nothing is written, so the revision stays. */
+/** Prints the keys in the range without writing, so the revision does not change. */
 async function dryRun(context: CommandContext, range: KeyRange): Promise<undefined> {
   const { runChange } = await import("../../bulk/run-change.ts");
   const { planDeletion } = await import("./delete-range.ts");
@@ -59,7 +59,7 @@ async function dryRun(context: CommandContext, range: KeyRange): Promise<undefin
   return undefined;
 }
 
-/** A range is deleted in one request, as by etcdctl: atomically, and in scripts without a question or a read. */
+/** Like etcdctl, deletes a range atomically in one request. In scripts, it neither prompts nor reads first. */
 export const del: Command = async (context) => {
   const { args, flags, host, session } = context;
   const isDryRun = flags.bool("dry-run");

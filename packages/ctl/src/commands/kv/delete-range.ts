@@ -1,4 +1,4 @@
-/** The preview and the confirmation of `del`. */
+/** Preview and confirmation for `del`. */
 import { compare } from "@kvorum/client";
 import { type DeleteRangeRequest, type DeleteRangeResponse, RequestOp } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
@@ -31,7 +31,10 @@ export async function planDeletion(
   }
 }
 
-/** Asks a person before many keys are deleted. The answer does not cover keys that are created meanwhile. */
+/**
+ * Prompts before deleting many keys. The deletion fails if keys are created in the range after they were
+ * counted.
+ */
 export async function deleteIfConfirmed(
   host: Host,
   store: Session,
@@ -53,6 +56,6 @@ export async function deleteIfConfirmed(
   const deletion = responses[0]?.responseDeleteRange;
   if (deletion !== undefined) return { ...deletion, header };
   const text =
-    "keys were created in the range after the question; nothing was deleted; run the command again, or with --yes";
+    "keys were created in the range after the prompt; nothing was deleted; run the command again, or pass --yes";
   throw new CtlError(ExitCode.error, text);
 }

@@ -1,4 +1,4 @@
-/** `get --at`: the answer that `get` would have given at a time or a revision in the past. */
+/** `get --at`: returns the result that `get` would have returned at an earlier time or revision. */
 import {
   EtcdError,
   EtcdErrors,
@@ -14,7 +14,10 @@ import { selectKeys } from "./select-keys.ts";
 import { UnknownKeys } from "../../history/incomplete-ranges.ts";
 import { whenFlag } from "../shared/time-flag.ts";
 
-/** Calls `read` with the revision. Answers from history if that revision is compacted, or versions are purged. */
+/**
+ * Calls `read` at the revision. Falls back to the history if that revision is compacted or versions were
+ * purged.
+ */
 export async function readAt(
   { flags, host, session }: CommandContext,
   request: RangeRequest,

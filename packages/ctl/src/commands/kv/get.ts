@@ -40,8 +40,8 @@ function keyRange(args: readonly string[], flags: FlagValues): KeyRange {
 }
 
 /**
- * Sends no order for ascending keys: the store returns them so anyway, and an explicit order makes it sort
- * again.
+ * Omits the sort order for ascending keys: the store already returns that order, and an explicit one makes it
+ * sort again.
  */
 function sorting(flags: FlagValues): Pick<RangeRequest, "sortOrder" | "sortTarget"> {
   const order = flags.string("order");
@@ -66,7 +66,7 @@ function bounds(flags: FlagValues, minName: string, maxName: string): [number, n
   return [Math.max(min, 0), Math.max(max, 0)];
 }
 
-/** The request of `get`, on the command line or in a transaction. */
+/** Builds the request for `get`, on the command line or in a transaction. */
 export function rangeRequest(args: readonly string[], flags: FlagValues): RangeRequest {
   if (args.length === 0) {
     throw badArguments(
@@ -105,7 +105,7 @@ function heldBy({ countOnly, keysOnly }: RangeRequest): "pairs" | "keys" | "coun
   return keysOnly ? "keys" : "pairs";
 }
 
-/** Joins the chunks of a stream. The last chunk carries all fields except the pairs. */
+/** Merges the chunks of a stream. The last chunk carries all fields except the pairs. */
 async function whole(chunks: AsyncIterable<RangeResponse>): Promise<RangeResponse> {
   let last = RangeResponse.create();
   const kvs: KeyValue[] = [];
@@ -120,7 +120,7 @@ export const get: Command = async (context) => {
   const { args, flags, session } = context;
   const request = rangeRequest(args, flags);
   const isPast = flags.changed("at");
-  if (isPast && flags.changed("rev")) throw badArguments("--at and --rev exclude each other");
+  if (isPast && flags.changed("rev")) throw badArguments("--at and --rev are mutually exclusive");
   const { client, call, printer } = await session();
   const read = (wanted: RangeRequest): Promise<RangeResponse> =>
     call((options) =>

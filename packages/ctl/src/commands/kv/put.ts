@@ -8,7 +8,7 @@ import { badArguments, parsedOr } from "../shared/arguments.ts";
 const NEEDS = "put command needs 1 argument and input from stdin or 2 arguments";
 
 /**
- * The request of `put`, on the command line or in a transaction. `input` provides the value when no
+ * Builds the request for `put`, on the command line or in a transaction. `input` supplies the value if no
  * argument does.
  */
 export async function putRequest(

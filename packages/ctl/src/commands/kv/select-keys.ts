@@ -1,4 +1,4 @@
-/** Applies the flags of `get` to keys that a server has sent without them, with the server's rules. */
+/** Applies the filter, sort and limit flags of `get` on the client, following the server's rules. */
 import {
   type KeyValue,
   type RangeRequest,
@@ -26,7 +26,7 @@ function isWithin(value: number, min: number, max: number): boolean {
   return value >= min && (max === 0 || value <= max);
 }
 
-/** `kvs` are all keys of the range, in order. */
+/** `kvs` must contain all keys of the range, in key order. */
 export function selectKeys(kvs: readonly KeyValue[], request: Selection): RangeResponse {
   const { sortTarget, sortOrder, limit, countOnly, keysOnly } = request;
   const count = kvs.length;

@@ -23,7 +23,7 @@ const conditions: readonly (readonly [string, Partial<Compare>])[] = [
 ];
 
 for (const [line, expected] of conditions) {
-  test(`a condition: ${line}`, () => {
+  test(`valid comparison: ${line}`, () => {
     assert.deepEqual(parseCompare(line), Compare.create({ key, ...expected }));
   });
 }
@@ -40,7 +40,7 @@ const mistakes: readonly (readonly [string, number, string])[] = [
 ];
 
 for (const [line, code, message] of mistakes) {
-  test(`no condition: ${line}`, () => {
+  test(`invalid comparison: ${line}`, () => {
     assert.throws(() => parseCompare(line), new CtlError(code, message));
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Parses the conditions of `txn`, such as `mod("key") > "0"`. Key and operand are quoted as in Go, even
- * when the operand is a number.
+ * Parses the comparisons of `txn`, such as `mod("key") > "0"`. The key and the operand are quoted as in Go,
+ * even when the operand is a number.
  */
 import { Compare, Compare_CompareResult, Compare_CompareTarget } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
@@ -20,7 +20,7 @@ interface Scanned {
   key: string;
   operator: string;
   operand: string;
-  /** How many of the three fields could be read. */
+  /** The number of the three fields that were parsed. */
   count: number;
 }
 
@@ -56,7 +56,7 @@ function numberOf(operand: string, line: string): number {
   return toSafeNumber(parsed.value);
 }
 
-/** The part of the comparison that depends on its target; undefined for an unknown target. */
+/** Returns the target-specific fields of the comparison, or undefined for an unknown target. */
 function targetOf(target: string, operand: string, line: string): Partial<Compare> | undefined {
   switch (target) {
     case "ver":
@@ -79,7 +79,7 @@ function targetOf(target: string, operand: string, line: string): Partial<Compar
   }
 }
 
-/** One condition. Throws invalid input with etcdctl's text. */
+/** Parses one comparison. Throws an invalid-input error with etcdctl's message. */
 export function parseCompare(line: string): Compare {
   const paren = line.indexOf("(");
   if (paren < 0) throw invalid(`malformed comparison: ${line}`);
