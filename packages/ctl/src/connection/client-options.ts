@@ -11,7 +11,7 @@ function badArguments(message: string): CtlError {
   return new CtlError(ExitCode.badArgs, message);
 }
 
-/** Refuses empty file names, before any other check. */
+/** Rejects empty file names. Runs before any other check. */
 export function checkConnectionFlags(flags: FlagValues): void {
   for (const name of ["cert", "key", "cacert"]) {
     if (flags.string(name) === "" && flags.changed(name)) {
@@ -20,7 +20,7 @@ export function checkConnectionFlags(flags: FlagValues): void {
   }
 }
 
-/** True when any flag asks for TLS. */
+/** Reports whether any flag enables TLS. */
 function wantsTls(flags: FlagValues): boolean {
   const files = ["cert", "key", "cacert"].some((name) => flags.string(name) !== "");
   return files || !flags.bool("insecure-transport") || flags.bool("insecure-skip-tls-verify");
@@ -35,7 +35,7 @@ export async function tlsOptions(flags: FlagValues): Promise<TlsOptions | undefi
   return domain === "" ? options : { ...options, serverName: domain };
 }
 
-/** Creates the source of auth tokens. Asks for the password when only a user is given. */
+/** Creates the auth token source. Prompts for the password if only a user is given. */
 export async function authTokenSource(
   flags: FlagValues,
   host: Host,
@@ -45,7 +45,7 @@ export async function authTokenSource(
   return (await import("./token-source.ts")).tokenSource(flags, host, question);
 }
 
-/** The log of the client's calls, for `--debug`. */
+/** Returns the client's RPC logger for `--debug`. */
 async function debugLog(flags: FlagValues, host: Host): Promise<ClientOptions["log"]> {
   if (!flags.bool("debug")) return undefined;
   const { logLine } = await import("../host/log.ts");
@@ -56,7 +56,7 @@ async function debugLog(flags: FlagValues, host: Host): Promise<ClientOptions["l
   };
 }
 
-/** The endpoints that the domain of `--discovery-srv` names; without any, those of `--endpoints`. */
+/** Returns the endpoints discovered through `--discovery-srv`, falling back to `--endpoints`. */
 async function endpointsOf(flags: FlagValues, host: Host): Promise<readonly string[]> {
   if (flags.string("discovery-srv") !== "") {
     const { discoveredEndpoints } = await import("./discovery.ts");

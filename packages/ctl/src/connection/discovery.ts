@@ -1,4 +1,4 @@
-/** Endpoints that a domain's SRV records name. */
+/** Discovers endpoints from a domain's SRV records. */
 import { lookUpService } from "@kvorum/client";
 import { quote } from "../go/quote.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
@@ -21,8 +21,8 @@ async function lookUp(scheme: "https" | "http", flags: FlagValues): Promise<Answ
 }
 
 /**
- * Looks up the endpoints that `--discovery-srv` names. Unless insecure records are accepted, leaves out
- * endpoints without TLS and prints their names. Throws when neither service can be looked up.
+ * Looks up the endpoints for `--discovery-srv`. Unless insecure records are accepted, skips endpoints without
+ * TLS and prints them. Throws if both service lookups fail.
  */
 export async function discoveredEndpoints(
   flags: FlagValues,

@@ -1,4 +1,4 @@
-/** Asks for passwords. A terminal does not show the typed characters. */
+/** Prompts for passwords without echoing them on a terminal. */
 import { SilentExit } from "../ctl-error.ts";
 import type { Host } from "../host/host.ts";
 import { StdinLines } from "../host/stdin-lines.ts";
@@ -8,7 +8,7 @@ const END = "\u0004";
 const ERASE: ReadonlySet<string> = new Set(["\u007f", "\b"]);
 const INTERRUPTED_STATUS = 255;
 
-/** Reads typed lines in raw mode, in which the terminal echoes nothing. */
+/** Reads lines in raw mode, in which the terminal does not echo input. */
 class TypedLines {
   readonly #chunks: AsyncIterator<Buffer>;
   #pending = "";
@@ -33,7 +33,7 @@ class TypedLines {
   }
 }
 
-/** Asks the questions in turn and returns the trimmed answers. Stops after the first empty answer. */
+/** Shows each prompt in order and returns the trimmed input. Stops after the first empty input. */
 export async function askPasswords(
   host: Host,
   questions: readonly string[],

@@ -17,7 +17,7 @@ import { deleteRequest } from "./del.ts";
 import { rangeRequest } from "./get.ts";
 import { putRequest } from "./put.ts";
 
-/** The commands allowed in a transaction. `del` loses its dry-run and confirmation flags. */
+/** Returns the commands allowed in a transaction, with the dry-run and confirmation flags of `del` removed. */
 function operationsOf({ commands = [] }: CommandSpec): CommandSpec {
   const operations = ["put", "get", "del"]
     .flatMap((name) => commands.filter((spec) => spec.name === name))

@@ -3,7 +3,7 @@ import { errorText } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Session } from "../../session/session.ts";
 
-/** The endpoints to visit: those given, or with `--cluster` the client URLs of all members. */
+/** Returns the target endpoints: the configured ones or, with `--cluster`, the client URLs of all members. */
 export async function clusterEndpoints({
   client,
   call,

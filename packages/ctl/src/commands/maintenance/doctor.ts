@@ -1,4 +1,4 @@
-/** `doctor`: all checks that can be made from here. */
+/** `doctor`: runs all checks that a client can perform. */
 import type { Command } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import type { ClusterFacts } from "../../diagnosis/observations.ts";
@@ -9,7 +9,7 @@ import { openSpinner } from "../../host/progress.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 
-/** Members that are down are findings, and all other checks of them are missing. */
+/** Adds a gap for each unresponsive member: it already has a finding, but no other check could run on it. */
 function withSilent(diagnosis: Diagnosis, { members }: ClusterFacts): Diagnosis {
   const silent = members.flatMap(({ name, status }) =>
     "missing" in status ? [{ where: name, reason: status.missing, check: "everything else" }] : [],
@@ -24,10 +24,10 @@ export const doctor: Command = async (context) => {
   const unknown = skipped.find((name) => CHECKS.every((check) => check.name !== name));
   if (unknown !== undefined) {
     const names = CHECKS.map(({ name }) => name).join(", ");
-    throw badArguments(`--skip: there is no check ${JSON.stringify(unknown)}, only ${names}`);
+    throw badArguments(`--skip: unknown check ${JSON.stringify(unknown)}; the checks are ${names}`);
   }
   const collector = await openCollector(await context.session());
-  const spinner = await openSpinner(host, "examining the members");
+  const spinner = await openSpinner(host, "checking the members");
   let facts: ClusterFacts;
   try {
     facts = await collector.examine();

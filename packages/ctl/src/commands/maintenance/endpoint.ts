@@ -27,8 +27,8 @@ async function activeAlarms({ client, call }: Session, endpoint: string): Promis
 }
 
 /**
- * An endpoint is healthy when a linearizable read through it succeeds and no alarm is active. A denied
- * permission counts as success, because the cluster has answered.
+ * An endpoint is healthy if a linearizable read through it succeeds and no alarm is active. Permission denied
+ * counts as success, because the cluster responded.
  */
 async function healthOf(
   session: Session,
@@ -77,7 +77,10 @@ interface Answers<T> {
   readonly error: Error | undefined;
 }
 
-/** Asks one endpoint after another. A failure goes to `tell` and does not stop the rest. */
+/**
+ * Queries the endpoints sequentially. A failure is passed to `onError` and does not stop the remaining
+ * queries.
+ */
 async function askAll<T>(
   endpoints: readonly string[],
   ask: (endpoint: string) => Promise<T>,

@@ -1,4 +1,4 @@
-/** `status --watch`: stays on the screen, and follows the changes. */
+/** `status --watch`: keeps the status on screen and refreshes it. */
 import type { Diagnosis } from "../../diagnosis/run-checks.ts";
 import type { Host } from "../../host/host.ts";
 import { requireTerminal } from "../../host/require-terminal.ts";
@@ -9,7 +9,7 @@ import { isDumbTerminal, Terminal, terminalSize } from "../../ui/terminal/termin
 const PAUSE_MS = 2_000;
 const QUIT: ReadonlySet<string> = new Set(["q", "Q", "ctrl-c", "ctrl-d", "escape"]);
 
-/** Remembers when each finding came, because the cluster does not tell. */
+/** Records when each finding first appeared, because the cluster does not report that. */
 export class Memory {
   #seen: ReadonlyMap<string, number> | undefined;
 
@@ -17,7 +17,7 @@ export class Memory {
     const before = this.#seen;
     const keyOf = ({ check, where }: { check: string; where: string }): string =>
       `${check} ${where}`;
-    // Nobody knows how long the findings of the first look are there.
+    // The start time of the findings in the first poll is unknown.
     const sinceOf = (key: string): number => (before === undefined ? 0 : (before.get(key) ?? now));
     this.#seen = new Map(findings.map((one) => [keyOf(one), sinceOf(keyOf(one))]));
     const dated = findings.map((one) => ({
@@ -29,14 +29,14 @@ export class Memory {
 }
 
 /**
- * Shows the lines that `look` returns, again and again until the user quits. A terminal that only prints lines gets them
- * below the last ones when they have changed.
+ * Repeatedly displays the lines that `poll` returns until the user quits. On a dumb terminal, changed lines
+ * are appended below the previous ones.
  */
 export async function watchStatus(
   host: Host,
   look: () => Promise<readonly string[]>,
 ): Promise<void> {
-  requireTerminal(host, "status --watch", "without --watch the state is printed once");
+  requireTerminal(host, "status --watch", "omit --watch to print the status once");
   const { dim } = await host.styleOf("stdout");
   const isDumb = isDumbTerminal(host.env);
   let shown: readonly string[] = [];
@@ -78,7 +78,7 @@ export async function watchStatus(
   if (failure !== undefined) throw failure;
 }
 
-/** Ends early when the signal is aborted. */
+/** Resolves early if the signal is aborted. */
 function pause(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms);

@@ -1,4 +1,4 @@
-/** `status`: all members, and what needs attention. */
+/** `status`: shows all members and any problems. */
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { type Collector, openCollector } from "../../diagnosis/collect.ts";

@@ -1,7 +1,7 @@
 /**
- * `make-mirror`: copies keys to another cluster and keeps the copy up to date. It first copies all keys as
- * of one revision, then repeats every later change. The changes of one revision form one transaction, or
- * several when they exceed `--max-txn-ops`.
+ * `make-mirror`: replicates keys to another cluster. It first copies all keys at one revision, then replays
+ * every later change. The changes of one revision form one transaction, or several if they exceed
+ * `--max-txn-ops`.
  */
 import { randomBytes } from "node:crypto";
 import {
@@ -43,19 +43,19 @@ interface Course extends Clusters {
   readonly destinationPrefix: Uint8Array;
 }
 
-/** Throws if the mirror would copy its own copies, for ever. */
+/** Throws if the mirror would endlessly replicate its own writes. */
 async function refuseLoop(course: Course): Promise<void> {
   if (!startsWith(course.destinationPrefix, course.prefix)) return;
   if (!(await isSameCluster(course))) return;
   throw badArguments(
-    "the destination is the same cluster, so the mirror would copy its own copies; " +
-      "give a --prefix, and a --dest-prefix that does not begin with it",
+    "the destination is the source cluster, so the mirror would replicate its own writes; " +
+      "specify a --prefix, and a --dest-prefix that does not start with it",
   );
 }
 
 /**
- * Clusters that were founded with the same flags, such as the defaults, have the same id. Then a lease tells: only the
- * cluster that has granted it knows it.
+ * Clusters bootstrapped with the same flags, such as the defaults, have the same cluster ID. A probe lease
+ * distinguishes them, because it exists only in the cluster that granted it.
  */
 async function isSameCluster({ source, destination }: Clusters): Promise<boolean> {
   const ID = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());
@@ -82,7 +82,7 @@ class Mirror {
   readonly #prefix: string;
   readonly #destinationPrefix: Uint8Array;
   readonly #operationsMax: number;
-  /** Keys written and deleted so far. */
+  /** The number of keys written and deleted so far. */
   total = 0;
 
   constructor(clusters: Clusters, flags: FlagValues) {
@@ -90,7 +90,7 @@ class Mirror {
     this.#prefix = flags.string("prefix");
     this.#operationsMax = Number(flags.bigint("max-txn-ops"));
     const given = flags.string("dest-prefix");
-    // Like etcdctl: with `--rev` above 1, keys lose their prefix unless `--dest-prefix` gives one.
+    // As in etcdctl, with `--rev` above 1 the prefix is stripped unless `--dest-prefix` supplies one.
     const keeps = given === "" && !flags.bool("no-dest-prefix") && flags.number("rev") <= 1;
     this.#destinationPrefix = toBytes(keeps ? this.#prefix : given);
   }
@@ -99,7 +99,7 @@ class Mirror {
     return Buffer.concat([this.#destinationPrefix, key.subarray(toBytes(this.#prefix).length)]);
   }
 
-  /** Throws if the copies would be copied again. */
+  /** Throws if the mirror would replicate its own writes. */
   async check(): Promise<void> {
     const [prefix, destinationPrefix] = [toBytes(this.#prefix), this.#destinationPrefix];
     await refuseLoop({ ...this.#clusters, prefix, destinationPrefix });
@@ -124,7 +124,7 @@ class Mirror {
     }
   }
 
-  /** Copies all keys in few transactions. Repeating it does no harm. */
+  /** Copies all keys in batched transactions. The operation is idempotent. */
   async copyOnce(call: Store["call"]): Promise<Report> {
     const { source, destination } = this.#clusters;
     const writer = new GuardedWriter<Step>({ client: destination, call });
@@ -142,7 +142,7 @@ class Mirror {
     return { kind: "listing", lines, json: () => ({ revision, keys }) };
   }
 
-  /** Follows the changes from a revision on; ends only with an error. */
+  /** Replicates changes from a revision onward, until an error occurs. */
   async follow(startRevision: number): Promise<void> {
     const watcher = this.#clusters.source.watch({ ...withPrefix(this.#prefix), startRevision });
     for await (const response of watcher) await this.#repeat(response);
@@ -201,7 +201,7 @@ async function run(context: CommandContext, destination: Client): Promise<Report
   }
   const mirror = new Mirror({ source, destination }, flags);
   if (flags.bool("once")) {
-    if (flags.changed("rev")) throw badArguments("--once and --rev exclude each other");
+    if (flags.changed("rev")) throw badArguments("--once and --rev are mutually exclusive");
     return despiteCompactions(() => mirror.copyOnce(call));
   }
   const timer = setInterval(() => host.out(`${mirror.total}\n`), TELL_EVERY_MS);

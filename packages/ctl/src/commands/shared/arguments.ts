@@ -14,14 +14,14 @@ export function parsedOr<T>(parsed: Parsed<T>, message: string): T {
   throw badArguments(message.replace("%s", parsed.error));
 }
 
-/** A lease's id, in hexadecimal. */
+/** Parses a hexadecimal lease ID. */
 export function leaseIdArgument(text: string): bigint {
   return parsedOr(parseInt64(text, 16), "bad lease ID arg (%s), expecting ID in Hex");
 }
 
 /**
- * True when one member may answer the read alone, without the cluster. `shown` is the value that the error
- * names.
+ * Reports whether the read is serializable, so that a member may serve it locally. `displayValue` appears in
+ * the error message.
  */
 export function isSerializable(consistency: string, shown: string = consistency): boolean {
   if (consistency === "s") return true;
@@ -34,7 +34,7 @@ export const ONE_OR_OTHER =
 export const ONE_ARGUMENT =
   "too many arguments, only accept one argument when `--prefix` or `--from-key` is set";
 
-/** The only argument, a prefix of keys; all keys without it. */
+/** Returns the optional prefix argument, or the empty prefix, which selects all keys. */
 export function optionalPrefix(command: string, args: readonly string[]): string {
   if (args.length > 1) throw badArguments(`${command} takes one prefix`);
   return args[0] ?? "";

@@ -19,11 +19,11 @@ const NEWLINE = 0x0a;
 const NOT_FOUND = 127;
 const NOTHING: Uint8Array = Buffer.alloc(0);
 
-/** Refuses what editors would damage, or what nobody could read in one. */
+/** Rejects binary values, which an editor would corrupt or fail to display. */
 function refuseBinary(key: Uint8Array, value: Uint8Array): void {
   if (isUtf8(value) && !value.includes(0)) return;
   const text =
-    `the value of ${shown(key)} is no text; export the key, change its valueBase64, ` +
+    `the value of ${shown(key)} is not text; export the key, change its valueBase64, ` +
     "and write it back with apply";
   throw new CtlError(ExitCode.badFeature, text);
 }
@@ -34,7 +34,7 @@ function withoutAddedNewline(edited: Uint8Array, before: Uint8Array): Uint8Array
   return wasAdded ? edited.subarray(0, -1) : edited;
 }
 
-/** Writes the value if the key is still as it was read. The key keeps its lease. */
+/** Writes the value if the key is unchanged since it was read. The key keeps its lease. */
 async function write(store: Store, key: Uint8Array, value: Uint8Array, before?: KeyValue) {
   const writer = new GuardedWriter<Step>(store);
   const operations = [putOp(key, value, { ignoreLease: before !== undefined })];
@@ -43,13 +43,13 @@ async function write(store: Store, key: Uint8Array, value: Uint8Array, before?: 
   return writer.revision;
 }
 
-/** The error after which the edited text must not be lost. */
+/** Wraps an error with the path of the draft file that preserves the user's edits. */
 function keptError(error: unknown, key: Uint8Array, path: string): CtlError {
   const isConflict = error instanceof ChangedMeanwhileError;
   const reason = isConflict
-    ? `${shown(key)} has been changed by somebody else meanwhile`
+    ? `${shown(key)} has been modified concurrently by another client`
     : errorText(error);
-  const text = `${reason}; nothing was written, and your text is in ${path}`;
+  const text = `${reason}; nothing was written, and your edits are saved in ${path}`;
   return new CtlError(ExitCode.error, text, { cause: error });
 }
 
@@ -64,12 +64,12 @@ function report(key: Uint8Array, done: string, revision: number): Listing {
   };
 }
 
-/** Opens the editor. Returns an error if it reports a failure. */
+/** Runs the editor. Returns an error if it exits with a nonzero status. */
 async function openedEditor(editor: string, path: string): Promise<Error | undefined> {
   const status = await openEditor(editor, path);
   if (status === 0) return undefined;
-  const hint = status === NOT_FOUND ? "; set EDITOR to the one that you use" : "";
-  return new Error(`the editor (${editor}) ended with status ${status}${hint}`);
+  const hint = status === NOT_FOUND ? "; set EDITOR to your editor" : "";
+  return new Error(`the editor (${editor}) exited with status ${status}${hint}`);
 }
 
 export async function editKey(host: Host, store: Session, name: string): Promise<Listing> {

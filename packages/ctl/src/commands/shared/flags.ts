@@ -1,7 +1,7 @@
-/** Flags that mean the same in several commands. */
+/** Flags shared by several commands. */
 import type { FlagSpec } from "../../grammar/command-spec.ts";
 
-/** For commands whose argument is always a prefix: people type the flag from habit. */
+/** A no-op `--prefix` for commands whose argument is always a prefix, because users pass it out of habit. */
 export const ALWAYS_PREFIX: FlagSpec = {
   name: "prefix",
   kind: "bool",

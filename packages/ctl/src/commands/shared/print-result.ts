@@ -1,4 +1,4 @@
-/** Tells what has been done: in etcdctl's words for every `--write-out`, and as data for `--output`. */
+/** Prints a command's result: etcdctl's text for any `--write-out`, or structured data for `--output`. */
 import type { CommandContext } from "../../command.ts";
 import { formatDuration } from "../../go/duration.ts";
 
@@ -14,7 +14,7 @@ export function say(
   return Promise.resolve();
 }
 
-/** Time since `start`, a process.hrtime.bigint(), as Go prints it. */
+/** Formats the time elapsed since `start`, a process.hrtime.bigint() value, as a Go duration. */
 export function tookSince(start: bigint): string {
   return formatDuration(Number(process.hrtime.bigint() - start));
 }

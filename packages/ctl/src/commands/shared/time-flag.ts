@@ -1,4 +1,4 @@
-/** Flags whose value is a time or a revision in the past. */
+/** Parses flags whose value is a point in time or a revision. */
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { parseWhen, type When } from "../../history/time-spec.ts";
 import { badArguments } from "./arguments.ts";
@@ -9,7 +9,10 @@ export function whenFlag(name: string, text: string): When {
   return value;
 }
 
-/** Undefined if the flag is not given. An empty value is refused, because it is usually an unset variable. */
+/**
+ * Returns undefined if the flag is not set. An empty value is rejected, because it is usually an unset
+ * variable.
+ */
 export function optionalWhen(flags: FlagValues, name: string): When | undefined {
   return flags.changed(name) ? whenFlag(name, flags.string(name)) : undefined;
 }

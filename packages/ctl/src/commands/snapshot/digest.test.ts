@@ -17,10 +17,10 @@ test("a digest is verified across chunk boundaries", () => {
   assert.equal(verifiedSize(pages, digest.subarray(0, 5), digest.subarray(5)), 1056);
 });
 
-test("a wrong digest is refused", () => {
+test("a mismatched digest is rejected", () => {
   assert.throws(() => verifiedSize(pages, Buffer.alloc(32)), /^Error: expected sha256 \[0 0 /);
 });
 
-test("a truncated snapshot is refused", () => {
+test("a truncated snapshot is rejected", () => {
   assert.throws(() => verifiedSize(pages), new Error("sha256 checksum not found [bytes: 1024]"));
 });

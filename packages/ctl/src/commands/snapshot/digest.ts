@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 
 const DIGEST_BYTES = 32;
-/** A database is a multiple of this size. The bytes after it are the digest. */
+/** The database size is a multiple of this size. The remaining bytes are the digest. */
 const SECTOR_BYTES = 512;
 
 export function hasDigest(snapshotBytes: number): boolean {

@@ -9,13 +9,16 @@ import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-/** The warning for a database that lies in a data directory. etcd acknowledges a write before its database has it. */
+/**
+ * Returns a warning if the database file is inside a data directory, because etcd acknowledges writes before
+ * they reach its database file.
+ */
 async function dataDirectoryWarning(path: string): Promise<string | undefined> {
   const snapDir = dirname(await realpath(path).catch(() => path));
   if (basename(snapDir) !== "snap") return undefined;
   const memberDir = dirname(snapDir);
   if (existsSync(join(memberDir, "STORE"))) {
-    return 'etcd left this file in a Kvorum data directory, and all writes to Kvorum are missing from it; start Kvorum there and use "snapshot save"';
+    return 'this file was left by etcd in a Kvorum data directory and lacks all writes made through Kvorum; start Kvorum on that directory and use "snapshot save"';
   }
   const walDir = join(memberDir, "wal");
   const hasWal = (await readdir(walDir).catch(() => [])).some((name) => name.endsWith(".wal"));
@@ -45,7 +48,7 @@ export const snapshotRestore: Command = async ({ args, flags, host }) => {
     skipHashCheck: flags.bool("skip-hash-check"),
     bumpRevision,
     markCompacted,
-    // The log names the argument instead of its temporary copy.
+    // Log the path that the user passed instead of its temporary copy.
     log: (message, fields) =>
       logLine(host, "info", message, "path" in fields ? { ...fields, path } : fields),
   };

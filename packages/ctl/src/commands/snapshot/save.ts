@@ -22,10 +22,10 @@ interface Download {
   readonly progress: Progress;
 }
 
-/** The server's remarks about its snapshot. */
+/** Metadata that the server sent with the snapshot. */
 interface Received {
   version: string;
-  /** The damaged records that the snapshot lacks; empty when it is complete. */
+  /** The corrupt records omitted from the snapshot; empty if it is complete. */
   leftOut: string;
 }
 
@@ -35,7 +35,7 @@ async function receive(
   to: Destination,
 ): Promise<Received> {
   const { client, flags } = session;
-  // A big database takes longer than the default timeout, so only an explicit --command-timeout counts.
+  // A large database takes longer than the default timeout, so only an explicit --command-timeout applies.
   const isLimited = flags.changed("command-timeout");
   const timeoutMs = isLimited ? flags.number("command-timeout") / MILLISECOND : 0;
   const received: Received = { version: "", leftOut: "" };
@@ -97,7 +97,9 @@ async function save(context: CommandContext, path: string, stream?: OutputStream
     received = await (stream === undefined ? receiveFile(download) : receive(download, stream));
   } catch (error) {
     const isDamaged = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
-    const hint = isDamaged ? "; --skip-damaged saves all the rest" : "";
+    const hint = isDamaged
+      ? "; use --skip-damaged to save everything except the corrupt records"
+      : "";
     throw new CtlError(ExitCode.interrupted, `${errorText(error)}${hint}`, { cause: error });
   } finally {
     progress.end();
@@ -107,15 +109,15 @@ async function save(context: CommandContext, path: string, stream?: OutputStream
   if (stream?.isStdout !== true) {
     await say(context, `Snapshot saved at ${path}${about}`, { file: path, version });
   }
-  if (leftOut !== "") host.err(`Left out, being damaged: ${leftOut}\n`);
+  if (leftOut !== "") host.err(`Skipped corrupt records: ${leftOut}\n`);
 }
 
-/** A host whose messages, including the password prompt, cannot end up inside the snapshot. */
+/** Returns a host whose output, including the password prompt, cannot end up in the snapshot stream. */
 function hostBeside(host: Host, stream: OutputStream): Host {
   const err = (text: string): void => (stream.isStderr ? undefined : host.err(text));
   const out: Host["out"] = (data) =>
     stream.isStdout ? err(Buffer.from(data).toString()) : host.out(data);
-  // Inheritance keeps the getter of stdin lazy, where a spread would open it.
+  // Prototype inheritance keeps the stdin getter lazy; a spread would invoke it and open stdin.
   return Object.assign(Object.create(host) as Host, { out, err });
 }
 
@@ -125,7 +127,9 @@ async function saveToStream(
   stream: OutputStream,
 ): Promise<void> {
   if (stream.isTerminal) {
-    throw badArguments("a snapshot cannot be written to a terminal; redirect it or name a file");
+    throw badArguments(
+      "cannot write a snapshot to a terminal; redirect the output or specify a file",
+    );
   }
   const host = hostBeside(context.host, stream);
   const session = await openSession(context.path, context.flags, host);
@@ -141,7 +145,7 @@ export const snapshotSave: Command = async (context) => {
   if (path === undefined || context.args.length !== 1) {
     throw badArguments("snapshot save expects one argument <filename>");
   }
-  // A FIFO is opened before the connection, so that its reader sees the end after any failure.
+  // Open a FIFO before connecting, so that its reader sees EOF after any failure.
   const stream = await openOutputStream(path);
   try {
     await (stream === undefined ? save(context, path) : saveToStream(context, path, stream));

@@ -16,7 +16,7 @@ export const snapshotStatus: Command = async ({ args, flags, host, path: command
     throw badArguments("snapshot status requires exactly one argument");
   }
   await withSnapshotFile({ host, path, operation: "stat" }, async (file) => {
-    await choosePrinter(command, flags); // Reports an unknown format before the file is read.
+    await choosePrinter(command, flags); // Report an unknown format before reading the file.
     const status = await withOffline((offline) => offline.snapshotStatus(file));
     if (!hasDigest((await stat(file)).size)) logLine(host, "warn", NO_DIGEST, { path });
     await print({ kind: "snapshotStatus", status });
@@ -25,7 +25,7 @@ export const snapshotStatus: Command = async ({ args, flags, host, path: command
 };
 
 export const hashKv: Command = async ({ args: [path = ""], flags, host, path: command, print }) => {
-  await choosePrinter(command, flags); // Reports an unknown format before a bad file.
+  await choosePrinter(command, flags); // Report an unknown format before an invalid file.
   const hash = await withSnapshotFile({ host, path, operation: "stat" }, (file) =>
     withOffline((offline) => offline.hashKv(file, flags.number("rev"))),
   );

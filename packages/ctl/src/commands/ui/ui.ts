@@ -1,4 +1,4 @@
-/** `ui`: the cluster on a full screen, for eyes and keys rather than scripts. */
+/** `ui`: an interactive full-screen view of the cluster. */
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
@@ -19,18 +19,18 @@ function editorFor(host: Host, session: Session): EditKey {
 }
 
 export const ui: Command = async ({ args, flags, host, path }) => {
-  requireTerminal(host, "ui", "ls, get and status print the same for programs");
+  requireTerminal(host, "ui", "in scripts, use ls, get and status instead");
   const prefix = optionalPrefix("ui", args);
   const separator = flags.string("separator");
   if (separator === "") throw badArguments("--separator must not be empty");
   let isOnScreen = false;
-  // The client's messages would destroy the screen, which tells about the connection itself.
+  // Client messages would garble the screen, and the UI shows the connection state itself.
   const err = (text: string): void => (isOnScreen ? undefined : host.err(text));
   const session = await openSession(path, flags, { ...host, err });
   try {
     const collector = await openCollector(session);
     const collect = () => collector.collect();
-    // If the cluster does not answer, the guard decides at the first write.
+    // If the cluster does not respond, the write guard decides at the first write.
     const isReadOnly =
       flags.bool("read-only") ||
       (await session.checkWritable().then(

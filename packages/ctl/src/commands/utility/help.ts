@@ -5,7 +5,7 @@ import { helpText, usageText, flagUsages, OWN_FLAGS } from "../../grammar/help-t
 import { multiline } from "../../host/escape.ts";
 import { examplesOf } from "../examples.ts";
 
-/** Quotes like Go's `%#q`: in back quotes where possible. */
+/** Quotes like Go's `%#q`: in backquotes where possible. */
 function quoteRaw(text: string): string {
   return /^[^`\p{Cc}]*$/u.test(text) ? `\`${text}\`` : quote(text);
 }

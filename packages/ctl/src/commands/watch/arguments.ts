@@ -1,4 +1,4 @@
-/** Reads the keys to watch, and the command to run at each event, from arguments, flags and environment. */
+/** Parses the keys to watch and the command to run on each event from arguments, flags and the environment. */
 import type { WatchOptions } from "@kvorum/client";
 import { quote } from "../../go/quote.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";

@@ -1,4 +1,4 @@
-/** `watch --diff` and `watch --time`: events in the words of `history`. */
+/** `watch --diff` and `watch --time`: print events in the format of `history`. */
 import { type Event, Origin, type WatchResponse, EtcdError } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import type { Store } from "../../keyspace/pages.ts";
@@ -9,21 +9,21 @@ import { loadValueDiff } from "../../history/value-diff.ts";
 export type ResponsePrinter = (response: WatchResponse) => Promise<void>;
 
 /**
- * Kvorum knows the time of each revision. Other servers do not, so new events have the time of their arrival, and
- * events from before the watch have none.
+ * Resolves event timestamps. Kvorum records the time of each revision. With other servers, live events get
+ * their arrival time, and replayed events get none.
  */
 class EventTimes {
   readonly #store: Store;
   #last: { readonly revision: number; readonly time: number | undefined } | undefined;
   #isKnown = true;
-  /** Later revisions are new. */
+  /** The store revision when the watch started. Events after it are live. */
   #start = 0;
 
   constructor(store: Store) {
     this.#store = store;
   }
 
-  /** `revision` was the newest one when the watch began. */
+  /** `revision` is the store revision when the watch started. */
   begin(revision: number): void {
     this.#start = revision;
   }
@@ -51,7 +51,7 @@ class EventTimes {
   }
 }
 
-/** The printer that the flags `diff` and `time` ask for. */
+/** Returns the printer selected by `--diff` and `--time`. */
 export async function changePrinter(
   { flags, print }: CommandContext,
   store: Store,

@@ -20,7 +20,7 @@ function environmentOf(host: Host, response: WatchResponse, event: Event): NodeJ
   };
 }
 
-/** Runs the command once for each event, one after the other; its failure ends the watch. */
+/** Runs the command once per event, sequentially. A failure terminates the watch. */
 async function runAtEvents(
   host: Host,
   command: readonly string[],
@@ -36,7 +36,7 @@ async function runAtEvents(
   }
 }
 
-/** The final response that is printed for a watch that the server has ended. */
+/** Builds the final response printed for a watch that the server canceled. */
 function canceledResponse(error: unknown, header: ResponseHeader | undefined): WatchResponse {
   const isCompacted = error instanceof WatchCompactedError;
   return WatchResponse.create({
@@ -70,7 +70,7 @@ async function show(
   if (command.length > 0) await runAtEvents(context.host, command, response);
 }
 
-/** Prints responses until the watch ends. When the server has ended it, prints the reason, too. */
+/** Prints responses until the watch closes. If the server canceled it, also prints the reason. */
 export async function follow(
   context: CommandContext,
   watcher: Pick<Watcher, typeof Symbol.asyncIterator>,

@@ -1,4 +1,4 @@
-/** `watch -i`: reads "watch …" and "progress" from stdin; the watches run beside each other. */
+/** `watch -i`: reads "watch …" and "progress" commands from stdin. The watches run concurrently. */
 import type { Watcher } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -16,7 +16,7 @@ class Interaction {
   readonly #fromEnvironment: readonly string[];
   readonly #watchers = new Set<Watcher>();
   readonly #fail: (error: unknown) => void;
-  /** Rejects when a watch has failed in a way that ends the command. */
+  /** Rejects when a watch fails with an error that terminates the command. */
   readonly failed: Promise<never>;
 
   constructor(context: CommandContext, fromEnvironment: readonly string[]) {
@@ -42,7 +42,7 @@ class Interaction {
     }
   }
 
-  /** Ends the watches without printing anything. */
+  /** Cancels the watches without printing anything. */
   end(): void {
     for (const watcher of this.#watchers) watcher.cancel();
   }
@@ -86,7 +86,7 @@ function withRejection(): { promise: Promise<never>; reject: (error: unknown) =>
   return { promise, reject };
 }
 
-/** Never resolves: even the end of the input is an error. */
+/** Never resolves: even EOF on stdin is an error. */
 export async function watchInteractive(
   context: CommandContext,
   fromEnvironment: readonly string[],

@@ -1,4 +1,4 @@
-/** `watch --live PREFIX`: a table of the keys, which follows their changes. */
+/** `watch --live PREFIX`: shows the keys in a table that updates as they change. */
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { errorText } from "../../error-text.ts";
@@ -12,9 +12,9 @@ import { badArguments } from "../shared/arguments.ts";
 const KEYS_MAX = 10_000;
 
 const NO_TERMINAL =
-  "watch --live needs a terminal, and stdout is none; without --live the events are printed";
+  "watch --live requires stdout to be a terminal; omit --live to print the events";
 const DUMB_TERMINAL =
-  "watch --live needs a terminal that can be drawn on, and TERM is dumb; without --live the events are printed";
+  "watch --live requires a terminal with cursor control, but TERM is dumb; omit --live to print the events";
 
 export async function watchLive(context: CommandContext): Promise<undefined> {
   const { args, host } = context;

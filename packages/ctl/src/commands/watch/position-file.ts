@@ -1,4 +1,4 @@
-/** The file in which a watch keeps how far it has got. */
+/** The file in which a watch saves its position. */
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -11,7 +11,7 @@ function ioError(text: string, cause: unknown): CtlError {
   return new CtlError(ExitCode.io, text, { cause });
 }
 
-/** Where a watch belongs. Its position means nothing for other keys, or in another cluster. */
+/** Identifies a watch. A saved position is invalid for another key range or another cluster. */
 export interface WatchPlace {
   readonly range: KeyRange;
   readonly clusterId: bigint;
@@ -30,7 +30,7 @@ export class PositionFile {
     };
   }
 
-  /** The last revision whose events have been handled; undefined if there is no file. */
+  /** Returns the last revision whose events were handled, or undefined if the file does not exist. */
   async read(): Promise<number | undefined> {
     let text: string;
     try {
@@ -40,15 +40,15 @@ export class PositionFile {
       throw ioError(osErrorText("open", error, this.#path), error);
     }
     const stored = parse(text);
-    if (stored === undefined) throw this.#refusal("is no file of watch --resume-file");
+    if (stored === undefined) throw this.#refusal("is not a watch --resume-file");
     const { cluster, key, rangeEnd } = this.#identity;
-    if (stored["cluster"] !== cluster) throw this.#refusal("is from another cluster");
+    if (stored["cluster"] !== cluster) throw this.#refusal("belongs to another cluster");
     const isSame = stored["key"] === key && stored["rangeEnd"] === rangeEnd;
-    if (!isSame) throw this.#refusal("is from a watch of other keys");
+    if (!isSame) throw this.#refusal("belongs to a watch on other keys");
     return Number(stored["revision"]);
   }
 
-  /** The file always has the old or the new revision, never a part of one. */
+  /** Replaces the file atomically. */
   async write(revision: number): Promise<void> {
     const temporary = `${this.#path}.part`;
     try {
@@ -60,7 +60,10 @@ export class PositionFile {
   }
 
   #refusal(why: string): CtlError {
-    return new CtlError(ExitCode.badArgs, `${this.#path} ${why}: give another file, or remove it`);
+    return new CtlError(
+      ExitCode.badArgs,
+      `${this.#path} ${why}: specify another file or remove it`,
+    );
   }
 }
 

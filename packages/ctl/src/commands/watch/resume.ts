@@ -1,6 +1,6 @@
 /**
- * A watch that goes on where an earlier run has stopped. Its position is saved after the consumer has asked for the next
- * response, so an event may come again after a crash, but none is lost.
+ * A watch that resumes where a previous run stopped. The position is saved only after the consumer requests
+ * the next response, so delivery is at least once: a crash may repeat an event but never loses one.
  */
 import { WatchCompactedError, type WatchOptions } from "@kvorum/client";
 import { Event, Event_EventType, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
@@ -14,12 +14,12 @@ export interface ResumedWatchOptions {
   readonly store: Store;
   readonly watch: WatchOptions & KeyRange;
   readonly path: string;
-  /** Tells people about events that cannot be had any more. */
+  /** Warns the user about events that are no longer available. */
   readonly warn: (text: string) => void;
 }
 
 type Responses = AsyncGenerator<WatchResponse, void, void>;
-/** Yields what happened since a revision. Returns the revision that it has reached. */
+/** Yields the changes since a revision. Returns the revision that it caught up to. */
 type CatchUp = AsyncGenerator<WatchResponse, number, void>;
 
 function eventOf({ key, revision, before, after }: Change): Event {
@@ -63,7 +63,7 @@ class ResumedWatch {
   async *#watch(): Responses {
     const { store, watch } = this.#options;
     const first = this.#position === undefined ? watch.startRevision : this.#position + 1;
-    // The server reports its progress now and then, so that a quiet watch does not fall behind compactions.
+    // Request progress notifications, so that the position of an idle watch does not fall behind compaction.
     const options = { ...watch, startRevision: first ?? 0, progressNotify: true };
     const watcher = store.client.watch(options);
     try {
@@ -93,12 +93,12 @@ class ResumedWatch {
       return revision;
     }
     warn(
-      `Changes after revision ${position} are compacted: all keys are listed anew, without those deleted meanwhile.`,
+      `Changes after revision ${position} are compacted: listing all current keys instead; deletions since then are not reported.`,
     );
     return yield* this.#list(compactRevision);
   }
 
-  /** All keys as they are now, as if they had just been written. */
+  /** Yields all current keys as synthetic put events. */
   async *#list(compactRevision: number): CatchUp {
     const { store, watch } = this.#options;
     let reached = 0;
@@ -113,7 +113,7 @@ class ResumedWatch {
   }
 }
 
-/** Reads the file before the watch begins, so that a wrong one ends the command. */
+/** Reads the position file before the watch starts, so that an invalid file fails the command. */
 export async function resumedWatch(options: ResumedWatchOptions): Promise<Responses> {
   const { store, watch, path } = options;
   const { key } = watch;

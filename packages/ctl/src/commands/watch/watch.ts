@@ -8,7 +8,9 @@ import { watchedByEnvironment, watchOptions, watchTarget } from "./arguments.ts"
 export const watch: Command = async (context) => {
   const { args, dashAt, flags, host, session } = context;
   if (flags.string("output") === "table") {
-    throw badArguments("a watch has no end, and so no table; watch --live shows one that changes");
+    throw badArguments(
+      "watch does not support table output, because it never finishes; use watch --live for a live table",
+    );
   }
   const fromEnvironment = watchedByEnvironment(host.env);
   if (flags.bool("interactive")) {
