@@ -1,6 +1,6 @@
 /**
- * Tests the architecture: checks the rules of ARCHITECTURE.md that compiler and linter cannot check. A
- * failure names the rule and what to do instead.
+ * Checks the rules of ARCHITECTURE.md that the compiler and linter cannot check. A failure names the rule and
+ * how to fix the violation.
  */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
@@ -25,7 +25,7 @@ function filesBelow(folder: string, ending: RegExp): string[] {
 }
 
 const LINE_WIDTH = 100;
-/** A statement of one line that may stand behind a condition. */
+/** A single-line statement that may follow a condition on the same line. */
 const SIMPLE_STATEMENT = /^(?!(?:const|let|if|for|while|switch|try|do|function|class)\b)\S.*;$/;
 const named = (file: string): string => relative(root, file);
 const isTest = (file: string): boolean => /\.test\.tsx?$/.test(file);
@@ -62,7 +62,7 @@ function parseImportTables(): Map<string, ImportTable> {
   for (const subsection of section.split(/^### packages\//m).slice(1)) {
     const [name = "", ...lines] = subsection.replaceAll("`", "").split("\n");
     const table = new Map<string, string[]>();
-    // The first two rows are the header and its rule.
+    // The first two rows are the header and its separator.
     for (const line of lines.filter((one) => one.startsWith("|")).slice(2)) {
       const [, paths = [], allowed = []] = line.split("|").map((cell) => cell.trim().split(/, */));
       for (const path of paths) table.set(path, allowed);
@@ -137,7 +137,7 @@ test("files form no import cycle", () => {
   assert.deepEqual(cycles, []);
 });
 
-test("packages meet at their public entries, and only downwards", () => {
+test("packages import only the public entry points of lower layers", () => {
   const allowed: Record<(typeof PACKAGES)[number], RegExp> = {
     proto: /^$/,
     client: /^@kvorum\/proto$/,
@@ -206,7 +206,7 @@ const BANS: readonly Ban[] = [
   },
 ];
 
-test("the body of an `if` stands on its line if it fits there, and in braces otherwise", () => {
+test("an `if` body is on the same line if it fits, and in braces otherwise", () => {
   const wrong: string[] = [];
   for (const file of filesBelow(root, /\.tsx?$/)) {
     const lines = codeOf(file).split("\n");
@@ -248,7 +248,7 @@ test("banned calls", () => {
 const ENTRY =
   /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/offline\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/etcd\/print-log\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
 
-test("hooks of unit tests stand in a `describe`: outside, they run for each test of all files", () => {
+test("unit test hooks are inside a `describe`, because top-level hooks run for every test of all files", () => {
   const wrong = filesBelow(join(root, "packages"), /\.test\.tsx?$/).filter((file) =>
     /^(before|after)Each\(/m.test(readFileSync(file, "utf8")),
   );
@@ -259,7 +259,7 @@ test("no file is an orphan", () => {
   const files = ["packages", "test", "scripts"].flatMap((one) =>
     filesBelow(join(root, one), /\.tsx?$/),
   );
-  // Code of a package that only its own test imports is dead. Files in testing/ are there for tests.
+  // Code that only its own test imports is dead. Files in testing/ are exempt, because they exist for tests.
   const imported = new Set<string>();
   for (const file of files) {
     const own = isTest(file) && !named(file).startsWith("test/");
@@ -304,7 +304,7 @@ test("every path that CONTRIBUTING names exists", () => {
   assert.deepEqual(missing, []);
 });
 
-test("the programs say the version that package.json does", () => {
+test("the executables report the version in package.json", () => {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
     version: string;
   };

@@ -1,11 +1,9 @@
-/** Bundles the libraries of the package into few files. `programs.ts` bundles the programs. */
+/** Bundles the package's library entry points. `programs.ts` bundles the executables. */
 import { writeFileSync } from "node:fs";
 import { build as bundle, type BuildOptions, type Metafile } from "esbuild";
 import { writeLineTable } from "./line-tables.ts";
 
-/**
- * Native libraries are installed, not bundled. ink imports its devtools only while ink itself is developed.
- */
+/** Native libraries are installed rather than bundled. ink imports its devtools only in development mode. */
 const EXTERNAL = ["@node-rs/crc32", "classic-level", "bcrypt", "koffi", "react-devtools-core"];
 
 export function common(root: string): BuildOptions & { metafile: true } {
@@ -25,18 +23,18 @@ export function common(root: string): BuildOptions & { metafile: true } {
   };
 }
 
-/** Source maps are only the input of line tables, and are not written. */
+/** Source maps are only used to build line tables, and are not written to disk. */
 export const WITH_SOURCE_MAP = {
   sourcemap: "external",
   sourcesContent: false,
   write: false,
 } as const;
 
-/** Libraries in CommonJS call `require` for Node's own modules. */
+/** CommonJS libraries call `require` for Node's built-in modules. */
 const REQUIRE =
   'import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url);';
 
-/** The daemon's threads, the library, and parts of the command line that few commands need. */
+/** Bundles the daemon's worker threads, the library, and rarely used parts of the CLI. */
 export async function buildModules(root: string, target: string): Promise<string[]> {
   const { metafile, outputFiles } = await bundle({
     ...common(root),
@@ -61,7 +59,7 @@ export async function buildModules(root: string, target: string): Promise<string
   return inputsOf(metafile);
 }
 
-/** Bundles the client alone. Its only library is installed beside it. */
+/** Bundles the standalone client. Its only dependency is installed separately. */
 export async function buildClient(root: string, target: string): Promise<void> {
   await bundle({
     ...common(root),

@@ -1,9 +1,9 @@
 /**
- * Builds the npm package `@kvorum/client` for applications: the client without a server. @grpc/grpc-js is
- * installed beside it.
+ * Builds the `@kvorum/client` npm package, which contains the client without the server. @grpc/grpc-js is
+ * installed as a dependency.
  *
- * Usage: `pnpm package:client [FOLDER]`. The package's file is written to the folder, by default the
- * current one.
+ * Usage: `pnpm package:client [DIRECTORY]`. The tarball is written to that directory, by default the current
+ * one.
  */
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -21,7 +21,7 @@ interface Manifest {
   readonly [field: string]: unknown;
 }
 
-/** The client's manifest without the fields that only a workspace uses, with the version of the release. */
+/** Returns the client's manifest with the release version and without workspace-only fields. */
 function publicManifest(): object {
   const text = readFileSync(join(packages, "client/package.json"), "utf8");
   const {

@@ -1,4 +1,4 @@
-/** Copies a package's type declarations, as far as its entry needs them. */
+/** Copies the type declarations that are reachable from a package's entry point. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 
@@ -6,8 +6,8 @@ const SPECIFIER = /((?:from|import)\s*\(?\s*")([^"]+)(")/g;
 const OWN_PACKAGE = /^@kvorum\/([a-z]+)$/;
 
 /**
- * Copies `entry`, a path below `packages`, and everything of ours that it imports. A file at
- * `client/dist/watcher.d.ts` is copied to `client/watcher.d.ts` below `target`.
+ * Copies `entry`, a path relative to `packages`, and all workspace files that it imports. For example,
+ * `client/dist/watcher.d.ts` is copied to `client/watcher.d.ts` under `target`.
  */
 export function copyDeclarations(packages: string, entry: string, target: string): void {
   const placeOf = (file: string): string =>
@@ -34,7 +34,7 @@ function relativeSpecifier(from: string, to: string): string {
   return relative(from, to).replaceAll(sep, "/");
 }
 
-/** The file that an import of ours refers to; undefined for libraries. */
+/** Resolves a workspace import to its declaration file. Returns undefined for third-party imports. */
 function declarationOf(packages: string, file: string, specifier: string): string | undefined {
   const name = OWN_PACKAGE.exec(specifier)?.[1];
   if (name !== undefined) return join(packages, name, "dist/index.d.ts");

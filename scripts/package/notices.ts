@@ -1,4 +1,4 @@
-/** The licences of the libraries that are bundled into the package's files. */
+/** Collects the licenses of the bundled third-party libraries. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
@@ -9,8 +9,8 @@ interface Manifest {
 }
 
 /**
- * Returns one text with each licence once, under the names of the libraries that it covers. `inputs` are
- * paths below `root`.
+ * Returns the notices text, which lists each license once under the libraries that it covers. `inputs` are
+ * paths relative to `root`.
  */
 export function thirdPartyNotices(root: string, inputs: ReadonlySet<string>): string {
   const folders = new Set(
@@ -28,11 +28,11 @@ export function thirdPartyNotices(root: string, inputs: ReadonlySet<string>): st
     ([text, covered]) => `${[...covered].sort().join("\n")}\n\n${text}`,
   );
   const rule = `\n${"-".repeat(80)}\n\n`;
-  return `Kvorum's files contain code of these libraries.\n${rule}${sections.sort().join(rule)}`;
+  return `Kvorum bundles code from the following libraries.\n${rule}${sections.sort().join(rule)}`;
 }
 
 /**
- * The folder of the package that a file belongs to. For a scoped package it is two levels below
+ * Returns the directory of the package that contains a file. For a scoped package, it is two levels below
  * node_modules.
  */
 function packageOf(path: string): string {
@@ -45,5 +45,7 @@ function licenceText(folder: string): string {
   const file = readdirSync(folder).find((name) => /^(licen[cs]e|copying)/i.test(name));
   if (file !== undefined) return readFileSync(join(folder, file), "utf8").trimEnd() + "\n";
   const above = join(dirname(folder), "LICENSE");
-  return existsSync(above) ? readFileSync(above, "utf8") : "The package holds no licence text.\n";
+  return existsSync(above)
+    ? readFileSync(above, "utf8")
+    : "The package does not include a license text.\n";
 }

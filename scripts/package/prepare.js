@@ -13,7 +13,7 @@ function npm(...args) {
 }
 
 const isNpm = process.env.npm_config_user_agent?.startsWith("npm/") ?? false;
-// npm prepares a URL's clone twice: while it installs the clone's libraries, and again before it packs the clone.
+// npm prepares a cloned URL twice: while installing the clone's dependencies, and again before packing it.
 const isFirstOfTwo = process.env._PACOTE_NO_PREPARE_ !== undefined;
 const isPrepare = process.env.npm_lifecycle_event === "prepare";
 

@@ -1,6 +1,6 @@
 /**
- * Bundles each program into one file for `bin/compiled.js`, which keeps its compiled code between runs: most of a
- * start would else go into finding and compiling modules.
+ * Bundles each executable into one file for `bin/compiled.js`, which caches its compiled code between runs.
+ * Otherwise most of the startup time would be spent resolving and compiling modules.
  */
 import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -9,7 +9,7 @@ import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
 import { common, inputsOf, WITH_SOURCE_MAP } from "./bundles.ts";
 import { type Layout, writeLineTable } from "./line-tables.ts";
 
-/** Few members need these libraries, which are half of the daemon's code. Most would keep them in memory for nothing. */
+/** These libraries are half of the daemon's code, but few members need them. Loading them lazily saves memory. */
 const RARE = [
   "@grpc/grpc-js",
   "@opentelemetry/api",
@@ -21,12 +21,12 @@ const RARE = [
   "yaml",
 ];
 
-/** The daemon in one file, and the libraries that it rarely needs in another. */
+/** Bundles the daemon into one file, and its rarely used libraries into another. */
 export async function buildDaemon(root: string, target: string): Promise<string[]> {
   const options = {
     ...common(root),
     format: "cjs",
-    // Compiled code that was kept cannot import.
+    // Cached code cannot use dynamic import.
     supported: { "dynamic-import": false },
     define: { "import.meta.url": "moduleUrl" },
     write: false,
@@ -54,7 +54,7 @@ export async function buildDaemon(root: string, target: string): Promise<string[
   return [...inputsOf(daemon.metafile), ...inputsOf(libraries.metafile)];
 }
 
-/** `kvorumctl` in one file. */
+/** Bundles `kvorumctl` into one file. */
 export async function buildCommandLine(root: string, target: string): Promise<string[]> {
   const options = common(root);
   const { metafile, outputFiles } = await bundle({
@@ -67,15 +67,16 @@ export async function buildCommandLine(root: string, target: string): Promise<st
     write: false,
     plugins: [elsewhere, quickNet, lazyStringWidth],
   });
-  // Cached code cannot import, not even Node's own modules.
+  // Cached code cannot use dynamic import, even for Node's built-in modules.
   const text = outputFiles[0]!.text.replaceAll(/\bimport\((?="(?:\.\/|node:))/g, "importBeside(");
   writeProgram(join(target, "kvorumctl.cjs"), text);
   return inputsOf(metafile);
 }
 
 /**
- * V8 checks only the length of a source against its cached code, so the code is stored under a hash. The launcher reads
- * it as latin1, and esbuild escapes no characters of regular expressions.
+ * V8 validates cached code only by source length, so the cache is keyed by a content hash. Non-ASCII
+ * characters are escaped because the launcher reads the file as latin1, and esbuild does not escape them in
+ * regular expressions.
  */
 function writeProgram(file: string, text: string): Layout {
   const escape = (code: string): string => code.replaceAll(/[^\0-\x7f]/g, escaped);
@@ -90,7 +91,7 @@ function escaped(unit: string): string {
   return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
-/** Takes rare libraries from their own file, once they are needed. */
+/** Loads rarely used libraries from their own file on first use. */
 const rarely: Plugin = {
   name: "rarely",
   setup(build) {
@@ -104,7 +105,7 @@ const rarely: Plugin = {
   },
 };
 
-/** Keeps the modules that `buildModules` builds out of the command line's file. */
+/** Keeps the modules that `buildModules` builds out of the CLI bundle. */
 const elsewhere: Plugin = {
   name: "elsewhere",
   setup(build) {
@@ -117,8 +118,8 @@ const elsewhere: Plugin = {
 };
 
 /**
- * Node 20 compiles a long regular expression for its first `isIPv6`, which takes a twentieth of a short command's time.
- * grpc-js asks it about each address, and most addresses have no colon.
+ * Node 20 compiles a long regular expression on the first `isIPv6` call, which takes 5% of a short command's
+ * run time. grpc-js calls it for every address, so skip it for addresses without a colon.
  */
 const quickNet: Plugin = {
   name: "quick-net",

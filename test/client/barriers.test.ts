@@ -13,7 +13,7 @@ async function countOf(prefix: string): Promise<number> {
   return (await client.kv.range({ ...prefixRange(prefix), countOnly: true })).count;
 }
 
-/** Holds up the client's transactions after some of them, until the returned function is called. */
+/** Blocks the client's transactions after the first `after` of them, until the returned function is called. */
 function delayTransactions({ kv }: Client, after: number): () => void {
   const txn = kv.txn.bind(kv);
   let left = after;
@@ -27,7 +27,7 @@ function delayTransactions({ kv }: Client, after: number): () => void {
 }
 
 describe("a barrier", () => {
-  test("holds back those who wait until it is released", async () => {
+  test("blocks waiters until it is released", async () => {
     const barrier = new Barrier(client, "gate");
     await barrier.wait();
     await barrier.hold();
@@ -40,7 +40,7 @@ describe("a barrier", () => {
     await barrier.release();
   });
 
-  test("is released by the end of its holder's session, and survives a compaction", async () => {
+  test("is released when its holder's session closes, and survives a compaction", async () => {
     const session = await client.session({ ttlSeconds: 5 });
     const barrier = new Barrier(client, "held");
     await barrier.hold({ lease: session.leaseId });
@@ -57,7 +57,7 @@ describe("a double barrier", () => {
     return new DoubleBarrier(await client.session({ ttlSeconds: 5 }), name, count);
   }
 
-  test("lets all begin together and end together, again and again", async () => {
+  test("lets all participants enter and leave together, repeatedly", async () => {
     const all = await Promise.all([1, 2, 3].map(() => come("start", 3)));
     const seen = { entered: 0, left: 0 };
     for (let round = 1; round <= 3; round++) {
@@ -74,7 +74,7 @@ describe("a double barrier", () => {
     assert.equal(await countOf("start/"), 0);
   });
 
-  test("one who comes too late is turned away, and does not disturb the others", async () => {
+  test("rejects a late participant without affecting the others", async () => {
     const [first, second, third] = await Promise.all([1, 2, 3].map(() => come("full", 2)));
     await Promise.all([first?.enter(), second?.enter()]);
     await assert.rejects(async () => third?.enter(), /the double barrier is in use/);
@@ -82,7 +82,7 @@ describe("a double barrier", () => {
     await waitFor(async () => (await countOf("full/")) === 0, "the barrier to be free");
   });
 
-  test("one who comes too late does not take the place of one who has left already", async (t) => {
+  test("does not let a late participant replace one that has already left", async (t) => {
     const [first, second, third] = await Promise.all(
       [1, 2, 3].map(async () => {
         const own = createClient({ endpoints: [cluster.endpoints] });
@@ -94,10 +94,10 @@ describe("a double barrier", () => {
     assert.ok(first !== undefined && second !== undefined && third !== undefined);
     const entering = first.barrier.enter();
     await waitFor(async () => (await countOf("swap/")) === 1, "the first to come");
-    const complete = second.delay(2); // It has come, and has seen that it is the last one.
+    const complete = second.delay(2); // The participant has registered and has seen that it is the last one.
     const last = second.barrier.enter();
     await waitFor(async () => (await countOf("swap/")) === 2, "the second to come");
-    const look = third.delay(1); // It has come.
+    const look = third.delay(1); // The participant has registered.
     const late = third.barrier.enter();
     await waitFor(async () => (await countOf("swap/")) === 3, "the third to come");
     complete();
@@ -109,7 +109,7 @@ describe("a double barrier", () => {
     await Promise.all([leaving, second.barrier.leave()]);
   });
 
-  test("one who gives up leaves nothing behind, and one who dies is replaced", async () => {
+  test("a participant that cancels leaves no keys, and one that crashes can be replaced", async () => {
     const [first, second] = await Promise.all([1, 2].map(() => come("crash", 2)));
     const late = first?.enter({ timeoutMs: 100 });
     await assert.rejects(async () => late, is(EtcdErrors.contextDeadlineExceeded));
@@ -125,12 +125,12 @@ describe("a double barrier", () => {
     await leaving;
   });
 
-  test("a process that died as the last one to come makes room for its successor", async () => {
+  test("a last participant that crashed can be replaced", async () => {
     const dead = await client.session({ ttlSeconds: 5 });
     const waiting = await come("room", 2);
     const first = waiting.enter();
     await waitFor(async () => (await countOf("room/")) === 1, "the first to come");
-    // The key of a process that died before it could tell the others that all are there.
+    // The key of a process that crashed before it could signal that all participants had arrived.
     await client.kv.put({ key: "room/waiters/dead", lease: dead.leaseId });
     const successor = (await come("room", 2)).enter();
     await waitFor(async () => (await countOf("room/")) === 3, "the successor to come");
@@ -138,7 +138,7 @@ describe("a double barrier", () => {
     await Promise.all([first, successor]);
   });
 
-  test("needs somebody to enter", async () => {
+  test("requires at least one participant", async () => {
     await assert.rejects(() => come("none", 0), /count must be a positive integer, got 0/);
   });
 });

@@ -31,7 +31,7 @@ describe("members", () => {
 });
 
 describe("failover", () => {
-  test("reads never fail and writes continue while members are killed one after the other", async (t) => {
+  test("reads never fail and writes continue while members are killed in turn", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     for (const [i, member] of cluster.members.entries()) {
@@ -44,7 +44,7 @@ describe("failover", () => {
     }
   });
 
-  test("a member that hangs delays one call, but not the next ones", async (t) => {
+  test("a stalled member delays one request, but not later ones", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     const leader = await cluster.leader();
@@ -60,7 +60,7 @@ describe("failover", () => {
     hung?.resume();
   });
 
-  test("without a majority a call that asks for a leader fails at once", async (t) => {
+  test("without quorum, a request that requires a leader fails immediately", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     await client.kv.put({ key: bytes("k") });

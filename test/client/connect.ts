@@ -2,7 +2,7 @@ import { after } from "node:test";
 import { allKeys, type Client, type ClientOptions, createClient } from "@kvorum/client";
 import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 
-/** A test, or with `after` of node:test all tests of a file. */
+/** A test context, or a whole file when `after` comes from node:test. */
 interface Scope {
   readonly after: (release: () => Promise<void> | void) => void;
 }
@@ -16,8 +16,8 @@ export async function startCluster(context: Scope, options: ClusterOptions): Pro
 }
 
 /**
- * One cluster for all tests of a file that neither stop members nor change their configuration. The returned
- * function starts it on first use, and otherwise removes the keys and leases of the previous test.
+ * Shares one cluster among the tests of a file, which must not stop or reconfigure members. The returned
+ * function starts the cluster on first use, and afterwards removes the previous test's keys and leases.
  */
 export function sharedCluster(options: ClusterOptions): () => Promise<Cluster> {
   let cluster: Cluster | undefined;
@@ -41,7 +41,7 @@ async function reset(cluster: Cluster): Promise<void> {
   }
 }
 
-/** A client of all members, closed at the end of the test. */
+/** Returns a client for all members, which is closed when the test ends. */
 export function connect(
   context: Scope,
   cluster: Cluster,

@@ -27,7 +27,7 @@ async function nextValue(leaders: AsyncGenerator<KeyValue, void, void>): Promise
 const singleMember = sharedCluster({ size: 1 });
 
 describe("elections", () => {
-  test("the first candidate leads, changes its value and resigns; the next one leads", async (t) => {
+  test("the first candidate becomes leader, updates its value and resigns, and the next one takes over", async (t) => {
     const client = connect(t, await singleMember());
     const [a, sessionA] = await candidate(client);
     const [b] = await candidate(client);
@@ -57,7 +57,7 @@ describe("elections", () => {
     assert.deepEqual([a.createRevision, text((await a.leader())?.value)], [before, "two"]);
   });
 
-  test("a leader continues after a restart with the same lease", async (t) => {
+  test("a leader resumes its leadership after a restart with the same lease", async (t) => {
     const client = connect(t, await singleMember());
     const [a, session] = await candidate(client);
     await a.campaign("a");
@@ -70,7 +70,7 @@ describe("elections", () => {
     assert.equal(text((await resumed.leader())?.value), "still a");
   });
 
-  test("a candidate that gives up or loses its session leaves the election", async (t) => {
+  test("a candidate that cancels or loses its session leaves the election", async (t) => {
     const client = connect(t, await singleMember());
     const [a] = await candidate(client);
     const [b, sessionB] = await candidate(client, 2);
@@ -112,7 +112,7 @@ describe("elections", () => {
     assert.equal((await end).done, true);
   });
 
-  test("one candidate leads at a time while members are killed one after the other, and observers follow", async (t) => {
+  test("there is one leader at a time, and observers follow it, while members are killed in turn", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const [client, other] = [connect(t, cluster), connect(t, cluster)];
     const [a] = await candidate(client);

@@ -5,7 +5,7 @@ import type { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
 
-/** The members that answer `count` reads in a row. */
+/** Returns the IDs of the members that serve `count` consecutive reads. */
 async function answering(client: Client, count: number): Promise<Set<bigint>> {
   const members = new Set<bigint>();
   for (let i = 0; i < count; i++) {
@@ -24,7 +24,7 @@ function urls(cluster: Cluster): string[] {
 }
 
 describe("endpoints", () => {
-  test("calls go to all members in turn, and to the remaining ones when one dies", async (t) => {
+  test("requests are balanced round-robin, and go to the remaining members when one dies", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     await answeringAll(client, 3);
@@ -34,7 +34,7 @@ describe("endpoints", () => {
     await answeringAll(client, 3);
   });
 
-  test("a pinned client stays with one member until that fails", async (t) => {
+  test("a pinned client uses one member until that member fails", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster, { balancing: "pinned" });
     const [first] = await answering(client, 6);
@@ -49,7 +49,7 @@ describe("endpoints", () => {
     assert.equal(later.has(first ?? 0n), false);
   });
 
-  test("a member that hangs delays one call, then others answer", async (t) => {
+  test("a stalled member delays one request, then other members respond", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     await answeringAll(client, 3);
@@ -64,7 +64,7 @@ describe("endpoints", () => {
     assert.equal(failed, 1);
   });
 
-  test("a client that knows one member learns of the others", async (t) => {
+  test("a client with one endpoint discovers the other members", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const { endpoint } = cluster.member(1);
     const client = connect(t, cluster, { endpoints: [endpoint] });
@@ -81,7 +81,7 @@ describe("endpoints", () => {
     assert.equal((await watcher.next()).value?.events.length, 1);
   });
 
-  test("a client syncs its endpoints regularly when it has an interval", async (t) => {
+  test("a client syncs its endpoints periodically when an interval is set", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const { endpoint } = cluster.member(0);
     const client = connect(t, cluster, { endpoints: [endpoint], autoSyncIntervalMs: 100 });

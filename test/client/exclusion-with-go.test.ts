@@ -1,4 +1,4 @@
-/** Users of etcd's Go client and users of ours exclude each other from a lock and an election. */
+/** Locks and elections provide mutual exclusion between etcd's Go client and ours. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { type Client, Election, keyMissing, Mutex, putOp } from "@kvorum/client";
@@ -20,7 +20,8 @@ function runContender(program: string, cluster: Cluster, kind: Kind): Promise<Ru
 }
 
 /**
- * Fails if another program is inside: the guard's key exists while any client, in Go or here, is inside.
+ * Fails if another program is in the critical section. The guard key exists while any client, Go or ours, is
+ * in it.
  */
 async function beAlone(client: Client): Promise<void> {
   const guard = client.txn().if(keyMissing("guard")).success(putOp("guard", "ours"));
@@ -28,7 +29,7 @@ async function beAlone(client: Client): Promise<void> {
   await client.kv.deleteRange({ key: "guard" });
 }
 
-describe("exclusion with Go programs", { skip: tools.skip }, () => {
+describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
   if (tools.skip !== false) return;
   const program = tools.path.contender;
 

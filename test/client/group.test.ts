@@ -8,7 +8,7 @@ import { connect, startCluster } from "./connect.ts";
 const named = (members: readonly GroupMember[]): string[] =>
   members.map(({ name, value }) => `${name}=${toText(value)}`);
 
-/** What a change is about, in a line. */
+/** Formats a change as one line. */
 function said({ joined, left, changed }: GroupChange): string {
   const parts = { joined, left, changed };
   return Object.entries(parts)
@@ -25,7 +25,7 @@ async function next(changes: AsyncGenerator<GroupChange, void, void>): Promise<G
 const client = connect({ after }, await startCluster({ after }, { size: 1 }));
 
 describe("groups", () => {
-  test("have the members that joined, in this order, with their values", async () => {
+  test("list their members in join order, with their values", async () => {
     const group = new Group(client, "/web");
     const b = await group.join("b", { value: "1" });
     const a = await group.join("a", { value: "2" });
@@ -39,7 +39,7 @@ describe("groups", () => {
     for (const name of ["", "x/y"]) await assert.rejects(group.join(name), RangeError);
   });
 
-  test("have one member of a name; the next one waits, or gives up and leaves nothing", async () => {
+  test("allow one member per name; a second one waits, or cancels and leaves no keys", async () => {
     const group = new Group(client, "names");
     const first = await group.join("a", { value: "first" });
     const { leases } = await client.lease.leases();
@@ -53,7 +53,7 @@ describe("groups", () => {
     assert.deepEqual(named(await group.members()), ["a=2nd"]);
   });
 
-  test("number members on request, each number once and in the order of their arrival", async () => {
+  test("assign unique sequence numbers in join order on request", async () => {
     const group = new Group(client, "jobs");
     const join = (name: string) => group.join(name, { sequential: true });
     const joined = await Promise.all(Array.from({ length: 12 }, () => join("worker")));
@@ -69,13 +69,13 @@ describe("groups", () => {
     const [oldest, ...others] = joined.toSorted((a, b) => (a.name < b.name ? -1 : 1));
     await Promise.all(others.map((member) => member.leave()));
     assert.equal((await join("other")).name, "other-0000000013");
-    // Somebody tidies up the counter, too.
+    // Delete the counter as well.
     await client.kv.deleteRange({ key: "jobs/" });
     assert.equal((await join("worker")).name, "worker-0000000002");
     assert.equal(oldest?.isMember, true);
   });
 
-  test("tell who comes, goes and changes, revision by revision", async () => {
+  test("report joins, leaves and changes, revision by revision", async () => {
     const group = new Group(client, "news");
     const a = await group.join("a", { value: "1" });
     const stop = new AbortController();
@@ -102,7 +102,7 @@ describe("groups", () => {
     assert.equal((await end).done, true);
   });
 
-  test("have a member again whose session was lost, under its name and with its newest value", async () => {
+  test("rejoin a member whose session was lost, with its name and latest value", async () => {
     const group = new Group(client, "again");
     const member = await group.join("a", { value: "1", sequential: true, ttlSeconds: 6 });
     const heard: boolean[] = [];
@@ -121,7 +121,7 @@ describe("groups", () => {
   });
 });
 
-test("a group's watch misses nothing that is compacted while its member is down", async (t) => {
+test("a group watch misses no changes that are compacted while its cluster member is down", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const [first, ...others] = cluster.members;
   assert.ok(first !== undefined);

@@ -1,4 +1,7 @@
-/** The past of the keys over the wire: who may ask, what the answers say, and what etcd's API keeps to itself. */
+/**
+ * Tests the history API end to end: authorization, responses, and that the etcd API does not expose compacted
+ * history.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -24,7 +27,7 @@ async function changesOf(parts: AsyncIterable<ChangesResponse>): Promise<string[
   return found;
 }
 
-test("all members know the past after a compaction, and etcd's API does not", async (t) => {
+test("all members serve history after a compaction, but the etcd API does not", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const client = connect(t, cluster);
   const { kv, history } = client;
@@ -73,7 +76,7 @@ async function enableAuth(client: Client): Promise<void> {
   await client.call(Auth.authEnable, {});
 }
 
-test("the past needs the rights of the present, for open ranges too, and a purge those of a deletion", async (t) => {
+test("history requires the same permissions as current keys, including open ranges, and purge requires those of a delete", async (t) => {
   const cluster = await startCluster(t, { size: 1 });
   const anonymous = connect(t, cluster);
   await anonymous.kv.put({ key: "a/1", value: "one" });

@@ -17,14 +17,14 @@ console.log(isLoaded());
 client.close();
 `;
 
-test("a client loads grpc-js with its first call, and keeps no process alive after its end", async () => {
+test("a client loads grpc-js on its first request, and does not keep the process alive after it is closed", async () => {
   const flags = ["--conditions=source", "--import", "tsx", "--input-type=module"];
   const cwd = join(import.meta.dirname, "../..");
   const result = await runCommand(process.execPath, flags, { cwd, input: PROGRAM });
   assert.deepEqual([result.stdout, result.code], ["false\ntrue\n", 0], result.stderr);
 });
 
-test("the client is found at its former address, too", async () => {
+test("the client can also be imported from its legacy path", async () => {
   const former = await import("@kvorum/proto/client");
   assert.equal(former.createClient, (await import("@kvorum/client")).createClient);
 });

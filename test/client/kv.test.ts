@@ -64,7 +64,7 @@ describe("keys and values", () => {
     assert.equal(text(old.kvs[0]?.value), "1");
   });
 
-  test("the header names cluster and member", async () => {
+  test("the header identifies the cluster and member", async () => {
     const { header } = await client.kv.range({ key: bytes("a") });
     const { members } = await client.cluster.memberList();
     assert.equal(header?.memberId, members[0]?.ID);
@@ -80,7 +80,7 @@ describe("keys and values", () => {
     assert.equal(text((await client.kv.range({ key: bytes("b") })).kvs[0]?.value), "2");
   });
 
-  test("a range is sorted, limited and counted as asked", async () => {
+  test("a range is sorted, limited and counted as requested", async () => {
     for (const [key, value] of [
       ["r/1", "z"],
       ["r/2", "y"],
@@ -101,7 +101,7 @@ describe("keys and values", () => {
     assert.deepEqual([counted.kvs.length, counted.count], [0, 3]);
   });
 
-  test("a streamed range is the range", async () => {
+  test("a streamed range matches the unary range", async () => {
     for (let i = 0; i < 40; i++) {
       await put(`s/${String(i).padStart(2, "0")}`, "v".repeat(100));
     }
@@ -144,7 +144,7 @@ describe("keys and values", () => {
     assert.equal(text(lost.responses[0]?.responseRange?.kvs[0]?.value), "2");
   });
 
-  test("deleting returns what was deleted", async () => {
+  test("delete returns the deleted keys", async () => {
     await put("d/1", "1");
     await put("d/2", "2");
     const range = { key: bytes("d/"), rangeEnd: bytes("d0") };
@@ -154,7 +154,7 @@ describe("keys and values", () => {
     assert.equal((await client.kv.range(range)).count, 0);
   });
 
-  test("values of a megabyte come back as they were", async () => {
+  test("megabyte values round-trip unchanged", async () => {
     const value = Buffer.alloc(1_000_000);
     for (let i = 0; i < value.length; i++) value[i] = i * 31;
     await client.kv.put({ key: bytes("large"), value });
@@ -162,7 +162,7 @@ describe("keys and values", () => {
     assert.ok(value.equals(kvs[0]?.value ?? Buffer.alloc(0)));
   });
 
-  test("errors have etcd's codes and texts", async () => {
+  test("errors have etcd's codes and messages", async () => {
     const revision = await put("e", "1");
     const future = revision + 1000;
     const cases: [() => Promise<unknown>, EtcdStatus][] = [
@@ -193,7 +193,7 @@ describe("keys and values", () => {
     await assert.rejects(again, withStatus(EtcdErrors.compacted));
   });
 
-  test("parallel calls share the connection and keep their answers apart", async () => {
+  test("concurrent requests share the connection and each gets its own response", async () => {
     const calls = Array.from({ length: 200 }, (_, i) => put(`p/${i}`, String(i)));
     const revisions = await Promise.all(calls);
     assert.equal(new Set(revisions).size, calls.length);
@@ -204,7 +204,7 @@ describe("keys and values", () => {
     assert.equal(kvs.length, 200);
   });
 
-  test("lists of large values that are read at once, at different speeds, keep their bytes", async () => {
+  test("ranges of large values stay intact when they are read concurrently at different speeds", async () => {
     const count = 1000;
     const range = { key: bytes("l/"), rangeEnd: bytes("l0") };
     const key = (at: number): string => `l/${String(at).padStart(4, "0")}`;
@@ -220,7 +220,7 @@ describe("keys and values", () => {
           assert.ok(value(at).equals(kv.value), `the value of ${key(at)}`);
           at++;
         }
-        // A slow reader, whose answers wait in the server while others are read and sent.
+        // A slow reader, whose responses are queued in the server while others are read and sent.
         if (pauseMs > 0) await setTimeout(pauseMs);
       }
       assert.equal(at, count);

@@ -1,4 +1,4 @@
-/** A member that hung processes what it had received long after the client has given up, or has asked another one. */
+/** A stalled member may process a request long after the client has timed out or retried on another member. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { EtcdError, EtcdErrors, toText } from "@kvorum/proto";
@@ -19,15 +19,15 @@ const client = connect({ after }, cluster);
 const isLate = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
 
 interface HungMember {
-  /** Changes that it has received. */
+  /** The writes that the member has received. */
   readonly received: (() => Promise<unknown>)[];
-  /** From now on, another member answers the client. */
+  /** Routes the client's further requests to another member. */
   replace(): void;
-  /** Processes all that it has received. */
+  /** Processes all received writes. */
   goOn(): Promise<void>;
 }
 
-/** Lets the client's changes go to a member that hangs, after it has answered some. */
+/** Routes the client's writes to a member that stalls after a given number of responses. */
 function hang({ kv }: Client, answers = 0): HungMember {
   const received: (() => Promise<unknown>)[] = [];
   let left = answers;
@@ -53,7 +53,7 @@ async function countOf(prefix: string): Promise<number> {
   return (await client.kv.range({ ...prefixRange(prefix), countOnly: true })).count;
 }
 
-test("a late deletion does not take a lock from the session that has it by then", async (t) => {
+test("a delayed delete does not release a lock that the session has since acquired", async (t) => {
   const slow = connect(t, cluster);
   const other = new Mutex(await client.session(), "again");
   const mutex = new Mutex(await slow.session(), "again");
@@ -73,7 +73,7 @@ test("a late deletion does not take a lock from the session that has it by then"
   assert.equal(await other.tryLock(), false);
 });
 
-test("a place in a queue that is taken late is given up", async (t) => {
+test("a wait-queue entry that is created late is removed", async (t) => {
   const slow = connect(t, cluster);
   const mutex = new Mutex(await slow.session(), "late");
   const member = hang(slow);
@@ -84,7 +84,7 @@ test("a place in a queue that is taken late is given up", async (t) => {
   await waitFor(() => other.tryLock(), "the lock to be free");
 });
 
-test("a barrier that was released is not held late", async (t) => {
+test("a delayed hold does not block a released barrier", async (t) => {
   const slow = connect(t, cluster);
   const barrier = new Barrier(slow, "gate");
   const member = hang(slow);
@@ -98,13 +98,14 @@ test("a barrier that was released is not held late", async (t) => {
   assert.equal(await countOf("gate"), 0);
 });
 
-test("a double barrier does not open late", async (t) => {
+test("a delayed request does not open a double barrier", async (t) => {
   const slow = connect(t, cluster);
   const first = new DoubleBarrier(await client.session(), "meet", 2);
   const last = new DoubleBarrier(await slow.session(), "meet", 2);
   const entering = first.enter();
   await waitFor(async () => (await countOf("meet/")) === 1, "the first to come");
-  // It answers when the last one comes and looks who is there, and hangs when that one opens the barrier.
+  // The member responds while the last participant registers and counts the others, then stalls when that
+  // participant opens the barrier.
   const member = hang(slow, 2);
   const both = Promise.all([entering, last.enter()]);
   await waitFor(() => member.received.length > 0, "the barrier to be opened");
@@ -115,7 +116,7 @@ test("a double barrier does not open late", async (t) => {
   assert.equal(await countOf("meet/"), 0);
 });
 
-/** Who tells others a value, and changes it. */
+/** Recipes that publish and update a value. */
 const SPEAKERS = {
   leader: async (slow: Client, name: string) => {
     const election = new Election(await slow.session(), name);
@@ -128,7 +129,7 @@ const SPEAKERS = {
   },
 };
 for (const [who, speak] of Object.entries(SPEAKERS)) {
-  test(`a value of a ${who} that comes late does not replace a newer one`, async (t) => {
+  test(`a delayed value of a ${who} does not overwrite a newer one`, async (t) => {
     const slow = connect(t, cluster);
     const { key, say } = await speak(slow, `${who} before`);
     const hung = hang(slow);
@@ -139,7 +140,7 @@ for (const [who, speak] of Object.entries(SPEAKERS)) {
     assert.equal(toText((await client.kv.get(key))?.value), "new");
   });
 
-  test(`a value of a ${who} replaces one that came late`, async (t) => {
+  test(`a new value of a ${who} overwrites a delayed one`, async (t) => {
     const slow = connect(t, cluster);
     const { key, say } = await speak(slow, `${who} after`);
     const hung = hang(slow);

@@ -20,7 +20,7 @@ describe("leader latches", () => {
     return waitFor(isSo, `${count} candidates`);
   }
 
-  test("one leads, also among elections; the next one does after it", async () => {
+  test("there is one leader among latches and elections, and the next candidate succeeds it", async () => {
     const first = new LeaderLatch(client, "office", { value: "first" });
     const lead = await first.lead();
     const election = new Election(await client.session(), "office");
@@ -45,7 +45,7 @@ describe("leader latches", () => {
     await candidates("office", 0);
   });
 
-  test("a leader whose session is lost, or whose key is deleted, is told and competes again", async () => {
+  test("a leader whose session is lost or whose key is deleted is notified and campaigns again", async () => {
     const latch = new LeaderLatch(client, "loss");
     const losses = [
       async (): Promise<void> => {
@@ -68,7 +68,7 @@ describe("leader latches", () => {
     await latch.close();
   });
 
-  test("withLeadership runs the work again after a loss, and hands on when it is done", async () => {
+  test("withLeadership reruns the work after losing leadership, and resigns when the work is done", async () => {
     let runs = 0;
     const result = await client.withLeadership(
       "work",

@@ -23,7 +23,7 @@ describe("leases", () => {
     assert.equal((await client.lease.timeToLive({ ID })).TTL, -1);
   });
 
-  test("errors have etcd's codes and texts", async (t) => {
+  test("errors have etcd's codes and messages", async (t) => {
     const client = connect(t, await singleMember());
     await client.lease.grant({ TTL: 60, ID: 7n });
     const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
@@ -33,7 +33,7 @@ describe("leases", () => {
     await assert.rejects(client.lease.keepAliveOnce(8n), is(EtcdErrors.leaseNotFound));
   });
 
-  test("a lease that is kept alive outlives its time to live, and its loss is reported", async (t) => {
+  test("a lease that is kept alive outlives its TTL, and its loss is reported", async (t) => {
     const client = connect(t, await singleMember());
     const { ID } = await client.lease.grant({ TTL: 2 });
     await client.kv.put({ key: bytes("k"), lease: ID });

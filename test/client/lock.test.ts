@@ -22,7 +22,7 @@ function waiters(client: Client, count: number): Promise<boolean> {
 const singleMember = sharedCluster({ size: 1 });
 
 describe("locks", () => {
-  test("one session holds the lock, the others get it in the order of their arrival", async (t) => {
+  test("one session holds the lock, and the others acquire it in FIFO order", async (t) => {
     const client = connect(t, await singleMember());
     const mutexes = await Promise.all(
       [1, 2, 3].map(async () => new Mutex(await openSession(client), "lock")),
@@ -47,7 +47,7 @@ describe("locks", () => {
     );
   });
 
-  test("the key is the name, a slash and the lease in hex; ownership is a condition", async (t) => {
+  test("the key is the name, a slash and the hex lease ID; ownership can be used as a txn condition", async (t) => {
     const client = connect(t, await singleMember());
     const session = await openSession(client);
     const mutex = new Mutex(session, "lock");
@@ -63,7 +63,7 @@ describe("locks", () => {
     await assert.rejects(mutex.unlock(), is(EtcdErrors.lockReleased));
   });
 
-  test("a session that gives up waiting leaves no key behind, and may try again", async (t) => {
+  test("a session that cancels its wait leaves no key and can retry", async (t) => {
     const client = connect(t, await singleMember());
     const holder = new Mutex(await openSession(client), "lock");
     const other = new Mutex(await openSession(client), "lock");
@@ -83,7 +83,7 @@ describe("locks", () => {
     assert.equal(other.isLocked, true);
   });
 
-  test("a lost session loses its place, and its owner is told", async (t) => {
+  test("a lost session loses its queue position, and its owner is notified", async (t) => {
     const client = connect(t, await singleMember());
     const holder = new Mutex(await openSession(client), "lock");
     const session = await openSession(client, 2);
@@ -108,7 +108,7 @@ describe("locks", () => {
     await waiting;
   });
 
-  test("withLock excludes calls of the same process, too, and always releases the lock", async (t) => {
+  test("withLock also excludes callers in the same process, and always releases the lock", async (t) => {
     const client = connect(t, await singleMember());
     let inside = 0;
     const results = await Promise.all(
@@ -129,7 +129,7 @@ describe("locks", () => {
     assert.deepEqual((await client.lease.leases()).leases, []);
   });
 
-  test("the lock has one holder at a time while members are killed one after the other", async (t) => {
+  test("the lock has one holder at a time while members are killed in turn", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const clients = [1, 2, 3].map(() => connect(t, cluster));
     const sessions = await Promise.all(clients.map((client) => openSession(client)));
@@ -166,7 +166,7 @@ async function enterOnce(mutex: Mutex, session: Session, state: State): Promise<
   await untilKnown(() => mutex.unlock());
 }
 
-/** Kills each member during the work, and restarts it after the work has continued without it. */
+/** Kills each member during the workload, and restarts it once the workload has progressed without it. */
 async function killEach(cluster: Cluster, state: State): Promise<void> {
   for (const member of cluster.members) {
     const before = state.entered;

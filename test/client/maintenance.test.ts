@@ -13,7 +13,7 @@ import { bytes, connect, sharedCluster, startCluster } from "./connect.ts";
 const threeMembers = sharedCluster({ size: 3 });
 
 describe("maintenance", () => {
-  test("status describes the member that receives the call", async (t) => {
+  test("status describes the member that receives the request", async (t) => {
     const cluster = await threeMembers();
     const client = connect(t, cluster);
     const answers = await Promise.all(
@@ -85,7 +85,7 @@ describe("maintenance", () => {
     }
   });
 
-  test("a snapshot can be left half-way", async (t) => {
+  test("a snapshot stream can be abandoned midway", async (t) => {
     const cluster = await startCluster(t, { size: 1 });
     const client = connect(t, cluster);
     await client.kv.put({ key: bytes("k"), value: Buffer.alloc(1_000_000, 1) });
@@ -96,7 +96,7 @@ describe("maintenance", () => {
     assert.equal((await client.kv.range({ key: bytes("k") })).count, 1);
   });
 
-  test("leadership can be moved, by the leader alone", async (t) => {
+  test("only the leader can transfer leadership", async (t) => {
     const cluster = await threeMembers();
     const client = connect(t, cluster);
     const leader = await cluster.leader();
@@ -125,7 +125,7 @@ describe("maintenance", () => {
     await client.kv.put({ key: bytes("k") });
   });
 
-  test("defragment and health answer", async (t) => {
+  test("defragment and health respond", async (t) => {
     const cluster = await startCluster(t, { size: 1 });
     const client = connect(t, cluster);
     await client.maintenance.defragment(cluster.endpoints);

@@ -19,7 +19,7 @@ import { connect, sharedCluster, startCluster, text } from "./connect.ts";
 const singleMember = sharedCluster({ size: 1 });
 
 describe("namespaces", () => {
-  test("keys are named without the prefix, and others are not seen", async (t) => {
+  test("keys are relative to the prefix, and other keys are not visible", async (t) => {
     const client = connect(t, await singleMember());
     const space = client.namespace("app/");
     await client.kv.put({ key: "a", value: "outside" });
@@ -49,7 +49,7 @@ describe("namespaces", () => {
     assert.equal((await client.kv.range(allKeys())).count, 2);
   });
 
-  test("the past is that of the namespace alone", async (t) => {
+  test("history is limited to the namespace", async (t) => {
     const client = connect(t, await startCluster(t, { size: 1 }));
     const { kv, history } = client.namespace("app/");
     await client.kv.put({ key: "a", value: "outside" });
@@ -79,7 +79,7 @@ describe("namespaces", () => {
     }
   });
 
-  test("an empty key is refused, as without a namespace", async (t) => {
+  test("an empty key is rejected, as without a namespace", async (t) => {
     const client = connect(t, await singleMember());
     for (const view of [client, client.namespace("app/")]) {
       const isEmptyKey = (error: EtcdError): boolean => error.is(EtcdErrors.emptyKey);
@@ -88,7 +88,7 @@ describe("namespaces", () => {
     }
   });
 
-  test("transactions within transactions stay inside, namespaces within namespaces too", async (t) => {
+  test("nested transactions and nested namespaces stay within the prefix", async (t) => {
     const client = connect(t, await singleMember());
     const space = client.namespace("app/").namespace("x/");
     await client.kv.put({ key: "k", value: "outside" });
@@ -132,7 +132,7 @@ describe("namespaces", () => {
     assert.deepEqual([deletion?.type, text(deletion?.prevKv?.key)], [Event_EventType.DELETE, "a"]);
   });
 
-  test("a lease lists only the namespace's keys, and the namespace has locks of its own", async (t) => {
+  test("a lease lists only the namespace's keys, and the namespace has its own locks", async (t) => {
     const client = connect(t, await singleMember());
     const space = client.namespace("app/");
     const session = await space.session({ ttlSeconds: 20 });

@@ -27,7 +27,7 @@ async function onlyItemsLeft(name: string, items: number): Promise<void> {
 }
 
 describe("a queue", () => {
-  test("gives its items out in the order in which they were added", async () => {
+  test("delivers items in FIFO order", async () => {
     const queue = await open("jobs");
     assert.equal(await queue.tryTake(), undefined);
     for (const value of ["a", "b", "c", "d"]) await queue.add(value);
@@ -39,9 +39,9 @@ describe("a queue", () => {
     await onlyItemsLeft("jobs", 0);
   });
 
-  test("with many items gives them out in order and whole", async () => {
+  test("delivers many items intact and in order", async () => {
     const values = Array.from({ length: 120 }, (_, i) => `item ${i}`);
-    // The names are in another order, as if the clocks of those who add items differed.
+    // The key names sort in a different order, as if the producers' clocks were skewed.
     for (const [i, value] of values.entries()) {
       await client.kv.put({ key: `many/${1000 - i}`, value });
     }
@@ -51,7 +51,7 @@ describe("a queue", () => {
     assert.deepEqual(taken, values.slice(0, 5));
   });
 
-  test("with priorities gives out the lowest number first", async () => {
+  test("with priorities delivers the lowest number first", async () => {
     const queue = await open("urgent");
     await queue.add("later", { priority: 300 });
     await queue.add("second", { priority: 7 });
@@ -66,7 +66,7 @@ describe("a queue", () => {
     }
   });
 
-  test("gives each item to one of many takers, who wait for it", async () => {
+  test("delivers each item to exactly one of many waiting consumers", async () => {
     const takers = await Promise.all([1, 2, 3, 4].map(() => open("shared")));
     const taken = takers.flatMap((queue) => [1, 2, 3, 4, 5].map(() => queue.take().then(valueOf)));
     const adding = await Promise.all([1, 2].map(() => open("shared")));
@@ -77,7 +77,7 @@ describe("a queue", () => {
     await onlyItemsLeft("shared", 0);
   });
 
-  test("takers that give up leave nothing behind, and do not hold up those behind them", async () => {
+  test("consumers that cancel leave no keys and do not block later consumers", async () => {
     const queue = await open("empty");
     const isLate = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
     const late = [1, 2].map(() => assert.rejects(queue.take({ timeoutMs: 100 }), isLate));
@@ -90,7 +90,7 @@ describe("a queue", () => {
 });
 
 describe("processing an item", () => {
-  test("removes it after the work, and others get the next ones meanwhile", async () => {
+  test("removes it after the work, while other consumers get the next items", async () => {
     const [queue, other] = await Promise.all([open("work"), open("work")]);
     await queue.add("a");
     await queue.add("b");
@@ -104,7 +104,7 @@ describe("processing an item", () => {
     await onlyItemsLeft("work", 0);
   });
 
-  test("keeps the item for a waiting taker when the work fails or the session ends", async () => {
+  test("keeps the item for a waiting consumer when the work fails or the session closes", async () => {
     const [queue, other] = await Promise.all([open("failing"), open("failing")]);
     await queue.add("precious");
     let next: Promise<KeyValue> | undefined;

@@ -1,6 +1,6 @@
 /**
- * A store that has reached its quota refuses writes at once, however fast it was filled. It accepts them again by
- * itself after a compaction. Etcd's way, which ends with disarming the alarm, works too.
+ * A store at its quota rejects writes immediately, however fast it was filled. It accepts them again
+ * automatically after a compaction. etcd's procedure, which ends with disarming the alarm, also works.
  */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -11,12 +11,12 @@ import { bytes, connect, startCluster } from "./connect.ts";
 
 const QUOTA_BYTES = 64 * 1024;
 const VALUE_BYTES = 4096;
-/** Without a quota the test would go on for ever. */
+/** Bounds the test in case the quota is not enforced. */
 const PUTS_MAX = 100;
 
 const isFull = (error: EtcdError): boolean => error.is(EtcdErrors.noSpace);
 
-/** A cluster whose store is full of former values of one key. */
+/** Starts a cluster whose store is full of old versions of one key. */
 async function fullStore(t: TestContext) {
   const flags = { "quota-backend-bytes": String(QUOTA_BYTES) };
   const cluster = await startCluster(t, { size: 1, flags });
@@ -39,13 +39,13 @@ test("a full store accepts writes again after a compaction", async (t) => {
   await put();
 });
 
-test("a full store is cleaned up as etcd's is", async (t) => {
+test("a full store can be recovered with etcd's procedure", async (t) => {
   const { cluster, kv, maintenance, put, revision } = await fullStore(t);
   await kv.compact({ revision, physical: true });
   await maintenance.defragment(cluster.endpoints);
   const { dbSize } = await maintenance.status(cluster.endpoints);
   assert.ok(dbSize < QUOTA_BYTES / 4, `one value takes ${dbSize} bytes`);
-  // The alarm may have ended by itself.
+  // The alarm may have cleared automatically.
   for (const alarm of (await maintenance.alarm({})).alarms) {
     await maintenance.alarm({ action: AlarmRequest_AlarmAction.DEACTIVATE, ...alarm });
   }

@@ -1,4 +1,4 @@
-/** The examples of the library's README, run as they stand. */
+/** Runs the examples in the library's README unmodified. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -30,7 +30,7 @@ describe("the examples of the README", () => {
   });
   after(() => cluster.dispose());
 
-  test("are all known here", () => {
+  test("are all covered by this test", () => {
     assert.deepEqual(
       examples.map(([, title]) => title),
       Object.keys(OUTPUTS),

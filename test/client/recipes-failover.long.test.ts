@@ -1,4 +1,4 @@
-/** Queues and barriers while the members of a cluster are killed, or hang, one after the other. */
+/** Tests queues and barriers while cluster members are killed or stalled in turn. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DoubleBarrier, Queue, toText } from "@kvorum/client";
@@ -6,7 +6,7 @@ import type { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
 
-/** Stops each member during the work, and goes on with it after the work has continued without it. */
+/** Stops each member during the workload, and resumes it once the workload has progressed without it. */
 async function stopEach(
   cluster: Cluster,
   progress: () => number,
@@ -28,7 +28,7 @@ async function stopEach(
 
 for (const isKilled of [true, false]) {
   const what = isKilled ? "are killed" : "hang";
-  test(`every item of a queue is added once and taken once while members ${what}`, async (t) => {
+  test(`every queue item is enqueued and dequeued exactly once while members ${what}`, async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const open = async (): Promise<Queue> => {
       return new Queue(
@@ -71,7 +71,7 @@ for (const isKilled of [true, false]) {
   });
 }
 
-test("nobody leaves a double barrier before all have entered", async (t) => {
+test("no participant leaves a double barrier before all have entered", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const state = { entered: 0, left: 0, lastRound: Infinity };
   const rounds = [1, 2].map(async () => {
@@ -89,6 +89,6 @@ test("nobody leaves a double barrier before all have entered", async (t) => {
     }
   });
   await stopEach(cluster, () => state.left);
-  state.lastRound = Math.ceil(state.entered / 2) + 1; // Nobody is further than that.
+  state.lastRound = Math.ceil(state.entered / 2) + 1; // No participant is past that round.
   await Promise.all(rounds);
 });

@@ -1,4 +1,4 @@
-/** Programs with Go's experimental recipes and ours work on the same barriers, queues and locks. */
+/** Programs that use Go's experimental recipes interoperate with ours on the same barriers, queues and locks. */
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import {
@@ -21,7 +21,7 @@ import { waitFor } from "../harness/wait-for.ts";
 const tools = await goTools("recipes", "contender");
 const ROUNDS = 10;
 
-describe("recipes together with Go programs", { skip: tools.skip }, () => {
+describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
   if (tools.skip !== false) return;
   const { recipes, contender } = tools.path;
 
@@ -37,7 +37,7 @@ describe("recipes together with Go programs", { skip: tools.skip }, () => {
     await cluster.dispose();
   });
 
-  /** Runs a Go program to its end. Resolves to the lines that it prints. */
+  /** Runs a Go program to completion. Resolves to its output lines. */
   async function go(
     flags: Readonly<Record<string, string | number>>,
     ...values: readonly string[]
@@ -69,7 +69,7 @@ describe("recipes together with Go programs", { skip: tools.skip }, () => {
     await ours;
   });
 
-  test("a double barrier, whoever is the last to come or to leave", async () => {
+  test("a double barrier, regardless of which client enters or leaves last", async () => {
     const barrier = new DoubleBarrier(await client.session({ ttlSeconds: 20 }), "meet", 3);
     for (const isFirst of [true, false]) {
       const flags = { do: "enter", name: "meet", count: 3 };
@@ -109,7 +109,7 @@ describe("recipes together with Go programs", { skip: tools.skip }, () => {
     );
   });
 
-  test("each item of a queue has one taker among both kinds", async () => {
+  test("each queue item goes to exactly one consumer across both clients", async () => {
     const queue = new Queue(await client.session({ ttlSeconds: 20 }), "crowd");
     const theirs = [1, 2].map(() => go({ do: "take", name: "crowd", count: ROUNDS }));
     const ours = Array.from({ length: ROUNDS }, async () => toText((await queue.take()).value));

@@ -18,7 +18,7 @@ function waiters(name: string, count: number): Promise<boolean> {
   return waitFor(isSo, `${count} keys of the lock`);
 }
 
-test("many read or one writes, in the order of their arrival", async () => {
+test("many readers or one writer hold the lock, in FIFO order", async () => {
   const [one, two, writer, late] = (await Promise.all([1, 2, 3, 4].map(() => come("rw")))) as [
     RwLock,
     RwLock,
@@ -49,7 +49,7 @@ test("many read or one writes, in the order of their arrival", async () => {
   assert.equal(await writer.write.tryLock(), true);
 });
 
-test("a writer that gives up or dies lets the readers behind it go on", async () => {
+test("a writer that cancels or crashes unblocks the readers behind it", async () => {
   const [reader, writer, other] = (await Promise.all([1, 2, 3].map(() => come("gone")))) as [
     RwLock,
     RwLock,
@@ -74,7 +74,7 @@ test("a writer that gives up or dies lets the readers behind it go on", async ()
   await next;
 });
 
-test("functions read together, and write alone", async () => {
+test("read callbacks run concurrently, and write callbacks run exclusively", async () => {
   const isLate = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
   const limits = { timeoutMs: 500 };
   const nothing = (): Promise<void> => Promise.resolve();

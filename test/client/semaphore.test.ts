@@ -18,7 +18,7 @@ describe("semaphores", () => {
     return waitFor(isSo, `${count} keys of ${name}`);
   }
 
-  /** Sessions that wait one behind the other, and the numbers of those that have got a permit. */
+  /** Queues sessions in order, and tracks the indexes of those that have acquired a permit. */
   async function line(
     name: string,
     count: number,
@@ -37,7 +37,7 @@ describe("semaphores", () => {
     return { all, inside };
   }
 
-  test("as many sessions as the limit are in, the others follow in the order of their arrival", async () => {
+  test("admits sessions up to the limit, and the others in FIFO order", async () => {
     const { all, inside } = await line("order", 5);
     await waitFor(() => inside.length === 2, "two holders");
     assert.equal(await (await open("order")).tryLock(), false);
@@ -54,7 +54,7 @@ describe("semaphores", () => {
     assert.equal(await (await open("order")).tryLock(), true);
   });
 
-  test("who gives up leaves no key behind, and lets nobody in", async () => {
+  test("a waiter that cancels leaves no key and admits no other waiter", async () => {
     const { all, inside } = await line("patience", 2);
     await waitFor(() => inside.length === 2, "two holders");
     const stop = new AbortController();
@@ -72,7 +72,7 @@ describe("semaphores", () => {
     await waiting;
   });
 
-  test("a lost holder makes room, also when all earlier revisions are compacted", async () => {
+  test("a lost holder frees its permit, even if all earlier revisions are compacted", async () => {
     const session = await client.session({ ttlSeconds: 2 });
     await new Semaphore(session, "loss", 1).lock();
     const mutex = new Mutex(await client.session(), "loss");
@@ -85,7 +85,7 @@ describe("semaphores", () => {
     await waiting;
   });
 
-  test("withSemaphore counts the calls of one process", async () => {
+  test("withSemaphore also limits callers in the same process", async () => {
     let inside = 0;
     let most = 0;
     const work = async (): Promise<void> => {

@@ -7,7 +7,7 @@ import { connect, sharedCluster, startCluster } from "./connect.ts";
 const singleMember = sharedCluster({ size: 1 });
 
 describe("sessions", () => {
-  test("the keys of a session are gone when it is closed", async (t) => {
+  test("a session's keys are deleted when it is closed", async (t) => {
     const client = connect(t, await singleMember());
     const session = await client.session({ ttlSeconds: 20 });
     await client.kv.put({ key: "here", lease: session.leaseId });
@@ -18,7 +18,7 @@ describe("sessions", () => {
     assert.equal(await session.done, undefined);
   });
 
-  test("a lease that is revoked under a session is reported once, with the reason", async (t) => {
+  test("revocation of a session's lease is reported once, with the reason", async (t) => {
     const client = connect(t, await singleMember());
     const session = await client.session({ ttlSeconds: 2 });
     const reasons: EtcdError[] = [];
@@ -31,7 +31,7 @@ describe("sessions", () => {
     await session.close();
   });
 
-  test("an orphan's lease lives on, and another session may take it over", async (t) => {
+  test("an orphaned lease stays alive, and another session can adopt it", async (t) => {
     const client = connect(t, await singleMember());
     const first = await client.session({ ttlSeconds: 20 });
     await client.kv.put({ key: "here", lease: first.leaseId });
@@ -60,7 +60,7 @@ describe("sessions", () => {
     assert.equal(await client.kv.get("here"), undefined);
   });
 
-  test("a session survives a member that hangs for longer than the lease lives", async (t) => {
+  test("a session survives a member that stalls for longer than the lease TTL", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     const leader = await cluster.leader();
@@ -82,7 +82,7 @@ describe("sessions", () => {
     assert.equal(await elsewhere.kv.get("here"), undefined);
   });
 
-  test("a session that cannot reach any member is lost after its time to live", async (t) => {
+  test("a session that cannot reach any member is lost after its TTL", async (t) => {
     const cluster = await startCluster(t, { size: 1 });
     const client = connect(t, cluster);
     const session = await client.session({ ttlSeconds: 3 });

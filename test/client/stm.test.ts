@@ -46,8 +46,8 @@ async function interfere(
 
 const singleMember = sharedCluster({ size: 1 });
 
-describe("transactions in memory", () => {
-  test("read, write and delete; see their own writes; return a value", async (t) => {
+describe("software transactional memory", () => {
+  test("transactions read, write, delete, see their own writes and return a value", async (t) => {
     const client = connect(t, await singleMember());
     await client.kv.put({ key: "a", value: "1" });
     const { value, response } = await client.stm(async (transaction) => {
@@ -80,7 +80,7 @@ describe("transactions in memory", () => {
     ["readCommitted", 1, 1],
   ];
   for (const [isolation, afterRead, afterWrite] of conflicts) {
-    test(`${isolation}: what is a conflict`, async (t) => {
+    test(`${isolation}: conflict detection`, async (t) => {
       const client = connect(t, await singleMember());
       await client.kv.put({ key: "read", value: "0" });
       const change = (key: string) => () => client.kv.put({ key, value: "changed" });
@@ -98,7 +98,7 @@ describe("transactions in memory", () => {
 
   for (const isolation of LEVELS) {
     const isPinned = isolation.startsWith("serializable");
-    test(`${isolation}: what reads see`, async (t) => {
+    test(`${isolation}: read visibility`, async (t) => {
       const client = connect(t, await singleMember());
       const seen: string[][] = [];
       const change = async (): Promise<void> => {
@@ -129,7 +129,7 @@ describe("transactions in memory", () => {
     });
   }
 
-  test("a compaction of the revision it reads at causes another attempt", async (t) => {
+  test("compacting the read revision causes a retry", async (t) => {
     const client = connect(t, await singleMember());
     await client.kv.put({ key: "read", value: "0" });
     const compact = async (): Promise<void> => {
@@ -142,7 +142,7 @@ describe("transactions in memory", () => {
     assert.deepEqual([attempts, await read(client, "sum")], [2, "1"]);
   });
 
-  test("prefetched keys need no further request; attempts, time and signal are limits", async (t) => {
+  test("prefetched keys need no further request; attempts, timeout and signal limit retries", async (t) => {
     const client = connect(t, await singleMember());
     await client.kv.put({ key: "a", value: "1" });
     const options = { prefetch: ["a", "b"], attemptsMax: 2 };
@@ -159,7 +159,7 @@ describe("transactions in memory", () => {
     await assert.rejects(aborted, (error: EtcdError) => error.is(EtcdErrors.contextCanceled));
   });
 
-  test("the sum of all accounts stays the same while members are killed one after the other", async (t) => {
+  test("the sum of all accounts is constant while members are killed in turn", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const clients = [1, 2, 3].map(() => connect(t, cluster));
     const [client] = clients as [Client];
@@ -192,7 +192,7 @@ describe("transactions in memory", () => {
   });
 });
 
-/** A commit with an unknown result may have been processed or not. Either way the sum stays the same. */
+/** A commit with an unknown result may or may not have been applied. The sum is the same either way. */
 async function isTransferred(
   client: Client,
   from: string,

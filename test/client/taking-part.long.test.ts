@@ -1,4 +1,4 @@
-/** Semaphores, leaders and groups while members are killed one after the other. */
+/** Tests semaphores, leader latches and groups while cluster members are killed in turn. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Client, Group, LeaderLatch, Semaphore, type Session } from "@kvorum/client";
@@ -10,7 +10,7 @@ import { untilKnown } from "./until-known.ts";
 const LIMIT = 2;
 const ROUNDS_EACH = 5;
 
-/** Kills each member while `progress` rises, and restarts it after the work has gone on without it. */
+/** Kills each member while `progress` increases, and restarts it once the workload has progressed without it. */
 async function killEach(cluster: Cluster, progress: () => number): Promise<void> {
   const goesOn = (): Promise<boolean> => {
     const before = progress();
@@ -48,7 +48,7 @@ test("a semaphore has as many holders as its limit, and no more", async (t) => {
   assert.ok(sessions.every(({ isAlive }) => isAlive));
 });
 
-test("latches hand the lead on, and never share it", async (t) => {
+test("latches pass leadership on and never share it", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const state = { leaders: 0, reigns: 0, isOver: false };
   const reign = async (client: Client): Promise<void> => {
@@ -68,7 +68,7 @@ test("latches hand the lead on, and never share it", async (t) => {
   await Promise.all(reigning);
 });
 
-test("a group's numbers are unique and rise, and its watch sees everybody once", async (t) => {
+test("a group's sequence numbers are unique and increasing, and its watch sees each member once", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const joined: string[] = [];
   const state = { isOver: false };

@@ -1,6 +1,9 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 
-/** Repeats `work` while its answer is lost with a member that dies. `work` must be safe to repeat. */
+/**
+ * Retries `work` while it fails with Unavailable, as when a member dies before responding. `work` must be
+ * idempotent.
+ */
 export async function untilKnown<Result>(work: () => Promise<Result>): Promise<Result> {
   for (;;) {
     try {

@@ -15,7 +15,7 @@ function describeEvent(event: Event): string {
   return `${kind} ${text(event.kv?.key)}=${text(event.kv?.value)}`;
 }
 
-/** Reads until `count` events have come. */
+/** Reads until `count` events have arrived. */
 async function take(watcher: Watcher, count: number): Promise<Event[]> {
   const events: Event[] = [];
   while (events.length < count) {
@@ -58,7 +58,7 @@ describe("watch", () => {
     );
   });
 
-  test("starts in the past, and filters", async (t) => {
+  test("starts at a past revision and applies filters", async (t) => {
     const client = connect(t, await singleMember());
     const first = await put(client, "k", "1");
     await client.kv.deleteRange({ key: bytes("k") });
@@ -70,7 +70,7 @@ describe("watch", () => {
     assert.deepEqual((await take(deletes, 1)).map(describeEvent), ["DELETE k="]);
   });
 
-  test("a start that is compacted is reported with the lowest revision left", async (t) => {
+  test("a compacted start revision is reported with the oldest available revision", async (t) => {
     const client = connect(t, await singleMember());
     const first = await put(client, "k", "1");
     await put(client, "k", "2");
@@ -86,13 +86,13 @@ describe("watch", () => {
     });
   });
 
-  test("an empty range is refused with etcd's reason", async (t) => {
+  test("an empty range is rejected with etcd's reason", async (t) => {
     const client = connect(t, await singleMember());
     const watcher = client.watch({ key: bytes("b"), rangeEnd: bytes("a") });
     await assert.rejects(watcher.next(), /^EtcdError: mvcc: watcher range is empty$/);
   });
 
-  test("progress on request tells the revision reached", async (t) => {
+  test("a progress request reports the current revision", async (t) => {
     const client = connect(t, await singleMember());
     const watcher = client.watch({ key: bytes("k") });
     await created(watcher);
@@ -102,7 +102,7 @@ describe("watch", () => {
     assert.deepEqual([value?.events.length, value?.header?.revision], [0, revision]);
   });
 
-  test("fragments of a large revision come as one response", async (t) => {
+  test("fragments of a large revision are merged into one response", async (t) => {
     const client = connect(t, await singleMember());
     const value = "v".repeat(1_200_000);
     for (let i = 0; i < 4; i++) {
@@ -142,7 +142,7 @@ describe("watch", () => {
     assert.deepEqual(events.map(describeEvent), ["PUT a=1", "PUT b=2", "PUT c=3", "PUT d=4"]);
   });
 
-  test("continues at another member when its own dies", async (t) => {
+  test("fails over to another member when its member dies", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     const others = connect(t, cluster);
@@ -170,14 +170,14 @@ describe("watch", () => {
   });
 });
 
-/** Repeats a put whose result is unknown. Its key may be put twice, but at least once. */
+/** Retries a put whose result is unknown, so the key is written at least once. */
 async function putUntilDone(client: Client, key: string): Promise<void> {
   for (;;) {
     try {
       await put(client, key, "");
       return;
     } catch {
-      // The calls at a member that dies fail.
+      // Requests to a dying member fail.
     }
   }
 }

@@ -1,18 +1,18 @@
-/** Compares the recorded output of two columns. */
+/** Compares the recorded output of two client/server combinations. */
 import { deliberate } from "./differences.ts";
 import type { Column, Entry } from "./session.ts";
 
-/** The lines that only one of the two has, in their order. */
+/** Returns the lines that appear in only one of the outputs, in order. */
 function difference(expected: string, actual: string): string {
   const [before, after] = [expected.split("\n"), actual.split("\n")];
   const missing = before.filter((line) => !after.includes(line)).map((line) => `  - ${line}\n`);
   const added = after.filter((line) => !before.includes(line)).map((line) => `  + ${line}\n`);
   const lines = [...missing, ...added];
-  return lines.length > 0 ? lines.join("") : `${expected}  in another order:\n${actual}`;
+  return lines.length > 0 ? lines.join("") : `${expected}  in a different order:\n${actual}`;
 }
 
 /**
- * A text for each invocation whose output in a column neither agrees with the reference nor is a deliberate
+ * Returns a message for each invocation whose output matches neither the reference nor an intentional
  * difference.
  */
 export function compareEntries(

@@ -1,6 +1,6 @@
 /**
- * Invocations that kvorumctl or Kvorum answers differently on purpose, with the different output. The
- * reasons are in docs/compatibility.md, "Command line differences" and "Deliberate differences".
+ * Invocations for which kvorumctl or Kvorum intentionally produces different output. The reasons are in
+ * docs/compatibility.md, "Command line differences" and "Deliberate differences".
  */
 import type { Column } from "./session.ts";
 
@@ -10,7 +10,7 @@ export interface Difference {
   readonly title: string;
   /** The program that differs. */
   readonly of: "kvorumctl" | "kvorum";
-  /** The output, in the form of the recorded files. */
+  /** The expected output, in the format of the golden files. */
   readonly says: string;
 }
 
@@ -55,7 +55,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
 ];
 
-/** The output of an entry in a column for which a deliberate difference is listed. */
+/** Returns the expected output if an intentional difference is listed for this entry and combination. */
 export function deliberate(
   scenario: string,
   title: string,

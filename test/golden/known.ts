@@ -1,13 +1,13 @@
 /**
- * Values that differ between runs: ids, addresses, folders. They have names, which stand for them in
- * command lines and in recorded output.
+ * Named placeholders for values that differ between runs, such as IDs, addresses and directories. They are
+ * used in command lines and in recorded output.
  */
 
 const ID_DIGITS = 16;
 
 export class Known {
   readonly #values = new Map<string, string>();
-  /** The texts that stand for values, the longest first. */
+  /** The printed forms of the values, longest first. */
   #written: (readonly [text: string, name: string])[] = [];
 
   set(name: string, text: string): void {
@@ -15,7 +15,7 @@ export class Known {
     this.#write(text, name);
   }
 
-  /** Sets an id, which etcd's tools print in decimal and in hexadecimal. */
+  /** Sets an ID, which etcd's tools print in both decimal and hexadecimal. */
   setId(name: string, id: bigint): void {
     const hex = id.toString(16);
     this.#values.set(name, hex);
@@ -30,12 +30,12 @@ export class Known {
     this.#written.sort(([a], [b]) => b.length - a.length);
   }
 
-  /** Replaces names by their values. */
+  /** Replaces placeholders with their values. */
   fill(text: string): string {
     return text.replaceAll(/\{(\w+)\}/g, (whole, name: string) => this.#values.get(name) ?? whole);
   }
 
-  /** Replaces values by their names. */
+  /** Replaces values with their placeholders. */
   hide(text: string): string {
     let hidden = text;
     for (const [value, name] of this.#written) hidden = hidden.replaceAll(value, `{${name}}`);

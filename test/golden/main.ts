@@ -1,6 +1,6 @@
 /**
- * Runs the scenarios of the golden command line in four columns: etcdctl and kvorumctl, each with etcd and
- * with Kvorum. All four must print the same. `REWRITE=1` records the output of etcdctl with etcd for
+ * Runs the golden CLI scenarios in four combinations: etcdctl and kvorumctl, each against etcd and Kvorum.
+ * All four must produce the same output. `REWRITE=1` records the output of etcdctl against etcd for
  * recorded.test.ts. Commands that etcdctl does not have are compared between the two servers.
  *
  * Usage: `node --conditions=source --import tsx test/golden/main.ts [scenario …]`
@@ -12,17 +12,17 @@ import { invocationCount, type Scenario } from "./scenario.ts";
 import { type Column, runScenario } from "./session.ts";
 
 const REFERENCE: Column = { ctl: "etcdctl", server: "etcd" };
-/** kvorumctl runs as a process only with Kvorum. Once is enough, because each start takes a moment. */
+/** kvorumctl runs as a subprocess only against Kvorum. Once is enough, and process startup is slow. */
 const OTHERS: readonly Column[] = [
   { ctl: "etcdctl", server: "kvorum" },
   { ctl: "kvorumctl", server: "etcd", here: true },
   { ctl: "kvorumctl", server: "kvorum" },
 ];
 
-/** The column that others are compared with, first. */
+/** Returns the combinations to run, with the reference first. */
 function columnsOf({ members, own }: Scenario): readonly [Column, ...Column[]] {
   if (own === true) return [{ ctl: "kvorumctl", server: "etcd", here: true }, ...OTHERS.slice(2)];
-  // A scenario without a server has one column for each command line.
+  // A scenario without a server has one combination per CLI.
   return [REFERENCE, ...(members === 0 ? OTHERS.slice(2) : OTHERS)];
 }
 
@@ -43,7 +43,7 @@ async function check(scenario: Scenario): Promise<number> {
   }
   const count = invocationCount(scenario);
   console.log(
-    `${scenario.name}: ${count} invocations, ${columns.length} columns, ${different} differences`,
+    `${scenario.name}: ${count} invocations, ${columns.length} combinations, ${different} differences`,
   );
   return different;
 }

@@ -1,16 +1,16 @@
-/** Removes from an output everything that must differ between two runs, and nothing else. */
+/** Removes only the parts of an output that necessarily differ between runs. */
 import { CAUSE_LINES } from "../harness/ctl.ts";
 import type { Known } from "./known.ts";
 import type { Same } from "./scenario.ts";
 
-/** Log lines of etcd's client library about its failures. The error itself follows on a line of its own. */
+/** Failure logs of etcd's client library. The error itself follows on a separate line. */
 const LIBRARY_LOG =
   /^\{"level":"(?:warn|error)",[^\n]*"msg":"(?:retrying of unary invoker failed|streamer failed to create ClientStream)"[^\n]*\n/gm;
 const LOG_LINE = /^\{"level":[^\n]*\}\r?$/gm;
-/** Fields of a log line that name its time and its place in the program. */
+/** Log fields that hold the time and source location. */
 const PLACES = new Set(["ts", "caller", "logger", "stacktrace"]);
 
-/** A log line without its place and time. */
+/** Strips the time and source location from a log line. */
 function logLine(line: string): string {
   try {
     const fields = Object.entries(JSON.parse(line) as object);
@@ -23,18 +23,18 @@ function logLine(line: string): string {
 const DURATION = String.raw`(?:\d+h)?(?:\d+m(?!s))?\d+(?:\.\d+)?(?:[mnµ]?s|[hm])`;
 
 const PATTERNS: Same = [
-  [/\b(Member|cluster) +(?=\{)/g, "$1 "], // Shorter ids are padded with blanks.
+  [/\b(Member|cluster) +(?=\{)/g, "$1 "], // Shorter IDs are padded with spaces.
   [/(?<![a-z])(?:kvorumctl|etcdctl|etcdutl)/g, "<ctl>"],
   [new RegExp(`(took(?:"?[ :="]*))${DURATION}`, "g"), "$1<duration>"],
   [new RegExp(`("Took" : )"?${DURATION}"?`, "g"), "$1<duration>"],
   [/"(raft_term|raftTerm|raftIndex|raftAppliedIndex)":\d+/g, '"$1":<n>'],
   [/"dbSize":\d+,/g, '"dbSize":<size>,'],
-  [/"dbSizeInUse":\d+,/g, ""], // This field is left out when it is 0.
+  [/"dbSizeInUse":\d+,/g, ""], // This field is omitted when it is 0.
   [/("RaftTerm"|"RaftIndex"|"RaftAppliedIndex") : \d+/g, "$1 : <n>"],
   [/("DBSize"|"DBSizeInUse") : \d+/g, "$1 : <size>"],
 ];
 
-/** The header of a message by its field numbers: cluster, member, revision, term. */
+/** Matches a response header by field number: cluster, member, revision, term. */
 const PROTO_TERM = /(1: \{\w+\} 2: \{\w+\} (?:3: \d+ )?4: )\d+/g;
 
 export function normalise(text: string, known: Known, same: Same = []): string {

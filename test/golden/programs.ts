@@ -1,7 +1,4 @@
-/**
- * Runs the two command lines as processes. kvorumctl can also run within this process, which is much
- * faster.
- */
+/** Runs the two CLIs as subprocesses. kvorumctl can also run in-process, which is much faster. */
 import type { ChildProcess } from "node:child_process";
 import { Readable } from "node:stream";
 import type { Host } from "../../packages/ctl/src/host/host.ts";
@@ -14,7 +11,7 @@ import type { CommandLine } from "./scenario.ts";
 export interface Outcome {
   readonly stdout: Buffer;
   readonly stderr: Buffer;
-  /** The exit status, or the signal that ended it. */
+  /** The exit status, or the signal that killed the process. */
   readonly exit: number | string;
 }
 
@@ -26,7 +23,7 @@ export interface Circumstances {
 
 const TIMEOUT_MS = 40_000;
 
-/** A process that runs beside others. */
+/** A background process. */
 export class Running {
   readonly #child: ChildProcess;
   readonly #stdout: Buffer[] = [];
@@ -41,7 +38,7 @@ export class Running {
     this.#child = start(file, [...before, ...command.args], { env, cwd, pty: pty ?? false });
     this.#child.stdout?.on("data", (chunk: Buffer) => this.#stdout.push(chunk));
     this.#child.stderr?.on("data", (chunk: Buffer) => this.#stderr.push(chunk));
-    this.#child.stdin?.on("error", () => undefined); // The process may end without reading its input.
+    this.#child.stdin?.on("error", () => undefined); // The process may exit without reading its input.
     this.#ended = new Promise((resolve, reject) => {
       this.#child.once("error", reject);
       this.#child.once("close", (code, signal) => resolve(code ?? signal ?? ""));
@@ -60,13 +57,13 @@ export class Running {
     this.#child.kill(signal);
   }
 
-  /** Waits until one of its outputs matches the pattern. */
+  /** Waits until stdout or stderr matches the pattern. */
   async shows(pattern: RegExp): Promise<void> {
     const said = (): string => Buffer.concat([...this.#stdout, ...this.#stderr]).toString();
     try {
       await waitFor(() => pattern.test(said()), `${pattern}`, { intervalMs: 10 });
     } catch (error) {
-      throw new Error(`${this.#title}: it said\n${said()}`, { cause: error });
+      throw new Error(`${this.#title}: the output was\n${said()}`, { cause: error });
     }
   }
 
@@ -89,7 +86,7 @@ export function runProcess(
   return running.outcome();
 }
 
-/** A host for kvorumctl's code that keeps the outputs in memory. */
+/** A kvorumctl host that captures output in memory. */
 class CapturingHost implements Host {
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
@@ -123,12 +120,12 @@ class CapturingHost implements Host {
   }
 }
 
-/** Runs kvorumctl within this process. */
+/** Runs kvorumctl in-process. */
 export async function runHere(command: CommandLine, input = ""): Promise<Outcome> {
   const host = new CapturingHost(command, input);
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<string>((resolve) => {
-    timer = setTimeout(() => resolve("did not end"), TIMEOUT_MS);
+    timer = setTimeout(() => resolve("timed out"), TIMEOUT_MS);
   });
   const exit = await Promise.race([run(host), late]);
   clearTimeout(timer);

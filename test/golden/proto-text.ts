@@ -1,6 +1,4 @@
-/**
- * Converts messages to text without their schema. This is enough to compare two of them and to read ids.
- */
+/** Formats protobuf messages as text without their schema, which is enough to compare them and to read IDs. */
 
 interface Cursor {
   readonly bytes: Buffer;
@@ -13,11 +11,11 @@ function varint(cursor: Cursor): bigint {
   let value = 0n;
   for (let shift = 0n; shift <= MAX_SHIFT; shift += 7n) {
     const byte = cursor.bytes[cursor.at++];
-    if (byte === undefined) throw new Error("the bytes end within a number");
+    if (byte === undefined) throw new Error("truncated varint");
     value |= BigInt(byte & 0x7f) << shift;
     if (byte < 0x80) return value;
   }
-  throw new Error("a number is too long");
+  throw new Error("varint is too long");
 }
 
 function field(cursor: Cursor): string {
@@ -28,7 +26,7 @@ function field(cursor: Cursor): string {
   if (type !== 2) throw new Error(`wire type ${type}`);
   const length = Number(varint(cursor));
   const end = cursor.at + length;
-  if (end > cursor.bytes.length) throw new Error("the bytes end within a field");
+  if (end > cursor.bytes.length) throw new Error("truncated field");
   const value = cursor.bytes.subarray(cursor.at, end);
   cursor.at = end;
   return `${number}: ${bytesText(value)}`;

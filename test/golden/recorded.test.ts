@@ -1,7 +1,7 @@
 /**
- * Compares kvorumctl with Kvorum, invocation by invocation, with the recorded output of etcdctl with etcd.
- * kvorumctl runs within this process wherever that makes no difference. `pnpm test:golden` always starts it
- * as a process, and also tests the three other pairs.
+ * Compares the output of kvorumctl against Kvorum with the recorded output of etcdctl against etcd,
+ * invocation by invocation. kvorumctl runs in-process wherever that makes no difference. `pnpm test:golden`
+ * always runs it as a subprocess, and also tests the other three combinations.
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -15,7 +15,7 @@ import { type Column, runScenario } from "./session.ts";
 const OURS: Column = { ctl: "kvorumctl", server: "kvorum", here: true };
 const INVOCATIONS_MIN = 400;
 
-// Scenarios mostly wait for processes, timeouts and members that start, so they can run at the same time.
+// Scenarios mostly wait for processes, timeouts and member startup, so they can run concurrently.
 describe("kvorumctl with Kvorum prints the same as etcdctl with etcd", { concurrency: 3 }, () => {
   for (const scenario of SCENARIOS) {
     test(`${scenario.name}: ${invocationCount(scenario)} invocations`, async () => {
@@ -27,7 +27,7 @@ describe("kvorumctl with Kvorum prints the same as etcdctl with etcd", { concurr
   }
 });
 
-test("there are many invocations, and every deliberate difference is one of them and does differ", () => {
+test("there are enough invocations, and every intentional difference matches one and actually differs", () => {
   const counts = SCENARIOS.map(invocationCount);
   assert.ok(counts.reduce((sum, count) => sum + count, 0) >= INVOCATIONS_MIN);
   for (const { scenario, title, says } of DIFFERENCES) {

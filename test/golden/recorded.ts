@@ -1,6 +1,4 @@
-/**
- * The output of etcdctl with etcd, stored in files so that kvorumctl can be compared with it without Go.
- */
+/** Golden files with the output of etcdctl against etcd, so that kvorumctl can be compared with it without Go. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Entry } from "./session.ts";

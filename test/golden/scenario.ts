@@ -1,51 +1,48 @@
 /**
- * The scenarios of the golden command line: lists of invocations that every pair of command line and server
- * must answer alike. The invocations of a scenario run one after another, with a cluster of their own.
+ * Golden CLI scenarios: lists of invocations for which every combination of CLI and server must produce the
+ * same output. A scenario's invocations run sequentially against a dedicated cluster.
  */
 
-/** Differences that do not matter: a pattern and its replacement. */
+/** Patterns and replacements that mask irrelevant differences. */
 export type Same = readonly (readonly [RegExp, string])[];
 
 export interface Invocation {
   /**
-   * The command line in a shell's syntax: NAME=value before it sets a variable, and single quotes keep
-   * blanks together. `{name}` stands for a known value: {endpoint}, {member}, {cluster}, {peer}, {dir}, or
-   * a value from the output of an earlier invocation.
+   * The command line in shell syntax: a leading NAME=value sets a variable, and single quotes group words.
+   * `{name}` is a placeholder: {endpoint}, {member}, {cluster}, {peer}, {dir}, or a value captured from an
+   * earlier invocation.
    */
   readonly run: string;
   /** Written to standard input, which is then closed. */
   readonly input?: string;
-  /** Runs on a terminal, where both outputs are one. */
+  /** Runs in a pseudo-terminal, which merges stdout and stderr. */
   readonly pty?: true;
-  /**
-   * Needs a process of its own, because it starts programs, listens for signals, or uses its working
-   * folder.
-   */
+  /** Requires a subprocess, because it spawns programs, handles signals, or uses its working directory. */
   readonly process?: true;
-  /** Name for a lease whose id is in the output. */
+  /** The placeholder name for the lease ID in the output. */
   readonly lease?: string;
-  /** Name for the added member, whose id is in the output. */
+  /** The placeholder name for the added member's ID in the output. */
   readonly newMember?: string;
   readonly same?: Same;
-  /** The order of the lines depends on ids. */
+  /** Sorts the output lines, because their order depends on IDs. */
   readonly sorted?: true;
 }
 
-/** A command that runs beside the invocations after it, or a change of its state. */
+/** Starts a background command or interacts with one. */
 export type Action =
   | { readonly begin: string; readonly run: string; readonly pty?: true; readonly same?: Same }
   | { readonly type: string; readonly text: string }
   | { readonly until: string; readonly shows: RegExp }
-  /** Ends the command with a signal or by closing its input, and records its output. */
+  /** Stops the command with a signal or by closing its stdin, and records its output. */
   | { readonly end: string; readonly signal?: NodeJS.Signals }
-  /** Writes a file below {dir}, from a text or from a stored file. `.gz` files are unpacked. */
+  /** Writes a file under {dir}, from a string or a fixture. `.gz` fixtures are decompressed. */
   | { readonly file: string; readonly text?: string; readonly from?: string };
 
 export type Step = string | Invocation | Action;
 
 export interface Scenario {
   readonly name: string;
-  /** Number of members of the cluster; 0 for command lines that need no server. */
+  /** The cluster size, or 0 for commands that need no server. */
   readonly members: 0 | 1 | 3;
   /** Does not add `--endpoints` to invocations without it. */
   readonly bare?: true;
@@ -64,7 +61,7 @@ export interface CommandLine {
 const WORD = /(?:'[^']*'|[^\s'])+/g;
 const ASSIGNMENT = /^([A-Z][A-Z0-9_]*)=([\s\S]*)$/;
 
-/** Parses a command line. Names in braces stay as they are. */
+/** Parses a command line without expanding placeholders. */
 export function parseCommandLine(text: string): CommandLine {
   const words = (text.match(WORD) ?? []).map((word) => word.replaceAll("'", ""));
   const env: Record<string, string> = {};

@@ -1,4 +1,4 @@
-/** Runs a scenario with one command line and one server, and records the output. */
+/** Runs a scenario with one combination of CLI and server, and records the output. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
@@ -17,7 +17,7 @@ import type { Action, Same, Scenario, Step } from "./scenario.ts";
 export interface Column {
   readonly ctl: "etcdctl" | "kvorumctl";
   readonly server: ServerKind;
-  /** kvorumctl runs within this process wherever that makes no difference. */
+  /** Runs kvorumctl in-process wherever that makes no difference. */
   readonly here?: boolean;
 }
 
@@ -28,10 +28,13 @@ export interface Entry {
 }
 
 const ID_DIGITS = 16;
-/** On a busy machine, a command may take longer than the seconds that it has by default, two of them to sign in. */
+/**
+ * On a busy machine, a command may exceed the default timeouts, which allow only two seconds for
+ * authentication.
+ */
 const PATIENT = ["--command-timeout=30s", "--dial-timeout=30s"];
 
-/** Marks each line to distinguish the outputs. `\` stands for a missing newline at the end. */
+/** Prefixes each line to distinguish stdout from stderr. `\` marks a missing final newline. */
 function marked(text: string, mark: string): string {
   if (text === "") return "";
   const lines = text.replace(/\n$/, "").split("\n");
@@ -69,7 +72,7 @@ class Session {
     this.#known.set("dir", this.#folder);
   }
 
-  /** Learns the ids and addresses of the members. In a cluster of three, {leader} is the leader. */
+  /** Records the members' IDs and addresses as placeholders. The names without a suffix refer to the leader. */
   async meet(cluster: Cluster): Promise<void> {
     const leader = await cluster.leader();
     const others = cluster.members.filter((member) => member !== leader);
@@ -120,7 +123,7 @@ class Session {
   #learn({ run, lease, newMember }: Invocation, stdout: string): void {
     const take = (name: string, pattern: RegExp): void => {
       const found = pattern.exec(stdout)?.groups;
-      if (found === undefined) throw new Error(`${run} did not tell ${name}: ${stdout}`);
+      if (found === undefined) throw new Error(`${run} did not print ${name}: ${stdout}`);
       this.#known.setId(name, BigInt(found["decimal"] ?? `0x${found["hex"]}`));
     };
     if (lease !== undefined) take(lease, /lease (?<hex>\w+)|"ID"(?: : |:)(?<decimal>\d+)/);
@@ -142,7 +145,7 @@ class Session {
     };
     const end = exit === 0 ? "" : `exit ${exit}\n`;
     const text = marked(shown(raw), "|") + marked(shown(stderr.toString()), "!") + end;
-    // A title is one line of the record.
+    // A title must be a single line in the golden file.
     this.entries.push({ title: title.replaceAll("\n", String.raw`\n`), text });
   }
 
@@ -165,7 +168,7 @@ class Session {
 
   #named(name: string): { running: Running; run: string; same: Same } {
     const found = this.#running.get(name);
-    if (found === undefined) throw new Error(`nothing has begun by the name ${name}`);
+    if (found === undefined) throw new Error(`no background command is named ${name}`);
     return found;
   }
 
@@ -186,7 +189,7 @@ class Session {
     return writeFileSync(target, from.endsWith(".gz") ? gunzipSync(stored) : stored);
   }
 
-  /** Ends what is still running. */
+  /** Kills the remaining background commands. */
   async close(): Promise<void> {
     for (const { running } of this.#running.values()) {
       running.signal("SIGKILL");

@@ -3,10 +3,10 @@ import type { Scenario } from "../scenario.ts";
 const FORMATS = ["simple", "json", "fields", "protobuf", "table"];
 const inEach = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
 
-/** Sizes and positions in the log differ between servers. */
+/** Sizes and log indexes differ between servers. */
 const SIZE = String.raw`\d+(?:\.\d+)? [kM]?B`;
 export const STATUS = [
-  // Details that only members of Kvorum report.
+  // Details that only Kvorum members report.
   [/,"Kvorum":\{(?:"[^"]*"|[^"}])*\}/g, ""],
   [/"Kvorum\w+" : [^\n]*\n/g, ""],
   [new RegExp(`${SIZE}, ${SIZE}, \\d+%`, "g"), "<size>, <size>, <n>%"],
@@ -21,7 +21,7 @@ const TABLE = [
   [/─+/g, "─"],
   [/ {2,}/g, " "],
 ] as const;
-/** Members come in the order of their ids. */
+/** Members are listed in ID order. */
 const LEARNER_LAST = [/="(l1=[^,"]*),([^"]*)"/g, '="$2,$1"'] as const;
 
 export const cluster: Scenario = {
@@ -142,7 +142,7 @@ export const threeMembers: Scenario = {
 
 const TO = "--name=new --peer-urls=http://127.0.0.1:1";
 
-/** Members by their names, and the plan of a replacement. */
+/** Referring to members by name, and planning a member replacement. */
 export const replacement: Scenario = {
   name: "replacement",
   members: 1,

@@ -1,4 +1,4 @@
-/** `config` as far as it needs no server: etcd has no settings of the cluster. */
+/** The `config` invocations that need no server, because etcd has no cluster-wide settings. */
 import type { Scenario } from "../scenario.ts";
 
 export const config: Scenario = {

@@ -1,4 +1,4 @@
-/** Contexts, which the command line keeps by itself. */
+/** Contexts, which the CLI stores locally. */
 import type { Scenario } from "../scenario.ts";
 
 const inFile = (run: string): string => `KVORUMCTL_CONTEXTS={dir}/contexts.json ${run}`;
