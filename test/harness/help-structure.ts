@@ -11,7 +11,7 @@ const OWN_COMMANDS = new Set(
   descendants(ROOT).flatMap(({ own, name, short }) => (own === true ? `${name} ${short}` : [])),
 );
 
-/** Only help has a description, and only help ends with the pointer to `options`. */
+/** Only help output has a description and ends with the reference to `options`. */
 const DESCRIPTION = /^[\s\S]+?(?=\r?\n\r?\nUsage:[\s\S]*\nUse "\w+ options")/;
 const OPTIONS_TITLE = /^.*\bcommand\b.*:(?=\r?\n\r?\n +--)/;
 const EXAMPLES = /\r?\n\r?\nExamples:(?:(?:\r?\n)+ .*)+/g;

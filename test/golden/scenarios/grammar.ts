@@ -1,6 +1,6 @@
 import type { Scenario } from "../scenario.ts";
 
-/** Invalid command lines whose error needs no server. */
+/** Invalid command lines that fail without a server. */
 export const grammar: Scenario = {
   name: "grammar",
   members: 0,

@@ -66,7 +66,7 @@ const COMMANDS = [
 
 const GROUPS = ["lease", "member", "endpoint", "alarm", "downgrade", "auth", "user", "role"];
 
-/** Each program has its own version, and ours also prints the etcd release that it follows. */
+/** Each CLI has its own version, and kvorumctl also prints the etcd release that it is compatible with. */
 const VERSION = [
   [/<ctl> version: \d+\.\d+\.\d+/g, "<ctl> version: <version>"],
   [/^etcd compatibility: 3\.7\.1\r?\n/gm, ""],

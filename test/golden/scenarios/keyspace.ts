@@ -1,4 +1,4 @@
-/** Commands of our own for everyday work on keys. */
+/** kvorumctl-only commands for everyday key operations. */
 import type { Scenario } from "../scenario.ts";
 
 const FILL = [
@@ -11,7 +11,7 @@ const FILL = [
   "put '/app/two\tcells' x",
 ] as const;
 
-/** Looking around: ls, tree and count. */
+/** Browsing: ls, tree, count and du. */
 export const browsing: Scenario = {
   name: "browsing",
   members: 1,
@@ -148,7 +148,7 @@ export const files: Scenario = {
   ],
 };
 
-/** edit, with editors that need nobody. */
+/** edit, with non-interactive editors. */
 export const editing: Scenario = {
   name: "editing",
   members: 1,
@@ -161,7 +161,7 @@ export const editing: Scenario = {
     "EDITOR=true edit /app/name",
     "EDITOR=true edit /app/name -w json",
     "EDITOR=false edit /app/name",
-    // Like most editors, this one ends the last line.
+    // Like most editors, this one adds a trailing newline.
     "EDITOR='echo one >' edit /app/lines",
     "EDITOR='printf \"\\ntwo\\n\\n\" >>' edit /app/lines",
     "EDITOR='echo three >>' edit /app/lines",
@@ -173,7 +173,7 @@ export const editing: Scenario = {
   ],
 };
 
-/** Additions to commands of etcdctl: a dry run of del, and a mirror that ends. */
+/** Extensions to etcdctl commands: del --dry-run and make-mirror --once. */
 export const additions: Scenario = {
   name: "additions",
   members: 1,

@@ -1,6 +1,6 @@
 import type { Scenario } from "../scenario.ts";
 
-/** Mirrors of a cluster within itself, from one prefix to another. */
+/** Mirrors one prefix to another within the same cluster. */
 export const mirror: Scenario = {
   name: "mirror",
   members: 1,

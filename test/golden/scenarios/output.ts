@@ -1,9 +1,9 @@
-/** Answers for people and programs: `--output`. */
+/** The `--output` formats. */
 import type { Scenario } from "../scenario.ts";
 
 const FORMATS = ["json", "yaml", "table"];
 const KEYS = "get --prefix /app/";
-/** Only Kvorum knows when and from where a key was changed. */
+/** Only Kvorum records the time and client address of a change. */
 const ORIGIN = [[/"time":"[^"]*","address":"[^"]*",/g, ""]] as const;
 const TOOK = [[/took: \S+/g, "took: <duration>"]] as const;
 

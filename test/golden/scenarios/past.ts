@@ -1,4 +1,4 @@
-/** Commands of our own for the past of keys, as far as etcd knows it. */
+/** kvorumctl's history commands, limited to the history that etcd also provides. */
 import { join } from "node:path";
 import type { Scenario } from "../scenario.ts";
 
@@ -9,7 +9,7 @@ const SNAPSHOT = join(
 /** The machine's time zone. */
 const ZONE = [[/ [+-]\d\d:\d\d(?=")/g, " <zone>"]] as const;
 
-/** Times and authors, which only Kvorum knows. */
+/** Timestamps and authors, which only Kvorum records. */
 const ORIGINS = [
   [/ {2}\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}/g, ""],
   [/ {2}\(127\.0\.0\.1\)/g, ""],

@@ -1,4 +1,4 @@
-/** `cluster rescue` on data directories that a snapshot gives, always with the same content. */
+/** `cluster rescue` on data directories that are restored from a snapshot, so their content is deterministic. */
 import { join } from "node:path";
 import type { Scenario } from "../scenario.ts";
 
@@ -7,7 +7,7 @@ const SNAPSHOT = join(
   "../../../packages/server/src/backup/testdata/etcd-3.7.1.db.gz",
 );
 const NAMES = ["m1", "m2", "m3", "m4", "m5"];
-/** Nobody listens there. */
+/** Nothing listens on these ports. */
 const url = (name: string): string => `http://127.0.0.1:${NAMES.indexOf(name) + 1}`;
 const CLUSTER = NAMES.map((name) => `${name}=${url(name)}`).join(",");
 

@@ -1,7 +1,7 @@
-/** Commands of our own that share work between machines: queue, barrier and rwlock. */
+/** kvorumctl-only coordination commands: queue, barrier and rwlock. */
 import type { Scenario } from "../scenario.ts";
 
-/** Keys of locks end with the id of a lease that is not in any output. */
+/** Lock keys end with a lease ID that no output reveals. */
 const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
 
 export const sharing: Scenario = {

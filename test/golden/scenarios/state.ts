@@ -1,6 +1,6 @@
 import type { Scenario } from "../scenario.ts";
 
-/** What differs between members and servers: sizes, ages, releases and their times. */
+/** Masks values that differ between members and servers: sizes, uptimes, releases and timestamps. */
 const STATE = [
   [/\b(?:kvorum|etcd) \d+\.\d+\.\d+/g, "<release>"],
   [/\b\d+(?:\.\d+)? (?:[kM]?B)\b/g, "<size>"],
@@ -11,7 +11,7 @@ const STATE = [
   [/ {2,}|─+/g, " "],
 ] as const;
 
-/** status, for a member that is well. */
+/** `status` for a healthy member. */
 export const state: Scenario = {
   name: "state",
   members: 1,

@@ -1,4 +1,4 @@
-/** Commands of our own for machines that take turns, or tell that they are there. */
+/** kvorumctl-only coordination commands: semaphore, group and lead. */
 import type { Scenario } from "../scenario.ts";
 
 const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;

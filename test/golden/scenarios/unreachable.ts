@@ -1,6 +1,6 @@
 import type { Scenario } from "../scenario.ts";
 
-/** Nobody listens at port 1. */
+/** Nothing listens on port 1. */
 const GONE = "--endpoints=127.0.0.1:1 --command-timeout=300ms --dial-timeout=300ms";
 const BOTH = "--endpoints=127.0.0.1:1,{endpoint}";
 

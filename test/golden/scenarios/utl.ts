@@ -7,14 +7,14 @@ const STORED = join(
 );
 const FORMATS = ["simple", "json", "fields", "table", "protobuf", "yaml"];
 
-/** All commands of etcdutl have further global flags, and print an error again after the usage text. */
+/** All etcdutl commands have additional global flags, and repeat the error after the usage text. */
 const GLOBAL = [
   [/Global Flags:\n(?: .*\n)+\n/g, ""],
   [/\n\nError: .*\n$/g, "\n\n"],
 ] as const;
 const usage = (run: string) => ({ run, same: GLOBAL }) as const;
 
-/** etcdutl's commands on files. */
+/** etcdutl's offline commands. */
 export const utl: Scenario = {
   name: "utl",
   members: 0,

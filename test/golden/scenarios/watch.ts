@@ -1,9 +1,9 @@
 import type { Scenario } from "../scenario.ts";
 
-/** Ends the watch after its first event, and prints the variables that it received. */
+/** Stops the watch after its first event, and prints the environment variables that the command received. */
 const ONCE = "-- sh -c 'env | grep ^ETCD_WATCH | sort; exit 3'";
 const exec = (run: string) => ({ run: `${run} ${ONCE}`, process: true }) as const;
-/** A watch of past events, which is ended after enough output. */
+/** Watches past events, and interrupts the watch once the expected output appears. */
 const seen = (run: string, shows: RegExp, pty = false) =>
   [
     { begin: "watch", run, ...(pty ? ({ pty: true } as const) : {}) },
