@@ -1,4 +1,4 @@
-/** The certificates and keys that the flags name. */
+/** Reads and validates the certificate and key files given by flags. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { TlsOptions } from "@kvorum/client";
@@ -12,7 +12,7 @@ interface TlsFile {
   readonly content: Buffer;
 }
 
-/** `message` is etcdctl's text, most of it from Go's crypto/tls. `explanation` says the same to people. */
+/** `message` is etcdctl's text, mostly from Go's crypto/tls. `explanation` restates it in plain language. */
 function badFile(message: string, explanation?: string): CtlError {
   const options = explanation === undefined ? {} : { cause: new Explanation(explanation) };
   return new CtlError(ExitCode.badArgs, message, options);
@@ -40,12 +40,12 @@ function parseCertificate({ content }: TlsFile): X509Certificate | undefined {
   }
 }
 
-/** Explains why a file holds no usable certificate in PEM, and what to do. */
+/** Explains why a file contains no usable PEM certificate, and how to fix it. */
 function missingCertificate(file: TlsFile): string {
   const { path } = file;
-  if (holdsCertificate(file)) return `the certificate in ${path} is damaged`;
+  if (holdsCertificate(file)) return `the certificate in ${path} is corrupt`;
   if (parseCertificate(file) === undefined) return `there is no certificate in ${path}`;
-  return `${path} is in DER; turn it into PEM: openssl x509 -inform der -in ${path}`;
+  return `${path} is DER-encoded; convert it to PEM: openssl x509 -inform der -in ${path}`;
 }
 
 function certificateIn(file: TlsFile, key: TlsFile): X509Certificate {
@@ -59,8 +59,8 @@ function certificateIn(file: TlsFile, key: TlsFile): X509Certificate {
     "tls: failed to find certificate PEM data in certificate input, but did find a private key; " +
     "PEM inputs may have been switched";
   const isSwapped = holdsCertificate(key) && !holdsKey(key);
-  const swapped = `certificate and key are swapped: ${file.path} holds the key, ${key.path} the certificate`;
-  throw badFile(message, isSwapped ? swapped : `${file.path} holds a key and no certificate`);
+  const swapped = `the certificate and key are swapped: ${file.path} contains the key and ${key.path} the certificate`;
+  throw badFile(message, isSwapped ? swapped : `${file.path} contains a key but no certificate`);
 }
 
 function keyIn(file: TlsFile): KeyObject {
@@ -73,7 +73,7 @@ function keyIn(file: TlsFile): KeyObject {
       throw badFile("tls: failed to parse private key", explanation);
     }
     if (holdsKey(file)) {
-      throw badFile("tls: failed to parse private key", `the key in ${path} is damaged`);
+      throw badFile("tls: failed to parse private key", `the key in ${path} is corrupt`);
     }
     const message = holdsCertificate(file)
       ? "tls: found a certificate rather than a key in the PEM for the private key"
@@ -84,7 +84,7 @@ function keyIn(file: TlsFile): KeyObject {
 
 function checkPair(cert: TlsFile, key: TlsFile): void {
   if (certificateIn(cert, key).checkPrivateKey(keyIn(key))) return;
-  const explanation = `the key in ${key.path} is not that of the certificate in ${cert.path}`;
+  const explanation = `the key in ${key.path} does not match the certificate in ${cert.path}`;
   throw badFile("tls: private key does not match public key", explanation);
 }
 
@@ -93,7 +93,7 @@ function checkAuthority(file: TlsFile): void {
   throw badFile(missingCertificate(file));
 }
 
-/** Reads the files. A file that is missing or holds something else is a bad argument. */
+/** Reads the TLS files. A missing or invalid file is reported as a bad argument. */
 export async function readTlsOptions(flags: FlagValues): Promise<TlsOptions> {
   const [cert, key, cacert] = [flags.string("cert"), flags.string("key"), flags.string("cacert")];
   const insecureSkipVerify = flags.bool("insecure-skip-tls-verify");

@@ -1,4 +1,4 @@
-/** The source of auth tokens: a flag, or a name and a password that the server exchanges for a token. */
+/** The source of auth tokens: a flag, or a user name and password that the server exchanges for a token. */
 import { type ClientOptions, type Credentials, passwordToken } from "@kvorum/client";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -7,7 +7,10 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
 import { askPasswords } from "./password.ts";
 
-/** Reads name and password from the flags; undefined without a user. Asks for a missing password. */
+/**
+ * Reads the credentials from the flags, and prompts for a missing password. Returns undefined if no user is
+ * set.
+ */
 async function credentialsOf(
   flags: FlagValues,
   host: Host,
@@ -19,10 +22,10 @@ async function credentialsOf(
   if (password !== "") return { name: user, password };
   const colon = user.indexOf(":");
   if (colon < 0) {
-    // An empty password would run the command as the certificate's user, or as nobody.
+    // With an empty password, the command would run as the certificate's user or unauthenticated.
     if (host.stdin.readableEnded) {
       const text =
-        "stdin was the file, so it cannot give the password; use --password or ETCDCTL_PASSWORD";
+        "cannot read the password from stdin, which was used for the input file; use --password or ETCDCTL_PASSWORD";
       throw new CtlError(ExitCode.badArgs, text);
     }
     const [typed = ""] = await askPasswords(host, [question]);
@@ -31,7 +34,7 @@ async function credentialsOf(
   return { name: user.slice(0, colon), password: user.slice(colon + 1) };
 }
 
-/** Returns undefined when calls need no token. `question` is the prompt for a missing password. */
+/** Returns undefined if requests need no token. `prompt` is shown if the password is missing. */
 export async function tokenSource(
   flags: FlagValues,
   host: Host,

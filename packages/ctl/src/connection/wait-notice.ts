@@ -1,5 +1,5 @@
 /**
- * Reports why a command waits: on a terminal after a second, elsewhere in a log line one second after
+ * Reports why a command is waiting: after one second on a TTY, and otherwise in a log line one second after
  * `--command-timeout`.
  */
 import type { NoLeaderError, UnreachableError } from "@kvorum/client";
@@ -21,7 +21,7 @@ export class WaitNotice {
     this.#delayMs = MOMENT_MS + (host.stderrHasAudience ? 0 : commandTimeoutMs);
   }
 
-  /** `cause` is undefined when the command goes on or has ended. */
+  /** `cause` is undefined when the command resumes or has finished. */
   readonly update = (cause: Cause | undefined): void => {
     this.#cause = cause;
     if (cause === undefined) {
@@ -35,7 +35,7 @@ export class WaitNotice {
   async #tell(): Promise<void> {
     const { message = "" } = this.#cause ?? {};
     this.#isTold = true;
-    if (this.#host.stderrHasAudience) return this.#host.err(`${message}; trying again\n`);
+    if (this.#host.stderrHasAudience) return this.#host.err(`${message}; retrying\n`);
     const { logLine } = await import("../host/log.ts");
     return logLine(this.#host, "warn", "waiting for the cluster", { error: message });
   }

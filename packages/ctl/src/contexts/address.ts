@@ -1,7 +1,10 @@
-/** Compares endpoints by their text alone. */
+/** Compares endpoints textually, without DNS lookups. */
 import { parseEndpoint } from "@kvorum/client";
 
-/** The same text for spellings that differ in scheme, case, a trailing slash, or `localhost` for 127.0.0.1. */
+/**
+ * Normalizes an endpoint, ignoring the scheme, case and a trailing slash, and mapping `localhost` to
+ * 127.0.0.1.
+ */
 export function addressOf(endpoint: string): string {
   const { target } = parseEndpoint(endpoint.trim(), false);
   if (!target.startsWith("dns:")) return target;
@@ -12,7 +15,7 @@ export function hasAddress(endpoints: readonly string[], endpoint: string): bool
   return endpoints.map(addressOf).includes(addressOf(endpoint));
 }
 
-/** True for an address that leads somewhere else on each machine. */
+/** Reports whether an address is host-local: a Unix socket, a loopback address or an unspecified address. */
 export function isLocal(endpoint: string): boolean {
   return /^(?:unix:|dns:(?:127\.|0\.0\.0\.0|\[::1?\]))/.test(addressOf(endpoint));
 }

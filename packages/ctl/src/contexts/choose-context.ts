@@ -1,13 +1,13 @@
 /**
- * The context of a command: the one that `--context` or $KVORUMCTL_CONTEXT names, or else the one in use. Flags and
- * variables win over its settings, but cannot take it to another cluster.
+ * Selects a command's context: the one named by `--context` or $KVORUMCTL_CONTEXT, or else the current
+ * context. Flags and environment variables override its settings, but cannot redirect it to another cluster.
  */
 import { defaultOf, type FlagValues } from "../grammar/flag-values.ts";
 import type { FlagSpec } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
 import { type Context, contextNamed, contextsPath, readContexts } from "./context-file.ts";
 
-/** Settings that mean nothing beside others, and so go with them. */
+/** Maps a context setting to the related flags that also discard it when they are set. */
 const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
   endpoints: ["discovery-srv"],
   "discovery-srv": ["endpoints"],
@@ -20,15 +20,15 @@ const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
   "auth-jwt-token": ["user"],
 };
 
-/** The flags that say where a cluster is. */
+/** The flags that locate a cluster. */
 export const PLACE_FLAGS: readonly string[] = ["endpoints", "discovery-srv", "discovery-srv-name"];
 
 export interface ChosenContexts {
   readonly all?: readonly Context[];
-  /** By `--context` or $KVORUMCTL_CONTEXT. */
+  /** The context named by `--context` or $KVORUMCTL_CONTEXT. */
   readonly named?: Context | undefined;
   readonly inUse?: Context | undefined;
-  /** The one whose settings the command takes. */
+  /** The context whose settings apply to the command. */
   readonly applied?: Context | undefined;
 }
 
@@ -39,13 +39,16 @@ export function endpointsOf({ flags }: Context): readonly string[] {
   return (flags.get("endpoints") ?? []) as readonly string[];
 }
 
-/** True when flags or variables may name another cluster, which must not get the context's passwords. */
+/**
+ * Reports whether flags or environment variables may point to another cluster, which must not receive the
+ * context's passwords.
+ */
 export function isElsewhere(flags: FlagValues, context: Context): boolean {
   const differs = (name: string): boolean =>
     flags.changed(name) && flags.string(name) !== context.flags.get(name);
   if (differs("discovery-srv")) return true;
   if (context.flags.has("discovery-srv")) {
-    // A domain that is given again drops the context's service name.
+    // Passing the domain explicitly discards the context's service name.
     const service = inContext(flags, context).string("discovery-srv-name");
     const isDiscovered = flags.changed("discovery-srv") || !flags.changed("endpoints");
     if (isDiscovered) return service !== (context.flags.get("discovery-srv-name") ?? "");
@@ -55,7 +58,7 @@ export function isElsewhere(flags: FlagValues, context: Context): boolean {
   return !flags.strings("endpoints").every((endpoint) => known.has(withoutScheme(endpoint)));
 }
 
-/** Throws CtlError if a context is named that does not exist. */
+/** Throws CtlError if the named context does not exist. */
 export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): ChosenContexts {
   const isGiven = flags.changed("context");
   const name = isGiven ? flags.string("context") : env["KVORUMCTL_CONTEXT"];
@@ -80,18 +83,18 @@ function replaced(flags: FlagValues, context: Context, which: readonly FlagSpec[
   return flags.with(new Map(values));
 }
 
-/** The flags with the place, the user and the certificates of the context, and of nothing else. */
+/** Returns the flags with the endpoints, user and certificates taken exclusively from the context. */
 export function onlyContext(flags: FlagValues, context: Context): FlagValues {
   return replaced(flags, context, CONTEXT_FLAGS);
 }
 
-/** The flags with the place of the context. */
+/** Returns the flags with the context's endpoints or discovery settings. */
 export function atContext(flags: FlagValues, context: Context): FlagValues {
   const place = CONTEXT_FLAGS.filter(({ name }) => PLACE_FLAGS.includes(name));
   return replaced(flags, context, place);
 }
 
-/** The flags with those of the context where neither flags nor variables say anything. */
+/** Returns the flags with the context's settings filled in where no flag or environment variable is set. */
 export function inContext(flags: FlagValues, context: Context): FlagValues {
   const isFree = (name: string): boolean =>
     ![name, ...(REPLACED_BY[name] ?? [])].some((given) => flags.changed(given));

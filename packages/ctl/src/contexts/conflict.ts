@@ -1,7 +1,8 @@
 /**
- * A context that the user names, together with endpoints that it does not list. They are fine if they are other members
- * of its cluster. For endpoints from the environment only that cluster is asked: anybody can claim a cluster id, and
- * unrelated clusters may share one. `--endpoints` is deliberate and may be a tunnel, so only another id refuses it.
+ * An explicitly named context combined with endpoints that it does not list. This is allowed if the endpoints
+ * are other members of its cluster. Endpoints from the environment are verified by querying only the
+ * context's cluster, because any server can claim a cluster ID and unrelated clusters may share one.
+ * `--endpoints` is deliberate and may be a tunnel, so it is rejected only if the cluster ID differs.
  */
 import type { ClientOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
@@ -21,15 +22,15 @@ import { Probe } from "./probe.ts";
 
 export interface Conflict {
   readonly context: Context;
-  /** The flags of the command line alone. */
+  /** The command-line flags only. */
   readonly given: FlagValues;
-  /** With those of the environment and the context. */
+  /** The flags merged with the environment and the context. */
   readonly flags: FlagValues;
   /** The options that the command would connect with. */
   readonly options: ClientOptions;
 }
 
-/** The context's endpoints, and the client URLs of the members behind them. */
+/** Returns the context's endpoints and the client URLs of its cluster's members. */
 async function addressesOf(conflict: Conflict, host: Host): Promise<readonly string[]> {
   const { context, flags, options } = conflict;
   const own = await clientOptions(atContext(flags, context), host, options.authToken);
@@ -38,7 +39,7 @@ async function addressesOf(conflict: Conflict, host: Host): Promise<readonly str
   try {
     const members = await Promise.any(probes.map((probe) => probe.members(timeoutMs)));
     const urls = members.flatMap(({ clientURLs }) => clientURLs);
-    // The "localhost" of a cluster behind a tunnel, or on another machine, is not ours.
+    // The "localhost" of a cluster behind a tunnel or on another host is not this host.
     const isHere = own.endpoints.some((one) => isLocal(one) && hasAddress(urls, one));
     return [...own.endpoints, ...urls.filter((url) => isHere || !isLocal(url))];
   } finally {
@@ -52,7 +53,7 @@ function refusal({ context, given }: Conflict, host: Host, why: string): CtlErro
     return host.env[variableOf(name)] ? [variableOf(name)] : [];
   }).join(" and ");
   const naming = given.changed("context") ? "--context" : "KVORUMCTL_CONTEXT";
-  const text = `${sources} and ${naming}=${context.name} conflict: ${why}; leave out one of them`;
+  const text = `${sources} and ${naming}=${context.name} conflict: ${why}; remove one of them`;
   return new CtlError(ExitCode.badArgs, text);
 }
 
@@ -65,10 +66,10 @@ function whyUnknown(failure: unknown): string {
     error instanceof EtcdError &&
     (error.is(EtcdErrors.contextCanceled) || error.is(EtcdErrors.contextDeadlineExceeded));
   const telling = errors.find((error) => !isSilence(error));
-  return telling === undefined ? "no answer" : errorText(telling);
+  return telling === undefined ? "no response" : errorText(telling);
 }
 
-/** Undefined if no endpoint answers. Sends no password. */
+/** Returns undefined if no endpoint responds. Sends no password. */
 async function clusterIdAt(options: ClientOptions, timeoutMs: number): Promise<bigint | undefined> {
   const anonymous = { ...options, authToken: undefined };
   const probes = options.endpoints.map((endpoint) => new Probe(anonymous, endpoint));

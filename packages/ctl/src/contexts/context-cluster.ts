@@ -1,6 +1,6 @@
 /**
- * The cluster of a context, which tells whether another endpoint belongs to it. Only the context's own endpoints see
- * its certificate, and its password is not used at all.
+ * Determines whether an endpoint belongs to a context's cluster. The context's certificate is presented only
+ * to its own endpoints, and its password is never used.
  */
 import type { Identity } from "@kvorum/client";
 import type { FlagValues } from "../grammar/flag-values.ts";
@@ -12,18 +12,21 @@ import type { Context } from "./context-file.ts";
 import { knownId, rememberId } from "./known-ids.ts";
 import { Probe } from "./probe.ts";
 
-/** How long a cluster that does not answer may delay a write to another one. */
+/** The maximum time that an unresponsive cluster may delay a write to another cluster. */
 const PATIENCE_MS = 2000;
-/** With a known id, the answer matters only if a restore has changed it. */
+/**
+ * The shorter timeout when the cluster ID is cached: the response matters only if a restore has changed the
+ * ID.
+ */
 const PATIENCE_WITH_ID_MS = 1000;
 
 /**
- * `probably`: the cluster id is the same, but clusters that were founded with the same flags share it. `unknown`: the
- * context's cluster has never answered.
+ * `probably`: the cluster ID matches, but clusters bootstrapped with the same flags share an ID. `unknown`:
+ * the context's cluster has never responded.
  */
 export type Belonging = "yes" | "probably" | "no" | "unknown";
 
-/** An endpoint that is about to get a write. */
+/** An endpoint that is about to receive a write. */
 export interface Target {
   readonly probe: Probe;
   readonly identity: () => Promise<Identity>;
@@ -37,7 +40,10 @@ interface Answer {
 const orNothing = <T>(promise: Promise<T>): Promise<T | undefined> =>
   promise.catch(() => undefined);
 
-/** Also limits what has no timeout of its own: the lookup of SRV records, and the search for a failure's cause. */
+/**
+ * Resolves to undefined on timeout or failure. This also limits steps that have no timeout of their own: SRV
+ * lookups and diagnosing a connection failure.
+ */
 async function within<T>(milliseconds: number, promise: Promise<T>): Promise<T | undefined> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<undefined>((resolve) => {
@@ -51,8 +57,9 @@ async function within<T>(milliseconds: number, promise: Promise<T>): Promise<T |
 }
 
 /**
- * Compares two endpoints with the same cluster id and member id. One member's revision and term never decrease, and
- * it has one name and one set of URLs. Only proof counts: without an answer, they may be the same.
+ * Reports whether two endpoints with the same cluster ID and member ID are provably different members. A
+ * single member's revision and term never decrease, and it has one name and one set of URLs. Without a
+ * response, the endpoints may be the same member.
  */
 async function areDifferentMembers(own: Probe, other: Probe, id: bigint): Promise<boolean> {
   const before = await own.identify(PATIENCE_MS);
@@ -89,18 +96,21 @@ export class ContextCluster {
     this.#host = host;
   }
 
-  /** True when the context names this endpoint itself. Asks nobody. */
+  /** Reports whether the context lists this endpoint. Makes no network request. */
   lists(endpoint: string): boolean {
     return hasAddress(endpointsOf(this.context), endpoint);
   }
 
-  /** Asks once for the present id, and remembers it. Undefined if no endpoint answers in time. */
+  /** Fetches the current cluster ID once and caches it. Resolves to undefined if no endpoint responds in time. */
   liveId(timeoutMs: number): Promise<bigint | undefined> {
     this.#id ??= within(timeoutMs, this.#ask(timeoutMs));
     return this.#id;
   }
 
-  /** Rejects if the target does not say who it is. */
+  /**
+   * Determines whether the target belongs to this cluster. Rejects if the target does not report its
+   * identity.
+   */
   async holds(target: Target): Promise<Belonging> {
     if (this.lists(target.probe.endpoint)) return "yes";
     const known = knownId(this.#host.env, this.context);
@@ -127,7 +137,7 @@ export class ContextCluster {
     this.#probes.push(...options.endpoints.map((endpoint) => new Probe(options, endpoint)));
     this.#answers = this.#probes.map(async (probe) => {
       const identity = await probe.identify(timeoutMs);
-      if (identity.clusterId === 0n) throw new Error(`${probe.endpoint} tells no cluster id`);
+      if (identity.clusterId === 0n) throw new Error(`${probe.endpoint} reports no cluster ID`);
       return { probe, identity };
     });
     const { clusterId } = (await Promise.any(this.#answers)).identity;
@@ -135,7 +145,10 @@ export class ContextCluster {
     return clusterId;
   }
 
-  /** Tells a member of this cluster from one of an unrelated cluster with the same id, as far as reading can. */
+  /**
+   * Distinguishes a member of this cluster from a member of an unrelated cluster with the same ID, using only
+   * reads.
+   */
   async #compare(target: Probe, { memberId }: Identity): Promise<Belonging> {
     const candidates = this.#answers.map(async (answer) => {
       const { probe, identity } = await answer;
@@ -148,8 +161,9 @@ export class ContextCluster {
   }
 
   /**
-   * True when the target's cluster has another member at one of the context's endpoints. The target's own URL proves
-   * nothing: it answers and the context's endpoints do not, so they are not the same place.
+   * Reports whether the target's cluster has another member at one of the context's endpoints. The target's
+   * own URL is no evidence: the target responds and the context's endpoints do not, so they cannot be the
+   * same server.
    */
   async #isFellowMember(target: Probe, { memberId }: Identity): Promise<boolean> {
     const members = (await orNothing(target.members(PATIENCE_MS))) ?? [];

@@ -1,6 +1,7 @@
 /**
- * The file in which people keep how to reach their clusters: `contexts.json`, below $XDG_CONFIG_HOME or ~/.config. The
- * fields of a context are the global flags that they stand for. Without a file, or without a home, there are no contexts.
+ * Reads and writes `contexts.json`, the file of saved cluster connections, under $XDG_CONFIG_HOME or
+ * ~/.config. The fields of a context are named after the global flags that they set. Without the file or a
+ * home directory, there are no contexts.
  */
 import { mkdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -14,33 +15,36 @@ export interface Context {
   readonly name: string;
   /** Values of global flags. */
   readonly flags: ReadonlyMap<string, FlagValue>;
-  /** Changes of the cluster need `--allow-changes`. */
+  /** True if writes to the cluster require `--allow-changes`. */
   readonly isReadOnly: boolean;
 }
 
 export interface Contexts {
-  /** The context that counts when none is named. */
+  /** The context that applies when none is named. */
   readonly current: string | undefined;
   readonly all: ReadonlyMap<string, Context>;
 }
 
-/** Names that need no quotes in a shell. They have no colon, so none looks like host:port. */
+/** Valid names need no shell quoting and contain no colon, so they cannot be confused with host:port. */
 export const CONTEXT_NAME: RegExp = /^\w[\w.@-]*$/;
 const READ_ONLY = "read-only";
-/** Settings that only their owner may see. */
+/** Settings that only the file's owner may read. */
 export const SECRETS: ReadonlySet<string> = new Set(["password", "auth-jwt-token"]);
 const OTHERS = 0o077;
 const OWNER_ONLY = 0o700;
-/** Errors that mean "no file": there is none, or its folder is closed to a service without a home of its own. */
+/**
+ * Errors treated as "no file": it does not exist, or its directory is inaccessible to a service account
+ * without a home.
+ */
 const ABSENT: ReadonlySet<unknown> = new Set(["ENOENT", "ENOTDIR", "EACCES"]);
 
 const KINDS: Partial<Record<FlagKind, string>> = {
   bool: "true or false",
   string: "a text",
-  strings: "a list of texts",
+  strings: "a list of strings",
 };
 
-/** Undefined when the environment names no place for the file. */
+/** Returns undefined if the environment does not determine a path. */
 export function contextsPath(env: NodeJS.ProcessEnv): string | undefined {
   const { KVORUMCTL_CONTEXTS: file, XDG_CONFIG_HOME: settings } = env;
   if (file) return file;
@@ -67,10 +71,11 @@ class Reader {
   read(text: string): Contexts {
     const whole = this.#parse(text);
     const { current, contexts = {} } = isObject(whole) ? whole : {};
-    if (!isObject(whole) || !isObject(contexts)) throw this.#mistake("it has no contexts");
+    if (!isObject(whole) || !isObject(contexts))
+      throw this.#mistake('expected a JSON object with a "contexts" object');
     const all = Object.entries(contexts).map(([name, fields]) => this.#context(name, fields));
     if (current !== undefined && !all.some(({ name }) => name === current)) {
-      throw this.#mistake(`there is no context ${JSON.stringify(current)}, which "current" names`);
+      throw this.#mistake(`"current" refers to the unknown context ${JSON.stringify(current)}`);
     }
     const byName = new Map(all.map((context) => [context.name, context]));
     return { current: current as string | undefined, all: byName };
@@ -90,7 +95,8 @@ class Reader {
     if (typeof isReadOnly !== "boolean") throw this.#wrongKind(name, READ_ONLY, "bool");
     const flags = Object.entries(rest).map(([field, value]) => {
       const flag = CONTEXT_FLAGS.find((known) => known.name === field);
-      if (flag === undefined) throw this.#mistake(`context ${name} has an unknown "${field}"`);
+      if (flag === undefined)
+        throw this.#mistake(`context ${name} has an unknown field "${field}"`);
       if (!hasKind(value, flag.kind)) throw this.#wrongKind(name, field, flag.kind);
       return [field, value] as const;
     });
@@ -112,7 +118,10 @@ function hasSecret({ flags }: Context): boolean {
   return isUserWithPassword || [...SECRETS].some((name) => flags.has(name));
 }
 
-/** Undefined if there is no file. Refuses one with passwords that others can read. */
+/**
+ * Returns undefined if the file does not exist. Throws if it contains passwords and other users can access
+ * it.
+ */
 export function readContexts(path: string): Contexts | undefined {
   let text: string;
   try {
@@ -125,7 +134,8 @@ export function readContexts(path: string): Contexts | undefined {
   // Windows controls access with ACLs, and reports every file as readable by all.
   const isOpen = process.platform !== "win32" && (statSync(path).mode & OTHERS) !== 0;
   if (isOpen && [...contexts.all.values()].some(hasSecret)) {
-    const why = "it holds a password, and others may read it; close it to them";
+    const why =
+      "the file contains a password and is accessible to other users; restrict its permissions";
     throw new CtlError(ExitCode.badArgs, `${path}: ${why}: chmod 600 ${path}`);
   }
   return contexts;
@@ -135,10 +145,10 @@ export function readContexts(path: string): Contexts | undefined {
 export function contextNamed(contexts: Contexts | undefined, name: string): Context {
   const context = contexts?.all.get(name);
   if (context !== undefined) return context;
-  throw new CtlError(ExitCode.badArgs, `there is no context ${name}; context list shows all`);
+  throw new CtlError(ExitCode.badArgs, `context ${name} does not exist; see "context list"`);
 }
 
-/** Replaces the file as a whole. Only its owner can read it. */
+/** Replaces the file atomically, readable only by its owner. */
 export async function writeContexts(path: string, { current, all }: Contexts): Promise<void> {
   const { WholeFile } = await import("../host/atomic-file.ts");
   const contexts = [...all.values()].map(({ name, flags, isReadOnly }) => {
@@ -149,7 +159,10 @@ export async function writeContexts(path: string, { current, all }: Contexts): P
   await WholeFile.write(target(path), (file) => file.append(`${text}\n`));
 }
 
-/** The file behind a link, which stays a link. Makes the folder of a new file. */
+/**
+ * Resolves a symlink so that replacing the file preserves the link. Creates the parent directory of a new
+ * file.
+ */
 function target(path: string): string {
   try {
     return realpathSync(path);

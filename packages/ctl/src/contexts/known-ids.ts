@@ -1,8 +1,10 @@
 /**
- * The cluster ids last seen at the endpoints of read-only contexts, for when those endpoints do not answer.
+ * Caches the cluster IDs last seen at the endpoints of read-only contexts, for use when those endpoints do
+ * not respond.
  *
- * They have a file of their own beside the contexts: release 0.2.0 rejects unknown fields in a context, and any command
- * may update an id, which must never undo a concurrent `context add`. The file is a cache, so errors are ignored.
+ * The IDs are stored in a separate file next to the contexts: release 0.2.0 rejects unknown fields in a
+ * context, and any command may update an ID, which must never undo a concurrent `context add`. The file is a
+ * cache, so errors are ignored.
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { PLACE_FLAGS } from "./choose-context.ts";
@@ -17,7 +19,10 @@ function pathOf(env: NodeJS.ProcessEnv): string | undefined {
   return path === undefined ? undefined : `${path}.ids`;
 }
 
-/** Not the name: a context that is pointed at another cluster must not keep its id. */
+/**
+ * The cache is keyed by endpoints rather than by name, so a context that is pointed at another cluster loses
+ * its ID.
+ */
 function keyOf({ flags }: Context): string {
   return PLACE_FLAGS.map((name) => String(flags.get(name) ?? ""))
     .join(" ")
@@ -42,7 +47,7 @@ function write(path: string, ids: Ids): void {
       rmSync(part, { force: true });
     }
   } catch {
-    // Without the file, the id is asked for whenever it is needed.
+    // Without the file, the ID is fetched whenever it is needed.
   }
 }
 
@@ -57,7 +62,7 @@ export function rememberId(env: NodeJS.ProcessEnv, context: Context, id: bigint)
   write(path, { ...read(path), [keyOf(context)]: id.toString(16) });
 }
 
-/** Drops the ids of all other contexts. */
+/** Evicts the IDs of all contexts except the given ones. */
 export function keepIdsOf(env: NodeJS.ProcessEnv, contexts: Iterable<Context>): void {
   const path = pathOf(env);
   const wanted = new Set([...contexts].map(keyOf));

@@ -1,4 +1,4 @@
-/** Asks one endpoint about its cluster, beside the calls of the command. */
+/** Queries one endpoint about its cluster, using a client separate from the command's. */
 import { type Client, type ClientOptions, createClient, type Identity } from "@kvorum/client";
 import type { Member } from "@kvorum/proto";
 
@@ -6,7 +6,10 @@ export class Probe {
   readonly endpoint: string;
   readonly #client: Client;
 
-  /** Without `waitsForMember`, a probe gives up when a connection is refused, instead of waiting for the member to come back. */
+  /**
+   * Unless `waitsForMember` is set, a probe fails on connection refused instead of waiting for the member to
+   * return.
+   */
   constructor(
     options: ClientOptions,
     endpoint: string,
@@ -23,13 +26,16 @@ export class Probe {
     return this.#client.cluster.identify({ timeoutMs });
   }
 
-  /** For servers that do not tell their id in a watch: learners and proxies. Needs a user if there are any. */
+  /**
+   * A fallback for learners and proxies, which do not report their ID in a watch. Requires credentials if
+   * auth is enabled.
+   */
   async identifyByStatus(timeoutMs: number): Promise<Identity | undefined> {
     const { header } = await this.#client.maintenance.status(this.endpoint, { timeoutMs });
     return header && { ...header, endpoint: this.endpoint };
   }
 
-  /** As this member knows them, so it needs no leader. */
+  /** Returns the member's local view of the membership, which does not require a leader. */
   async members(timeoutMs: number): Promise<readonly Member[]> {
     return (await this.#client.cluster.memberList({ linearizable: false, timeoutMs })).members;
   }

@@ -1,6 +1,6 @@
 /**
- * Keeps a client whose endpoints did not come from a read-only context from changing that context's cluster. Each
- * endpoint is checked before the first write that goes to it, so reads cost nothing, and neither do members that are down.
+ * Prevents writes to the cluster of a read-only context by a client whose endpoints came from elsewhere. Each
+ * endpoint is checked just before its first write, so neither reads nor members that are down add any cost.
  */
 import type { Client, ClientOptions, Identity } from "@kvorum/client";
 import { CtlError } from "../ctl-error.ts";
@@ -15,13 +15,13 @@ import { isChange, readOnlyError, type WriteGuard } from "./read-only.ts";
 
 export interface Protected {
   readonly readOnly: readonly Context[];
-  /** A writable context that the user has named. It permits writes to its own cluster. */
+  /** A writable context that the user named explicitly. It permits writes to its own cluster. */
   readonly permitted?: Context | undefined;
 }
 
 function sameClusterError({ name }: Context, endpoint: string): CtlError {
-  const why = `context ${name} is read-only, and ${endpoint} has the id of its cluster`;
-  const text = `${why}, so nothing was changed; --allow-changes permits it`;
+  const why = `context ${name} is read-only, and ${endpoint} has the same cluster ID`;
+  const text = `${why}, so nothing was changed; use --allow-changes to override`;
   return new CtlError(ExitCode.error, text);
 }
 
@@ -64,7 +64,7 @@ export class Protection implements WriteGuard {
     let check = this.#checks.get(endpoint);
     if (check === undefined) {
       check = this.#judge(endpoint).catch((error: unknown) => {
-        // A refusal is final, but an endpoint that did not answer is asked again.
+        // A rejection is cached, but an endpoint that did not respond is probed again.
         if (!(error instanceof CtlError)) this.#checks.delete(endpoint);
         throw error;
       });
@@ -91,7 +91,7 @@ export class Protection implements WriteGuard {
     }
   }
 
-  /** The evidence for the writable context must be as good as that for the read-only one. */
+  /** The match with the writable context must be at least as certain as the match with the read-only one. */
   async #isPermitted(target: Target, readOnly: Belonging): Promise<boolean> {
     const belonging = await this.#permitted?.holds(target);
     return belonging === "yes" || belonging === readOnly;
@@ -102,15 +102,15 @@ export class Protection implements WriteGuard {
     if (identity !== undefined && identity.clusterId !== 0n) return identity;
     const fromStatus = await probe.identifyByStatus(this.#timeoutMs);
     if (fromStatus !== undefined) return fromStatus;
-    const why = `${probe.endpoint} tells no cluster id, so it may belong to a read-only context`;
-    throw new CtlError(ExitCode.error, `${why}; --allow-changes permits the change`);
+    const why = `${probe.endpoint} reports no cluster ID, so it may belong to a read-only context`;
+    throw new CtlError(ExitCode.error, `${why}; use --allow-changes to override`);
   }
 
   #warn({ name }: Context, endpoint: string): void {
     if (this.#hasWarned || !this.#host.stderrHasAudience) return;
     this.#hasWarned = true;
     this.#host.err(
-      `read-only context ${name} has not answered yet; taking ${endpoint} for another cluster\n`,
+      `read-only context ${name} has never responded; assuming that ${endpoint} belongs to another cluster\n`,
     );
   }
 }

@@ -4,7 +4,7 @@ import { AlarmRequest, Auth, History, KV, Lease, Maintenance, TxnRequest } from 
 import { deleteOp, getOp, putOp, txnOp } from "@kvorum/client";
 import { isChange } from "./read-only.ts";
 
-test("a transaction is a change if any operation in it writes", () => {
+test("a transaction is a mutation if any of its operations writes", () => {
   const read = getOp("a");
   const isWrite = (request: Partial<TxnRequest>): boolean =>
     isChange(KV.txn.path, TxnRequest.create(request));
@@ -18,7 +18,7 @@ test("a transaction is a change if any operation in it writes", () => {
   assert.equal(isWrite(nested({ failure: [putOp("a", "1")] })), true);
 });
 
-test("what only reads is allowed, and everything else is a change", () => {
+test("read-only methods are allowed, and all others are mutations", () => {
   for (const { path } of [KV.range, Auth.authenticate, History.changes, Maintenance.snapshot]) {
     assert.equal(isChange(path, {}), false, path);
   }

@@ -1,4 +1,4 @@
-/** Keeps a client from changing the cluster of a read-only context. */
+/** Prevents a client from writing to the cluster of a read-only context. */
 import type { Client, ClientOptions } from "@kvorum/client";
 import {
   type AlarmRequest,
@@ -20,7 +20,7 @@ import {
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 
-/** Any other method counts as a change, so that a new one needs no thought. */
+/** The read-only methods. All others count as writes, so a new method is blocked by default. */
 const READS: ReadonlySet<string> = new Set(
   [
     KV.range,
@@ -71,18 +71,18 @@ export function isChange(method: string, request: object): boolean {
 }
 
 export function readOnlyError(context: string): CtlError {
-  const text = `context ${context} is read-only, and nothing was changed; --allow-changes permits it`;
+  const text = `context ${context} is read-only, so nothing was changed; use --allow-changes to override`;
   return new CtlError(ExitCode.error, text);
 }
 
 export interface WriteGuard {
   readonly guard: ClientOptions["guard"];
-  /** Rejects as the guard would at the client's first write. */
+  /** Rejects with the error that the guard would raise on the client's first write. */
   checkWritable(client: Client): Promise<void>;
   close(): void;
 }
 
-/** For a client that got its endpoints from the read-only context. */
+/** Returns the guard for a client whose endpoints came from the read-only context. */
 export function refuseChanges(context: string): WriteGuard {
   return {
     guard: (method, request) => {

@@ -5,7 +5,7 @@ import { CHECKS, diagnose } from "./run-checks.ts";
 import { cluster, down, member, NOW, statusOf } from "./testing/observations.ts";
 import { Metrics } from "./metrics.ts";
 
-/** Each finding as "where, check: problem". */
+/** Formats each finding as "where, check: problem". */
 function found(facts: ClusterFacts): readonly string[] {
   const { findings } = diagnose(facts, CHECKS);
   return findings.map(({ where, check, problem }) => `${where}, ${check}: ${problem}`);
@@ -25,7 +25,7 @@ test("a healthy cluster has no findings and no gaps", () => {
   assert.deepEqual(diagnose(cluster(), CHECKS), { findings: [], gaps: [] });
 });
 
-test("a member that is down is named, with how many more may fail", () => {
+test("a member that is down is reported with the remaining fault tolerance", () => {
   assert.deepEqual(found(cluster([member(1), member(2), down(3)])), [
     "m3, down: down: connection refused; if one more fails, writes stop",
   ]);
@@ -39,13 +39,13 @@ test("the command that replaces a member can be pasted into a shell", () => {
   assert.match(findings[0]?.next.at(-1) ?? "", /kvorumctl member replace 'node 3'$/);
 });
 
-test("a member that never started can be taken out again", () => {
+test("removal is suggested for a member that never started", () => {
   const added = { ...down(4), id: 0xabcn, hasStarted: false };
   const { findings } = diagnose(cluster([member(1), member(2), member(3), added]), CHECKS);
   assert.equal(findings[0]?.next.at(-1), "kvorumctl member remove abc");
 });
 
-test("a member that the others refuse has to be upgraded", () => {
+test("an upgrade is suggested for a member that its peers reject", () => {
   const refused = [{ id: "4", release: "0.1.0", needed: "0.2.0" }];
   const about = { version: "0.2.0", clusterVersion: "0.2.0", certificates: [], refused };
   const added = { ...down(4), hasStarted: false };
@@ -58,7 +58,7 @@ test("a member that the others refuse has to be upgraded", () => {
   );
 });
 
-test("without a leader, it says how many voters are missing", () => {
+test("without a leader, the number of missing voters is reported", () => {
   const alone = member(1, { status: { value: statusOf(1, { leader: 0n }) } });
   const lost = cluster([alone, down(2), down(3)]);
   assert.equal(
@@ -82,7 +82,7 @@ test("an alarm is one finding, though every member reports it", () => {
   assert.deepEqual(lastStep({ about: undefined }), [["m2", "kvorumctl alarm disarm"]]);
 });
 
-test("garbage does not count towards the quota of a member that reclaims it", () => {
+test("garbage does not count toward the quota of a member that reclaims it", () => {
   const about = { version: "0.3.0", clusterVersion: "0.3.0", certificates: [] };
   const findingsAt = (dbSizeInUse: number) => {
     const status = { value: statusOf(1, { dbSize: 990, dbSizeInUse, dbSizeQuota: 1000 }) };
@@ -92,7 +92,7 @@ test("garbage does not count towards the quota of a member that reclaims it", ()
   assert.match(findingsAt(950)[0]!.next.join(), /delete keys.*quota-backend-bytes/);
 });
 
-test("a nearly full database is found by the status, or by the metrics of older members", () => {
+test("a nearly full database is detected from the status, or from the metrics of older members", () => {
   const full = { dbSize: 900, dbSizeQuota: 1000 };
   const newer = member(1, { status: { value: statusOf(1, full) } });
   assert.match(found(cluster([newer])).join(), /^m1, space: .*90% of its quota/);
@@ -101,7 +101,7 @@ test("a nearly full database is found by the status, or by the metrics of older 
   assert.match(found(cluster([member(1, { status, metrics })])).join(), /^m1, space: .*90%/);
 });
 
-test("a database above three quarters of its quota is a warning, above nine tenths critical", () => {
+test("database usage above 75% of the quota is a warning, and above 90% is critical", () => {
   const severities = [74, 75, 89, 90].map((dbSize) => {
     const status = { value: statusOf(1, { dbSize, dbSizeQuota: 100 }) };
     return diagnose(cluster([member(1, { status })]), CHECKS).findings[0]?.severity;
@@ -109,21 +109,21 @@ test("a database above three quarters of its quota is a warning, above nine tent
   assert.deepEqual(severities, [undefined, "warning", "warning", "critical"]);
 });
 
-test("a member whose disk is nearly full is found, and others go on", () => {
+test("only the member whose disk is nearly full is reported", () => {
   const status = { value: statusOf(2, { errors: ["disk nearly full: 12 MiB left"] }) };
   assert.deepEqual(found(cluster([member(1), member(2, { status }), member(3)])), [
     "m2, disk-room: its disk is nearly full: 12 MiB left",
   ]);
 });
 
-test("a quota that nobody tells is not checked, and is named", () => {
+test("an unreported quota is listed as not checked", () => {
   const status = { value: statusOf(1, { dbSizeQuota: 0 }) };
   const metrics = { missing: "/metrics cannot be read" };
   const { gaps } = diagnose(cluster([member(1, { status, metrics })]), CHECKS);
   assert.ok(gaps.some(({ check, where }) => check === "space" && where === "m1"));
 });
 
-test("certificates that end soon: those that Kvorum tells, and the one that etcd shows", () => {
+test("expiring certificates are detected from Kvorum's status and from etcd's server certificate", () => {
   const certificates = [{ side: "peer", use: "authority", daysLeft: 3 }] as const;
   const about = { version: "0.2.0", clusterVersion: "0.2.0", certificates };
   assert.match(
@@ -134,7 +134,7 @@ test("certificates that end soon: those that Kvorum tells, and the one that etcd
   assert.match(found(cluster([etcd])).join(), /expires in 1 day$/);
 });
 
-test("a member far behind the others is found", () => {
+test("a member that lags far behind the others is reported", () => {
   const status = { value: statusOf(2, { raftAppliedIndex: 10, raftIndex: 10 }) };
   const ahead = { value: statusOf(1, { raftAppliedIndex: 9010, raftIndex: 9010 }) };
   const members = [member(1, { status: ahead }), member(2, { status })];

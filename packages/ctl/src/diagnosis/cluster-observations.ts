@@ -1,10 +1,10 @@
-/** Asks any member about the whole cluster, for `doctor`. */
+/** Collects cluster-wide observations for `doctor` from any one member. */
 import { allKeys, type CallOptions, type Client } from "@kvorum/client";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { ClusterFacts, Fact, LeaseFacts } from "./observations.ts";
 import type { Prober } from "./prober.ts";
 
-/** The check looks at no more leases than this, spread evenly over all. */
+/** The maximum number of leases sampled, evenly spaced over the lease list. */
 const LEASES_MAX = 500;
 const LEASES_AT_ONCE = 50;
 const REFUSED: ReadonlySet<number> = new Set([
@@ -27,7 +27,7 @@ export async function commonFacts(
   return { hasUsers, keys, leases };
 }
 
-/** Reads without saying who asks: only clusters without users allow it. */
+/** Detects whether auth is enabled by reading without credentials, which succeeds only if it is disabled. */
 function hasUsersIn(prober: Prober): Promise<Fact<boolean>> {
   return prober.ask(undefined, async (client, options) => {
     const request = { key: "\0", countOnly: true, serializable: true };
@@ -54,7 +54,7 @@ async function leaseFacts(client: Client, options: CallOptions): Promise<LeaseFa
         .map((ID) => client.lease.timeToLive({ ID, keys: true }, options)),
     );
     for (const { ID: id, TTL, keys: own } of answers) {
-      // A lease that has ended meanwhile says nothing.
+      // Skip a lease that has expired since it was listed.
       if (TTL >= 0) keys.push({ id, keys: own.length });
     }
   }

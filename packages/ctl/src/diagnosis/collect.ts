@@ -1,4 +1,4 @@
-/** Asks all members at once for what the checks want to know. Nothing here changes the cluster. */
+/** Queries all members concurrently for the observations that the checks need. It never modifies the cluster. */
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
 import type { AboutMember, Member, StatusResponse } from "@kvorum/proto";
 import { MILLISECOND } from "../go/duration.ts";
@@ -39,7 +39,7 @@ export class Collector {
 
   async collect(): Promise<ClusterFacts> {
     const [list, given] = await Promise.all([
-      // Any member may answer alone, because a cluster without a quorum is worth a report, too.
+      // Use a serializable read, so that a cluster without a quorum can still be diagnosed.
       this.#prober.ask(undefined, (client, options) =>
         client.cluster.memberList({ ...options, linearizable: false }),
       ),
@@ -56,7 +56,7 @@ export class Collector {
     return { now, members, strangers: strangersIn(given, known), ...NOTHING_COMMON };
   }
 
-  /** The facts of `collect` and those that take longer. */
+  /** Returns the observations of `collect` plus the more expensive ones. */
   async examine(): Promise<ClusterFacts> {
     const { deepFacts } = await import("./deep-observations.ts");
     return deepFacts(await this.collect(), this.#prober, this.#pages);
@@ -71,7 +71,7 @@ export class Collector {
     return { endpoint, status, about };
   }
 
-  /** Members that no given endpoint leads to are asked at the addresses that they announce. */
+  /** A member that none of the configured endpoints reaches is probed at its advertised client URLs. */
   async #member(member: Member, given: readonly Answer[]): Promise<MemberFacts> {
     const own = given.find(({ status }) => valueOf(status)?.header?.memberId === member.ID);
     if (own !== undefined) return this.#facts(member, own);
@@ -109,8 +109,9 @@ export class Collector {
 function clockOf(page: Fact<Page>): Fact<ClockReading> {
   if ("missing" in page) return page;
   const { clock, asked, answered } = page.value;
-  if (clock === undefined) return { missing: "its answers have no time" };
-  // HTTP leaves out the part of a second, and the time may be from any moment between both.
+  if (clock === undefined) return { missing: "its responses have no Date header" };
+  // The Date header is truncated to seconds, and may have been generated at any time between request and
+  // response.
   const aheadMs = clock + 500 - (asked + answered) / 2;
   return { value: { aheadMs, errorMs: 500 + (answered - asked) / 2 } };
 }
@@ -121,7 +122,7 @@ const NOT_STARTED: Answer = {
   about: undefined,
 };
 
-/** Stands for the member behind an endpoint when nobody can tell the members. */
+/** Builds a placeholder for the member at an endpoint when the member list is unavailable. */
 function unlisted({ endpoint, status }: Answer): Member {
   const { header, isLearner = false } = valueOf(status) ?? {};
   const ID = header?.memberId ?? 0n;

@@ -1,4 +1,4 @@
-/** Each fault that only `doctor` looks for, alone in a cluster that is well otherwise. */
+/** Tests each fault that only `doctor` detects, in an otherwise healthy cluster. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ResponseHeader } from "@kvorum/proto";
@@ -10,13 +10,13 @@ import { cluster, deep, member, metrics, NOW, statusOf } from "./testing/observa
 const DAY_MS = 86_400_000;
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
 
-/** Each finding as "where, check: problem". */
+/** Formats each finding as "where, check: problem". */
 function found(facts: ClusterFacts): readonly string[] {
   const { findings } = diagnose(facts, CHECKS);
   return findings.map(({ where, check, problem }) => `${where}, ${check}: ${problem}`);
 }
 
-/** Examines three members, of which the last is different. */
+/** Diagnoses three members, the last of which has the given overrides. */
 function foundWith(more: Partial<MemberFacts>): readonly string[] {
   return found(cluster([member(1), member(2), member(3, more)]));
 }
@@ -30,7 +30,7 @@ const settings = (all: Readonly<Record<string, string>>): Fact<ReadonlyMap<strin
   value: new Map(Object.entries(all)),
 });
 
-test("a member whose data differs, but not one that was compacted meanwhile", () => {
+test("reports a hash mismatch, but not for a member that was compacted concurrently", () => {
   const odd = { hash: 8, compactRevision: 900 };
   assert.match(withDeep({ hash: { value: odd } }).join(), /^m3, hashes: its data differs/);
   const newer = member(3, { deep: deep({ hash: { value: { hash: 8, compactRevision: 950 } } }) });
@@ -42,23 +42,23 @@ test("a member whose data differs, but not one that was compacted meanwhile", ()
   );
 });
 
-test("damaged records that only reading them has revealed", () => {
+test("reports corrupt records that only a full read reveals", () => {
   const afterHash = metrics({ kvorum_damaged_records: 2 });
   assert.deepEqual(withDeep({ afterHash }), ["m3, damage: 2 records are damaged on its disk"]);
 });
 
-test("a database that fills up, unless it has months", () => {
+test("reports a growing database, unless it is months from full", () => {
   const growing = { kvorum_db_hourly_growth_in_bytes: 20 * MIB };
   assert.match(withMetrics(growing).join(), /^m3, growth: .* 503 MB a day .* full in 4 days;/);
   assert.deepEqual(withMetrics({ kvorum_db_hourly_growth_in_bytes: MIB }), []);
 });
 
-test("a quota that is mostly taken up by free space", () => {
+test("reports a quota that is mostly consumed by free space", () => {
   const status = { value: statusOf(3, { dbSize: 1.4 * GIB, dbSizeInUse: GIB / 10 }) };
   assert.match(foundWith({ status }).join(), /^m3, fragmentation: 1\.4 GB of its 1\.5 GB are free/);
 });
 
-test("history that nobody compacts, but not while somebody may", () => {
+test("reports uncompacted history, unless a compaction may still happen", () => {
   const busy = (retention: string | undefined, last: number, ageMs: number): readonly string[] => {
     const own = retention === undefined ? {} : { "auto-compaction-retention": retention };
     const start = (NOW - ageMs) / 1000;
@@ -81,7 +81,7 @@ test("history that nobody compacts, but not while somebody may", () => {
   assert.match(busy("0", 5, 2 * DAY_MS).join(), /19,995 revisions/);
 });
 
-test("no backup for a week, as far as all members remember", () => {
+test("reports a week without a backup, as far as all members can tell", () => {
   const old = (more: Parameters<typeof metrics>[0] = {}): MemberFacts =>
     member(1, { metrics: metrics({ process_start_time_seconds: 0, ...more }) });
   assert.match(found(cluster([old()])).join(), /^cluster, backups: nobody/);
@@ -93,14 +93,14 @@ test("no backup for a week, as far as all members remember", () => {
   assert.deepEqual([findings, gaps.map(({ check }) => check)], [[], ["backups"]]);
 });
 
-test("limits of the system", () => {
+test("reports operating system resource limits", () => {
   assert.match(withMetrics({ process_max_fds: 256 }).join(), /^m3, files: .* only 256 files/);
   assert.match(withMetrics({ process_open_fds: 60_000 }).join(), /60000 of 65536 .* soon nobody/);
   assert.deepEqual(withMetrics({ process_max_fds: Infinity }), []);
   assert.match(withMetrics({ kvorum_memory_used_ratio: 0.9 }).join(), /^m3, memory: it needs 90%/);
 });
 
-test("slow disks and peers, by the buckets of their histograms", () => {
+test("reports slow disks and peers from their histogram buckets", () => {
   const series = (name: string, label: string, slow: number): string =>
     [
       `${name}_bucket{${label}le="0.1"} 100`,
@@ -121,7 +121,7 @@ test("slow disks and peers, by the buckets of their histograms", () => {
   assert.deepEqual(withText(series(trip, 'To="99",', 20)), [], "a member that was removed");
 });
 
-test("a clock that is apart, by more than the answer took", () => {
+test("reports clock skew that exceeds the round-trip time", () => {
   const clock = (aheadMs: number, errorMs: number): readonly string[] =>
     withDeep({ clock: { value: { aheadMs, errorMs } } });
   assert.match(clock(90_000, 500).join(), /^m3, clocks: its clock is about 90 s ahead of those/);
@@ -129,7 +129,7 @@ test("a clock that is apart, by more than the answer took", () => {
   assert.deepEqual(clock(4_000, 2_500), []);
 });
 
-test("settings and releases that differ", () => {
+test("reports mismatched settings and releases", () => {
   const other = settings({ "auto-compaction-retention": "1h" });
   assert.deepEqual(withDeep({ settings: other }), [
     "cluster, settings: --auto-compaction-retention differs between members: 0 (m1, m2), 1h (m3)",
@@ -149,7 +149,7 @@ test("settings and releases that differ", () => {
   );
 });
 
-test("members of Kvorum get the same setting in one step, that of most of them", () => {
+test("suggests one command that sets all Kvorum members to the majority's value", () => {
   const quota = (id: number, more: Partial<MemberFacts> = {}): MemberFacts =>
     member(id, {
       status: { value: statusOf(id, { dbSizeQuota: id === 1 ? GIB : 4 * GIB }) },
@@ -163,7 +163,7 @@ test("members of Kvorum get the same setting in one step, that of most of them",
   assert.match(restart?.join() ?? "", /restart them one by one/);
 });
 
-test("learners and even numbers of voters", () => {
+test("reports learners and an even number of voters", () => {
   const learner = member(4, { isLearner: true });
   const { findings } = diagnose(cluster([member(1), member(2), member(3), learner]), CHECKS);
   assert.deepEqual(findings[0]?.next, ["kvorumctl member promote 4"]);
@@ -174,7 +174,7 @@ test("learners and even numbers of voters", () => {
   assert.match(diagnose(two, CHECKS).findings[0]?.next.join() ?? "", /kvorumctl member invite$/);
 });
 
-test("leases that nobody uses, and one that holds nearly all keys", () => {
+test("reports unused leases, and a lease that holds nearly all keys", () => {
   const leases = (keys: readonly number[]): readonly string[] => {
     const value = {
       count: keys.length,
@@ -189,11 +189,11 @@ test("leases that nobody uses, and one that holds nearly all keys", () => {
   assert.deepEqual(leases([15_000, 20_000, 15_000]), []);
 });
 
-test("watchers that lag for seconds", () => {
+test("reports watchers that lag for several seconds", () => {
   assert.match(withDeep({ lagging: { value: 1 } }).join(), /^m3, watchers: 1 watcher lags/);
 });
 
-test("ports that are open to all networks, without TLS or without users", () => {
+test("reports ports exposed to all networks without TLS or without authentication", () => {
   const at = (url: string, more = {}, hasUsers = false): readonly string[] => {
     const own = settings({ "auto-compaction-retention": "0", "listen-client-urls": url, ...more });
     const one = member(1, { deep: deep({ settings: own }) });

@@ -1,4 +1,4 @@
-/** The facts that `doctor` needs beyond those of `status`. They cost the members some work. */
+/** Collects the observations that `doctor` needs beyond those of `status`. They put some load on the members. */
 import { setTimeout as pause } from "node:timers/promises";
 import { commonFacts } from "./cluster-observations.ts";
 import {
@@ -15,11 +15,14 @@ import { metricsIn, type Page } from "./member-http.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Prober } from "./prober.ts";
 
-/** Watchers that are behind are counted so often, a second apart, because most of them catch up. */
+/**
+ * The maximum number of samples of the slow watcher count, taken a second apart because most watchers catch
+ * up.
+ */
 const COUNTS_MAX = 5;
 const COUNT_EVERY_MS = 1_000;
 
-const NO_ANSWER: Missing = { missing: "no member answers" };
+const NO_ANSWER: Missing = { missing: "no member is responding" };
 const NOBODY = { hasUsers: NO_ANSWER, keys: NO_ANSWER, leases: NO_ANSWER };
 
 export type PageReader = (endpoint: string, path: string) => Promise<Fact<Page>>;
@@ -89,22 +92,22 @@ async function laggingWatchers(
 
 interface Vars {
   readonly cmdline?: readonly string[];
-  /** The settings in force. Only Kvorum tells them. */
+  /** The effective settings. Only Kvorum reports them. */
   readonly "kvorum.settings"?: Readonly<Record<string, string>>;
 }
 
-/** Finds the settings by the names of their flags. etcd tells only those on its command line. */
+/** Parses the settings, keyed by flag name. etcd exposes only those on its command line. */
 function settingsIn(text: string): Fact<ReadonlyMap<string, string>> {
   let vars: Vars;
   try {
     vars = JSON.parse(text) as Vars;
   } catch {
-    return { missing: "/debug/vars is no JSON" };
+    return { missing: "/debug/vars is not valid JSON" };
   }
   const { cmdline = [], "kvorum.settings": all } = vars;
   if (all !== undefined) return { value: new Map(Object.entries(all)) };
   const flags = flagsIn(cmdline.slice(1));
-  if (flags.has("config-file")) return { missing: "its settings are in a file" };
+  if (flags.has("config-file")) return { missing: "its settings are in a config file" };
   return flags.size === 0 ? { missing: "its command line has no flags" } : { value: flags };
 }
 

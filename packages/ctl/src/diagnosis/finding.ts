@@ -4,38 +4,36 @@ import type { Metrics } from "./metrics.ts";
 
 export type Severity = "critical" | "warning";
 
-/** Something that needs attention. */
+/** A problem that needs attention. */
 export interface Finding {
   /** The name of a member, or "cluster". */
   readonly where: string;
-  /** critical: clients notice, or will after the next fault. */
+  /** Critical means that clients are affected, or will be after the next failure. */
   readonly severity: Severity;
   readonly problem: string;
-  /** Milliseconds since 1970, if known. */
+  /** The start time in Unix milliseconds, if known. */
   readonly since?: number | undefined;
-  /** The steps that mend it, each a command or one sentence. */
+  /** The steps that fix the problem, each a command or one sentence. */
   readonly next: readonly string[];
 }
 
-/** A check that could not be made. It must not look like one that found nothing. */
+/** A check that could not run. It must not be mistaken for a check that passed. */
 export interface Gap {
   readonly where: string;
   readonly reason: string;
 }
 
 export interface Check {
-  /** The subject, for "not checked: NAME". */
+  /** The name used by `--skip` and in "Not checked" lines. */
   readonly name: string;
-  /** True if `status` makes the check, too. */
+  /** True if `status` also runs the check. */
   readonly isQuick?: true;
   readonly examine: (facts: ClusterFacts) => readonly (Finding | Gap)[];
 }
 
 export const CLUSTER = "cluster";
 
-/**
- * Examines one fact of every member that answers. Members without the fact leave a gap.
- */
+/** Runs `examine` on one observation of each responsive member. A missing observation produces a gap. */
 export function ofEach<T>(
   { members }: ClusterFacts,
   factOf: (member: MemberFacts) => Fact<T>,
@@ -50,7 +48,7 @@ export function ofEach<T>(
     });
 }
 
-/** A metric that etcd and earlier releases do not have. */
+/** Reads a Kvorum-specific metric, which etcd and older releases lack. */
 export function ownMetric(metrics: Fact<Metrics>, name: string): Fact<number> {
   if ("missing" in metrics) return metrics;
   const value = metrics.value.value(name);

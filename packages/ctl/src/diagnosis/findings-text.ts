@@ -1,4 +1,4 @@
-/** Findings as lines for people, at most 80 columns wide, and as JSON for programs. */
+/** Formats findings as text, at most 80 columns wide, and as JSON. */
 import type { Style } from "../host/style.ts";
 import { shown } from "../printers/key-text.ts";
 import { timeText } from "../printers/wall-time.ts";
@@ -9,10 +9,10 @@ import type { Diagnosis } from "./run-checks.ts";
 const COLUMNS = 80;
 const STEP = "    ";
 
-/** One line that moves no cursor, because names and addresses come from the cluster. */
+/** Escapes control characters and line breaks, because names and addresses come from the cluster. */
 export const plain = (text: string): string => shown(Buffer.from(text));
 
-/** Breaks a text at blanks. Lines after the first begin with `indent`. */
+/** Wraps text at spaces. Continuation lines start with `indent`. */
 function wrapped(text: string, indent: string, first = ""): string[] {
   const lines: string[] = [];
   let line = first;
@@ -37,7 +37,7 @@ function findingLines(
   return [look(name) + first.slice(name.length), ...rest, ...steps];
 }
 
-/** One line for all members and checks that share a reason. */
+/** Groups the gaps, so that members and checks that share a reason share a line. */
 function gapLines({ gaps }: Diagnosis, { dim }: Style): readonly string[] {
   const places = grouped(gaps, ({ where, reason }) => `${plain(where)}\n${plain(reason)}`);
   const alike = grouped(places, ([place, own]) => {

@@ -1,4 +1,4 @@
-/** The items by a text that some of them share, in the order of their first ones. */
+/** Groups items by key. Groups are ordered by first occurrence. */
 export function grouped<T>(
   items: Iterable<T>,
   keyOf: (item: T) => string,

@@ -1,21 +1,21 @@
-/** Reads histograms of metrics. */
+/** Evaluates Prometheus histograms. */
 import type { Metrics, Sample } from "./metrics.ts";
 
-/** A few slow ones are no pattern. */
+/** The minimum number of slow samples, so that a few outliers are not reported. */
 const SLOW_MIN = 10;
 const SHARE_MIN = 0.01;
 
 export interface SlowShare {
   readonly labels: Sample["labels"];
-  /** The bound of a bucket that `slow` of `total` exceeded. */
+  /** The bucket bound that `slow` of the `total` samples exceeded. */
   readonly seconds: number;
   readonly slow: number;
   readonly total: number;
 }
 
 /**
- * The series of a histogram in which at least one in a hundred took longer than `seconds`, or than the next bound
- * above it. Buckets count from the start of the member's process.
+ * Returns the series of a histogram in which at least 1% of the samples exceeded `seconds`, rounded up to a
+ * bucket bound. Counts are cumulative since the member's process started.
  */
 export function slowSeries(metrics: Metrics, name: string, seconds: number): readonly SlowShare[] {
   const buckets = metrics.samples(`${name}_bucket`);

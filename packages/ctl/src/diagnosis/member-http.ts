@@ -1,4 +1,4 @@
-/** Reads a page that members serve by HTTP beside gRPC, such as /metrics. */
+/** Fetches an HTTP page, such as /metrics, that members serve alongside gRPC. */
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
@@ -10,12 +10,12 @@ import { Metrics } from "./metrics.ts";
 
 export interface Page {
   readonly text: string;
-  /** The member's clock, in milliseconds since 1970, with whole seconds. */
+  /** The member's clock in Unix milliseconds, with one-second resolution. */
   readonly clock: number | undefined;
-  /** The clock here when the question left and when the answer came. */
+  /** The local time at which the request was sent; `receivedAt` is when the response arrived. */
   readonly asked: number;
   readonly answered: number;
-  /** The end of the certificate that the member showed. */
+  /** The expiry time of the certificate that the member presented. */
   readonly certificateEnd: number | undefined;
 }
 
@@ -71,7 +71,7 @@ export async function readPage(
         response.on("error", reject);
         response.on("end", () => {
           const { statusCode } = response;
-          if (statusCode !== 200) resolve({ missing: `${path} answers with ${statusCode}` });
+          if (statusCode !== 200) resolve({ missing: `${path} returned HTTP ${statusCode}` });
           const known = Number.isNaN(clock) ? undefined : clock;
           resolve({ value: { text, clock: known, asked, answered, certificateEnd: end } });
         });

@@ -4,7 +4,7 @@ import { memberRows } from "./member-rows.ts";
 import { CHECKS, diagnose } from "./run-checks.ts";
 import { cluster, down, member } from "./testing/observations.ts";
 
-test("a member that refuses whoever asks is not called down", () => {
+test("a member that rejects the caller is not reported as down", () => {
   const refusing = member(2, { status: { missing: "no user", advice: "--user=root" } });
   const facts = cluster([member(1), refusing, down(3)]);
   const rows = memberRows(facts, diagnose(facts, CHECKS));

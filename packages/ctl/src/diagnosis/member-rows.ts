@@ -1,4 +1,4 @@
-/** The members of a cluster as rows of a table, 80 columns wide at most. */
+/** Formats the members of a cluster as a table, at most 80 columns wide. */
 import { humanizeBytes } from "../go/humanize.ts";
 import type { Style } from "../host/style.ts";
 import { alignedCells, GAP, widthsOf } from "../printers/columns.ts";
@@ -13,12 +13,12 @@ import type { Diagnosis } from "./run-checks.ts";
 export interface MemberRow {
   readonly member: MemberFacts;
   readonly role: "leader" | "follower" | "learner" | undefined;
-  /** "unknown" if it runs, and tells nothing to whoever asks. */
+  /** "unknown" if the member is running but rejects the caller. */
   readonly health: "ok" | "attention" | "no leader" | "down" | "unknown";
-  /** Entries of the log that it has yet to apply. */
+  /** The number of log entries that the member has yet to apply. */
   readonly behind: number | undefined;
   readonly release: string | undefined;
-  /** When its process began, in milliseconds since 1970. */
+  /** The process start time in Unix milliseconds. */
   readonly upSince: number | undefined;
 }
 

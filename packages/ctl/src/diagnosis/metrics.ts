@@ -1,4 +1,4 @@
-/** The metrics of a member, from the text that Prometheus reads. */
+/** Parses a member's metrics from the Prometheus text format. */
 const SAMPLE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)/;
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
 
@@ -34,7 +34,7 @@ export class Metrics {
   }
 }
 
-/** When the member's process began, in milliseconds since 1970. */
+/** Returns the start time of the member's process in Unix milliseconds. */
 export function startOf(metrics: Metrics | undefined): number | undefined {
   const seconds = metrics?.value("process_start_time_seconds");
   return seconds === undefined ? undefined : seconds * 1000;

@@ -1,13 +1,13 @@
-/** What is known about a cluster at one moment. The checks draw their conclusions from it, and from nothing else. */
+/** The observed state of a cluster at one point in time. It is the only input to the checks. */
 import type { AboutMember, StatusResponse } from "@kvorum/proto";
 import type { Metrics } from "./metrics.ts";
 
-/** A fact, or the reason why it is not known. */
+/** An observed value, or the reason why it is unavailable. */
 export type Fact<T> = { readonly value: T } | Missing;
 
 export interface Missing {
   readonly missing: string;
-  /** What to change on the command line, if that is the fault. */
+  /** How to correct the command line, if that is the cause. */
   readonly advice?: string | undefined;
 }
 
@@ -18,69 +18,69 @@ export function valueOf<T>(fact: Fact<T>): T | undefined {
 export interface MemberFacts {
   /** 0 if the member list cannot be read. */
   readonly id: bigint;
-  /** Its name; without one, its address or its id. */
+  /** The member's name, falling back to its address or its ID. */
   readonly name: string;
   readonly isLearner: boolean;
   /** False for a member that was added and has never run. */
   readonly hasStarted: boolean;
   readonly clientUrls: readonly string[];
-  /** The address that was asked. */
+  /** The address that was probed. */
   readonly endpoint: string;
   readonly status: Fact<StatusResponse>;
-  /** Present if the member is Kvorum's. */
+  /** Present if the member runs Kvorum. */
   readonly about: AboutMember | undefined;
   readonly metrics: Fact<Metrics>;
-  /** The end of the certificate that it shows to clients, in milliseconds since 1970; undefined without TLS. */
+  /** The expiry of the certificate that it presents to clients, in Unix milliseconds; undefined without TLS. */
   readonly certificateEnd: number | undefined;
-  /** Known to `doctor` alone, as are all facts below. */
+  /** Collected only by `doctor`. */
   readonly deep: DeepFacts;
 }
 
 export interface DeepFacts {
-  /** The keys are names of flags. etcd tells only those on its command line. */
+  /** Keyed by flag name. etcd exposes only the flags on its command line. */
   readonly settings: Fact<ReadonlyMap<string, string>>;
   readonly hash: Fact<HistoryHash>;
-  /** The metrics after that hash, which reads every record and so finds those that are damaged. */
+  /** The metrics after hashing, which reads every record and therefore detects corrupt ones. */
   readonly afterHash: Fact<Metrics>;
-  /** Watchers that were behind the changes for seconds. */
+  /** The number of watchers that lagged for several seconds. */
   readonly lagging: Fact<number>;
   readonly clock: Fact<ClockReading>;
 }
 
 export interface ClockReading {
-  /** The member's clock is ahead of the one here by this much. */
+  /** How far the member's clock is ahead of the local clock. */
   readonly aheadMs: number;
-  /** `aheadMs` may be wrong by this much. */
+  /** The uncertainty of `aheadMs`. */
   readonly errorMs: number;
 }
 
-/** The hash of all keys and their history up to one revision, the same for all members. */
+/** The hash of all keys and their history up to a revision that is the same for all members. */
 export interface HistoryHash {
   readonly hash: number;
-  /** 0 or less if nobody has ever compacted. */
+  /** 0 or less if the store has never been compacted. */
   readonly compactRevision: number;
 }
 
 export interface LeaseFacts {
   readonly count: number;
-  /** The number of keys of those that were looked at. */
+  /** The key count of each sampled lease. */
   readonly keys: readonly { readonly id: bigint; readonly keys: number }[];
 }
 
 export interface ClusterFacts {
-  /** Milliseconds since 1970 by the clock here. */
+  /** The local time in Unix milliseconds. */
   readonly now: number;
   readonly members: readonly MemberFacts[];
-  /** Given endpoints that lead to no member of this cluster, with the reason. */
+  /** The configured endpoints that do not reach a member of this cluster, with the reason. */
   readonly strangers: readonly { readonly endpoint: string; readonly problem: string }[];
-  /** Known to `doctor` alone, as are all facts below. */
+  /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
   readonly hasUsers: Fact<boolean>;
   /** The number of keys. */
   readonly keys: Fact<number>;
   readonly leases: Fact<LeaseFacts>;
 }
 
-const NOT_ASKED: Missing = { missing: "not asked" };
+const NOT_ASKED: Missing = { missing: "not collected" };
 export const NOTHING_DEEP: DeepFacts = {
   settings: NOT_ASKED,
   hash: NOT_ASKED,
@@ -94,7 +94,7 @@ export const NOTHING_COMMON: Pick<ClusterFacts, "hasUsers" | "keys" | "leases"> 
   leases: NOT_ASKED,
 };
 
-/** The members that answer, with their answers. */
+/** Returns the responsive members with their status responses. */
 export function answering({
   members,
 }: ClusterFacts): readonly (readonly [MemberFacts, StatusResponse])[] {
@@ -103,7 +103,7 @@ export function answering({
   );
 }
 
-/** "kvorum 0.2.0", "etcd 3.5.9"; undefined for members that do not answer. */
+/** Returns "kvorum 0.2.0" or "etcd 3.5.9", for example, or undefined for an unresponsive member. */
 export function releaseOf({ about, status }: MemberFacts): string | undefined {
   if ("missing" in status) return undefined;
   return about === undefined ? `etcd ${status.value.version}` : `kvorum ${about.version}`;

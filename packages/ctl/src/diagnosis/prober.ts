@@ -1,4 +1,4 @@
-/** Makes calls whose failure is a fact like any other, and which end as soon as the reason is known. */
+/** Sends RPCs whose failure is recorded as an observation, and aborts them as soon as the cause is known. */
 import { setMaxListeners } from "node:events";
 import {
   type CallOptions,
@@ -28,14 +28,14 @@ export class Prober {
     this.#client = session.another({ onWait: (cause) => this.#onWait(cause) });
   }
 
-  /** Asks one endpoint, or without `endpoint` any of those given. */
+  /** Probes one endpoint, or any configured endpoint if `endpoint` is undefined. */
   async ask<T>(
     endpoint: string | undefined,
     make: (client: Client, options: CallOptions) => Promise<T>,
   ): Promise<Fact<T>> {
     const endpoints = endpoint === undefined ? this.#session.endpoints : [endpoint];
     const call: Waiting = { endpoints, abort: new AbortController() };
-    // A fact may take many calls, which all end with this signal.
+    // One observation may take many RPCs, which all listen to this signal.
     setMaxListeners(0, call.abort.signal);
     this.#waiting.add(call);
     try {
@@ -51,7 +51,10 @@ export class Prober {
     }
   }
 
-  /** The client would wait for a member that may come back. Its state now is the answer here. */
+  /**
+   * Aborts probes whose endpoints are all unreachable. The client would wait for a reconnect, but a probe
+   * reports the current state.
+   */
   #onWait(cause: UnreachableError | NoLeaderError | undefined): void {
     if (!(cause instanceof UnreachableError)) return;
     const failed = new Set(cause.failures.map(({ endpoint }) => endpoint));
@@ -63,7 +66,10 @@ export class Prober {
   }
 }
 
-/** Names no address if one endpoint was asked, because the reader knows it. */
+/**
+ * Converts an error to a missing observation. Omits the address if a single endpoint was probed, because the
+ * report already shows it.
+ */
 function missing(error: unknown, endpoint: string | undefined): Missing {
   const cause = error instanceof Error ? (error.cause ?? error) : error;
   const failure = cause instanceof UnreachableError ? cause.failures[0] : undefined;
@@ -71,12 +77,12 @@ function missing(error: unknown, endpoint: string | undefined): Missing {
     return { missing: failure.text, advice: connectionAdvice(failure.reason) };
   }
   if (!(error instanceof EtcdError)) return { missing: problemText(error) };
-  if (error.is(EtcdErrors.contextDeadlineExceeded)) return { missing: "no answer" };
+  if (error.is(EtcdErrors.contextDeadlineExceeded)) return { missing: "no response" };
   const isRefused = [EtcdErrors.userEmpty, EtcdErrors.permissionDenied].some((one) =>
     error.is(one),
   );
   return {
     missing: problemText(error),
-    advice: isRefused ? "ask as a user with the role root: --user=root" : undefined,
+    advice: isRefused ? "authenticate as a user with the root role: --user=root" : undefined,
   };
 }

@@ -1,4 +1,7 @@
-/** All checks, in the order in which their findings are shown. A new check is a file and a line here. */
+/**
+ * All checks, in the order in which their findings are displayed. To add a check, create its file and list it
+ * here.
+ */
 import type { ClusterFacts } from "./observations.ts";
 import type { Check, Finding, Gap } from "./finding.ts";
 import { access } from "./checks/access.ts";
@@ -60,7 +63,7 @@ export const CHECKS: readonly Check[] = [
 ];
 
 export interface Diagnosis {
-  /** The critical ones first. */
+  /** Critical findings come first. */
   readonly findings: readonly (Finding & { readonly check: string })[];
   readonly gaps: readonly (Gap & { readonly check: string })[];
 }

@@ -1,4 +1,4 @@
-/** Ports that are open to everybody. Private addresses are taken for a network that is trusted. */
+/** Detects publicly exposed client ports. Private addresses are assumed to be on a trusted network. */
 import { BlockList, isIP } from "node:net";
 import { type ClusterFacts, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap, ofEach } from "../finding.ts";
@@ -20,10 +20,10 @@ PRIVATE.addAddress("::1", "ipv6");
 PRIVATE.addSubnet("fc00::", 7, "ipv6");
 PRIVATE.addSubnet("fe80::", 10, "ipv6");
 
-/** True for all interfaces, and for addresses of the internet. Names are not looked up. */
+/** Reports whether a URL has a wildcard or a public IP address. Host names are not resolved. */
 function isOpen(url: string): boolean {
   const host = /^https?:\/\/(\[[^\]]*\]|[^:/]*)/.exec(url)?.[1];
-  // Without a host, it is a socket in the file system.
+  // A URL without a host is a Unix socket.
   if (host === undefined) return false;
   const address = host.replaceAll(/[[\]]/g, "");
   if (["", "0.0.0.0", "::"].includes(address)) return true;
@@ -56,17 +56,17 @@ function finding(member: MemberFacts, hasUsers: boolean): readonly Finding[] {
   const hasTls = plain === undefined;
   const isGuarded = hasUsers || (hasTls && asksForCertificates(member));
   if (hasTls && isGuarded) return [];
-  const lacks = [...(hasTls ? [] : ["no TLS"]), ...(isGuarded ? [] : ["no users"])];
+  const lacks = [...(hasTls ? [] : ["no TLS"]), ...(isGuarded ? [] : ["no authentication"])];
   const harm = isGuarded
-    ? "others on the way can read data and passwords"
-    : "everybody who reaches it can read and change all keys";
+    ? "anyone on the network path can read data and passwords"
+    : "anyone who can reach it can read and write all keys";
   return [
     {
       where: member.name,
       severity: "warning",
-      problem: `${plain ?? first} is open to all networks with ${lacks.join(" and ")}: ${harm}`,
+      problem: `${plain ?? first} is exposed to all networks with ${lacks.join(" and ")}: ${harm}`,
       next: [
-        "let it listen on private addresses alone (--listen-client-urls), or protect it:",
+        "listen on private addresses only (--listen-client-urls), or secure it:",
         ...(hasTls ? [] : ["--cert-file=FILE --key-file=FILE, and https: in its URLs"]),
         ...(isGuarded ? [] : ["kvorumctl user add root && kvorumctl auth enable"]),
       ],
@@ -74,7 +74,7 @@ function finding(member: MemberFacts, hasUsers: boolean): readonly Finding[] {
   ];
 }
 
-/** True also if that is unknown: etcd may have the setting from a variable. */
+/** Also returns true if the setting is unknown, because etcd may take it from an environment variable. */
 function asksForCertificates({ deep }: MemberFacts): boolean {
   const settings = valueOf(deep.settings);
   const own = settings?.get("client-cert-auth");

@@ -1,4 +1,4 @@
-/** Alarms, which stop writes. A member's status names those of the whole cluster. */
+/** Detects alarms, which block writes. Each member's status lists the alarms of the whole cluster. */
 import { answering, type ClusterFacts, type MemberFacts } from "../observations.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { makeRoom } from "./quota.ts";
@@ -28,13 +28,14 @@ function about(
   member: MemberFacts | undefined,
 ): Pick<Finding, "problem" | "next"> {
   if (kind === "NOSPACE") {
-    const problem = "alarm NOSPACE: its database is full, so the cluster refuses writes";
-    // etcd and the first release of Kvorum, which says nothing about itself, do not end the alarm themselves.
+    const problem = "alarm NOSPACE: its database is full, so the cluster rejects writes";
+    // etcd and the first Kvorum release, neither of which sends `about`, do not clear the alarm
+    // automatically.
     const disarm = member?.about === undefined ? ["kvorumctl alarm disarm"] : [];
     return { problem, next: [...makeRoom(facts), ...disarm] };
   }
   if (kind === "CORRUPT") {
-    const problem = "alarm CORRUPT: its data differs from that of the others";
+    const problem = "alarm CORRUPT: its data differs from the other members' data";
     return { problem, next: ["find the member that differs: kvorumctl endpoint hashkv --cluster"] };
   }
   return { problem: `alarm ${kind}`, next: ["kvorumctl alarm list"] };

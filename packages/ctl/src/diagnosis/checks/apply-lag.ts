@@ -1,11 +1,11 @@
-/** Members that apply the log later than the others. */
+/** Detects members that lag in applying the log. */
 import { answering, type ClusterFacts } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
 
-/** A member this far behind what is committed refuses requests. */
+/** A member that lags this far behind the commit index rejects requests. */
 const ENTRIES_MAX = 5_000;
 
-/** How many entries of the log each answering member has yet to apply, by its id. */
+/** Returns the number of log entries that each responsive member has yet to apply, keyed by member ID. */
 export function entriesBehind(facts: ClusterFacts): ReadonlyMap<bigint, number> {
   const all = answering(facts);
   const end = Math.max(0, ...all.map(([, { raftIndex }]) => raftIndex));
@@ -24,8 +24,10 @@ export const behind: Check = {
         {
           where: name,
           severity: "warning",
-          problem: `${entries.toLocaleString("en")} entries of the log behind the others`,
-          next: ["see if it catches up: kvorumctl status --watch; its disk or network may be slow"],
+          problem: `lagging ${entries.toLocaleString("en")} log entries behind the other members`,
+          next: [
+            "check whether it catches up: kvorumctl status --watch; its disk or network may be slow",
+          ],
         },
       ];
     });

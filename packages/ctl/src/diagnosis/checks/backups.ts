@@ -1,4 +1,4 @@
-/** Clusters that nobody backs up, as far as members can tell: they remember it until they restart. */
+/** Detects clusters without a recent backup. Members track backups only since their last restart. */
 import { answering, type ClusterFacts, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { startOf } from "../metrics.ts";
@@ -12,23 +12,24 @@ export const backups: Check = { name: "backups", examine };
 
 function examine(facts: ClusterFacts): readonly (Finding | Gap)[] {
   const all = answering(facts).map(([member]) => member);
-  if (all.length < facts.members.length) return [gap("a member that is down may have made them")];
+  if (all.length < facts.members.length)
+    return [gap("a member that is down may have served a backup")];
   const starts = all.map(({ metrics }) => startOf(valueOf(metrics)));
-  if (starts.includes(undefined)) return [gap("not all members tell when they started")];
-  // Before its start, each member may have made one.
+  if (starts.includes(undefined)) return [gap("not all members report their start time")];
+  // A member may have served a backup before it started, so its start time counts as a possible backup.
   const known = Math.max(...starts.map(Number), ...all.map(lastOf));
   if (all.length === 0 || facts.now - known < DAYS_MAX * DAY_MS) return [];
-  if (all.some(hasUndated)) return [gap("etcd does not tell when it made the last one")];
+  if (all.some(hasUndated)) return [gap("etcd does not report the time of its last snapshot")];
   return [
     {
       where: CLUSTER,
       severity: "warning",
-      problem: "nobody has saved a snapshot",
+      problem: "no snapshot has been saved",
       since: known,
       next: [
-        "save one each day, and keep it on another machine:",
+        "save one daily, and store it on another host:",
         "kvorumctl snapshot save backup.db",
-        "if you back up in another way: kvorumctl doctor --skip backups",
+        "if you use another backup method: kvorumctl doctor --skip backups",
       ],
     },
   ];

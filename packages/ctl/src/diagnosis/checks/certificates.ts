@@ -1,4 +1,7 @@
-/** Certificates that end soon. Members of Kvorum tell all of theirs, etcd's only show the one for clients. */
+/**
+ * Detects certificates that expire soon. Kvorum members report all of theirs; for etcd, only the server
+ * certificate presented to clients is visible.
+ */
 import type { CertificateLeft } from "@kvorum/proto";
 import type { MemberFacts } from "../observations.ts";
 import { answering } from "../observations.ts";
@@ -25,7 +28,7 @@ function shown({ certificateEnd }: MemberFacts, now: number): readonly Certifica
 
 const USES: Readonly<Record<CertificateLeft["use"], string>> = {
   server: "certificate",
-  client: "certificate that it shows to others",
+  client: "client certificate",
   authority: "authority's certificate",
 };
 
@@ -38,6 +41,6 @@ function finding({ name }: MemberFacts, { side, use, daysLeft }: CertificateLeft
     where: name,
     severity: isOver ? "critical" : "warning",
     problem: `the ${USES[use]} for connections with ${whom} ${when}`,
-    next: ["replace its file; members of Kvorum and etcd read it again by themselves"],
+    next: ["replace the file; Kvorum and etcd members reload it automatically"],
   };
 }

@@ -1,4 +1,4 @@
-/** Clocks that are apart. Certificates, tokens and the times in the history depend on them. */
+/** Detects clock skew. Certificates, tokens and history timestamps depend on accurate clocks. */
 import type { ClusterFacts } from "../observations.ts";
 import { type Check, ofEach } from "../finding.ts";
 
@@ -20,8 +20,8 @@ export const clocks: Check = {
           {
             where: name,
             severity: "warning",
-            problem: `its clock is about ${seconds} s ${way} those of the others`,
-            next: ["on its machine: timedatectl set-ntp true"],
+            problem: `its clock is about ${seconds} s ${way} the other members' clocks`,
+            next: ["on its host: timedatectl set-ntp true"],
           },
         ];
       },

@@ -1,4 +1,4 @@
-/** History that nobody removes. It fills the database, however few the keys are. */
+/** Detects MVCC history that is never compacted, which fills the database even if there are few keys. */
 import { humanizeBytes } from "../../go/humanize.ts";
 import { answering, type ClusterFacts, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
@@ -7,9 +7,9 @@ import { canSet, compactsItself } from "./settings.ts";
 import { makeRoom } from "./quota.ts";
 
 const REVISIONS_MIN = 10_000;
-/** Kept revisions for each key. */
+/** The minimum number of retained revisions per key for a finding. */
 const VERSIONS_MIN = 10;
-/** Clusters that compact do so at least once a day. */
+/** A cluster that compacts is assumed to do so at least once a day. */
 const DAY_MS = 86_400_000;
 
 export const compaction: Check = { name: "compaction", examine };
@@ -20,7 +20,7 @@ function examine(facts: ClusterFacts): readonly (Finding | Gap)[] {
   if ("missing" in facts.keys) return [{ where: CLUSTER, reason: facts.keys.missing }];
   const compacted = all.flatMap(([member]) => compactRevisionOf(member) ?? []);
   if (compacted.length === 0) {
-    return [{ where: CLUSTER, reason: "no member tells its last compaction" }];
+    return [{ where: CLUSTER, reason: "no member reports its last compaction" }];
   }
   const last = Math.max(0, ...compacted);
   const kept = Math.max(...all.map(([, { header }]) => header?.revision ?? 0)) - last;
@@ -32,11 +32,11 @@ function examine(facts: ClusterFacts): readonly (Finding | Gap)[] {
     {
       where: CLUSTER,
       severity: "warning",
-      problem: `nobody compacts the history: ${kept.toLocaleString("en")} revisions of ${keys} keys take ${size}`,
+      problem: `the history is not being compacted: ${kept.toLocaleString("en")} revisions of ${keys} keys use ${size}`,
       next: [
         canSet(facts.members, "auto-compaction-retention")
           ? "kvorumctl config set auto-compaction-retention 1h, and for now:"
-          : "give all members --auto-compaction-retention=1h and restart them one by one; for now:",
+          : "set --auto-compaction-retention=1h on all members and restart them one at a time; for now:",
         ...makeRoom(facts),
       ],
     },
@@ -50,13 +50,16 @@ function compactRevisionOf({ deep: { hash }, metrics }: MemberFacts): number | u
   );
 }
 
-/** False as long as a client or a member may still compact. `last` is 0 if nobody ever has. */
+/**
+ * Returns false if a client or a member may still be compacting. `last` is 0 if there has never been a
+ * compaction.
+ */
 function isAbandoned({ members, now }: ClusterFacts, last: number): boolean {
   const up = members.filter(({ status }) => "value" in status);
   const automatic = up.map(compactsItself);
   if (automatic.includes(true)) return false;
   if (last === 0 && automatic.every((one) => one === false)) return true;
-  // All members compact together, so the one that runs longest knows of the most compactions.
+  // All members compact together, so the longest-running member has seen the most compactions.
   const starts = up.map(({ metrics }) => startOf(valueOf(metrics)) ?? now);
   const times = up.map(
     ({ metrics }) => valueOf(metrics)?.value("etcd_debugging_mvcc_db_compaction_last") ?? 0,

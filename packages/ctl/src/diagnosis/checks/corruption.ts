@@ -1,4 +1,4 @@
-/** Records that the disk returned with other bytes than were written. */
+/** Detects records that are corrupt on disk. */
 import { type Check, ofEach, ownMetric } from "../finding.ts";
 
 export const damage: Check = {
@@ -13,10 +13,10 @@ export const damage: Check = {
           {
             where: name,
             severity: "critical",
-            problem: `${count === 1 ? "1 record is" : `${count} records are`} damaged on its disk`,
+            problem: `${count === 1 ? "1 record is" : `${count} records are`} corrupt on its disk`,
             next: [
-              `see which: kvorumctl endpoint hashkv --endpoints=${endpoint}`,
-              "put its value again from another member, and compact",
+              `identify the keys: kvorumctl endpoint hashkv --endpoints=${endpoint}`,
+              "read each value from another member, put it again, and compact",
             ],
           },
         ];

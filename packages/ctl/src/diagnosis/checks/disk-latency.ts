@@ -1,9 +1,9 @@
-/** Disks that take long to sync the log. Every write waits for them. */
+/** Detects disks with slow WAL fsyncs, which delay every write. */
 import { type Check, ofEach } from "../finding.ts";
 import { slowSeries } from "../histogram.ts";
 import { startOf } from "../metrics.ts";
 
-/** The alert KvorumSlowDisk has the same limit. */
+/** The KvorumSlowDisk alert uses the same threshold. */
 const SYNC_SECONDS = 0.5;
 
 export const disk: Check = {
@@ -17,9 +17,11 @@ export const disk: Check = {
           ({ slow, total, seconds }) => ({
             where: name,
             severity: "warning",
-            problem: `its disk is slow: ${slow} of ${total} syncs of the log took over ${seconds} s`,
+            problem: `its disk is slow: ${slow} of ${total} WAL fsyncs took over ${seconds} s`,
             since: startOf(metrics),
-            next: ["see who else uses it: iostat -x 1; give --data-dir a faster disk of its own"],
+            next: [
+              "check for competing I/O: iostat -x 1; move --data-dir to a faster, dedicated disk",
+            ],
           }),
         ),
     ),

@@ -1,4 +1,4 @@
-/** Disks that are nearly full. Members of Kvorum say so in their status. */
+/** Detects disks that are nearly full, which Kvorum members report in their status. */
 import { answering } from "../observations.ts";
 import type { Check } from "../finding.ts";
 
@@ -18,7 +18,7 @@ export const diskRoom: Check = {
             severity: "critical",
             problem: `its disk is nearly full: ${left} left`,
             next: [
-              "make room on the disk of its data directory; the member then goes on by itself",
+              "free up space on the disk that holds its data directory; the member then resumes automatically",
             ],
           },
         ];

@@ -1,4 +1,4 @@
-/** Given endpoints that are no member's. */
+/** Detects configured endpoints that do not belong to any member. */
 import type { Check } from "../finding.ts";
 
 export const endpoints: Check = {
@@ -8,7 +8,7 @@ export const endpoints: Check = {
     strangers.map(({ endpoint, problem }) => ({
       where: endpoint,
       severity: "warning",
-      problem: `no member of this cluster is there: ${problem}`,
-      next: ["correct --endpoints; the members' addresses: kvorumctl member list"],
+      problem: `not a member of this cluster: ${problem}`,
+      next: ["correct --endpoints; to list the members' addresses: kvorumctl member list"],
     })),
 };

@@ -1,4 +1,4 @@
-/** Members that may open few files. Every client takes one. */
+/** Detects a low or nearly exhausted file descriptor limit. Every client uses one descriptor. */
 import type { Fact, MemberFacts } from "../observations.ts";
 import { type Check, type Finding, ofEach } from "../finding.ts";
 
@@ -17,8 +17,8 @@ export const files: Check = {
       const isFull = open / most > SHARE_MAX;
       if (!isFull && most >= FILES_MIN) return [];
       const problem = isFull
-        ? `${open} of ${most} files that it may open are open; soon nobody can connect`
-        : `it may open only ${most} files, and each client takes one`;
+        ? `${open} of ${most} file descriptors are in use; new connections will soon fail`
+        : `its file descriptor limit is only ${most}, and each client uses one`;
       return [
         {
           where: name,
@@ -37,5 +37,5 @@ function filesOf({ metrics }: MemberFacts): Fact<Files> {
   const open = metrics.value.value("process_open_fds");
   const most = metrics.value.value("process_max_fds");
   const isKnown = open !== undefined && most !== undefined;
-  return isKnown ? { value: { open, most } } : { missing: "its system does not tell" };
+  return isKnown ? { value: { open, most } } : { missing: "not reported on its platform" };
 }

@@ -1,12 +1,15 @@
-/** Databases whose quota is taken up by free space. */
+/** Detects databases in which free space consumes much of the quota. */
 import { humanizeBytes } from "../../go/humanize.ts";
 import { valueOf } from "../observations.ts";
 import { type Check, type Finding, ofEach } from "../finding.ts";
 import { spaceOf } from "./quota.ts";
 
-/** The free part of the database that is worth a word. */
+/** The minimum free fraction of the database for a finding. */
 const FREE_MIN = 0.5;
-/** The database's part of the quota. Free space in a smaller one harms nobody, because later writes use it. */
+/**
+ * The minimum database size as a fraction of the quota. Below it, free space is harmless because later writes
+ * reuse it.
+ */
 const SIZE_MIN = 0.5;
 
 export const fragmentation: Check = {
@@ -19,7 +22,7 @@ export const fragmentation: Check = {
         {
           where: name,
           severity: "warning",
-          problem: `${humanizeBytes(free)} of its ${humanizeBytes(size)} are free, but count for its quota`,
+          problem: `${humanizeBytes(free)} of its ${humanizeBytes(size)} is free space that counts toward its quota`,
           next: [`kvorumctl defrag --endpoints=${endpoint}`],
         },
       ];

@@ -1,4 +1,4 @@
-/** Databases that will be full soon if they grow as on the last day. */
+/** Detects databases that will soon be full at the growth rate of the last day. */
 import { humanizeBytes } from "../../go/humanize.ts";
 import { type Fact, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, type Finding, ofEach, ownMetric } from "../finding.ts";
@@ -25,7 +25,7 @@ export const growth: Check = {
           {
             where: member.name,
             severity: "warning",
-            problem: `its database grows by ${humanizeBytes(daily)} a day and will be full ${when}; then writes are refused`,
+            problem: `its database grows by ${humanizeBytes(daily)} a day and will be full ${when}; writes will then be rejected`,
             next: makeRoom(facts),
           },
         ];
@@ -37,5 +37,5 @@ function hourlyGrowth({ metrics, about }: MemberFacts, now: number): Fact<number
   const known = ownMetric(metrics, "kvorum_db_hourly_growth_in_bytes");
   const age = now - (startOf(valueOf(metrics)) ?? 0);
   if ("value" in known || about === undefined || age > SIX_HOURS_MS) return known;
-  return { missing: "known six hours after its start" };
+  return { missing: "available six hours after the member starts" };
 }

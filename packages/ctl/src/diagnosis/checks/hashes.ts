@@ -1,4 +1,4 @@
-/** Members whose data differs. Only hashes of histories that were compacted alike can be compared. */
+/** Detects members whose data differs. Hashes are comparable only if they have the same compact revision. */
 import { shellWord } from "../../host/shell-word.ts";
 import type { ClusterFacts, HistoryHash } from "../observations.ts";
 import { type Check, type Finding, type Gap, ofEach } from "../finding.ts";
@@ -11,12 +11,12 @@ function examine(facts: ClusterFacts): readonly (Finding | Gap)[] {
     facts,
     ({ deep: { hash } }) =>
       "value" in hash && all.length > 1 && alike(all, hash.value).length === 1
-        ? { missing: "it was compacted meanwhile" }
+        ? { missing: "it was compacted during the check" }
         : hash,
     (own, { name }) => {
       const compared = alike(all, own);
       const same = compared.filter(({ hash }) => hash === own.hash).length;
-      // Most are right. Without a majority, nobody can tell who is.
+      // The majority is assumed to be correct. Without a majority, every member is reported.
       return same * 2 > compared.length ? [] : [finding(name, compared.length)];
     },
   );
@@ -30,10 +30,10 @@ function finding(where: string, count: number): Finding {
   return {
     where,
     severity: "critical",
-    problem: `its data differs from that of the other members (${count} compared at one revision)`,
+    problem: `its data differs from the other members' data (${count} compared at the same revision)`,
     next: [
-      "look again: kvorumctl endpoint hashkv --cluster",
-      `if it is the wrong one: kvorumctl member replace ${shellWord(where)}`,
+      "verify: kvorumctl endpoint hashkv --cluster",
+      `if this member is the inconsistent one: kvorumctl member replace ${shellWord(where)}`,
     ],
   };
 }
