@@ -1,17 +1,35 @@
-/** The exit statuses of etcdctl; scripts tell failures apart by them. */
+/** The exit codes of kvorumctl. All but `attention` match etcdctl's, because scripts depend on them. */
 export const ExitCode = {
   success: 0,
   error: 1,
   badConnection: 2,
-  /** Bad input of a transaction or an interactive watch. */
   invalidInput: 3,
-  /** A known flag with a value that is not supported. */
   badFeature: 4,
   interrupted: 5,
   io: 6,
-  /** `status` and `doctor` found something that needs attention. etcdctl has no such status. */
   attention: 7,
   badArgs: 128,
 } as const;
 
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
+
+/** The source of docs/reference/exit-codes.md. */
+export const EXIT_CODE_DESCRIPTIONS: Readonly<Record<ExitCode, string>> = {
+  [ExitCode.success]: "Success.",
+  [ExitCode.error]:
+    "General failure, including a request that the server rejected or that timed out, and an unknown command or flag.",
+  [ExitCode.badConnection]:
+    "The client could not be set up or could not connect. As in etcdctl, some failed `lease` requests and " +
+    "malformed `txn` comparisons also use this code.",
+  [ExitCode.invalidInput]:
+    "Invalid input for `txn` or an interactive `watch`, or an invalid input file.",
+  [ExitCode.badFeature]:
+    "An unsupported flag value or output format, or a feature that the server or terminal does not support.",
+  [ExitCode.interrupted]:
+    "The operation was interrupted: the server canceled a watch, a snapshot transfer failed, a signal stopped a " +
+    "bulk change, or a confirmation prompt was declined.",
+  [ExitCode.io]: "A local file could not be read or written, or writing to stdout failed.",
+  [ExitCode.attention]:
+    "`status`, `doctor` or `cluster rescue` found something that needs attention. etcdctl does not have this code.",
+  [ExitCode.badArgs]: "Missing, extra or invalid arguments, or conflicting flags.",
+};

@@ -3,6 +3,7 @@
  * process at all.
  */
 import type { Config } from "./config/config.ts";
+import { ExitCode } from "./config/exit-codes.ts";
 import { UsageRequested } from "./config/flags/subcommand.ts";
 import type { ConfigNotice } from "./config/notice.ts";
 import { type ConfigInput, parseConfig } from "./config/parse-config.ts";
@@ -50,7 +51,7 @@ function watchSignals(program: { stop(): Promise<void> }, env: Env): void {
       () => dieOf(signal),
       (error: unknown) => {
         env.log.error("failed to stop cleanly", { error });
-        process.exit(1);
+        process.exit(ExitCode.failure);
       },
     );
   };
@@ -108,7 +109,7 @@ async function run(): Promise<void> {
   }
   const env = createLoggingEnv(result.config);
   if (env === undefined) {
-    process.exitCode = 1;
+    process.exitCode = ExitCode.failure;
     return;
   }
   logNotices(env, result.notices);
@@ -117,7 +118,7 @@ async function run(): Promise<void> {
     config = await settled(result.config, input, env);
   } catch (error) {
     env.log.fatal(failureMessage(error), { error });
-    process.exit(1);
+    process.exit(ExitCode.failure);
   }
   // Loaded late, because `--version` and errors in flags do not need it.
   const { Daemon } = await import("./daemon/daemon.ts");
@@ -134,7 +135,7 @@ async function run(): Promise<void> {
     reports?.ready();
   } catch (error) {
     env.log.fatal(failureMessage(error), { error });
-    process.exit(1);
+    process.exit(ExitCode.failure);
   }
 }
 
@@ -145,7 +146,7 @@ function end(env: Env, failure: Error | undefined): void {
   } else if (failure !== undefined) {
     env.log.fatal("member failed and must stop", { error: failure, stacktrace: failure.stack });
   }
-  process.exit(failure === undefined ? 0 : 1);
+  process.exit(failure === undefined ? ExitCode.success : ExitCode.failure);
 }
 
 /** Runs until a signal ends it. */
@@ -182,7 +183,7 @@ async function runProgram(
     const isHelp = isUsage && error.code === 0;
     const text = isUsage ? error.message : `Error: ${toError(error).message}\n`;
     (isHelp ? process.stdout : process.stderr).write(text);
-    process.exitCode = isHelp ? 0 : 1;
+    process.exitCode = isHelp ? ExitCode.success : ExitCode.failure;
   }
 }
 

@@ -12,7 +12,7 @@ const PREFIX = "ETCD_";
 /** Variables with the prefix that are not settings. */
 const SPECIAL: ReadonlySet<string> = new Set(["ETCD_UNSUPPORTED_ARCH", "ETCD_CONFIG_FILE"]);
 
-function environmentName(flag: string): string {
+export function environmentName(flag: string): string {
   return PREFIX + flag.toUpperCase().replaceAll("-", "_");
 }
 

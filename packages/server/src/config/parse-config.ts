@@ -5,6 +5,7 @@
 import { applyConfigFile, FileUrlError } from "./config-file.ts";
 import { buildConfig, type Config } from "./config.ts";
 import { applyEnvironment, type Environment, ShadowedVariableError } from "./environment.ts";
+import { ExitCode } from "./exit-codes.ts";
 import { decodeFile } from "./file-text.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
@@ -50,7 +51,7 @@ type Exit = Extract<ConfigResult, { kind: "exit" }>;
 const LARGE_QUOTA_BYTES = 8 * 1024 ** 3;
 const LARGE_REQUEST_BYTES = 10 * 1024 ** 2;
 
-function exit(code: number, parts: Partial<Exit> = {}): Exit {
+function exit(code: ExitCode, parts: Partial<Exit> = {}): Exit {
   return { kind: "exit", code, stdout: "", stderr: "", notices: [], ...parts };
 }
 
@@ -58,9 +59,11 @@ function parseCommandLine(flags: FlagSet, input: ConfigInput): Exit | readonly s
   try {
     return flags.parse(input.argv);
   } catch (error) {
-    if (error instanceof HelpRequested) return exit(0, { stdout: helpText(), stderr: USAGE });
+    if (error instanceof HelpRequested) {
+      return exit(ExitCode.success, { stdout: helpText(), stderr: USAGE });
+    }
     if (!(error instanceof FlagSyntaxError)) throw error;
-    return exit(2, { stderr: `${error.message}\n${USAGE}` });
+    return exit(ExitCode.usage, { stderr: `${error.message}\n${USAGE}` });
   }
 }
 
@@ -74,19 +77,23 @@ function failed(input: ConfigInput, reason: string, before: readonly ConfigNotic
     msg: "failed to verify flags",
     fields: { error: reason },
   };
-  return exit(1, { notices: [running(input), ...before, notice] });
+  return exit(ExitCode.failure, { notices: [running(input), ...before, notice] });
 }
 
 /** Never throws, whatever an operator writes. */
 export function parseConfig(input: ConfigInput): ConfigResult {
   if (input.argv[0] === "grpc-proxy") {
-    return exit(1, { stderr: "Error: kvorum grpc-proxy is not supported by this version\n" });
+    return exit(ExitCode.failure, {
+      stderr: "Error: kvorum grpc-proxy is not supported by this version\n",
+    });
   }
   const flags = new FlagSet(FLAGS);
   const rest = parseCommandLine(flags, input);
   if ("kind" in rest) return rest;
   if (rest[0] !== undefined) return failed(input, `${quote(rest[0])} is not a valid flag`);
-  if (flags.get("version", "bool")) return exit(0, { stdout: versionText(input.versions) });
+  if (flags.get("version", "bool")) {
+    return exit(ExitCode.success, { stdout: versionText(input.versions) });
+  }
   return resolve(flags, input);
 }
 
@@ -130,10 +137,12 @@ function readConfigFile(path: string, input: ConfigInput): Uint8Array {
 
 function refusal(error: unknown, input: ConfigInput, before: readonly ConfigNotice[]): Exit {
   if (error instanceof ValueError) return failed(input, error.message, before);
-  if (error instanceof FileUrlError) return exit(1, { stderr: `${error.message}\n` });
+  if (error instanceof FileUrlError) {
+    return exit(ExitCode.failure, { stderr: `${error.message}\n` });
+  }
   if (error instanceof ShadowedVariableError) {
     const fields = { "environment-variable": error.variable };
-    return exit(1, { notices: [{ level: "fatal", msg: error.message, fields }] });
+    return exit(ExitCode.failure, { notices: [{ level: "fatal", msg: error.message, fields }] });
   }
   throw error;
 }

@@ -3,7 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { works } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
-import { parseSubcommand } from "../config/flags/subcommand.ts";
+import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { isFree } from "../env/free-ports.ts";
 import { type MemberOfLog, readableLine } from "./readable-log.ts";
@@ -13,7 +13,7 @@ const MEMBERS_MAX = 7;
 /** Distance between the client ports of two members; the peer port follows the client port. */
 const PORT_STEP = 10_000;
 
-const COMMAND = {
+export const COMMAND: Subcommand = {
   words: "dev",
   own: true,
   summary:

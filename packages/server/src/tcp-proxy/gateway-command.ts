@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import type { ServiceAddress } from "@kvorum/client";
 import { works } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
-import { parseSubcommand } from "../config/flags/subcommand.ts";
+import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import type { Env } from "../env/env.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { discoveredEndpoints } from "./discovered-endpoints.ts";
@@ -19,7 +19,7 @@ const FLAGS = [
   works("trusted-ca-file", "string", "", "Authorities for members from DNS."),
 ];
 
-const COMMAND = { words: "gateway start", flags: FLAGS };
+export const COMMAND: Subcommand = { words: "gateway start", flags: FLAGS };
 
 /** `argv` begins with "gateway". Rejects with `UsageRequested`, or with the error of an address. */
 export async function startGateway(
