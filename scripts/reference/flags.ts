@@ -1,0 +1,52 @@
+/** Renders flags.md from the daemon's flag tables. */
+import { environmentName } from "../../packages/server/src/config/environment.ts";
+import type { FlagDefinition } from "../../packages/server/src/config/flags/definition.ts";
+import { FLAG_SECTIONS, FLAGS } from "../../packages/server/src/config/flags/flags.ts";
+import type { Subcommand } from "../../packages/server/src/config/flags/subcommand.ts";
+import { explain } from "../../packages/server/src/config/help.ts";
+import { COMMAND as DEV } from "../../packages/server/src/embed/dev-command.ts";
+import { COMMAND as GATEWAY } from "../../packages/server/src/tcp-proxy/gateway-command.ts";
+import { code, codeBlock, escapeText, table } from "./markdown.ts";
+
+export function flagsPage(): string[] {
+  const ignored = [...FLAGS.values()].filter(({ kind }) => kind === "ignored");
+  return [
+    "# kvorum flags",
+    "A setting comes from a flag, an environment variable or a " +
+      "[configuration file](../../deploy/kvorum.conf.yml). Setting both a flag and its variable is an error. " +
+      "With `--config-file`, all other flags and variables except `--join` are ignored.",
+    "Sizes accept a unit (`4GiB`, `500MB`), and durations accept days and weeks (`7d`, `2w`). Lists are " +
+      "comma-separated. Flags marked † are Kvorum extensions that etcd does not have.",
+    ...FLAG_SECTIONS.flatMap(({ title, flags }) => [
+      `## ${title}`,
+      table(
+        ["Flag", "Environment variable", "Type", "Default", "Description"],
+        flags.map((flag) => flagRow(flag).toSpliced(1, 0, code(environmentName(flag.name)))),
+      ),
+    ]),
+    "## Ignored flags",
+    `These etcd flags are accepted and ignored: ${ignored.map(({ name }) => code(`--${name}`)).join(", ")}.`,
+    "## Subcommands",
+    "Subcommands do not read environment variables or a configuration file.",
+    ...[DEV, GATEWAY].flatMap(subcommandSection),
+  ];
+}
+
+function flagRow(flag: FlagDefinition): string[] {
+  const values = flag.valid === undefined ? "" : `: ${flag.valid.map(code).join(", ")}`;
+  return [
+    code(`--${flag.name}`) + (flag.own === true ? " †" : ""),
+    flag.kind + values,
+    code(flag.shownDefault ?? flag.default),
+    escapeText([explain(flag), flag.deprecation ?? ""].join(" ").trim()),
+  ];
+}
+
+function subcommandSection({ words, summary, flags }: Subcommand): string[] {
+  return [
+    `### ${words}`,
+    ...(summary === undefined ? [] : [escapeText(summary)]),
+    codeBlock("text", `kvorum ${words} [flags]`),
+    table(["Flag", "Type", "Default", "Description"], flags.map(flagRow)),
+  ];
+}
