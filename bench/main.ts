@@ -4,17 +4,17 @@
  *   --quick   three short runs of every light row, under five minutes
  *   --row     this row alone, measured anew (may be repeated)
  *   --fresh   forgets what earlier runs at this pace have measured
- *   --report  measures nothing, writes docs/benchmarks.md from what was measured, full runs before quick
+ *   --report  publishes the saved full-length results without measuring
  *   --list    names the rows
  *
  * Without `--row`, rows that were measured at the same pace are not measured again. Results are in
- * bench/results/*.json, and those of a full set in docs/benchmarks.md.
+ * bench/results/*.json. A complete full-length run also publishes them (see publish.ts).
  */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { markdownReport, terminalTable, writtenSection } from "./report.ts";
-import { type RowResult, Results, thisMachine } from "./results.ts";
+import { publish } from "./publish.ts";
+import { terminalTable } from "./report.ts";
+import { describeSetup, type RowResult, Results } from "./results.ts";
 import type { Pace, Row } from "./row.ts";
 import { rows } from "./rows.ts";
 
@@ -31,7 +31,6 @@ const { values: options } = parseArgs({
   },
 });
 
-const root = join(import.meta.dirname, "..");
 const paceName = options.quick ? "quick" : "full";
 const pace = options.quick ? QUICK : FULL;
 
@@ -45,8 +44,7 @@ function wantedRows(): readonly Row[] {
 async function measure(row: Row): Promise<RowResult> {
   console.error(`measuring ${row.name} …`);
   const figures = await row.run(pace);
-  const paceText = `${pace.rounds} × ${pace.seconds} s`;
-  return { name: row.name, pace: paceText, measuredAt: new Date().toISOString(), figures };
+  return { name: row.name, setup: describeSetup(), figures };
 }
 
 function openResults(name: "quick" | "full"): Results {
@@ -55,11 +53,7 @@ function openResults(name: "quick" | "full"): Results {
 
 function writeReport(): void {
   const full = openResults("full");
-  const quick = openResults("quick");
-  const found = rows.map((row) => full.get(row.name) ?? quick.get(row.name));
-  const path = join(root, "docs/benchmarks.md");
-  const written = existsSync(path) ? writtenSection(readFileSync(path, "utf8")) : "";
-  writeFileSync(path, markdownReport(thisMachine(), found.filter(isPresent), written));
+  publish(rows.map((row) => full.get(row.name)).filter(isPresent));
 }
 
 function isPresent(result: RowResult | undefined): result is RowResult {

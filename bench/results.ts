@@ -1,37 +1,25 @@
 /**
- * The results so far. They are saved after each row, so that an interrupted run continues where it stopped,
- * and a single row can be measured again.
+ * The raw samples of local runs, in bench/results/ (not committed). They are saved after each row, so that an
+ * interrupted run can resume and a single row can be measured again.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
 import { dirname } from "node:path";
+import { KVORUM_VERSION } from "../packages/server/src/lib/version.ts";
 import type { Figure } from "./row.ts";
 
 export interface RowResult {
   readonly name: string;
-  readonly pace: string;
-  /** ISO 8601. */
-  readonly measuredAt: string;
+  /** The release and the host that the row was measured on; see `describeSetup`. */
+  readonly setup: string;
   readonly figures: readonly Figure[];
 }
 
-export interface Machine {
-  readonly cpu: string;
-  readonly cores: number;
-  readonly memoryGiB: number;
-  readonly kernel: string;
-  readonly node: string;
-}
-
-export function thisMachine(): Machine {
-  const [first] = cpus();
-  return {
-    cpu: first?.model ?? "unknown",
-    cores: cpus().length,
-    memoryGiB: Math.round(totalmem() / 1024 ** 3),
-    kernel: release(),
-    node: process.version,
-  };
+/** Describes this checkout's release and this host in one line. */
+export function describeSetup(): string {
+  const memoryGiB = Math.round(totalmem() / 1024 ** 3);
+  const hardware = `${cpus().length} × ${cpus()[0]?.model ?? "unknown CPU"}, ${memoryGiB} GiB`;
+  return `Kvorum ${KVORUM_VERSION} on ${hardware}, Linux ${release()}, Node.js ${process.version}`;
 }
 
 export class Results {
@@ -50,8 +38,7 @@ export class Results {
   set(result: RowResult): void {
     this.#rows.set(result.name, result);
     mkdirSync(dirname(this.#path), { recursive: true });
-    const content = { machine: thisMachine(), rows: [...this.#rows.values()] };
-    writeFileSync(this.#path, `${JSON.stringify(content, undefined, 2)}\n`);
+    writeFileSync(this.#path, `${JSON.stringify([...this.#rows.values()], undefined, 2)}\n`);
   }
 
   clear(): void {
@@ -60,10 +47,12 @@ export class Results {
   }
 }
 
+/** Treats a missing, truncated or unrecognized file as empty, so that its rows are measured again. */
 function read(path: string): RowResult[] {
   try {
-    return (JSON.parse(readFileSync(path, "utf8")) as { rows: RowResult[] }).rows;
+    const content: unknown = JSON.parse(readFileSync(path, "utf8"));
+    return Array.isArray(content) ? (content as RowResult[]) : [];
   } catch {
-    return []; // The file is missing, or incomplete after an interrupted write. Its rows are measured again.
+    return [];
   }
 }

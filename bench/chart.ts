@@ -1,0 +1,107 @@
+/** Draws selected results as an SVG bar chart of the factor by which either server is ahead. */
+import type { Detail, Summary } from "./summary.ts";
+
+/** A row name, the index of one of its figures, and optionally a metric other than the figure's main value. */
+type Selection = readonly [row: string, figure: number, metric?: keyof typeof METRIC_LABELS];
+
+const METRIC_LABELS = {
+  p99Ms: "latency p99",
+  peakMiB: "peak RSS",
+} as const satisfies Partial<Record<Detail, string>>;
+
+const SELECTED: readonly Selection[] = [
+  ["put-100x1000", 0],
+  ["put-100x1000", 0, "p99Ms"],
+  ["put-100x1000", 0, "peakMiB"],
+  ["put-1x1", 0],
+  ["put-3-members", 0],
+  ["range-linearizable", 0],
+  ["txn-mixed", 0],
+  ["watch-fan-out", 0],
+  ["kubernetes", 0],
+  ["million-keys", 1],
+  ["million-keys", 2],
+  ["million-keys", 4],
+  ["million-keys", 6],
+];
+
+const WIDTH = 900;
+const MARGIN = 16;
+const HEADER_HEIGHT = 44;
+const LINE_HEIGHT = 26;
+const BAR_HEIGHT = 16;
+/** The x coordinate at which both servers are equal. */
+const AXIS_X = 640;
+/** The length of the longest bar on each side. It leaves space for the bar's label. */
+const BAR_LENGTH_MAX = { kvorum: 200, etcd: 110 };
+
+/** The chart has an opaque background, so it is legible even if the page's theme differs from the system's. */
+const STYLE = `
+  text { font: 13px system-ui, sans-serif; fill: #1f2328 }
+  .background { fill: #ffffff } .axis { stroke: #59636e } .kvorum { fill: #0969da } .etcd { fill: #bc4c00 }
+  @media (prefers-color-scheme: dark) {
+    text { fill: #f0f6fc }
+    .background { fill: #0d1117 } .axis { stroke: #9198a1 } .kvorum { fill: #4493f8 } .etcd { fill: #f0883e }
+  }
+`;
+
+interface Bar {
+  readonly label: string;
+  readonly winner: "kvorum" | "etcd";
+  /** At least 1. */
+  readonly factor: number;
+}
+
+function toBar(figure: Summary | undefined, [row, index, metric]: Selection): Bar {
+  const pair = metric === undefined ? undefined : figure?.[metric];
+  const ratio = metric === undefined ? figure?.ratio : pair && pair[1] / pair[0];
+  if (figure === undefined || ratio === undefined) {
+    throw new Error(`figure ${index} of the row ${row} has no ratio to chart`);
+  }
+  const isThroughput = metric === undefined && figure.unit.endsWith("/s");
+  const mainLabel = isThroughput ? "throughput" : undefined;
+  const suffix = metric === undefined ? mainLabel : METRIC_LABELS[metric];
+  return {
+    label: suffix === undefined ? figure.title : `${figure.title}: ${suffix}`,
+    winner: isThroughput === ratio > 1 ? "kvorum" : "etcd",
+    factor: Math.max(ratio, 1 / ratio),
+  };
+}
+
+function text(x: number, y: number, anchor: "start" | "end", content: string): string {
+  const escaped = content.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
+  return `<text x="${x}" y="${y}" text-anchor="${anchor}">${escaped}</text>`;
+}
+
+/** Bar lengths are logarithmic, so that equal factors have equal lengths on both sides of the axis. */
+function drawBar({ label, winner, factor }: Bar, top: number, scale: number): string[] {
+  const length = Math.round(Math.log(factor) * scale);
+  const baseline = top + BAR_HEIGHT - 3;
+  const value = `${factor.toFixed(1)}×`;
+  const left = winner === "kvorum" ? AXIS_X : AXIS_X - length;
+  return [
+    text(MARGIN, baseline, "start", label),
+    `<rect class="${winner}" x="${left}" y="${top}" width="${length}" height="${BAR_HEIGHT}"/>`,
+    winner === "kvorum"
+      ? text(left + length + 6, baseline, "start", value)
+      : text(left - 6, baseline, "end", value),
+  ];
+}
+
+export function renderChart(figuresOf: (row: string) => readonly Summary[]): string {
+  const bars = SELECTED.map((selection) => toBar(figuresOf(selection[0])[selection[1]], selection));
+  const scale = Math.min(...bars.map((bar) => BAR_LENGTH_MAX[bar.winner] / Math.log(bar.factor)));
+  const height = HEADER_HEIGHT + bars.length * LINE_HEIGHT + MARGIN / 2;
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img">`,
+    "<title>Kvorum compared with etcd</title>",
+    `<style>${STYLE}</style>`,
+    `<rect class="background" width="${WIDTH}" height="${height}" rx="6"/>`,
+    text(MARGIN, 26, "start", "Factor by which each server is ahead (log scale)"),
+    text(AXIS_X - 10, 26, "end", "← etcd is better"),
+    text(AXIS_X + 10, 26, "start", "Kvorum is better →"),
+    ...bars.flatMap((bar, line) => drawBar(bar, HEADER_HEIGHT + line * LINE_HEIGHT, scale)),
+    `<line class="axis" x1="${AXIS_X}" y1="12" x2="${AXIS_X}" y2="${height - MARGIN / 2}"/>`,
+    "</svg>\n",
+  ].join("\n");
+}

@@ -1,0 +1,72 @@
+/**
+ * Maintains the published results. bench/published.json holds the latest summary of every row, and the tables
+ * and the chart of docs/benchmarks.md are rendered from it. Measuring some rows therefore keeps the others.
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { renderChart } from "./chart.ts";
+import { markdownTable } from "./report.ts";
+import type { RowResult } from "./results.ts";
+import { summarize, type Summary } from "./summary.ts";
+
+const DATA_PATH = join(import.meta.dirname, "published.json");
+const PAGE_PATH = join(import.meta.dirname, "../docs/benchmarks.md");
+const CHART_PATH = join(import.meta.dirname, "../docs/benchmarks.svg");
+
+/** A generated table in the page. The opening marker lists its rows by name; other text is left unchanged. */
+const TABLE = /^(<!-- rows: (.+) -->)\n[\s\S]*?^(<!-- end -->)$/gm;
+
+interface PublishedRow {
+  readonly setup: string;
+  readonly figures: readonly Summary[];
+}
+
+/** Keyed by row name. */
+type Published = Record<string, PublishedRow>;
+
+function readPublished(): Published {
+  return JSON.parse(readFileSync(DATA_PATH, "utf8")) as Published;
+}
+
+/** Returns the contents of the page and the chart, by path. Throws if a row is missing from the data or the page. */
+export function renderPublished(): ReadonlyMap<string, string> {
+  const published = readPublished();
+  const unused = new Set(Object.keys(published));
+  const rowOf = (name: string): PublishedRow => {
+    const row = published[name];
+    if (row === undefined) throw new Error(`no published result for the row ${name}`);
+    return row;
+  };
+  const fill = (_: string, open: string, names: string, close: string): string => {
+    for (const name of names.split(" ")) unused.delete(name);
+    const rows = names.split(" ").map(rowOf);
+    const setups = [...new Set(rows.map(({ setup }) => setup))].join("; ");
+    const table = markdownTable(rows.flatMap(({ figures }) => figures));
+    return [open, table, `<sub>${setups}</sub>`, close].join("\n\n");
+  };
+  const page = readFileSync(PAGE_PATH, "utf8").replace(TABLE, fill);
+  if (unused.size > 0) {
+    throw new Error(`add these rows to a marker in docs/benchmarks.md: ${[...unused].join(", ")}`);
+  }
+  return new Map([
+    [PAGE_PATH, page],
+    [CHART_PATH, renderChart((name) => rowOf(name).figures)],
+  ]);
+}
+
+/** Replaces the published summaries of these rows, then rewrites the page and the chart. */
+export function publish(results: readonly RowResult[]): void {
+  const published = readPublished();
+  for (const { name, setup, figures } of results) {
+    published[name] = { setup, figures: figures.map(summarize) };
+  }
+  const round = (_: string, value: unknown): unknown =>
+    typeof value === "number" ? Number(value.toPrecision(6)) : value;
+  // One figure per line keeps diffs readable.
+  const rows = Object.entries(published).map(([name, { setup, figures }]) => {
+    const lines = figures.map((figure) => `    ${JSON.stringify(figure, round)}`).join(",\n");
+    return `  "${name}": {"setup": ${JSON.stringify(setup)}, "figures": [\n${lines}\n  ]}`;
+  });
+  writeFileSync(DATA_PATH, `{\n${rows.join(",\n")}\n}\n`);
+  for (const [path, content] of renderPublished()) writeFileSync(path, content);
+}

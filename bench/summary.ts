@@ -1,0 +1,60 @@
+/** Reduces the samples of a figure to the values that the tables and the chart display. */
+import type { ServerKind } from "../test/harness/server-kind.ts";
+import type { Figure, Sample } from "./row.ts";
+import { type Spread, spreadOf } from "./statistics.ts";
+
+/** The metrics that a sample may have in addition to its main value. */
+export const DETAILS = ["p50Ms", "p99Ms", "cpuMicros", "loadCpuMicros", "peakMiB"] as const;
+export type Detail = (typeof DETAILS)[number];
+
+export interface Summary
+  extends Readonly<Partial<Record<Detail, readonly [etcd: number, kvorum: number]>>> {
+  readonly title: string;
+  readonly unit: string;
+  readonly etcd?: Spread | undefined;
+  readonly kvorum?: Spread | undefined;
+  /** Kvorum's typical value divided by etcd's, computed before rounding. */
+  readonly ratio?: number | undefined;
+}
+
+type Measured = Pick<Figure, "samples" | "pooled">;
+
+function spreadFor(figure: Measured, kind: ServerKind, metric: keyof Sample): Spread | undefined {
+  const values = figure.samples[kind].flatMap((sample) => sample[metric] ?? []);
+  if (values.length === 0) return undefined;
+  const pooled = metric === "value" ? figure.pooled?.[kind] : undefined;
+  const spread = spreadOf(values);
+  return { ...spread, typical: pooled ?? spread.typical };
+}
+
+/** Returns the median of a server's runs, or the pooled value if the figure has one. */
+export function typicalOf(
+  figure: Measured,
+  kind: ServerKind,
+  metric: keyof Sample,
+): number | undefined {
+  return spreadFor(figure, kind, metric)?.typical;
+}
+
+export function summarize(figure: Figure): Summary {
+  const etcd = spreadFor(figure, "etcd", "value");
+  const kvorum = spreadFor(figure, "kvorum", "value");
+  const ratio = (kvorum?.typical ?? Number.NaN) / (etcd?.typical ?? Number.NaN);
+  const details: Partial<Record<Detail, [number, number]>> = {};
+  for (const metric of DETAILS) {
+    // A figure in milliseconds is a latency itself, so a p99 column would be redundant.
+    if (metric === "p99Ms" && figure.unit === "ms") continue;
+    const ofEtcd = typicalOf(figure, "etcd", metric);
+    const ofKvorum = typicalOf(figure, "kvorum", metric);
+    if (ofEtcd !== undefined && ofKvorum !== undefined) details[metric] = [ofEtcd, ofKvorum];
+  }
+  const { title, unit } = figure;
+  return {
+    title,
+    unit,
+    etcd,
+    kvorum,
+    ratio: Number.isFinite(ratio) ? ratio : undefined,
+    ...details,
+  };
+}
