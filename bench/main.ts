@@ -5,17 +5,17 @@
  *   --quick   three short runs of each light row, in under five minutes
  *   --row     measure only this row, even if it has a saved result (repeatable)
  *   --fresh   discard the saved results of this mode (quick or full)
- *   --report  only write docs/benchmarks.md from saved results, preferring full runs to quick ones
+ *   --report  publish the saved full-length results without measuring
  *   --list    list the rows
  *
  * Without `--row`, rows that have a saved result for the same mode are skipped. Results are saved in
- * bench/results/*.json, and a complete full run also writes docs/benchmarks.md.
+ * bench/results/*.json, and a complete full run also publishes them (see publish.ts).
  */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { markdownReport, terminalTable, writtenSection } from "./report.ts";
-import { type RowResult, Results, thisMachine } from "./results.ts";
+import { publish } from "./publish.ts";
+import { terminalTable } from "./report.ts";
+import { describeSetup, type RowResult, Results } from "./results.ts";
 import type { RunConfig, Row } from "./row.ts";
 import { rows } from "./rows.ts";
 
@@ -32,7 +32,6 @@ const { values: options } = parseArgs({
   },
 });
 
-const root = join(import.meta.dirname, "..");
 const mode = options.quick ? "quick" : "full";
 const config = options.quick ? QUICK : FULL;
 
@@ -45,9 +44,8 @@ function selectedRows(): readonly Row[] {
 
 async function measure(row: Row): Promise<RowResult> {
   console.error(`measuring ${row.name} …`);
-  const figures = await row.run(config);
-  const configText = `${config.rounds} × ${config.seconds} s`;
-  return { name: row.name, pace: configText, measuredAt: new Date().toISOString(), figures };
+  const metrics = await row.run(config);
+  return { name: row.name, setup: describeSetup(), metrics };
 }
 
 function openResults(name: "quick" | "full"): Results {
@@ -56,11 +54,7 @@ function openResults(name: "quick" | "full"): Results {
 
 function writeReport(): void {
   const full = openResults("full");
-  const quick = openResults("quick");
-  const found = rows.map((row) => full.get(row.name) ?? quick.get(row.name));
-  const path = join(root, "docs/benchmarks.md");
-  const written = existsSync(path) ? writtenSection(readFileSync(path, "utf8")) : "";
-  writeFileSync(path, markdownReport(thisMachine(), found.filter(isPresent), written));
+  publish(rows.map((row) => full.get(row.name)).filter(isPresent));
 }
 
 function isPresent(result: RowResult | undefined): result is RowResult {

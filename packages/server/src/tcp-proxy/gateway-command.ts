@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import type { ServiceAddress } from "@kvorum/client";
 import { works } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
-import { parseSubcommand } from "../config/flags/subcommand.ts";
+import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import type { Env } from "../env/env.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { discoveredEndpoints } from "./discovered-endpoints.ts";
@@ -24,7 +24,7 @@ const FLAGS = [
   works("trusted-ca-file", "string", "", "CA file for verifying discovered members."),
 ];
 
-const COMMAND = { words: "gateway start", flags: FLAGS };
+export const COMMAND: Subcommand = { words: "gateway start", flags: FLAGS };
 
 /** `argv` starts with "gateway". Rejects with `UsageRequested`, or if an address is invalid or unavailable. */
 export async function startGateway(
