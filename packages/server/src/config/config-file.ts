@@ -178,7 +178,7 @@ class FileLoader {
       const nearest = nearestName(path.slice(path.lastIndexOf(".") + 1), known);
       const hint = nearest === undefined ? {} : { nearest };
       this.#warn("unrecognized configuration key", { ...where, ...hint });
-    } else if (value.kind !== "null" && !(value.kind === "text" && value.text === "")) {
+    } else if (value.kind !== "null" && !(value.kind === "scalar" && value.text === "")) {
       throw new ValueError(`${where.path}: ${path} is not supported by this version of kvorum`);
     }
   }

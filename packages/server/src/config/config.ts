@@ -56,7 +56,7 @@ export interface Config {
   readonly clientTls: TlsSettings;
   readonly peerTls: TlsSettings;
   /** The CA key for signing new members' certificates. Empty if the operator issues them. */
-  readonly authorityKeyFile: string;
+  readonly caKeyFile: string;
   /** The base-2 logarithm of the number of bcrypt rounds. */
   readonly bcryptCost: number;
   readonly authToken: AuthTokenSettings;
@@ -249,7 +249,7 @@ function limitsPart(flags: FlagSet): Limits {
 type Security = Part<
   | "clientTls"
   | "peerTls"
-  | "authorityKeyFile"
+  | "caKeyFile"
   | "bcryptCost"
   | "authToken"
   | "enableGateway"
@@ -307,7 +307,7 @@ function securityPart(flags: FlagSet): Security {
   return {
     clientTls: clientTlsSettings(flags),
     peerTls: peerTlsSettings(flags),
-    authorityKeyFile: flags.get("authority-key-file", "string"),
+    caKeyFile: flags.get("authority-key-file", "string"),
     bcryptCost: isCost ? cost : BCRYPT_COST_DEFAULT,
     authToken: authTokenSettings(flags),
     enableGateway: flags.get("enable-grpc-gateway", "bool"),

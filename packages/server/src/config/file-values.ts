@@ -32,7 +32,7 @@ const INTEGERS: ReadonlySet<FlagKind> = new Set(["int", "uint", "uint32", "durat
 /** Returns the value in flag syntax, or as an array for a list setting. Throws `ValueError`. */
 export function readFileValue(flag: FlagDefinition, value: YamlValue): string | readonly string[] {
   if (LISTS.has(flag.name)) return listOf(value);
-  if (value.kind !== "text") throw expected("a single value", value);
+  if (value.kind !== "scalar") throw expected("a single value", value);
   if (flag.kind === "bool") return booleanOf(value);
   if (INTEGERS.has(flag.kind)) return integerOf(flag, value);
   return value.text;
@@ -48,33 +48,33 @@ export function writeFileValue(flag: FlagDefinition, text: string): string {
   return /["\\]/.test(text) ? `'${text.replaceAll("'", "''")}'` : `"${text}"`;
 }
 
-type YamlText = Extract<YamlValue, { kind: "text" }>;
+type YamlScalar = Extract<YamlValue, { kind: "scalar" }>;
 
 function expected(what: string, value: YamlValue, hint: string = ""): ValueError {
-  const given = value.kind === "text" ? quote(value.text) : `a ${value.kind}`;
+  const given = value.kind === "scalar" ? quote(value.text) : `a ${value.kind}`;
   return new ValueError(`expected ${what}, got ${given}${hint}`);
 }
 
 function listOf(value: YamlValue): readonly string[] {
   if (value.kind !== "list") {
-    const hint = value.kind === "text" ? `; write [${value.text}]` : "";
+    const hint = value.kind === "scalar" ? `; write [${value.text}]` : "";
     throw expected("a list", value, hint);
   }
   const texts = value.items.map((item) => {
-    if (item.kind === "text") return item.text;
+    if (item.kind === "scalar") return item.text;
     throw expected("a string in the list", item);
   });
   return [...new Set(texts)].sort();
 }
 
-function booleanOf(value: YamlText): string {
+function booleanOf(value: YamlScalar): string {
   const parsed = WORD.test(value.text) ? BOOLEANS[value.text.toLowerCase()] : undefined;
   if (parsed !== undefined && !value.isQuoted) return parsed;
   throw expected("true or false", value, parsed === undefined ? "" : " in quotes");
 }
 
 /** As in etcd, a bare number for a duration is in nanoseconds. */
-function integerOf(flag: FlagDefinition, value: YamlText): string {
+function integerOf(flag: FlagDefinition, value: YamlScalar): string {
   const { text, isQuoted } = value;
   const isDuration = flag.kind === "duration";
   const integer = parseYamlInteger(text);

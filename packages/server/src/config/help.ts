@@ -2,7 +2,7 @@
 import type { FlagDefinition, FlagSupport } from "./flags/definition.ts";
 import { FLAG_SECTIONS } from "./flags/flags.ts";
 
-export interface VersionFacts {
+export interface VersionInfo {
   /** The etcd release whose behavior this server follows. Scripts parse this line. */
   readonly etcd: string;
   readonly kvorum: string;
@@ -38,9 +38,9 @@ export const USAGE = `Usage:
 `;
 
 const SUPPORT_NOTES: Readonly<Record<FlagSupport, string>> = {
-  works: "",
+  supported: "",
   planned: " (not supported yet: only the default is accepted)",
-  idle: " (no effect)",
+  noop: " (no effect)",
 };
 
 /** Describes a flag's purpose and support, in one or several lines. */
@@ -61,12 +61,12 @@ export function helpText(): string {
   return `${sections.join("")}\n`;
 }
 
-export function versionText(facts: VersionFacts): string {
+export function versionText(info: VersionInfo): string {
   return [
-    `etcd Version: ${facts.etcd}`,
-    `Kvorum Version: ${facts.kvorum}`,
-    `Node Version: ${facts.node}`,
-    `Node OS/Arch: ${facts.platform}`,
+    `etcd Version: ${info.etcd}`,
+    `Kvorum Version: ${info.kvorum}`,
+    `Node Version: ${info.node}`,
+    `Node OS/Arch: ${info.platform}`,
     "",
   ].join("\n");
 }

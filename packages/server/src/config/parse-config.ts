@@ -11,7 +11,7 @@ import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
-import { helpText, USAGE, type VersionFacts, versionText } from "./help.ts";
+import { helpText, USAGE, type VersionInfo, versionText } from "./help.ts";
 import { joinText, resolveJoin } from "./join-settings.ts";
 import type { ReadSaved } from "./joined-settings.ts";
 import type { ConfigNotice } from "./notice.ts";
@@ -23,7 +23,7 @@ export interface ConfigInput {
   /** The arguments, without the binary name. */
   readonly argv: readonly string[];
   readonly env: Environment;
-  readonly versions: VersionFacts;
+  readonly versions: VersionInfo;
   /** Reads the configuration file. May throw file system errors. */
   readonly readFile: (path: string) => Uint8Array;
   /** Reads settings saved by `--join`. By default, the data directory is treated as empty. */
@@ -164,7 +164,7 @@ function flagWarnings(flags: FlagSet): ConfigNotice[] {
     if (flag?.kind === "ignored") {
       notices.push(warn("flag is no longer supported - ignoring", { "flag-name": name }));
     }
-    if (flag?.support === "idle" && flag.deprecation === undefined && !flags.isDefault(name)) {
+    if (flag?.support === "noop" && flag.deprecation === undefined && !flags.isDefault(name)) {
       notices.push(warn("flag has no effect", { "flag-name": name }));
     }
   }

@@ -16,7 +16,7 @@ export interface Yaml {
 
 export type YamlValue =
   | { readonly kind: "null" }
-  | { readonly kind: "text"; readonly text: string; readonly isQuoted: boolean }
+  | { readonly kind: "scalar"; readonly text: string; readonly isQuoted: boolean }
   | { readonly kind: "list"; readonly items: readonly YamlValue[] }
   | { readonly kind: "map"; readonly entries: readonly YamlEntry[] };
 
@@ -98,7 +98,9 @@ class YamlReader {
     if (!this.#yaml.isScalar(node)) return { kind: "null" };
     const text = typeof node.value === "string" ? node.value : "";
     const isQuoted = node.type !== "PLAIN" || node.tag?.endsWith(":str") === true;
-    return !isQuoted && NULL_WORDS.has(text) ? { kind: "null" } : { kind: "text", text, isQuoted };
+    return !isQuoted && NULL_WORDS.has(text)
+      ? { kind: "null" }
+      : { kind: "scalar", text, isQuoted };
   }
 
   /** A map's own entries take precedence over those merged into it (`<<: *other`). */
@@ -109,7 +111,7 @@ class YamlReader {
       const name = this.#valueOf(key);
       const line = this.#lineAt(key.range?.[0] ?? 0);
       const entry = {
-        key: name.kind === "text" ? name.text : "",
+        key: name.kind === "scalar" ? name.text : "",
         line,
         value: this.#valueOf(value),
       };

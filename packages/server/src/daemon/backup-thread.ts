@@ -66,7 +66,7 @@ port.on("message", (message: BackupRequest | StopRequest | Uint8Array) => {
   if (message instanceof Uint8Array) {
     chunksInFlight--;
     release(Buffer.from(message.buffer));
-  } else if (message === "end") {
+  } else if (message === "stop") {
     shutdown.abort();
     void work.catch(() => undefined).then(() => port.close());
   } else {
@@ -81,7 +81,7 @@ async function createFile({ directory, requestCounter, isPartial }: BackupReques
     await send(engine, requestCounter, isPartial);
   } catch (error) {
     if (!(error instanceof CorruptRecordError)) throw error;
-    port!.postMessage({ damaged: error.versions } satisfies BackupCorruption);
+    port!.postMessage({ corruptVersions: error.versions } satisfies BackupCorruption);
   } finally {
     await engine.close();
     Atomics.store(mayHaveOpen, 0, 0);

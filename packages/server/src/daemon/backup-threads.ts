@@ -40,11 +40,11 @@ export interface BackupHeader {
 
 /** Sent instead of a chunk when records are corrupt. No more chunks follow. */
 export interface BackupCorruption {
-  readonly damaged: readonly VersionId[];
+  readonly corruptVersions: readonly VersionId[];
 }
 
 /** Tells a thread to close the database, if it is open, and exit. */
-export type StopRequest = "end";
+export type StopRequest = "stop";
 
 /** A thread that serves one directory. */
 interface Thread {
@@ -131,7 +131,7 @@ export class BackupThreads implements EngineSharing {
  * then never be closed, and LevelDB aborts the process when a database is closed with an open iterator.
  */
 function stopThread({ worker, exited }: Thread): Promise<void> {
-  worker.postMessage("end" satisfies StopRequest);
+  worker.postMessage("stop" satisfies StopRequest);
   return exited;
 }
 
@@ -193,7 +193,7 @@ class ThreadSnapshotFile implements SnapshotFile {
   async *#read(): AsyncGenerator<Buffer> {
     while (this.#remainingBytes > 0) {
       const message = (await nextOf(this.#messages)) as Uint8Array | BackupCorruption;
-      if ("damaged" in message) throw new CorruptRecordError(message.damaged);
+      if ("corruptVersions" in message) throw new CorruptRecordError(message.corruptVersions);
       const { buffer, byteOffset, length } = message;
       this.#remainingBytes -= length;
       yield Buffer.from(buffer, byteOffset, length);

@@ -81,7 +81,7 @@ export class Daemon {
     const { config, env } = this.#options;
     const tls = await openTlsSides(config, env);
     this.#tls = tls;
-    const newcomers = await createJoinerSupport(config, env);
+    const joiners = await createJoinerSupport(config, env);
     const { clients, peers } = tls;
     const { fs } = env;
     const overload = this.#overload;
@@ -108,8 +108,8 @@ export class Daemon {
       onBroken: (error) => this.#options.onStopped(error),
       peerMetrics: () => this.#transport?.metrics() ?? [],
       peerTraffic: () => this.#transport?.traffic() ?? [],
-      about: () => aboutMember(member, tls, this.#transport?.refused ?? []),
-      joiners: newcomers,
+      about: () => aboutMember(member, tls, this.#transport?.rejectedMembers ?? []),
+      joiners,
       overload,
       interceptors: this.#tracing === undefined ? [] : [this.#tracing.interceptor],
     });
@@ -165,11 +165,11 @@ export class Daemon {
     const backups = new BackupThreads();
     const engines = classicLevels({ clock, fs, log, sharing: backups });
     const disks = memberDisks(env, dataDir, walDirectory);
-    const room = disks.data;
+    const diskSpace = disks.data;
     const world: MemberDeps = {
       env,
       openStore: () =>
-        room.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace: room })),
+        diskSpace.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace })),
       disks,
       passwordHashing: new Bcrypt(config.bcryptCost),
       tokenSigner: await openTokenSigner(config.authToken, env),

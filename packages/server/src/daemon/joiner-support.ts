@@ -35,14 +35,14 @@ export async function createJoinerSupport(config: Config, env: Env): Promise<Joi
 }
 
 async function openSigningCa(
-  { authorityKeyFile, dataDir, clientTls, peerTls }: Config,
+  { caKeyFile, dataDir, clientTls, peerTls }: Config,
   env: Env,
 ): Promise<SigningCa | undefined> {
-  if (authorityKeyFile === "") return undefined;
+  if (caKeyFile === "") return undefined;
   const { SigningCa } = await import("../tls/signing-ca.ts");
   const trusted = [clientTls, peerTls].map((side) => side.trustedCaFile);
-  const isOwnCopy = dirname(resolve(authorityKeyFile)) === resolve(dataDir, JOINED_DIR);
-  return SigningCa.open(authorityKeyFile, trusted, env, { isOwnCopy });
+  const isOwnCopy = dirname(resolve(caKeyFile)) === resolve(dataDir, JOINED_DIR);
+  return SigningCa.open(caKeyFile, trusted, env, { isOwnCopy });
 }
 
 /** Returns the self-signed certificate that joining members must trust under `--auto-tls`, or an empty string. */

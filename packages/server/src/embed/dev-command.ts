@@ -1,7 +1,7 @@
 /** `kvorum dev`: a local development cluster. Without `--data-dir`, its data is deleted on exit. */
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { works } from "../config/flags/definition.ts";
+import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { parseSubcommand } from "../config/flags/subcommand.ts";
 import { ValueError } from "../lib/value-error.ts";
@@ -19,10 +19,10 @@ const COMMAND = {
   summary:
     "Start a development cluster. Ctrl-C stops it and deletes its data, unless --data-dir is set.",
   flags: [
-    works("members", "uint", "1", "Number of members."),
-    works("port", "uint", "2379", "Client port of the first member."),
-    works("data-dir", "string", "", "Keep the data in this directory across restarts."),
-    works("verbose", "bool", "false", "Show the members' logs."),
+    supported("members", "uint", "1", "Number of members."),
+    supported("port", "uint", "2379", "Client port of the first member."),
+    supported("data-dir", "string", "", "Keep the data in this directory across restarts."),
+    supported("verbose", "bool", "false", "Show the members' logs."),
   ],
 };
 

@@ -11,7 +11,7 @@ const SECONDS_DEFAULT = 30;
 const SECONDS_MAX = 600;
 const TEXT = "text/plain; charset=utf-8";
 
-const INDEX = `profile?seconds=${SECONDS_DEFAULT}  processor time of the main thread
+const INDEX = `profile?seconds=${SECONDS_DEFAULT}  CPU time of the main thread
 heap  memory in use, by the function that allocated it
 `;
 

@@ -16,7 +16,7 @@ import {
 
 /** A bracket, a string (`text`), a number, or a literal such as `true` (`word`). */
 export interface Token {
-  readonly kind: "{" | "}" | "[" | "]" | "text" | "number" | "word" | "end";
+  readonly kind: "{" | "}" | "[" | "]" | "string" | "number" | "literal" | "end";
   readonly start: number;
   readonly end: number;
 }
@@ -70,8 +70,8 @@ export class JsonCursor {
     if (byte === undefined) return { kind: "end", start, end: start };
     const bracket = BRACKETS.get(byte);
     if (bracket !== undefined) return { kind: bracket, start, end: start + 1 };
-    if (byte === QUOTE) return { kind: "text", start, end: this.#endOfString(start + 1) };
-    return { kind: byte < 0x3a ? "number" : "word", start, end: this.#endOfLiteral(start) };
+    if (byte === QUOTE) return { kind: "string", start, end: this.#endOfString(start + 1) };
+    return { kind: byte < 0x3a ? "number" : "literal", start, end: this.#endOfLiteral(start) };
   }
 
   /** Finds the closing quote of a string: the first one preceded by an even number of backslashes. */
@@ -97,7 +97,7 @@ export class JsonCursor {
     let depth = 0;
     do {
       const token = this.next();
-      if (token.kind === "text") this.stringOf(token);
+      if (token.kind === "string") this.stringOf(token);
       else if (token.kind === "{" || token.kind === "[") depth++;
       else if (token.kind === "}" || token.kind === "]") depth--;
     } while (depth > 0);

@@ -91,7 +91,7 @@ class RequestReader {
   /** Skips a `null`, which leaves a field unset. */
   #skipNull(): boolean {
     const token = this.#json.peek();
-    const isNull = token.kind === "word" && this.#json.rawOf(token) === "null";
+    const isNull = token.kind === "literal" && this.#json.rawOf(token) === "null";
     if (isNull) this.#json.next();
     return isNull;
   }
@@ -111,7 +111,7 @@ class RequestReader {
   #value(type: AnyType, field: FieldInfo, depth: number): unknown {
     if (field.kind === "message") return this.message(field.messageType!, depth + 1);
     const token = this.#json.next();
-    if (field.kind === "enum" && token.kind === "text" && !STRICT_ENUM_TYPES.has(type)) {
+    if (field.kind === "enum" && token.kind === "string" && !STRICT_ENUM_TYPES.has(type)) {
       return numberOf(field, this.#json.stringOf(token));
     }
     const value = this.#scalar(field, token);
@@ -121,7 +121,7 @@ class RequestReader {
   }
 
   #scalar(field: FieldInfo, token: Token): unknown {
-    const text = token.kind === "text" ? this.#json.stringOf(token) : undefined;
+    const text = token.kind === "string" ? this.#json.stringOf(token) : undefined;
     switch (field.kind) {
       case "message":
         return undefined;
@@ -130,7 +130,7 @@ class RequestReader {
       case "bytes":
         return text === undefined ? undefined : parseBase64(text);
       case "bool":
-        return token.kind === "word" ? BOOLEANS[this.#json.rawOf(token)] : undefined;
+        return token.kind === "literal" ? BOOLEANS[this.#json.rawOf(token)] : undefined;
       case "enum":
         if (text !== undefined) return numberOf(field, text);
         return this.#integer({ ...field, kind: "int32", bigint: false }, token);
@@ -141,7 +141,7 @@ class RequestReader {
 
   /** Reads an integer written as either a number or a string. */
   #integer({ kind, bigint }: FieldInfo, token: Token): number | bigint | undefined {
-    const text = token.kind === "text" ? this.#json.stringOf(token) : this.#json.rawOf(token);
+    const text = token.kind === "string" ? this.#json.stringOf(token) : this.#json.rawOf(token);
     const integer = parseInteger(text, kind);
     return integer === undefined || bigint ? integer : Number(integer);
   }

@@ -38,8 +38,8 @@ test("a member that is too old receives neither entries nor snapshots until it i
 
   await until(() => send("MsgHeartbeat"));
   assert.equal(send("MsgApp"), false);
-  await until(() => leader.transport.refused.length > 0);
-  assert.deepEqual(leader.transport.refused, [
+  await until(() => leader.transport.rejectedMembers.length > 0);
+  assert.deepEqual(leader.transport.rejectedMembers, [
     { id: "2", release: KVORUM_VERSION, needed: FUTURE },
   ]);
   await assert.rejects(snapshot(), /its release is too old/);
@@ -47,7 +47,7 @@ test("a member that is too old receives neither entries nor snapshots until it i
   // To the leader, this looks the same as an upgrade of the other member.
   leader.host.neededRelease = KVORUM_VERSION;
   await until(() => send("MsgApp"));
-  assert.deepEqual(leader.transport.refused, []);
+  assert.deepEqual(leader.transport.rejectedMembers, []);
   await snapshot();
   assert.equal(await other.host.snapshots.next(), "all of it");
 });

@@ -150,7 +150,7 @@ export class PeerTransport implements Transport {
     if (this.#peers.has(id)) this.#releases.recordRejected(id, release);
   }
 
-  get refused(): RefusedMember[] {
+  get rejectedMembers(): RefusedMember[] {
     return this.#releases.rejectedMembers;
   }
 

@@ -1,7 +1,7 @@
 /** `kvorum gateway start`: a TCP proxy with etcd's command line. */
 import { isIP } from "node:net";
 import type { ServiceAddress } from "@kvorum/client";
-import { works } from "../config/flags/definition.ts";
+import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { parseSubcommand } from "../config/flags/subcommand.ts";
 import type { Env } from "../env/env.ts";
@@ -10,18 +10,18 @@ import { discoveredEndpoints } from "./discovered-endpoints.ts";
 import { nameOf, TcpProxy } from "./tcp-proxy.ts";
 
 const FLAGS = [
-  works("listen-addr", "string", "127.0.0.1:23790", "Address to listen on."),
-  works("endpoints", "string", "127.0.0.1:2379", "Comma-separated member endpoints."),
-  works("retry-delay", "duration", "1m0s", "Delay before retrying an unreachable member."),
-  works("discovery-srv", "string", "", "DNS domain whose SRV records list the members."),
-  works("discovery-srv-name", "string", "", "Suffix of the SRV service name to look up."),
-  works(
+  supported("listen-addr", "string", "127.0.0.1:23790", "Address to listen on."),
+  supported("endpoints", "string", "127.0.0.1:2379", "Comma-separated member endpoints."),
+  supported("retry-delay", "duration", "1m0s", "Delay before retrying an unreachable member."),
+  supported("discovery-srv", "string", "", "DNS domain whose SRV records list the members."),
+  supported("discovery-srv-name", "string", "", "Suffix of the SRV service name to look up."),
+  supported(
     "insecure-discovery",
     "bool",
     "false",
     "Accept discovered members without verifying a certificate.",
   ),
-  works("trusted-ca-file", "string", "", "CA file for verifying discovered members."),
+  supported("trusted-ca-file", "string", "", "CA file for verifying discovered members."),
 ];
 
 const COMMAND = { words: "gateway start", flags: FLAGS };

@@ -30,13 +30,13 @@ export type Seal =
   | { readonly kind: "intact"; readonly zeroSectors: number }
   /** The record was written by an earlier build. */
   | { readonly kind: "none" }
-  | { readonly kind: "broken" };
+  | { readonly kind: "corrupt" };
 
 export function readSeal(bytes: Uint8Array, at: number, crc: typeof crc32c = crc32c): Seal {
   if (isZero(bytes, at + 18, at + SEALED_BYTES)) return { kind: "none" };
   return crc(bytes, 0, at + 4, at + 20) === getUint32(bytes, at + 20)
     ? { kind: "intact", zeroSectors: bytes[at + 18]! * 256 + bytes[at + 19]! }
-    : { kind: "broken" };
+    : { kind: "corrupt" };
 }
 
 /** Counts the sectors after the first in which the range `[at, end)` holds only zeros. */

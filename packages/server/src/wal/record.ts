@@ -61,25 +61,25 @@ export type Frame =
     }
   /** Zeros where a record's header would be. */
   | { readonly status: "zero" }
-  | { readonly status: "bad"; readonly reason: string };
+  | { readonly status: "invalid"; readonly reason: string };
 
 /** Parses the framing of the record at `at`, a multiple of 8. Never throws or reads past the end of `bytes`. */
 export function readFrame(bytes: Uint8Array, at: number): Frame {
   if (at + RECORD_HEADER_BYTES > bytes.length) {
     return isZero(bytes, at, bytes.length)
       ? { status: "zero" }
-      : { status: "bad", reason: "the file ends within a record" };
+      : { status: "invalid", reason: "the file ends within a record" };
   }
   const length = getUint32(bytes, at + 8);
   if (length === 0 && isZero(bytes, at, at + RECORD_HEADER_BYTES)) return { status: "zero" };
   const payloadStart = at + RECORD_HEADER_BYTES;
   if (length > bytes.length - payloadStart) {
-    return { status: "bad", reason: `a length of ${length} runs past the end of the file` };
+    return { status: "invalid", reason: `a length of ${length} runs past the end of the file` };
   }
   const end = payloadStart + padded(length);
   const crc = getUint32(bytes, at);
   if (end > bytes.length || crc32c(bytes, 0, at + 4, end) !== crc) {
-    return { status: "bad", reason: "a record does not match its checksum" };
+    return { status: "invalid", reason: "a record does not match its checksum" };
   }
   const previousCrc = getUint32(bytes, at + 4);
   const groupStart = at - getUint32(bytes, at + 12);

@@ -53,7 +53,7 @@ class SegmentReader {
     for (;;) {
       if (this.#endsWithSector()) this.#skipPadding();
       const frame = readFrame(this.#bytes, this.#at);
-      if (frame.status === "bad") return this.#stop(frame.reason);
+      if (frame.status === "invalid") return this.#stop(frame.reason);
       if (frame.status === "zero") {
         if (!this.#skipPadding()) return this.#stop("there is no record");
         continue;
@@ -138,6 +138,6 @@ export function readSegment(
     return { maybeUnsyncedStart, goodEnd: stop.at, end, chain: stop.chain, tail: "clean" };
   }
   const tail = classifyTail(bytes, stop);
-  if (tail.kind === "damaged") throw new CorruptionError(path, stop.at, tail.reason);
+  if (tail.kind === "corrupt") throw new CorruptionError(path, stop.at, tail.reason);
   return { maybeUnsyncedStart, goodEnd: stop.at, end, chain: stop.chain, tail: tail.kind };
 }

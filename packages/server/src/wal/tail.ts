@@ -17,7 +17,7 @@ export type Tail =
   | { readonly kind: "clean" }
   /** A partial write that was interrupted by a crash and never reported as durable. */
   | { readonly kind: "torn" }
-  | { readonly kind: "damaged"; readonly reason: string };
+  | { readonly kind: "corrupt"; readonly reason: string };
 
 /** The offset at which reading stopped, and the last good record before it. */
 export interface ReadStop {
@@ -45,11 +45,11 @@ export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc3
   const records = new TailRecords(bytes, at, crc);
   const later = records.findLaterGroup();
   if (later !== undefined) {
-    return { kind: "damaged", reason: `${reason}, but the log continues at ${later}` };
+    return { kind: "corrupt", reason: `${reason}, but the log continues at ${later}` };
   }
   return isFirstSectorLost(bytes, stop, records) || isAnySectorLost(bytes, at, records)
     ? { kind: "torn" }
-    : { kind: "damaged", reason };
+    : { kind: "corrupt", reason };
 }
 
 /**

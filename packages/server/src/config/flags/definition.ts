@@ -1,10 +1,10 @@
 import type { FlagKind } from "./flag-kinds.ts";
 
 /**
- * `works`: supported. `planned`: rejected unless set to its default. `idle`: accepted with a warning, because
+ * A `planned` flag is rejected unless set to its default. A `noop` flag is accepted with a warning, because
  * the feature it tunes does not exist in Kvorum.
  */
-export type FlagSupport = "works" | "planned" | "idle";
+export type FlagSupport = "supported" | "planned" | "noop";
 
 export interface FlagDefinition {
   readonly name: string;
@@ -47,6 +47,6 @@ function definer(support: FlagSupport) {
 type Define = ReturnType<typeof definer>;
 
 /** Shorthands for the flag tables. */
-export const works: Define = definer("works");
+export const supported: Define = definer("supported");
 export const planned: Define = definer("planned");
-export const idle: Define = definer("idle");
+export const noop: Define = definer("noop");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import * as yaml from "yaml";
 import { applyConfigFile } from "../config-file.ts";
 import { applyEnvironment } from "../environment.ts";
-import { works } from "./definition.ts";
+import { supported } from "./definition.ts";
 import { FlagSet } from "./flag-set.ts";
 import { FLAGS } from "./flags.ts";
 import { parseSubcommand } from "./subcommand.ts";
@@ -76,7 +76,7 @@ test("a Kvorum-only flag neither takes a flag as its value nor is taken as a val
 });
 
 test("all flags of a Kvorum-only subcommand are Kvorum-only", () => {
-  const command = { words: "x", flags: [works("data-dir", "string", "", "")] };
+  const command = { words: "x", flags: [supported("data-dir", "string", "", "")] };
   const argv = ["x", "--data-dir", "--verbose"];
   assert.throws(() => parseSubcommand({ ...command, own: true }, argv), /is followed by a flag/);
   assert.equal(parseSubcommand(command, argv).get("data-dir", "string"), "--verbose");

@@ -36,7 +36,7 @@ const IGNORED_NAMES = [
 ] as const;
 
 function ignoredFlag(name: string): FlagDefinition {
-  return { name, kind: "ignored", default: "", support: "works", help: "" };
+  return { name, kind: "ignored", default: "", support: "supported", help: "" };
 }
 
 /** Every flag by name, including those that are accepted and ignored. */

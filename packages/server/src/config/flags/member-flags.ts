@@ -1,28 +1,28 @@
-import { type FlagSection, idle, planned, works } from "./definition.ts";
+import { type FlagSection, noop, planned, supported } from "./definition.ts";
 import { toBytes, toMilliseconds } from "./flag-units.ts";
 import { describeGates } from "../feature-gates.ts";
 
 const STORAGE_AND_NAMES: FlagSection = {
   title: "Member",
   flags: [
-    works("name", "string", "default", "Name that identifies this member in the cluster."),
-    works("data-dir", "string", "", "Directory for this member's persistent state.", {
+    supported("name", "string", "default", "Name that identifies this member in the cluster."),
+    supported("data-dir", "string", "", "Directory for this member's persistent state.", {
       displayedDefault: "${name}.etcd",
     }),
-    works(
+    supported(
       "wal-dir",
       "string",
       "",
       "Separate directory for the write-ahead log. By default it is inside data-dir.",
     ),
-    works("snapshot-count", "uint", "10000", "Applied entries between Raft log compactions."),
-    works(
+    supported("snapshot-count", "uint", "10000", "Applied entries between Raft log compactions."),
+    supported(
       "snapshot-catchup-entries",
       "uint",
       "5000",
       "Entries retained after a Raft log compaction so that lagging followers can catch up.",
     ),
-    works(
+    supported(
       "heartbeat-interval",
       "uint",
       "100",
@@ -31,20 +31,20 @@ const STORAGE_AND_NAMES: FlagSection = {
         normalize: toMilliseconds,
       },
     ),
-    works(
+    supported(
       "election-timeout",
       "uint",
       "1000",
       "Milliseconds without leader contact before an election starts. Must be at least 5 heartbeat intervals.",
       { normalize: toMilliseconds },
     ),
-    idle(
+    noop(
       "initial-election-tick-advance",
       "bool",
       "true",
       "Shorten the first election timeout after startup.",
     ),
-    works(
+    supported(
       "quota-backend-bytes",
       "int",
       "0",
@@ -54,11 +54,11 @@ const STORAGE_AND_NAMES: FlagSection = {
       },
     ),
     planned("memory-mlock", "bool", "false", "Lock database pages in memory."),
-    idle("max-snapshots", "uint", "5", "Number of snapshot files to retain. Deprecated.", {
+    noop("max-snapshots", "uint", "5", "Number of snapshot files to retain. Deprecated.", {
       deprecation: "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
     }),
-    idle("max-wals", "uint", "5", "Number of old WAL files to retain. Kvorum retains none."),
-    idle(
+    noop("max-wals", "uint", "5", "Number of old WAL files to retain. Kvorum retains none."),
+    noop(
       "backend-bbolt-freelist-type",
       "string",
       "",
@@ -66,7 +66,7 @@ const STORAGE_AND_NAMES: FlagSection = {
     ),
     planned("backend-batch-interval", "duration", "0s", "Maximum delay before a checkpoint."),
     planned("backend-batch-limit", "int", "0", "Maximum number of changes before a checkpoint."),
-    works(
+    supported(
       "feature-gates",
       "gates",
       "",
@@ -78,26 +78,26 @@ const STORAGE_AND_NAMES: FlagSection = {
 const LISTENERS: FlagSection = {
   title: "Listeners and limits",
   flags: [
-    works(
+    supported(
       "listen-peer-urls",
       "urls",
       "http://localhost:2380",
       "URLs on which to accept peer connections.",
     ),
-    works(
+    supported(
       "listen-client-urls",
       "urls",
       "http://localhost:2379",
       "URLs on which to accept client connections.",
     ),
-    works(
+    supported(
       "listen-client-http-urls",
       "urls",
       "",
       "URLs on which to serve HTTP clients. If set, listen-client-urls serves only gRPC.",
     ),
-    works("max-txn-ops", "uint", "128", "Limit on the number of operations per transaction."),
-    works(
+    supported("max-txn-ops", "uint", "128", "Limit on the number of operations per transaction."),
+    supported(
       "max-request-bytes",
       "uint",
       "1572864",
@@ -106,41 +106,46 @@ const LISTENERS: FlagSection = {
         normalize: toBytes,
       },
     ),
-    works(
+    supported(
       "max-concurrent-streams",
       "uint32",
       "4294967295",
       "Limit on the number of open streams per client connection.",
     ),
-    works(
+    supported(
       "grpc-keepalive-min-time",
       "duration",
       "5s",
       "Shortest allowed interval between a client's keepalive pings.",
     ),
-    works(
+    supported(
       "grpc-keepalive-interval",
       "duration",
       "2h",
       "Interval between server keepalive pings on an idle connection. 0 disables them.",
     ),
-    works(
+    supported(
       "grpc-keepalive-timeout",
       "duration",
       "20s",
       "Close a connection if a keepalive ping gets no response within this time.",
     ),
     planned("socket-reuse-port", "bool", "false", "Set SO_REUSEPORT on listeners."),
-    idle("socket-reuse-address", "bool", "false", "Set SO_REUSEADDR on listeners. Always set."),
-    works("enable-grpc-gateway", "bool", "true", "Serve the API as JSON over HTTP (gRPC gateway)."),
-    works("enable-v2", "bool", "false", "Serve the etcd v2 API on the same keyspace."),
-    works(
+    noop("socket-reuse-address", "bool", "false", "Set SO_REUSEADDR on listeners. Always set."),
+    supported(
+      "enable-grpc-gateway",
+      "bool",
+      "true",
+      "Serve the API as JSON over HTTP (gRPC gateway).",
+    ),
+    supported("enable-v2", "bool", "false", "Serve the etcd v2 API on the same keyspace."),
+    supported(
       "raft-read-timeout",
       "duration",
       "5s",
       "Close an inbound peer connection that is idle for this long. Minimum 5s.",
     ),
-    works(
+    supported(
       "raft-write-timeout",
       "duration",
       "5s",

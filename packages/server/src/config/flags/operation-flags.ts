@@ -1,4 +1,4 @@
-import { type FlagSection, planned, works, idle } from "./definition.ts";
+import { type FlagSection, planned, supported, noop } from "./definition.ts";
 import { toBytes, toMebibytes } from "./flag-units.ts";
 
 const ROTATION =
@@ -7,44 +7,49 @@ const ROTATION =
 const LOGGING: FlagSection = {
   title: "Logging",
   flags: [
-    works("logger", "string", "zap", "Logger type. Only 'zap' (structured logging) is supported."),
-    works(
+    supported(
+      "logger",
+      "string",
+      "zap",
+      "Logger type. Only 'zap' (structured logging) is supported.",
+    ),
+    supported(
       "log-outputs",
       "strings",
       "default",
       "Log destinations: 'stderr', 'stdout' or file paths. 'default' means stderr.",
     ),
-    works(
+    supported(
       "log-level",
       "string",
       "info",
       "Minimum log level: debug, info, warn, error, panic or fatal.",
     ),
-    works(
+    supported(
       "log-format",
       "string",
       "json",
       "Log encoding: 'json', or 'console' for human-readable output.",
     ),
-    works(
+    supported(
       "enable-log-rotation",
       "bool",
       "false",
       "Rotate the log file when it reaches its size limit.",
     ),
-    works(
+    supported(
       "log-rotation-config-json",
       "string",
       ROTATION,
       "Rotation settings: maxsize (MiB), maxage (days) and maxbackups (0 is unlimited), localtime (in file names), compress (gzip).",
     ),
-    works(
+    supported(
       "warning-apply-duration",
       "duration",
       "100ms",
       "Log a warning when applying entries stalls for longer than this.",
     ),
-    works(
+    supported(
       "warning-unary-request-duration",
       "duration",
       "300ms",
@@ -56,39 +61,44 @@ const LOGGING: FlagSection = {
 const MONITORING: FlagSection = {
   title: "Profiling, monitoring and tracing",
   flags: [
-    works("enable-pprof", "bool", "false", "Serve profiles over HTTP under /debug/pprof/."),
-    works(
+    supported("enable-pprof", "bool", "false", "Serve profiles over HTTP under /debug/pprof/."),
+    supported(
       "metrics",
       "string",
       "basic",
       "Metrics detail: 'basic', or 'extensive' to add RPC latency histograms.",
     ),
-    works(
+    supported(
       "listen-metrics-urls",
       "urls",
       "",
       "Additional URLs that serve only the metrics and health endpoints.",
     ),
-    works(
+    supported(
       "enable-distributed-tracing",
       "bool",
       "false",
       "Export RPC trace spans to an OpenTelemetry collector.",
     ),
-    works(
+    supported(
       "distributed-tracing-address",
       "string",
       "localhost:4317",
       "OTLP/gRPC address of the trace collector.",
     ),
-    works("distributed-tracing-service-name", "string", "etcd", "Service name reported in traces."),
-    works(
+    supported(
+      "distributed-tracing-service-name",
+      "string",
+      "etcd",
+      "Service name reported in traces.",
+    ),
+    supported(
       "distributed-tracing-instance-id",
       "string",
       "",
       "Instance ID that identifies this member in traces.",
     ),
-    works(
+    supported(
       "distributed-tracing-sampling-rate",
       "int",
       "0",
@@ -100,38 +110,38 @@ const MONITORING: FlagSection = {
 const TUNING: FlagSection = {
   title: "Tuning",
   flags: [
-    works(
+    supported(
       "corrupt-check-time",
       "duration",
       "0s",
       "Interval between cross-member corruption checks. 0 disables them.",
     ),
-    works(
+    supported(
       "compact-hash-check-time",
       "duration",
       "1m",
       "Interval between cross-member comparisons of compaction hashes.",
     ),
-    idle(
+    noop(
       "compaction-batch-limit",
       "int",
       "0",
       "Revisions removed per compaction batch. 0 selects the default of 1000.",
     ),
-    idle(
+    noop(
       "compaction-sleep-interval",
       "duration",
       "0s",
       "Delay between compaction batches. 0 selects the default of 10ms.",
     ),
-    works(
+    supported(
       "watch-progress-notify-interval",
       "duration",
       "0s",
       "Interval between progress notifications to idle watchers. 0 selects the default of 10m.",
     ),
     planned("downgrade-check-time", "duration", "5s", "Interval between downgrade checks."),
-    works(
+    supported(
       "bootstrap-defrag-threshold-megabytes",
       "uint",
       "0",
@@ -144,7 +154,7 @@ const TUNING: FlagSection = {
 const HISTORY: FlagSection = {
   title: "History (not in etcd)",
   flags: [
-    works(
+    supported(
       "history-retention",
       "duration",
       "24h",
@@ -153,7 +163,7 @@ const HISTORY: FlagSection = {
         own: true,
       },
     ),
-    works(
+    supported(
       "history-max-bytes",
       "uint",
       "4GiB",
@@ -166,26 +176,26 @@ const HISTORY: FlagSection = {
 const UNSAFE: FlagSection = {
   title: "Unsafe (these weaken guarantees)",
   flags: [
-    works(
+    supported(
       "force-new-cluster",
       "bool",
       "false",
       "Remove all other members and continue as a single-member cluster with the existing data.",
     ),
-    idle("unsafe-no-fsync", "bool", "false", "Skip fsync. Kvorum always syncs."),
+    noop("unsafe-no-fsync", "bool", "false", "Skip fsync. Kvorum always syncs."),
   ],
 };
 
 const PROGRAM: FlagSection = {
   title: "Program",
   flags: [
-    works(
+    supported(
       "config-file",
       "string",
       "",
       "Load settings from this YAML or JSON file, ignoring other flags and environment variables.",
     ),
-    works("version", "bool", "false", "Show version information and exit."),
+    supported("version", "bool", "false", "Show version information and exit."),
   ],
 };
 

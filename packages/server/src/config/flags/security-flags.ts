@@ -1,46 +1,51 @@
-import { type FlagSection, idle, works } from "./definition.ts";
+import { type FlagSection, noop, supported } from "./definition.ts";
 import { toSeconds, withGoTtl } from "./flag-units.ts";
 
 const CLIENT_TLS: FlagSection = {
   title: "Client TLS and access control",
   flags: [
-    works("cert-file", "string", "", "Server certificate file for client connections."),
-    works("key-file", "string", "", "Private key file for cert-file."),
-    works(
+    supported("cert-file", "string", "", "Server certificate file for client connections."),
+    supported("key-file", "string", "", "Private key file for cert-file."),
+    supported(
       "client-cert-auth",
       "bool",
       "false",
       "Require clients to present a certificate signed by a trusted CA (mTLS).",
     ),
-    idle("client-cert-file", "string", "", "Certificate file for the server's internal client."),
-    idle("client-key-file", "string", "", "Private key file for client-cert-file."),
-    works(
+    noop("client-cert-file", "string", "", "Certificate file for the server's internal client."),
+    noop("client-key-file", "string", "", "Private key file for client-cert-file."),
+    supported(
       "client-crl-file",
       "string",
       "",
       "Certificate revocation list (CRL) for client certificates.",
     ),
-    works(
+    supported(
       "client-cert-allowed-cn",
       "strings",
       "",
       "Accept only client certificates with one of these common names.",
     ),
-    works(
+    supported(
       "client-cert-allowed-hostname",
       "strings",
       "",
       "Accept only client certificates that are valid for one of these host names.",
     ),
-    works("trusted-ca-file", "string", "", "CA bundle for verifying client certificates."),
-    works("auto-tls", "bool", "false", "Serve clients with a generated self-signed certificate."),
-    works(
+    supported("trusted-ca-file", "string", "", "CA bundle for verifying client certificates."),
+    supported(
+      "auto-tls",
+      "bool",
+      "false",
+      "Serve clients with a generated self-signed certificate.",
+    ),
+    supported(
       "cors",
       "origins",
       "*",
       "Origins allowed to make cross-origin (CORS) requests from a browser.",
     ),
-    works(
+    supported(
       "host-whitelist",
       "strings",
       "*",
@@ -52,47 +57,47 @@ const CLIENT_TLS: FlagSection = {
 const PEER_TLS: FlagSection = {
   title: "Peer TLS",
   flags: [
-    works("peer-cert-file", "string", "", "Certificate file for peer connections."),
-    works("peer-key-file", "string", "", "Private key file for peer-cert-file."),
-    works(
+    supported("peer-cert-file", "string", "", "Certificate file for peer connections."),
+    supported("peer-key-file", "string", "", "Private key file for peer-cert-file."),
+    supported(
       "peer-client-cert-auth",
       "bool",
       "false",
       "Require peers to present a certificate signed by a trusted CA (mTLS).",
     ),
-    works(
+    supported(
       "peer-client-cert-file",
       "string",
       "",
       "Certificate file for outbound peer connections, in place of peer-cert-file.",
     ),
-    works("peer-client-key-file", "string", "", "Private key file for peer-client-cert-file."),
-    works(
+    supported("peer-client-key-file", "string", "", "Private key file for peer-client-cert-file."),
+    supported(
       "peer-crl-file",
       "string",
       "",
       "Certificate revocation list (CRL) for peer certificates.",
     ),
-    works("peer-trusted-ca-file", "string", "", "CA bundle for verifying peer certificates."),
-    works(
+    supported("peer-trusted-ca-file", "string", "", "CA bundle for verifying peer certificates."),
+    supported(
       "peer-cert-allowed-cn",
       "strings",
       "",
       "Accept only peer certificates with one of these common names.",
     ),
-    works(
+    supported(
       "peer-cert-allowed-hostname",
       "strings",
       "",
       "Accept only peer certificates that are valid for one of these host names.",
     ),
-    works(
+    supported(
       "peer-auto-tls",
       "bool",
       "false",
       "Encrypt peer connections with a generated self-signed certificate.",
     ),
-    works(
+    supported(
       "peer-skip-client-san-verification",
       "bool",
       "false",
@@ -104,27 +109,32 @@ const PEER_TLS: FlagSection = {
 const TLS_AND_AUTH: FlagSection = {
   title: "TLS versions and authentication",
   flags: [
-    works(
+    supported(
       "self-signed-cert-validity",
       "uint",
       "1",
       "Lifetime of generated self-signed certificates, in years.",
     ),
-    works(
+    supported(
       "authority-key-file",
       "string",
       "",
       "Private key of the trusted CA, used to sign certificates for invited members.",
       { own: true },
     ),
-    works("cipher-suites", "strings", "", "Allowed TLS cipher suites, using Go's names."),
-    works("tls-min-version", "string", "TLS1.2", "Oldest TLS version to accept: TLS1.2 or TLS1.3."),
-    works("tls-max-version", "string", "", "Newest TLS version to accept: TLS1.2 or TLS1.3."),
-    works("auth-token", "string", "simple", "Auth token type: 'simple' or 'jwt,…'.", {
+    supported("cipher-suites", "strings", "", "Allowed TLS cipher suites, using Go's names."),
+    supported(
+      "tls-min-version",
+      "string",
+      "TLS1.2",
+      "Oldest TLS version to accept: TLS1.2 or TLS1.3.",
+    ),
+    supported("tls-max-version", "string", "", "Newest TLS version to accept: TLS1.2 or TLS1.3."),
+    supported("auth-token", "string", "simple", "Auth token type: 'simple' or 'jwt,…'.", {
       normalize: withGoTtl,
     }),
-    works("bcrypt-cost", "uint", "10", "bcrypt cost for password hashes, from 4 to 31."),
-    works(
+    supported("bcrypt-cost", "uint", "10", "bcrypt cost for password hashes, from 4 to 31."),
+    supported(
       "auth-token-ttl",
       "uint",
       "300",

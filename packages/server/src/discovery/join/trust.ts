@@ -22,7 +22,7 @@ export async function trustedTls(
   if (!token.endpoints.some((endpoint) => endpoint.startsWith("https:"))) return undefined;
   if (token.caFingerprint === "") return configuredTls(config, env);
   const pair = pairOf(token);
-  const { authority, time } = await fetchCa(token, pair);
+  const { authority: caCert, time } = await fetchCa(token, pair);
   // Check the clock first: a wrong clock would make every certificate look invalid, which is harder to
   // diagnose.
   const skewMs = Math.abs(env.clock.wallMs() - time);
@@ -32,13 +32,13 @@ export async function trustedTls(
       `this machine's clock differs from the cluster's by ${days} days: correct it, then run the same command again`,
     );
   }
-  if (!matchesFingerprint(authority, token.caFingerprint)) {
+  if (!matchesFingerprint(caCert, token.caFingerprint)) {
     throw new StartError(
       `the CA at ${token.endpoints.join(", ")} does not match the invitation: ` +
         "this may be a different cluster or a man-in-the-middle attack",
     );
   }
-  return { ...pair, ca: Buffer.from(authority) };
+  return { ...pair, ca: Buffer.from(caCert) };
 }
 
 /**

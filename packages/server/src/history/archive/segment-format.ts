@@ -54,9 +54,11 @@ export interface RevisionMetaHandle {
   readonly place: PartHandle;
 }
 
+/** Stored as JSON, so the property names of this type and its entries are part of the file format. */
 export interface SegmentDirectory {
   readonly pages: readonly VersionPage[];
   readonly records: readonly RecordBlock[];
+  /** The pages of revision metadata. */
   readonly origins: readonly RevisionMetaHandle[];
   /** Release 0.2.0 neither writes nor reads gaps. */
   readonly gaps?: readonly Gap[];
@@ -113,8 +115,8 @@ export function* directoryParts(directory: SegmentDirectory): Generator<Buffer> 
   for (const [name, entries] of Object.entries(directory)) {
     text += `${separator}"${name}":`;
     separator = "[";
-    for (const place of entries) {
-      text += `${separator}${JSON.stringify(place)}`;
+    for (const entry of entries) {
+      text += `${separator}${JSON.stringify(entry)}`;
       separator = ",";
       if (text.length < DIRECTORY_PART_CHARS) continue;
       yield deflateRawSync(text, { level: LEVEL, finishFlush: constants.Z_SYNC_FLUSH });
@@ -128,10 +130,10 @@ export function* directoryParts(directory: SegmentDirectory): Generator<Buffer> 
 
 export function decodeDirectory(
   path: string,
-  place: PartHandle,
+  handle: PartHandle,
   bytes: Uint8Array,
 ): SegmentDirectory {
-  const text = asBuffer(decompress(path, place, bytes)).toString();
+  const text = asBuffer(decompress(path, handle, bytes)).toString();
   return JSON.parse(text) as SegmentDirectory;
 }
 

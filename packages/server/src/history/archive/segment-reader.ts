@@ -185,15 +185,15 @@ export class SegmentReader {
     if (this.#directory === undefined) {
       const { path, bytes } = this.segment;
       const footer = await this.#read(bytes - FOOTER_BYTES, FOOTER_BYTES);
-      const place = decodeFooter(path, footer);
-      this.#directory = decodeDirectory(path, place, await this.#read(place[0], place[1]));
+      const handle = decodeFooter(path, footer);
+      this.#directory = decodeDirectory(path, handle, await this.#read(handle[0], handle[1]));
     }
     return this.#directory;
   }
 
-  async #part(place: PartHandle): Promise<Buffer> {
+  async #part(handle: PartHandle): Promise<Buffer> {
     try {
-      return decompress(this.segment.path, place, await this.#read(place[0], place[1]));
+      return decompress(this.segment.path, handle, await this.#read(handle[0], handle[1]));
     } catch (error) {
       this.#isUnreadable = true;
       throw error;

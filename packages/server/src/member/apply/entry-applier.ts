@@ -107,11 +107,14 @@ export class EntryApplier {
   #onCorruptRecord({ versions }: CorruptRecordError): void {
     const { state, log } = this.#options;
     const { index, confState } = state.applied;
-    const damaged = formatVersions(versions);
+    const corrupt = formatVersions(versions);
     if (confState.voters.length + confState.learners.length > 1) {
-      throw new CannotApplyError(index + 1, damaged);
+      throw new CannotApplyError(index + 1, corrupt);
     }
-    log.error("rejected a request that needs a corrupt record", { index: index + 1, damaged });
+    log.error("rejected a request that needs a corrupt record", {
+      index: index + 1,
+      damaged: corrupt,
+    });
   }
 
   #applyLong(

@@ -20,18 +20,18 @@ export async function findSurvivors(
   probe: ProbePeer,
 ): Promise<RecoverableData> {
   const survivors: Survivor[] = [];
-  const damaged: CorruptDirectory[] = [];
+  const corrupt: CorruptDirectory[] = [];
   for (const location of locations) {
     const found = await readSurvivor(deps, location);
-    if ("reason" in found) damaged.push(found);
+    if ("reason" in found) corrupt.push(found);
     else survivors.push(found);
   }
   const [first, ...others] = survivors;
   if (first === undefined) {
-    const reasons = damaged.map(({ dataDir, reason }) => `${dataDir} (${reason})`);
+    const reasons = corrupt.map(({ dataDir, reason }) => `${dataDir} (${reason})`);
     throw new ValueError(`no member can start from ${reasons.join(", or from ")}`);
   }
   const ranking = rankSurvivors([first, ...others]);
   await requireMembersStopped(ranking.survivors, probe);
-  return { ...ranking, damaged };
+  return { ...ranking, damaged: corrupt };
 }

@@ -254,7 +254,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   reset(stream: Http2Stream, code: number): void {
     if (stream.isClosed) return;
     this.#parts.writer.control(encodeRstStream(stream.id, code));
-    this.#close(stream, "us");
+    this.#close(stream, "server");
   }
 
   consume(stream: Http2Stream, bytes: number): void {
@@ -277,7 +277,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     if (this.#state !== "open" || isFull || this.load.isOverdrawn) {
       const reason = isFull ? "streams" : "request_memory";
       if (this.#state === "open") this.#server.onRejection?.(reason, this.client.address);
-      table.close(id, "us");
+      table.close(id, "server");
       writer.reply(encodeRstStream(id, Http2Code.REFUSED_STREAM));
       return;
     }
@@ -306,9 +306,9 @@ export class Http2Connection implements StreamHost, FrameEvents {
     const { guard, table, writer } = this.#parts;
     guard.reset();
     writer.reply(encodeRstStream(id, code));
-    if (stream === undefined) table.close(id, "us");
+    if (stream === undefined) table.close(id, "server");
     else {
-      this.#close(stream, "us");
+      this.#close(stream, "server");
       stream.owner?.onCanceled();
     }
   }
@@ -422,10 +422,10 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #responded(stream: Http2Stream): void {
     const isEarly = !stream.isRemoteClosed;
     if (isEarly) this.#parts.writer.control(encodeRstStream(stream.id, Http2Code.NO_ERROR));
-    this.#close(stream, isEarly ? "us" : "client");
+    this.#close(stream, isEarly ? "server" : "client");
   }
 
-  #close(stream: Http2Stream, by: "us" | "client"): void {
+  #close(stream: Http2Stream, by: "server" | "client"): void {
     const { flow, sender, table } = this.#parts;
     stream.isClosed = true;
     this.load.streamClosed(stream);

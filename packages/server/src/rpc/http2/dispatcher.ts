@@ -236,7 +236,7 @@ export class FrameDispatcher implements FrameHandler {
   #lateData(id: number): void {
     const { guard, table } = this.#parts;
     if (table.isIdle(id)) throw protocolError(`DATA on idle stream ${id}`);
-    if (table.closedBy(id) === "us") guard.glitch();
+    if (table.closedBy(id) === "server") guard.glitch();
     else this.#events.onStreamError(id, undefined, Http2Code.STREAM_CLOSED);
   }
 

@@ -6,7 +6,7 @@ import type { Http2Stream } from "./stream.ts";
 const RECENTLY_CLOSED_MAX = 256;
 
 /** The side that closed a stream. */
-export type ClosedBy = "us" | "client";
+export type ClosedBy = "server" | "client";
 
 /** The streams of a connection: the open ones, and for recently closed ones, which side closed them. */
 export class StreamTable {
@@ -41,13 +41,13 @@ export class StreamTable {
 
   close(id: number, by: ClosedBy): void {
     this.open.delete(id);
-    this.#closed[this.#closedCount % RECENTLY_CLOSED_MAX] = by === "us" ? -id : id;
+    this.#closed[this.#closedCount % RECENTLY_CLOSED_MAX] = by === "server" ? -id : id;
     this.#closedCount += 1;
   }
 
   /** Returns `undefined` if the stream was never open or closed too long ago. */
   closedBy(id: number): ClosedBy | undefined {
-    if (this.#closed.includes(-id)) return "us";
+    if (this.#closed.includes(-id)) return "server";
     return this.#closed.includes(id) ? "client" : undefined;
   }
 }

@@ -28,7 +28,7 @@ const START_DELAY_MS_MAX = 8_000;
 const STEP_GAP_MS = 1_000;
 /** A timeout is needed because a member that dies never responds. */
 const STEP_TIMEOUT_MS = 3_000;
-const JOINER_NAME = "newcomer";
+const JOINER_NAME = "joiner";
 const PEER_URL = `http://${JOINER_NAME}:2380`;
 
 export class Replacement {

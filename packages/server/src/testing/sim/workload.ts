@@ -40,7 +40,7 @@ const THINK_MS = 60;
 const LEASE_TTL_SECONDS_MIN = 2;
 const WATCH_DURATION_MS = 3_000;
 
-const TIMED_OUT = Symbol("unanswered");
+const TIMED_OUT = Symbol("timed out");
 
 function bytes(text: string): Uint8Array {
   return Buffer.from(text);
@@ -135,7 +135,7 @@ export class Workload {
           version: 0,
         }),
       ],
-      success: [put(first), put(`${first}-twin`)],
+      success: [put(first), put(`${first}-pair`)],
       failure: [put(`${first}-else`)],
     });
     await this.#write(requestText, api.txn(request));

@@ -67,7 +67,7 @@ export class TestCa {
    * Without `parent`, the CA is self-signed. With `domain`, it may issue certificates only for DNS names in
    * that domain.
    */
-  constructor(commonName = "an authority", parent?: TestCa, domain?: string) {
+  constructor(commonName = "test CA", parent?: TestCa, domain?: string) {
     const { publicKey, privateKey } = createKeys();
     this.#name = { commonName };
     this.#privateKey = privateKey;

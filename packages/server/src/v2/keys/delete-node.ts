@@ -42,7 +42,7 @@ export async function deleteNode(
   const node = await lookUpNode(snapshot, path);
   if (node.kind === "missing") throw await notFoundError(snapshot, path);
   const parents = await parentsOf(snapshot, path);
-  const plan = node.kind === "text" ? deleteFile : deleteDirectory;
+  const plan = node.kind === "file" ? deleteFile : deleteDirectory;
   const { deleted, guards, ...change } = await plan(node, options, parents, request);
   const rest = await preserveParent(path, deleted, parents, snapshot);
   return {

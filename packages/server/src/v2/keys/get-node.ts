@@ -18,12 +18,12 @@ export async function getNode(
   const node = await lookUpNode(snapshot, path);
   if (node.kind === "missing") throw await notFoundError(snapshot, path);
   const { kv } = node;
-  const isMarked = node.kind === "text" || isMarkerOf(path, kv);
+  const isMarked = node.kind === "file" || isMarkerOf(path, kv);
   // Every node under a directory with a TTL has a lease, so a node without one needs no parent lookup.
   const parent = isMarked && kv.lease === 0n ? 0n : (await parentsOf(snapshot, path)).lease;
   const lease = isMarked ? kv.lease : parent;
   const lifetime = await lifetimes.reported(lease, parent);
-  if (node.kind === "text") return fileNode(path, kv.value, kv, lifetime);
+  if (node.kind === "file") return fileNode(path, kv.value, kv, lifetime);
   const nodes = await listDirectory(path, recursive, lease, request);
   return directoryNode(path, kv, lifetime, nodes);
 }

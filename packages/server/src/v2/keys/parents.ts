@@ -63,7 +63,7 @@ export async function notFoundError(snapshot: Snapshot, path: string): Promise<T
   let missing = path;
   for (let at = parentOf(path); at !== ""; at = parentOf(at)) {
     const { kind } = await lookUpNode(snapshot, at);
-    if (kind === "text") return new TreeError(104, toText(at), snapshot.revision);
+    if (kind === "file") return new TreeError(104, toText(at), snapshot.revision);
     if (kind === "directory") break;
     missing = at;
   }

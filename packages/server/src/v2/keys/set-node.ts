@@ -24,7 +24,7 @@ export async function setNode(
   await checkNode(node, action, options, request);
   const parents = await parentsOf(request.snapshot, path);
   if (node.kind === "directory") return setDirectoryTtl(node, parents, options, request);
-  const before = node.kind === "text" ? node.kv : undefined;
+  const before = node.kind === "file" ? node.kv : undefined;
   const previous = await previousFile(path, before, parents.lease, request);
   const purpose = options.refresh && before !== undefined ? "refresh" : "write";
   const next = leaseId(purpose, path, before?.modRevision ?? request.snapshot.revision);
@@ -73,7 +73,7 @@ async function checkNode(
     if (!creates) throw await notFoundError(snapshot, node.path);
   } else if (action === "create") {
     fail(105);
-  } else if (node.kind === "text") {
+  } else if (node.kind === "file") {
     checkConditions(node.kv, options, snapshot.revision);
   } else if (action !== "update" || (options.value ?? "") !== "") {
     fail(102);

@@ -29,7 +29,7 @@ export interface MissingNode extends NodeBase {
 }
 
 export interface FoundNode extends NodeBase {
-  readonly kind: "text" | "directory";
+  readonly kind: "file" | "directory";
   /** The file's key, or the first key in the directory. A directory's marker sorts before its other keys. */
   readonly kv: KeyValue;
 }
@@ -54,7 +54,7 @@ export async function lookUpNode(snapshot: Snapshot, path: string): Promise<Stor
   for (const key of keysOf(path)) {
     const page = await snapshot.read(keyToBytes(key));
     const kv = page?.kvs[0];
-    if (kv !== undefined) return { path, kind: "text", kv, guards };
+    if (kv !== undefined) return { path, kind: "file", kv, guards };
     if (page !== undefined) guards.push(keyMissing(keyToBytes(key)));
     isAllowed ||= page !== undefined;
   }
