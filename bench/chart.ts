@@ -1,8 +1,8 @@
 /** Draws selected results as an SVG bar chart of the factor by which either server is ahead. */
 import type { Detail, Summary } from "./summary.ts";
 
-/** A row name, the index of one of its metrics, and optionally a metric other than the metric's main value. */
-type Selection = readonly [row: string, metric: number, metric?: keyof typeof METRIC_LABELS];
+/** A row name, the index of one of its metrics, and optionally a field other than the metric's main value. */
+type Selection = readonly [row: string, metric: number, field?: keyof typeof METRIC_LABELS];
 
 const METRIC_LABELS = {
   p99Ms: "latency p99",
@@ -52,15 +52,15 @@ interface Bar {
   readonly factor: number;
 }
 
-function toBar(metric: Summary | undefined, [row, index, metric]: Selection): Bar {
-  const pair = metric === undefined ? undefined : metric?.[metric];
-  const ratio = metric === undefined ? metric?.ratio : pair && pair[1] / pair[0];
+function toBar(metric: Summary | undefined, [row, index, field]: Selection): Bar {
+  const pair = field === undefined ? undefined : metric?.[field];
+  const ratio = field === undefined ? metric?.ratio : pair && pair[1] / pair[0];
   if (metric === undefined || ratio === undefined) {
     throw new Error(`metric ${index} of the row ${row} has no ratio to chart`);
   }
-  const isThroughput = metric === undefined && metric.unit.endsWith("/s");
+  const isThroughput = field === undefined && metric.unit.endsWith("/s");
   const mainLabel = isThroughput ? "throughput" : undefined;
-  const suffix = metric === undefined ? mainLabel : METRIC_LABELS[metric];
+  const suffix = field === undefined ? mainLabel : METRIC_LABELS[field];
   return {
     label: suffix === undefined ? metric.title : `${metric.title}: ${suffix}`,
     winner: isThroughput === ratio > 1 ? "kvorum" : "etcd",

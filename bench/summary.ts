@@ -19,10 +19,10 @@ export interface Summary
 
 type Measured = Pick<Metric, "samples" | "pooled">;
 
-function spreadFor(metric: Measured, kind: ServerKind, metric: keyof Sample): Spread | undefined {
-  const values = metric.samples[kind].flatMap((sample) => sample[metric] ?? []);
+function spreadFor(metric: Measured, kind: ServerKind, field: keyof Sample): Spread | undefined {
+  const values = metric.samples[kind].flatMap((sample) => sample[field] ?? []);
   if (values.length === 0) return undefined;
-  const pooled = metric === "value" ? metric.pooled?.[kind] : undefined;
+  const pooled = field === "value" ? metric.pooled?.[kind] : undefined;
   const spread = spreadOf(values);
   return { ...spread, typical: pooled ?? spread.typical };
 }
@@ -31,9 +31,9 @@ function spreadFor(metric: Measured, kind: ServerKind, metric: keyof Sample): Sp
 export function typicalOf(
   metric: Measured,
   kind: ServerKind,
-  metric: keyof Sample,
+  field: keyof Sample,
 ): number | undefined {
-  return spreadFor(metric, kind, metric)?.typical;
+  return spreadFor(metric, kind, field)?.typical;
 }
 
 export function summarize(metric: Metric): Summary {
@@ -41,12 +41,12 @@ export function summarize(metric: Metric): Summary {
   const kvorum = spreadFor(metric, "kvorum", "value");
   const ratio = (kvorum?.typical ?? Number.NaN) / (etcd?.typical ?? Number.NaN);
   const details: Partial<Record<Detail, [number, number]>> = {};
-  for (const metric of DETAILS) {
+  for (const field of DETAILS) {
     // A metric in milliseconds is a latency itself, so a p99 column would be redundant.
-    if (metric === "p99Ms" && metric.unit === "ms") continue;
-    const ofEtcd = typicalOf(metric, "etcd", metric);
-    const ofKvorum = typicalOf(metric, "kvorum", metric);
-    if (ofEtcd !== undefined && ofKvorum !== undefined) details[metric] = [ofEtcd, ofKvorum];
+    if (field === "p99Ms" && metric.unit === "ms") continue;
+    const ofEtcd = typicalOf(metric, "etcd", field);
+    const ofKvorum = typicalOf(metric, "kvorum", field);
+    if (ofEtcd !== undefined && ofKvorum !== undefined) details[field] = [ofEtcd, ofKvorum];
   }
   const { title, unit } = metric;
   return {

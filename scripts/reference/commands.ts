@@ -1,6 +1,6 @@
 /** Renders commands.md from the kvorumctl command specs. */
-import { examplesOf } from "../../packages/ctl/src/commands/tree/examples.ts";
-import { ROOT } from "../../packages/ctl/src/commands/tree/root.ts";
+import { examplesOf } from "../../packages/ctl/src/commands/examples.ts";
+import { ROOT } from "../../packages/ctl/src/commands/root.ts";
 import {
   commandOf,
   type CommandPath,
