@@ -16,7 +16,7 @@ const HEADINGS = [
   "etcd",
   "Kvorum",
   "Kvorum ÷ etcd",
-  ...DETAILS.map((metric) => DETAIL_HEADINGS[metric]),
+  ...DETAILS.map((detail) => DETAIL_HEADINGS[detail]),
 ];
 /** A metric is marked as noisy if the range of either server's runs exceeds this fraction of their median. */
 const NOISE_THRESHOLD = 0.35;
@@ -48,7 +48,7 @@ function cells(summary: Summary): string[] {
     formatSpread(etcd, unit),
     formatSpread(kvorum, unit),
     ratio === undefined ? "" : ratio.toFixed(2) + noise,
-    ...DETAILS.map((metric) => summary[metric]?.map(formatNumber).join(" / ") ?? ""),
+    ...DETAILS.map((detail) => summary[detail]?.map(formatNumber).join(" / ") ?? ""),
   ];
 }
 

@@ -37,7 +37,7 @@ function flagRow(flag: FlagDefinition): string[] {
   return [
     code(`--${flag.name}`) + (flag.own === true ? " †" : ""),
     flag.kind + values,
-    code(flag.shownDefault ?? flag.default),
+    code(flag.displayedDefault ?? flag.default),
     escapeText([explain(flag), flag.deprecation ?? ""].join(" ").trim()),
   ];
 }

@@ -10,7 +10,7 @@ import {
   type CommandSpec,
   type FlagSpec,
   isOwnCommand,
-  type NamedThing,
+  type ResourceKind,
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
 import { scanArguments, scannedFlags } from "../grammar/flag-scan.ts";
@@ -25,7 +25,7 @@ interface Target {
   readonly path: CommandPath;
   readonly before: readonly string[];
   readonly text: string;
-  readonly resource: NamedThing | undefined;
+  readonly resource: ResourceKind | undefined;
   /** True if the command tree may supply candidates: commands, flags or a flag's choices. */
   readonly usesGrammar: boolean;
 }

@@ -2,7 +2,7 @@
 import { Auth, CLUSTER_SETTINGS } from "@kvorum/proto";
 import { contextsPath, readContexts } from "../contexts/context-file.ts";
 import { fromBytes } from "../go/byte-string.ts";
-import type { NamedThing } from "../grammar/command-spec.ts";
+import type { ResourceKind } from "../grammar/command-spec.ts";
 import type { Host } from "../host/host.ts";
 import { type KeyRange, prefixEnd, withPrefix } from "../input/key-range.ts";
 import { FolderNames } from "../keyspace/directories.ts";
@@ -47,7 +47,7 @@ function rangeAfter(range: KeyRange, key: Uint8Array, folders: FolderNames): Key
 
 type Lookup = (store: Session, text: string) => Promise<readonly string[]>;
 
-const LOOKUPS: Readonly<Record<Exclude<NamedThing, "context" | "setting">, Lookup>> = {
+const LOOKUPS: Readonly<Record<Exclude<ResourceKind, "context" | "setting">, Lookup>> = {
   key: keys,
   member: async ({ client, call }) => {
     const { members } = await call((limits) => client.cluster.memberList(limits));
@@ -70,7 +70,7 @@ function contexts({ env }: Host): readonly string[] {
 
 /** Opens the session only for names that are stored in the cluster. */
 export async function liveNames(
-  resource: NamedThing,
+  resource: ResourceKind,
   text: string,
   { host, open }: { readonly host: Host; readonly open: () => Promise<Session> },
 ): Promise<readonly string[]> {

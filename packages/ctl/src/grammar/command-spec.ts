@@ -9,7 +9,7 @@ export type FlagKind = "bool" | "string" | "strings" | "int" | "uint" | "duratio
 export type FlagValue = boolean | string | number | bigint | readonly string[];
 
 /** A kind of resource whose names shell completion can look up. */
-export type NamedThing = "key" | "member" | "lease" | "user" | "role" | "context" | "setting";
+export type ResourceKind = "key" | "member" | "lease" | "user" | "role" | "context" | "setting";
 
 export interface FlagSpec {
   readonly name: string;
@@ -25,7 +25,7 @@ export interface FlagSpec {
   /** The values that shell completion offers. */
   readonly choices?: readonly string[];
   /** The kind of resource that the value names, for shell completion. */
-  readonly completes?: NamedThing;
+  readonly completes?: ResourceKind;
   /** True if etcdctl's command has no such flag. Help lists these flags separately. */
   readonly own?: boolean;
 }
@@ -53,7 +53,7 @@ export interface CommandSpec {
   readonly plainUseLine?: boolean;
   readonly argumentRule?: ArgumentRule;
   /** The kind of resource that each positional argument names, for shell completion. */
-  readonly completes?: readonly NamedThing[];
+  readonly completes?: readonly ResourceKind[];
   /**
    * Imports the handler. Its context is typed `never` so that the grammar does not depend on `CommandContext`.
    */
