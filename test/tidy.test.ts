@@ -13,13 +13,13 @@ const root = join(import.meta.dirname, "..");
 const SKIPPED = new Set(["node_modules", "dist", "gen", "bin", "testdata", "fixtures", ".git"]);
 const PACKAGES = ["proto", "client", "server", "ctl"] as const;
 
-function filesBelow(folder: string, ending: RegExp): string[] {
+function filesBelow(directory: string, suffix: RegExp): string[] {
   const found: string[] = [];
-  if (!existsSync(folder)) return found;
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory() && !SKIPPED.has(entry.name)) found.push(...filesBelow(path, ending));
-    else if (entry.isFile() && ending.test(entry.name)) found.push(path);
+  if (!existsSync(directory)) return found;
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory() && !SKIPPED.has(entry.name)) found.push(...filesBelow(path, suffix));
+    else if (entry.isFile() && suffix.test(entry.name)) found.push(path);
   }
   return found.sort();
 }
@@ -111,11 +111,11 @@ const productFiles = (name: string): string[] =>
 test("each package imports only what its table in ARCHITECTURE.md allows", () => {
   const tables = parseImportTables();
   assert.ok(tables.has("server") && tables.has("ctl"), "ARCHITECTURE.md lacks an import table");
-  const wrong = [...tables].flatMap(([name, table]) => {
+  const violations = [...tables].flatMap(([name, table]) => {
     assert.ok(existsSync(source(name)), `there is no package ${name}`);
     return productFiles(name).flatMap((file) => forbiddenImports(source(name), table, file));
   });
-  assert.deepEqual(wrong, []);
+  assert.deepEqual(violations, []);
 });
 
 /** The packages whose files form no import cycle. Type imports and dynamic imports count. */
@@ -144,7 +144,7 @@ test("packages import only the public entry points of lower layers", () => {
     server: /^@kvorum\/(proto|client)$/,
     ctl: /^@kvorum\/(proto|client|server\/offline)$/,
   };
-  const wrong: string[] = [];
+  const violations: string[] = [];
   for (const name of PACKAGES) {
     for (const file of filesBelow(source(name), /\.tsx?$/)) {
       for (const specifier of importsOf(file)) {
@@ -153,14 +153,14 @@ test("packages import only the public entry points of lower layers", () => {
           relative(join(root, "packages", name), resolve(dirname(file), specifier)).startsWith(
             "..",
           );
-        if (leaves) wrong.push(`${named(file)}: ${specifier} reaches into another package`);
+        if (leaves) violations.push(`${named(file)}: ${specifier} reaches into another package`);
         if (!specifier.startsWith("@kvorum/") || allowed[name].test(specifier)) continue;
         if (isTesting(file) && /^@kvorum\/[\w-]+$/.test(specifier)) continue;
-        wrong.push(`${named(file)}: ${name} may not import ${specifier}`);
+        violations.push(`${named(file)}: ${name} may not import ${specifier}`);
       }
     }
   }
-  assert.deepEqual(wrong, []);
+  assert.deepEqual(violations, []);
 });
 
 interface Ban {
@@ -207,7 +207,7 @@ const BANS: readonly Ban[] = [
 ];
 
 test("an `if` body is on the same line if it fits, and in braces otherwise", () => {
-  const wrong: string[] = [];
+  const violations: string[] = [];
   for (const file of filesBelow(root, /\.tsx?$/)) {
     const lines = codeOf(file).split("\n");
     for (const [index, line] of lines.entries()) {
@@ -216,14 +216,14 @@ test("an `if` body is on the same line if it fits, and in braces otherwise", () 
       const isShort = SIMPLE_STATEMENT.test(body) && lines[index + 2] === `${indent}}`;
       const fits = isShort && head !== "" && `${indent}${head} ${body}`.length <= LINE_WIDTH;
       const isBare = /^\s*(?:(?:else )?(?:if|for|while) \(.*\))$/.test(line) && /^\w/.test(body);
-      if (fits || isBare) wrong.push(`${named(file)}:${index + 1}: ${line.trim()}`);
+      if (fits || isBare) violations.push(`${named(file)}:${index + 1}: ${line.trim()}`);
     }
   }
-  assert.deepEqual(wrong, []);
+  assert.deepEqual(violations, []);
 });
 
 test("banned calls", () => {
-  const wrong: string[] = [];
+  const violations: string[] = [];
   const files = ["packages", "test", "scripts"].flatMap((one) =>
     filesBelow(join(root, one), /\.tsx?$/),
   );
@@ -233,15 +233,15 @@ test("banned calls", () => {
     const bans = BANS.filter(({ where }) => where(file));
     for (const [index, line] of text.entries()) {
       if (/\b(?:FIXME|TODO|XXX)\b/.test(line)) {
-        wrong.push(`${named(file)}:${index + 1}: finish it or write it down as an issue`);
+        violations.push(`${named(file)}:${index + 1}: finish it or write it down as an issue`);
       }
       for (const ban of bans) {
         if (!ban.pattern.test(code[index] ?? "")) continue;
-        wrong.push(`${named(file)}:${index + 1}: ${ban.message}`);
+        violations.push(`${named(file)}:${index + 1}: ${ban.message}`);
       }
     }
   }
-  assert.deepEqual(wrong, []);
+  assert.deepEqual(violations, []);
 });
 
 /** Entry points, which no other file imports. */
@@ -249,10 +249,10 @@ const ENTRY =
   /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/offline\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/etcd\/print-log\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
 
 test("unit test hooks are inside a `describe`, because top-level hooks run for every test of all files", () => {
-  const wrong = filesBelow(join(root, "packages"), /\.test\.tsx?$/).filter((file) =>
+  const violations = filesBelow(join(root, "packages"), /\.test\.tsx?$/).filter((file) =>
     /^(before|after)Each\(/m.test(readFileSync(file, "utf8")),
   );
-  assert.deepEqual(wrong.map(named), []);
+  assert.deepEqual(violations.map(named), []);
 });
 
 test("no file is an orphan", () => {
@@ -288,21 +288,21 @@ function anchorsOf(page: string): string[] {
 }
 
 test("documents have one title and no dead link", () => {
-  const wrong: string[] = [];
+  const violations: string[] = [];
   for (const file of filesBelow(root, /\.md$/)) {
     const text = readFileSync(file, "utf8").replaceAll(/```[\s\S]*?```/g, "");
     const titles = text.match(/^# /gm)?.length ?? 0;
-    if (titles !== 1) wrong.push(`${named(file)}: ${titles} titles (#), expected one`);
+    if (titles !== 1) violations.push(`${named(file)}: ${titles} titles (#), expected one`);
     for (const [, link = ""] of text.matchAll(/\]\(([^)\s]+)\)/g)) {
       const [path = "", anchor] = link.split("#");
       if (/^[a-z]+:/.test(path)) continue;
       const target = path === "" ? file : resolve(dirname(file), path);
       if (!existsSync(target) || (anchor !== undefined && !anchorsOf(target).includes(anchor))) {
-        wrong.push(`${named(file)}: dead link ${link}`);
+        violations.push(`${named(file)}: dead link ${link}`);
       }
     }
   }
-  assert.deepEqual(wrong, []);
+  assert.deepEqual(violations, []);
 });
 
 test("every path that CONTRIBUTING names exists", () => {

@@ -6,7 +6,7 @@ import { writeLineTable } from "./line-tables.ts";
 /** Native libraries are installed rather than bundled. ink imports its devtools only in development mode. */
 const EXTERNAL = ["@node-rs/crc32", "classic-level", "bcrypt", "koffi", "react-devtools-core"];
 
-export function common(root: string): BuildOptions & { metafile: true } {
+export function commonOptions(root: string): BuildOptions & { metafile: true } {
   return {
     absWorkingDir: root,
     bundle: true,
@@ -37,7 +37,7 @@ const REQUIRE =
 /** Bundles the daemon's worker threads, the library, and rarely used parts of the CLI. */
 export async function buildModules(root: string, target: string): Promise<string[]> {
   const { metafile, outputFiles } = await bundle({
-    ...common(root),
+    ...commonOptions(root),
     ...WITH_SOURCE_MAP,
     format: "esm",
     splitting: true,
@@ -62,7 +62,7 @@ export async function buildModules(root: string, target: string): Promise<string
 /** Bundles the standalone client. Its only dependency is installed separately. */
 export async function buildClient(root: string, target: string): Promise<void> {
   await bundle({
-    ...common(root),
+    ...commonOptions(root),
     external: ["@grpc/grpc-js"],
     format: "esm",
     splitting: true,

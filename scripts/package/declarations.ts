@@ -10,23 +10,23 @@ const OWN_PACKAGE = /^@kvorum\/([a-z]+)$/;
  * `client/dist/watcher.d.ts` is copied to `client/watcher.d.ts` under `target`.
  */
 export function copyDeclarations(packages: string, entry: string, target: string): void {
-  const placeOf = (file: string): string =>
+  const destinationOf = (file: string): string =>
     join(target, relativeSpecifier(packages, file).replace("/dist/", "/"));
-  const waiting = [join(packages, entry)];
-  const seen = new Set(waiting);
-  for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
-    const place = placeOf(file);
-    const follow = (whole: string, before: string, specifier: string, after: string): string => {
+  const pending = [join(packages, entry)];
+  const seen = new Set(pending);
+  for (let file = pending.pop(); file !== undefined; file = pending.pop()) {
+    const destination = destinationOf(file);
+    const rewriteImport = (whole: string, before: string, specifier: string, after: string): string => {
       const imported = declarationOf(packages, file!, specifier);
       if (imported === undefined) return whole;
-      if (!seen.has(imported)) waiting.push(imported);
+      if (!seen.has(imported)) pending.push(imported);
       seen.add(imported);
-      const path = relativeSpecifier(dirname(place), placeOf(imported)).replace(/\.d\.ts$/, ".js");
+      const path = relativeSpecifier(dirname(destination), destinationOf(imported)).replace(/\.d\.ts$/, ".js");
       return `${before}${path.startsWith(".") ? path : `./${path}`}${after}`;
     };
-    const text = readFileSync(file, "utf8").replace(SPECIFIER, follow);
-    mkdirSync(dirname(place), { recursive: true });
-    writeFileSync(place, text.replace(/\n?\/\/# sourceMappingURL=.*\n?$/, "\n"));
+    const text = readFileSync(file, "utf8").replace(SPECIFIER, rewriteImport);
+    mkdirSync(dirname(destination), { recursive: true });
+    writeFileSync(destination, text.replace(/\n?\/\/# sourceMappingURL=.*\n?$/, "\n"));
   }
 }
 

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { buildModules } from "./bundles.ts";
 import { copyDeclarations } from "./declarations.ts";
 import { thirdPartyNotices } from "./notices.ts";
-import { buildCommandLine, buildDaemon } from "./programs.ts";
+import { buildCli, buildDaemon } from "./programs.ts";
 
 const root = join(import.meta.dirname, "../..");
 const target = join(root, "dist");
@@ -18,7 +18,7 @@ const target = join(root, "dist");
 rmSync(target, { recursive: true, force: true });
 mkdirSync(target);
 const inputs: string[] = [];
-for (const build of [buildModules, buildDaemon, buildCommandLine]) {
+for (const build of [buildModules, buildDaemon, buildCli]) {
   inputs.push(...(await build(root, target)));
 }
 for (const entry of ["server/dist/embed/index.d.ts", "client/dist/index.d.ts"]) {

@@ -13,14 +13,14 @@ interface Manifest {
  * paths relative to `root`.
  */
 export function thirdPartyNotices(root: string, inputs: ReadonlySet<string>): string {
-  const folders = new Set(
+  const directories = new Set(
     [...inputs].filter((path) => path.includes("node_modules/")).map((path) => packageOf(path)),
   );
   const titles = new Map<string, Set<string>>();
-  for (const folder of folders) {
-    const file = join(root, folder, "package.json");
+  for (const directory of directories) {
+    const file = join(root, directory, "package.json");
     const { name, version, license } = JSON.parse(readFileSync(file, "utf8")) as Manifest;
-    const text = licenceText(join(root, folder));
+    const text = licenseText(join(root, directory));
     const covered = titles.get(text) ?? new Set();
     titles.set(text, covered.add(`${name} ${version} (${license})`));
   }
@@ -41,11 +41,11 @@ function packageOf(path: string): string {
   return path.slice(0, end) + names.slice(0, names[0]!.startsWith("@") ? 2 : 1).join("/");
 }
 
-function licenceText(folder: string): string {
-  const file = readdirSync(folder).find((name) => /^(licen[cs]e|copying)/i.test(name));
-  if (file !== undefined) return readFileSync(join(folder, file), "utf8").trimEnd() + "\n";
-  const above = join(dirname(folder), "LICENSE");
-  return existsSync(above)
-    ? readFileSync(above, "utf8")
+function licenseText(directory: string): string {
+  const file = readdirSync(directory).find((name) => /^(licen[cs]e|copying)/i.test(name));
+  if (file !== undefined) return readFileSync(join(directory, file), "utf8").trimEnd() + "\n";
+  const parentLicense = join(dirname(directory), "LICENSE");
+  return existsSync(parentLicense)
+    ? readFileSync(parentLicense, "utf8")
     : "The package does not include a license text.\n";
 }

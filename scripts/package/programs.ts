@@ -6,11 +6,11 @@ import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
-import { common, inputsOf, WITH_SOURCE_MAP } from "./bundles.ts";
+import { commonOptions, inputsOf, WITH_SOURCE_MAP } from "./bundles.ts";
 import { type Layout, writeLineTable } from "./line-tables.ts";
 
 /** These libraries are half of the daemon's code, but few members need them. Loading them lazily saves memory. */
-const RARE = [
+const LAZY_LIBRARIES = [
   "@grpc/grpc-js",
   "@opentelemetry/api",
   "@opentelemetry/core",
@@ -24,7 +24,7 @@ const RARE = [
 /** Bundles the daemon into one file, and its rarely used libraries into another. */
 export async function buildDaemon(root: string, target: string): Promise<string[]> {
   const options = {
-    ...common(root),
+    ...commonOptions(root),
     format: "cjs",
     // Cached code cannot use dynamic import.
     supported: { "dynamic-import": false },
@@ -36,7 +36,7 @@ export async function buildDaemon(root: string, target: string): Promise<string[
     ...WITH_SOURCE_MAP,
     entryPoints: { kvorum: "packages/server/src/main.ts" },
     outdir: target,
-    plugins: [rarely],
+    plugins: [lazyLibraries],
   });
   const file = join(target, "kvorum.cjs");
   const code = daemon.outputFiles.find(({ path }) => path.endsWith(".js"))!;
@@ -44,7 +44,7 @@ export async function buildDaemon(root: string, target: string): Promise<string[
   const libraries = await bundle({
     ...options,
     stdin: {
-      contents: RARE.map((name) => `exports["${name}"] = () => require("${name}");`).join("\n"),
+      contents: LAZY_LIBRARIES.map((name) => `exports["${name}"] = () => require("${name}");`).join("\n"),
       resolveDir: join(root, "packages/server"),
     },
     nodePaths: [join(root, "packages/client/node_modules")],
@@ -55,8 +55,8 @@ export async function buildDaemon(root: string, target: string): Promise<string[
 }
 
 /** Bundles `kvorumctl` into one file. */
-export async function buildCommandLine(root: string, target: string): Promise<string[]> {
-  const options = common(root);
+export async function buildCli(root: string, target: string): Promise<string[]> {
+  const options = commonOptions(root);
   const { metafile, outputFiles } = await bundle({
     ...options,
     format: "cjs",
@@ -65,7 +65,7 @@ export async function buildCommandLine(root: string, target: string): Promise<st
     entryPoints: { kvorumctl: "packages/ctl/src/main.ts" },
     outdir: target,
     write: false,
-    plugins: [elsewhere, quickNet, lazyStringWidth],
+    plugins: [externalModules, fastNet, lazyStringWidth],
   });
   // Cached code cannot use dynamic import, even for Node's built-in modules.
   const text = outputFiles[0]!.text.replaceAll(/\bimport\((?="(?:\.\/|node:))/g, "importBeside(");
@@ -92,11 +92,11 @@ function escaped(unit: string): string {
 }
 
 /** Loads rarely used libraries from their own file on first use. */
-const rarely: Plugin = {
+const lazyLibraries: Plugin = {
   name: "rarely",
   setup(build) {
     build.onResolve({ filter: /^[@a-z]/ }, ({ path }) =>
-      RARE.includes(path) ? { path, namespace: "rarely" } : undefined,
+      LAZY_LIBRARIES.includes(path) ? { path, namespace: "rarely" } : undefined,
     );
     build.onResolve({ filter: /^\.\/rare-libraries\.cjs$/ }, ({ path }) => external(path));
     build.onLoad({ filter: /^/, namespace: "rarely" }, ({ path }) => ({
@@ -106,7 +106,7 @@ const rarely: Plugin = {
 };
 
 /** Keeps the modules that `buildModules` builds out of the CLI bundle. */
-const elsewhere: Plugin = {
+const externalModules: Plugin = {
   name: "elsewhere",
   setup(build) {
     build.onResolve({ filter: /^@kvorum\/server\/offline$/ }, () => external("./offline.js"));
@@ -121,7 +121,7 @@ const elsewhere: Plugin = {
  * Node 20 compiles a long regular expression on the first `isIPv6` call, which takes 5% of a short command's
  * run time. grpc-js calls it for every address, so skip it for addresses without a colon.
  */
-const quickNet: Plugin = {
+const fastNet: Plugin = {
   name: "quick-net",
   setup(build) {
     build.onResolve({ filter: /^(node:)?net$/ }, ({ namespace }) =>
@@ -129,11 +129,11 @@ const quickNet: Plugin = {
         ? { path: "node:net", external: true }
         : { path: "net", namespace: "quick-net" },
     );
-    build.onLoad({ filter: /^net$/, namespace: "quick-net" }, () => ({ contents: QUICK_NET }));
+    build.onLoad({ filter: /^net$/, namespace: "quick-net" }, () => ({ contents: FAST_NET }));
   },
 };
 
-const QUICK_NET = `
+const FAST_NET = `
   const net = require("node:net");
   module.exports = Object.create(net, {
     isIPv6: { value: (text) => String(text).includes(":") && net.isIPv6(text), enumerable: true },

@@ -5,7 +5,7 @@ import {
   commandOf,
   type CommandPath,
   type FlagSpec,
-  isOwnCommand,
+  isExtensionCommand,
   isRunnable,
   pathName,
 } from "../../packages/ctl/src/grammar/command-spec.ts";
@@ -57,7 +57,7 @@ function index(heading: string, paths: readonly CommandPath[]): string {
   const rows = paths.map((path) => {
     const name = shortName(path);
     const link = `[${code(name)}](#${name.replaceAll(" ", "-")})`;
-    return [link + (isOwnCommand(path) ? EXTENSION : ""), escapeText(commandOf(path).short)];
+    return [link + (isExtensionCommand(path) ? EXTENSION : ""), escapeText(commandOf(path).short)];
   });
   return table([heading, "Description"], rows);
 }
@@ -65,7 +65,7 @@ function index(heading: string, paths: readonly CommandPath[]): string {
 function flagRow(flag: FlagSpec): string[] {
   const shorthand = flag.shorthand === undefined ? "" : `${code(`-${flag.shorthand}`)}, `;
   return [
-    shorthand + code(`--${flag.name}`) + (flag.own === true ? EXTENSION : ""),
+    shorthand + code(`--${flag.name}`) + (flag.extension === true ? EXTENSION : ""),
     flag.unit === undefined ? flag.kind : `${flag.kind} (${flag.unit})`,
     isDefaultZero(flag) ? "" : code(valueText(flag.kind, defaultOf(flag))),
     escapeText(flag.usage),

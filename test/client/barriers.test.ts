@@ -16,14 +16,14 @@ async function countOf(prefix: string): Promise<number> {
 /** Blocks the client's transactions after the first `after` of them, until the returned function is called. */
 function delayTransactions({ kv }: Client, after: number): () => void {
   const txn = kv.txn.bind(kv);
-  let left = after;
-  let goOn = (): void => undefined;
-  const delay = new Promise<void>((resolve) => (goOn = resolve));
+  let remaining = after;
+  let resume = (): void => undefined;
+  const delay = new Promise<void>((resolve) => (resume = resolve));
   kv.txn = async (...call) => {
-    if (left-- <= 0) await delay;
+    if (remaining-- <= 0) await delay;
     return txn(...call);
   };
-  return goOn;
+  return resume;
 }
 
 describe("a barrier", () => {
@@ -53,12 +53,12 @@ describe("a barrier", () => {
 });
 
 describe("a double barrier", () => {
-  async function come(name: string, count: number): Promise<DoubleBarrier> {
+  async function join(name: string, count: number): Promise<DoubleBarrier> {
     return new DoubleBarrier(await client.session({ ttlSeconds: 5 }), name, count);
   }
 
   test("lets all participants enter and leave together, repeatedly", async () => {
-    const all = await Promise.all([1, 2, 3].map(() => come("start", 3)));
+    const all = await Promise.all([1, 2, 3].map(() => join("start", 3)));
     const seen = { entered: 0, left: 0 };
     for (let round = 1; round <= 3; round++) {
       const rounds = all.map(async (barrier) => {
@@ -75,7 +75,7 @@ describe("a double barrier", () => {
   });
 
   test("rejects a late participant without affecting the others", async () => {
-    const [first, second, third] = await Promise.all([1, 2, 3].map(() => come("full", 2)));
+    const [first, second, third] = await Promise.all([1, 2, 3].map(() => join("full", 2)));
     await Promise.all([first?.enter(), second?.enter()]);
     await assert.rejects(async () => third?.enter(), /the double barrier is in use/);
     await Promise.all([first?.leave(), second?.leave()]);
@@ -110,7 +110,7 @@ describe("a double barrier", () => {
   });
 
   test("a participant that cancels leaves no keys, and one that crashes can be replaced", async () => {
-    const [first, second] = await Promise.all([1, 2].map(() => come("crash", 2)));
+    const [first, second] = await Promise.all([1, 2].map(() => join("crash", 2)));
     const late = first?.enter({ timeoutMs: 100 });
     await assert.rejects(async () => late, is(EtcdErrors.contextDeadlineExceeded));
     await waitFor(async () => (await countOf("crash/")) === 0, "the key to go");
@@ -127,18 +127,18 @@ describe("a double barrier", () => {
 
   test("a last participant that crashed can be replaced", async () => {
     const dead = await client.session({ ttlSeconds: 5 });
-    const waiting = await come("room", 2);
+    const waiting = await join("room", 2);
     const first = waiting.enter();
     await waitFor(async () => (await countOf("room/")) === 1, "the first to come");
     // The key of a process that crashed before it could signal that all participants had arrived.
     await client.kv.put({ key: "room/waiters/dead", lease: dead.leaseId });
-    const successor = (await come("room", 2)).enter();
+    const replacement = (await join("room", 2)).enter();
     await waitFor(async () => (await countOf("room/")) === 3, "the successor to come");
     await dead.close();
-    await Promise.all([first, successor]);
+    await Promise.all([first, replacement]);
   });
 
   test("requires at least one participant", async () => {
-    await assert.rejects(() => come("none", 0), /count must be a positive integer, got 0/);
+    await assert.rejects(() => join("none", 0), /count must be a positive integer, got 0/);
   });
 });

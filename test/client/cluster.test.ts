@@ -48,16 +48,16 @@ describe("failover", () => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     const leader = await cluster.leader();
-    const hung = cluster.members.find((member) => member !== leader);
-    const endpoint = hung?.endpoint ?? "";
-    hung?.pause();
+    const stalled = cluster.members.find((member) => member !== leader);
+    const endpoint = stalled?.endpoint ?? "";
+    stalled?.pause();
     const call = client.kv.range({ key: bytes("k") }, { endpoint, timeoutMs: 300 });
     await assert.rejects(call, (error: EtcdError) => error.is(EtcdErrors.contextDeadlineExceeded));
     const others = connect(t, cluster);
     for (let i = 0; i < 10; i++) {
       await others.kv.put({ key: bytes("k") }, { timeoutMs: 5_000 });
     }
-    hung?.resume();
+    stalled?.resume();
   });
 
   test("without quorum, a request that requires a leader fails immediately", async (t) => {

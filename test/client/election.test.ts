@@ -4,7 +4,7 @@ import { type EtcdError, EtcdErrors, type EtcdStatus, type KeyValue } from "@kvo
 import { type Client, Election, prefixRange, Session } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, sharedCluster, startCluster, text } from "./connect.ts";
-import { untilKnown } from "./until-known.ts";
+import { retryUnavailable } from "./until-known.ts";
 
 const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
 
@@ -14,9 +14,9 @@ async function candidate(client: Client, ttlSeconds = 30): Promise<[Election, Se
 }
 
 function candidates(client: Client, count: number): Promise<boolean> {
-  const isSo = async (): Promise<boolean> =>
+  const condition = async (): Promise<boolean> =>
     (await client.kv.range({ ...prefixRange("job/"), countOnly: true })).count === count;
-  return waitFor(isSo, `${count} candidates`);
+  return waitFor(condition, `${count} candidates`);
 }
 
 async function nextValue(leaders: AsyncGenerator<KeyValue, void, void>): Promise<string> {
@@ -124,11 +124,11 @@ describe("elections", () => {
     assert.equal(await nextValue(leaders), "m");
     for (const member of cluster.members) {
       const [next] = both.filter((each) => each !== leading) as [Election];
-      const waiting = untilKnown(() => next.campaign(member.name));
+      const waiting = retryUnavailable(() => next.campaign(member.name));
       await candidates(client, 2);
       await member.kill();
       assert.equal(next.createRevision, undefined);
-      await untilKnown(() => leading.resign());
+      await retryUnavailable(() => leading.resign());
       await waiting;
       leading = next;
       assert.equal(await nextValue(leaders), member.name);

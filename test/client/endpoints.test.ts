@@ -6,7 +6,7 @@ import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
 
 /** Returns the IDs of the members that serve `count` consecutive reads. */
-async function answering(client: Client, count: number): Promise<Set<bigint>> {
+async function responders(client: Client, count: number): Promise<Set<bigint>> {
   const members = new Set<bigint>();
   for (let i = 0; i < count; i++) {
     const { header } = await client.kv.range({ key: "k" });
@@ -15,8 +15,8 @@ async function answering(client: Client, count: number): Promise<Set<bigint>> {
   return members;
 }
 
-function answeringAll(client: Client, count: number): Promise<boolean> {
-  return waitFor(async () => (await answering(client, 6)).size === count, `${count} to answer`);
+function allResponders(client: Client, count: number): Promise<boolean> {
+  return waitFor(async () => (await responders(client, 6)).size === count, `${count} to answer`);
 }
 
 function urls(cluster: Cluster): string[] {
@@ -27,24 +27,24 @@ describe("endpoints", () => {
   test("requests are balanced round-robin, and go to the remaining members when one dies", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
-    await answeringAll(client, 3);
+    await allResponders(client, 3);
     await cluster.member(0).kill();
-    await answeringAll(client, 2);
+    await allResponders(client, 2);
     await cluster.startAll();
-    await answeringAll(client, 3);
+    await allResponders(client, 3);
   });
 
   test("a pinned client uses one member until that member fails", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster, { balancing: "pinned" });
-    const [first] = await answering(client, 6);
-    assert.deepEqual(await answering(client, 6), new Set([first]));
+    const [first] = await responders(client, 6);
+    assert.deepEqual(await responders(client, 6), new Set([first]));
     const ids = await Promise.all(
       cluster.members.map(async (member) => (await cluster.statusOf(member)).id),
     );
     await cluster.member(ids.indexOf(String(first))).kill();
     await client.kv.put({ key: "k" }, { retry: "repeatable" });
-    const later = await answering(client, 6);
+    const later = await responders(client, 6);
     assert.equal(later.size, 1);
     assert.equal(later.has(first ?? 0n), false);
   });
@@ -52,15 +52,15 @@ describe("endpoints", () => {
   test("a stalled member delays one request, then other members respond", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
-    await answeringAll(client, 3);
+    await allResponders(client, 3);
     const leader = await cluster.leader();
-    const hung = cluster.members.find((member) => member !== leader);
-    hung?.pause();
+    const stalled = cluster.members.find((member) => member !== leader);
+    stalled?.pause();
     let failed = 0;
     for (let i = 0; i < 6; i++) {
       await client.kv.range({ key: "k" }, { timeoutMs: 2_000 }).catch(() => failed++);
     }
-    hung?.resume();
+    stalled?.resume();
     assert.equal(failed, 1);
   });
 
@@ -68,15 +68,15 @@ describe("endpoints", () => {
     const cluster = await startCluster(t, { size: 3 });
     const { endpoint } = cluster.member(1);
     const client = connect(t, cluster, { endpoints: [endpoint] });
-    assert.equal((await answering(client, 3)).size, 1);
+    assert.equal((await responders(client, 3)).size, 1);
     const watcher = client.watch({ key: "k" });
     await watcher.next();
     await client.syncEndpoints();
     const known = client.endpoints.map((each) => each.replace(/^(?!http)/, "http://"));
     assert.deepEqual(new Set(known), new Set(urls(cluster)));
-    await answeringAll(client, 3);
+    await allResponders(client, 3);
     client.setEndpoints([cluster.member(2).endpoint]);
-    assert.equal((await answering(client, 6)).size, 1);
+    assert.equal((await responders(client, 6)).size, 1);
     await client.kv.put({ key: "k" });
     assert.equal((await watcher.next()).value?.events.length, 1);
   });
@@ -85,6 +85,6 @@ describe("endpoints", () => {
     const cluster = await startCluster(t, { size: 3 });
     const { endpoint } = cluster.member(0);
     const client = connect(t, cluster, { endpoints: [endpoint], autoSyncIntervalMs: 100 });
-    await answeringAll(client, 3);
+    await allResponders(client, 3);
   });
 });

@@ -23,7 +23,7 @@ function runContender(program: string, cluster: Cluster, kind: Kind): Promise<Ru
  * Fails if another program is in the critical section. The guard key exists while any client, Go or ours, is
  * in it.
  */
-async function beAlone(client: Client): Promise<void> {
+async function assertExclusive(client: Client): Promise<void> {
   const guard = client.txn().if(keyMissing("guard")).success(putOp("guard", "ours"));
   assert.equal((await guard.commit()).succeeded, true, "somebody else is inside too");
   await client.kv.deleteRange({ key: "guard" });
@@ -43,7 +43,7 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
     await mutex.unlock();
     for (let round = 0; round < ROUNDS; round++) {
       await mutex.lock();
-      await beAlone(client);
+      await assertExclusive(client);
       await mutex.unlock();
     }
     assert.deepEqual(await outcome(running), `entered ${ROUNDS} times\n`);
@@ -59,9 +59,9 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
     await election.resign();
     for (let round = 0; round < ROUNDS; round += 2) {
       await election.campaign("ours");
-      await beAlone(client);
+      await assertExclusive(client);
       await election.resign();
-      await client.withLead("shared", () => beAlone(client));
+      await client.withLead("shared", () => assertExclusive(client));
     }
     assert.deepEqual(await outcome(running), `entered ${ROUNDS} times\n`);
   });
@@ -70,8 +70,8 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
 /** Waits until both programs are in the queue, so that the Go program has to wait at least once. */
 function waitForTwo(client: Client): Promise<boolean> {
   const range = { key: "shared/", rangeEnd: "shared0", countOnly: true };
-  const isSo = async (): Promise<boolean> => (await client.kv.range(range)).count === 2;
-  return waitFor(isSo, "the Go program to come");
+  const condition = async (): Promise<boolean> => (await client.kv.range(range)).count === 2;
+  return waitFor(condition, "the Go program to come");
 }
 
 async function outcome(running: Promise<RunResult>): Promise<string> {

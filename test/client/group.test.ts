@@ -9,7 +9,7 @@ const named = (members: readonly GroupMember[]): string[] =>
   members.map(({ name, value }) => `${name}=${toText(value)}`);
 
 /** Formats a change as one line. */
-function said({ joined, left, changed }: GroupChange): string {
+function formatChange({ joined, left, changed }: GroupChange): string {
   const parts = { joined, left, changed };
   return Object.entries(parts)
     .flatMap(([what, members]) => named(members).map((name) => `${what} ${name}`))
@@ -80,23 +80,23 @@ describe("groups", () => {
     const a = await group.join("a", { value: "1" });
     const stop = new AbortController();
     const changes = group.watch({ signal: stop.signal });
-    assert.equal(said(await next(changes)), "joined a=1");
+    assert.equal(formatChange(await next(changes)), "joined a=1");
     await a.update("2");
     const b = await group.join("b");
     await a.leave();
-    assert.equal(said(await next(changes)), "changed a=2");
-    assert.equal(said(await next(changes)), "joined b=");
+    assert.equal(formatChange(await next(changes)), "changed a=2");
+    assert.equal(formatChange(await next(changes)), "joined b=");
     const { members, ...change } = await next(changes);
-    assert.deepEqual([said({ members, ...change }), named(members)], ["left a=2", ["b="]]);
+    assert.deepEqual([formatChange({ members, ...change }), named(members)], ["left a=2", ["b="]]);
     const { ID: lease } = await client.lease.grant({ TTL: 60 });
     const both = [putOp("news/c", "3", { lease }), putOp("news/d", "4", { lease })];
     await client
       .txn()
       .success(...both)
       .commit();
-    assert.equal(said(await next(changes)), "joined c=3, joined d=4");
+    assert.equal(formatChange(await next(changes)), "joined c=3, joined d=4");
     await b.leave();
-    assert.equal(said(await next(changes)), "left b=");
+    assert.equal(formatChange(await next(changes)), "left b=");
     const end = changes.next();
     stop.abort();
     assert.equal((await end).done, true);
@@ -105,14 +105,14 @@ describe("groups", () => {
   test("rejoin a member whose session was lost, with its name and latest value", async () => {
     const group = new Group(client, "again");
     const member = await group.join("a", { value: "1", sequential: true, ttlSeconds: 6 });
-    const heard: boolean[] = [];
-    member.onChange((isMember) => heard.push(isMember));
+    const observed: boolean[] = [];
+    member.onChange((isMember) => observed.push(isMember));
     await member.update("2");
     const [before] = await group.members();
     await client.lease.revoke(before?.leaseId ?? 0n);
-    await waitFor(() => heard.length === 2, "the member to join again");
+    await waitFor(() => observed.length === 2, "the member to join again");
     const [now] = await group.members();
-    assert.deepEqual([heard, member.name, now?.name], [[false, true], before?.name, before?.name]);
+    assert.deepEqual([observed, member.name, now?.name], [[false, true], before?.name, before?.name]);
     assert.notEqual(now?.leaseId, before?.leaseId);
     assert.equal(toText(now?.value), "2");
     await member.leave();
@@ -128,7 +128,7 @@ test("a group watch misses no changes that are compacted while its cluster membe
   const watching = connect(t, cluster, { endpoints: [first.endpoint] });
   const client = connect(t, cluster, { endpoints: others.map(({ endpoint }) => endpoint) });
   const changes = new Group(watching, "web").watch();
-  assert.equal(said(await next(changes)), "");
+  assert.equal(formatChange(await next(changes)), "");
   const change = changes.next();
   await first.kill();
   const member = await new Group(client, "web").join("a", { value: "short" });
@@ -138,8 +138,8 @@ test("a group watch misses no changes that are compacted while its cluster membe
   await cluster.startAll();
   await new Group(client, "web").join("b");
   const { value } = await change;
-  assert.equal(value && said(value), "joined a=short");
-  assert.equal(said(await next(changes)), "left a=short");
-  assert.equal(said(await next(changes)), "joined b=");
+  assert.equal(value && formatChange(value), "joined a=short");
+  assert.equal(formatChange(await next(changes)), "left a=short");
+  assert.equal(formatChange(await next(changes)), "joined b=");
   await changes.return();
 });

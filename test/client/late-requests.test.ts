@@ -18,26 +18,26 @@ const cluster = await startCluster({ after }, { size: 1 });
 const client = connect({ after }, cluster);
 const isLate = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
 
-interface HungMember {
+interface StalledMember {
   /** The writes that the member has received. */
   readonly received: (() => Promise<unknown>)[];
   /** Routes the client's further requests to another member. */
   replace(): void;
   /** Processes all received writes. */
-  goOn(): Promise<void>;
+  resume(): Promise<void>;
 }
 
 /** Routes the client's writes to a member that stalls after a given number of responses. */
-function hang({ kv }: Client, answers = 0): HungMember {
+function stall({ kv }: Client, responses = 0): StalledMember {
   const received: (() => Promise<unknown>)[] = [];
-  let left = answers;
+  let remaining = responses;
   const txn = kv.txn.bind(kv);
   const put = kv.put.bind(kv);
   const deleteRange = kv.deleteRange.bind(kv);
   const receive =
     <Input, Output>(change: (input: Input) => Promise<Output>) =>
     (input: Input): Promise<Output> => {
-      if (left-- > 0) return change(input);
+      if (remaining-- > 0) return change(input);
       received.push(() => change(input));
       return Promise.reject(EtcdError.from(EtcdErrors.contextDeadlineExceeded));
     };
@@ -45,7 +45,7 @@ function hang({ kv }: Client, answers = 0): HungMember {
   return {
     received,
     replace: () => void Object.assign(kv, { txn, put, deleteRange }),
-    goOn: async () => void (await Promise.allSettled(received.map((change) => change()))),
+    resume: async () => void (await Promise.allSettled(received.map((change) => change()))),
   };
 }
 
@@ -61,7 +61,7 @@ test("a delayed delete does not release a lock that the session has since acquir
   const stop = new AbortController();
   const waiting = mutex.lock({ signal: stop.signal });
   await waitFor(async () => (await countOf("again/")) === 2, "the lock to be wanted");
-  const member = hang(slow);
+  const member = stall(slow);
   stop.abort();
   await assert.rejects(waiting);
   await waitFor(() => member.received.length > 0, "the deletion to be sent");
@@ -69,14 +69,14 @@ test("a delayed delete does not release a lock that the session has since acquir
   const again = mutex.lock();
   await other.unlock();
   await again;
-  await member.goOn();
+  await member.resume();
   assert.equal(await other.tryLock(), false);
 });
 
 test("a wait-queue entry that is created late is removed", async (t) => {
   const slow = connect(t, cluster);
   const mutex = new Mutex(await slow.session(), "late");
-  const member = hang(slow);
+  const member = stall(slow);
   await assert.rejects(mutex.lock(), isLate);
   member.replace();
   await member.received[0]?.();
@@ -87,14 +87,14 @@ test("a wait-queue entry that is created late is removed", async (t) => {
 test("a delayed hold does not block a released barrier", async (t) => {
   const slow = connect(t, cluster);
   const barrier = new Barrier(slow, "gate");
-  const member = hang(slow);
+  const member = stall(slow);
   const holding = barrier.hold();
   await waitFor(() => member.received.length > 0, "the barrier to be held");
   member.replace();
   await holding;
   assert.equal(await countOf("gate"), 1);
   await barrier.release();
-  await member.goOn();
+  await member.resume();
   assert.equal(await countOf("gate"), 0);
 });
 
@@ -106,18 +106,18 @@ test("a delayed request does not open a double barrier", async (t) => {
   await waitFor(async () => (await countOf("meet/")) === 1, "the first to come");
   // The member responds while the last participant registers and counts the others, then stalls when that
   // participant opens the barrier.
-  const member = hang(slow, 2);
+  const member = stall(slow, 2);
   const both = Promise.all([entering, last.enter()]);
   await waitFor(() => member.received.length > 0, "the barrier to be opened");
   member.replace();
   await both;
   await Promise.all([first.leave(), last.leave()]);
-  await member.goOn();
+  await member.resume();
   assert.equal(await countOf("meet/"), 0);
 });
 
 /** Recipes that publish and update a value. */
-const SPEAKERS = {
+const PUBLISHERS = {
   leader: async (slow: Client, name: string) => {
     const election = new Election(await slow.session(), name);
     await election.campaign("old");
@@ -128,25 +128,25 @@ const SPEAKERS = {
     return { key: member.key, say: (value: string) => member.update(value) };
   },
 };
-for (const [who, speak] of Object.entries(SPEAKERS)) {
+for (const [who, publish] of Object.entries(PUBLISHERS)) {
   test(`a delayed value of a ${who} does not overwrite a newer one`, async (t) => {
     const slow = connect(t, cluster);
-    const { key, say } = await speak(slow, `${who} before`);
-    const hung = hang(slow);
+    const { key, say } = await publish(slow, `${who} before`);
+    const stalled = stall(slow);
     await assert.rejects(say("late"), isLate);
-    hung.replace();
+    stalled.replace();
     await say("new");
-    await hung.goOn();
+    await stalled.resume();
     assert.equal(toText((await client.kv.get(key))?.value), "new");
   });
 
   test(`a new value of a ${who} overwrites a delayed one`, async (t) => {
     const slow = connect(t, cluster);
-    const { key, say } = await speak(slow, `${who} after`);
-    const hung = hang(slow);
+    const { key, say } = await publish(slow, `${who} after`);
+    const stalled = stall(slow);
     await assert.rejects(say("late"), isLate);
-    hung.replace();
-    await hung.goOn();
+    stalled.replace();
+    await stalled.resume();
     assert.equal(toText((await client.kv.get(key))?.value), "late");
     for (const value of ["new", "newest"]) await say(value);
     assert.equal(toText((await client.kv.get(key))?.value), "newest");

@@ -15,9 +15,9 @@ const client = connect({ after }, await startCluster({ after }, { size: 1 }));
 
 describe("leader latches", () => {
   function candidates(name: string, count: number): Promise<boolean> {
-    const isSo = async (): Promise<boolean> =>
+    const condition = async (): Promise<boolean> =>
       (await client.kv.range({ ...prefixRange(`${name}/`), countOnly: true })).count === count;
-    return waitFor(isSo, `${count} candidates`);
+    return waitFor(condition, `${count} candidates`);
   }
 
   test("there is one leader among latches and elections, and the next candidate succeeds it", async () => {
@@ -28,8 +28,8 @@ describe("leader latches", () => {
     await candidates("office", 2);
     const third = new LeaderLatch(client, "office", { value: "third" });
     await candidates("office", 3);
-    const heard: boolean[] = [];
-    third.onChange((isLeader) => heard.push(isLeader));
+    const observed: boolean[] = [];
+    third.onChange((isLeader) => observed.push(isLeader));
     const late = third.lead({ timeoutMs: 50 });
     await assert.rejects(late, (error: EtcdError) => error.is(EtcdErrors.contextDeadlineExceeded));
     assert.deepEqual([first.isLeader, third.isLeader, lead.aborted], [true, false, false]);
@@ -40,7 +40,7 @@ describe("leader latches", () => {
     await election.resign();
     await third.lead();
     await third.close();
-    assert.deepEqual(heard, [true, false]);
+    assert.deepEqual(observed, [true, false]);
     assert.equal(await third.done, undefined);
     await candidates("office", 0);
   });

@@ -5,7 +5,7 @@ import { type Client, Mutex, prefixRange, putOp, type Session } from "@kvorum/cl
 import type { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, sharedCluster, startCluster, text } from "./connect.ts";
-import { untilKnown } from "./until-known.ts";
+import { retryUnavailable } from "./until-known.ts";
 
 const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
 
@@ -14,9 +14,9 @@ function openSession(client: Client, ttlSeconds = 30): Promise<Session> {
 }
 
 function waiters(client: Client, count: number): Promise<boolean> {
-  const isSo = async (): Promise<boolean> =>
+  const condition = async (): Promise<boolean> =>
     (await client.kv.range({ ...prefixRange("lock/"), countOnly: true })).count === count;
-  return waitFor(isSo, `${count} keys of the lock`);
+  return waitFor(condition, `${count} keys of the lock`);
 }
 
 const singleMember = sharedCluster({ size: 1 });
@@ -133,37 +133,37 @@ describe("locks", () => {
     const cluster = await startCluster(t, { size: 3 });
     const clients = [1, 2, 3].map(() => connect(t, cluster));
     const sessions = await Promise.all(clients.map((client) => openSession(client)));
-    const state = { inside: 0, entered: 0, isOver: false };
+    const state = { inside: 0, entered: 0, isDone: false };
     const contending = sessions.map(async (session) => {
       const mutex = new Mutex(session, "lock");
-      while (!state.isOver) await enterOnce(mutex, session, state);
+      while (!state.isDone) await enterOnce(mutex, session, state);
     });
     await killEach(cluster, state);
-    state.isOver = true;
+    state.isDone = true;
     await Promise.all(contending);
     assert.deepEqual(
       sessions.map((session) => session.isAlive),
       [true, true, true],
     );
-    await Promise.all(sessions.map((session) => untilKnown(() => session.close())));
+    await Promise.all(sessions.map((session) => retryUnavailable(() => session.close())));
   });
 });
 
 interface State {
   inside: number;
   entered: number;
-  isOver: boolean;
+  isDone: boolean;
 }
 
 async function enterOnce(mutex: Mutex, session: Session, state: State): Promise<void> {
-  await untilKnown(() => mutex.lock());
+  await retryUnavailable(() => mutex.lock());
   assert.equal(++state.inside, 1);
   const owned = { compare: [mutex.isOwner()], success: [putOp("k", mutex.key)] };
-  const { succeeded } = await untilKnown(() => session.client.kv.txn(owned));
+  const { succeeded } = await retryUnavailable(() => session.client.kv.txn(owned));
   assert.equal(succeeded, true);
   state.entered++;
   state.inside--;
-  await untilKnown(() => mutex.unlock());
+  await retryUnavailable(() => mutex.unlock());
 }
 
 /** Kills each member during the workload, and restarts it once the workload has progressed without it. */

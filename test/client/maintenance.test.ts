@@ -16,17 +16,17 @@ describe("maintenance", () => {
   test("status describes the member that receives the request", async (t) => {
     const cluster = await threeMembers();
     const client = connect(t, cluster);
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       cluster.members.map((member) => client.maintenance.status(member.endpoint)),
     );
-    const ids = answers.map((answer) => answer.header?.memberId ?? 0n);
+    const ids = responses.map((response) => response.header?.memberId ?? 0n);
     assert.equal(new Set(ids).size, 3);
-    const [leader] = new Set(answers.map((answer) => answer.leader));
+    const [leader] = new Set(responses.map((response) => response.leader));
     assert.ok(ids.includes(leader ?? 0n));
-    for (const answer of answers) {
-      assert.deepEqual([answer.isLearner, answer.errors], [false, []]);
-      assert.ok(answer.raftAppliedIndex <= answer.raftIndex);
-      assert.match(answer.version, /^\d+\.\d+\.\d+$/);
+    for (const response of responses) {
+      assert.deepEqual([response.isLearner, response.errors], [false, []]);
+      assert.ok(response.raftAppliedIndex <= response.raftIndex);
+      assert.match(response.version, /^\d+\.\d+\.\d+$/);
     }
   });
 
@@ -44,7 +44,7 @@ describe("maintenance", () => {
     const hashes = await Promise.all(
       cluster.members.map((member) => client.maintenance.hashKV(member.endpoint, revision)),
     );
-    assert.equal(new Set(hashes.map((answer) => answer.hash)).size, 1);
+    assert.equal(new Set(hashes.map((response) => response.hash)).size, 1);
     assert.equal(hashes[0]?.hashRevision, revision);
   });
 
@@ -101,14 +101,14 @@ describe("maintenance", () => {
     const client = connect(t, cluster);
     const leader = await cluster.leader();
     const others = cluster.members.filter((member) => member !== leader);
-    const [follower, heir] = others.map((member) => member.endpoint);
-    const { header } = await client.maintenance.status(heir ?? "");
+    const [follower, transferee] = others.map((member) => member.endpoint);
+    const { header } = await client.maintenance.status(transferee ?? "");
     const id = header?.memberId ?? 0n;
     await assert.rejects(client.maintenance.moveLeader(follower ?? "", id), (error: EtcdError) =>
       error.is(EtcdErrors.notLeader),
     );
     await client.maintenance.moveLeader(leader.endpoint, id);
-    assert.equal((await client.maintenance.status(heir ?? "")).leader, id);
+    assert.equal((await client.maintenance.status(transferee ?? "")).leader, id);
   });
 
   test("alarms are raised, listed and disarmed", async (t) => {

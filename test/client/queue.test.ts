@@ -67,8 +67,8 @@ describe("a queue", () => {
   });
 
   test("delivers each item to exactly one of many waiting consumers", async () => {
-    const takers = await Promise.all([1, 2, 3, 4].map(() => open("shared")));
-    const taken = takers.flatMap((queue) => [1, 2, 3, 4, 5].map(() => queue.take().then(valueOf)));
+    const consumers = await Promise.all([1, 2, 3, 4].map(() => open("shared")));
+    const taken = consumers.flatMap((queue) => [1, 2, 3, 4, 5].map(() => queue.take().then(valueOf)));
     const adding = await Promise.all([1, 2].map(() => open("shared")));
     const values = Array.from({ length: 20 }, (_, i) => String(i));
     await Promise.all(values.map((value, i) => adding[i % 2]?.add(value)));
@@ -81,10 +81,10 @@ describe("a queue", () => {
     const queue = await open("empty");
     const isLate = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
     const late = [1, 2].map(() => assert.rejects(queue.take({ timeoutMs: 100 }), isLate));
-    const patient = queue.take();
+    const waiter = queue.take();
     await Promise.all(late);
     await queue.add("x");
-    assert.equal(valueOf(await patient), "x");
+    assert.equal(valueOf(await waiter), "x");
     await onlyItemsLeft("empty", 0);
   });
 });
@@ -115,10 +115,10 @@ describe("processing an item", () => {
     await assert.rejects(failing, /^Error: no luck$/);
     assert.equal(valueOf(await next), "precious");
     await queue.add("again");
-    const mortal = await client.session({ ttlSeconds: 5 });
-    const dying = new Queue(mortal, "failing").process(async (_item, signal) => {
+    const doomed = await client.session({ ttlSeconds: 5 });
+    const dying = new Queue(doomed, "failing").process(async (_item, signal) => {
       next = other.take();
-      await client.lease.revoke(mortal.leaseId);
+      await client.lease.revoke(doomed.leaseId);
       await waitFor(() => signal.aborted, "the signal");
     });
     await assert.rejects(dying, (error: EtcdError) => error.is(EtcdErrors.sessionExpired));

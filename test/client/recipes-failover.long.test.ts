@@ -38,19 +38,19 @@ for (const isKilled of [true, false]) {
     };
     const added: string[] = [];
     const taken: string[] = [];
-    let isOver = false;
+    let isDone = false;
     const adding = [1, 2].map(async (producer) => {
       const queue = await open();
-      for (let i = 0; !isOver; i++) {
+      for (let i = 0; !isDone; i++) {
         await queue.add(`${producer}-${i}`, { timeoutMs: 0 });
         added.push(`${producer}-${i}`);
         await waitFor(() => taken.length > added.length - 5, "the takers to keep up");
       }
     });
-    const taking = [1, 2, 3].map(async (taker) => {
+    const taking = [1, 2, 3].map(async (consumer) => {
       const queue = await open();
       for (let value = ""; value !== "end"; ) {
-        if (taker === 1) {
+        if (consumer === 1) {
           await queue.process((item) => {
             value = toText(item.value);
             return Promise.resolve();
@@ -62,7 +62,7 @@ for (const isKilled of [true, false]) {
       }
     });
     await stopEach(cluster, () => taken.length, isKilled);
-    isOver = true;
+    isDone = true;
     await Promise.all(adding);
     const last = await open();
     for (let i = 0; i < taking.length; i++) await last.add("end", { timeoutMs: 0 });

@@ -53,8 +53,8 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
 
   function untilCount(prefix: string, count: number): Promise<boolean> {
     const range = { ...prefixRange(prefix), countOnly: true };
-    const isSo = async (): Promise<boolean> => (await client.kv.range(range)).count === count;
-    return waitFor(isSo, `${count} keys below ${prefix}`);
+    const condition = async (): Promise<boolean> => (await client.kv.range(range)).count === count;
+    return waitFor(condition, `${count} keys below ${prefix}`);
   }
 
   test("a barrier", async () => {

@@ -8,18 +8,18 @@ import { connect, startCluster } from "./connect.ts";
 const cluster = await startCluster({ after }, { size: 1 });
 const client = connect({ after }, cluster);
 
-async function come(name: string): Promise<RwLock> {
+async function enqueue(name: string): Promise<RwLock> {
   return new RwLock(await client.session({ ttlSeconds: 5 }), name);
 }
 
 function waiters(name: string, count: number): Promise<boolean> {
   const range = { ...prefixRange(`${name}/`), countOnly: true };
-  const isSo = async (): Promise<boolean> => (await client.kv.range(range)).count === count;
-  return waitFor(isSo, `${count} keys of the lock`);
+  const condition = async (): Promise<boolean> => (await client.kv.range(range)).count === count;
+  return waitFor(condition, `${count} keys of the lock`);
 }
 
 test("many readers or one writer hold the lock, in FIFO order", async () => {
-  const [one, two, writer, late] = (await Promise.all([1, 2, 3, 4].map(() => come("rw")))) as [
+  const [one, two, writer, late] = (await Promise.all([1, 2, 3, 4].map(() => enqueue("rw")))) as [
     RwLock,
     RwLock,
     RwLock,
@@ -50,7 +50,7 @@ test("many readers or one writer hold the lock, in FIFO order", async () => {
 });
 
 test("a writer that cancels or crashes unblocks the readers behind it", async () => {
-  const [reader, writer, other] = (await Promise.all([1, 2, 3].map(() => come("gone")))) as [
+  const [reader, writer, other] = (await Promise.all([1, 2, 3].map(() => enqueue("gone")))) as [
     RwLock,
     RwLock,
     RwLock,
@@ -65,11 +65,11 @@ test("a writer that cancels or crashes unblocks the readers behind it", async ()
   await assert.rejects(writing, (error: EtcdError) => error.is(EtcdErrors.contextCanceled));
   await reading;
   await other.read.unlock();
-  const mortal = await client.session({ ttlSeconds: 5 });
-  const dying = new RwLock(mortal, "gone").write.lock();
+  const doomed = await client.session({ ttlSeconds: 5 });
+  const dying = new RwLock(doomed, "gone").write.lock();
   await waiters("gone", 2);
   const next = other.read.lock();
-  await client.lease.revoke(mortal.leaseId);
+  await client.lease.revoke(doomed.leaseId);
   await assert.rejects(dying, (error: EtcdError) => error.is(EtcdErrors.sessionExpired));
   await next;
 });

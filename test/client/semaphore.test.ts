@@ -13,13 +13,13 @@ describe("semaphores", () => {
   }
 
   function queued(name: string, count: number): Promise<boolean> {
-    const isSo = async (): Promise<boolean> =>
+    const condition = async (): Promise<boolean> =>
       (await client.kv.range({ ...prefixRange(`${name}/`), countOnly: true })).count === count;
-    return waitFor(isSo, `${count} keys of ${name}`);
+    return waitFor(condition, `${count} keys of ${name}`);
   }
 
   /** Queues sessions in order, and tracks the indexes of those that have acquired a permit. */
-  async function line(
+  async function queueSessions(
     name: string,
     count: number,
   ): Promise<{ all: Semaphore[]; inside: number[] }> {
@@ -38,7 +38,7 @@ describe("semaphores", () => {
   }
 
   test("admits sessions up to the limit, and the others in FIFO order", async () => {
-    const { all, inside } = await line("order", 5);
+    const { all, inside } = await queueSessions("order", 5);
     await waitFor(() => inside.length === 2, "two holders");
     assert.equal(await (await open("order")).tryLock(), false);
     await all[1]?.unlock();
@@ -55,16 +55,16 @@ describe("semaphores", () => {
   });
 
   test("a waiter that cancels leaves no key and admits no other waiter", async () => {
-    const { all, inside } = await line("patience", 2);
+    const { all, inside } = await queueSessions("patience", 2);
     await waitFor(() => inside.length === 2, "two holders");
     const stop = new AbortController();
-    const impatient = (await open("patience")).lock({ signal: stop.signal });
+    const canceling = (await open("patience")).lock({ signal: stop.signal });
     await queued("patience", 3);
     const last = await open("patience");
     const waiting = last.lock();
     await queued("patience", 4);
     stop.abort();
-    await assert.rejects(impatient, (error: EtcdError) => error.is(EtcdErrors.contextCanceled));
+    await assert.rejects(canceling, (error: EtcdError) => error.is(EtcdErrors.contextCanceled));
     await queued("patience", 3);
     assert.equal(await (await open("patience")).tryLock(), false);
     assert.equal(last.isLocked, false);
@@ -87,14 +87,14 @@ describe("semaphores", () => {
 
   test("withSemaphore also limits callers in the same process", async () => {
     let inside = 0;
-    let most = 0;
+    let maxConcurrent = 0;
     const work = async (): Promise<void> => {
-      most = Math.max(most, ++inside);
+      maxConcurrent = Math.max(maxConcurrent, ++inside);
       await client.kv.put({ key: "k" });
       inside--;
     };
     await Promise.all(Array.from({ length: 7 }, () => client.withSemaphore("calls", 3, work)));
-    assert.ok(most <= 3, `${most} at a time`);
+    assert.ok(maxConcurrent <= 3, `${maxConcurrent} at a time`);
     await queued("calls", 0);
     await assert.rejects(client.withSemaphore("calls", 0, work), RangeError);
     await queued("calls", 0);

@@ -66,8 +66,8 @@ describe("sessions", () => {
     const leader = await cluster.leader();
     const session = await client.session({ ttlSeconds: 6 });
     await client.kv.put({ key: "here", lease: session.leaseId });
-    const [hung, ...others] = cluster.members.filter((member) => member !== leader);
-    hung?.pause();
+    const [stalled, ...others] = cluster.members.filter((member) => member !== leader);
+    stalled?.pause();
     const endpoints = [leader, ...others].map((member) => member.endpoint);
     const elsewhere = connect(t, cluster, { endpoints });
     const { ID } = await elsewhere.lease.grant({ TTL: 9 });
@@ -77,7 +77,7 @@ describe("sessions", () => {
     assert.equal(expired.value?.type, Event_EventType.DELETE);
     assert.ok(await elsewhere.kv.get("here"));
     assert.equal(session.isAlive, true);
-    hung?.resume();
+    stalled?.resume();
     await session.close({ timeoutMs: 30_000 });
     assert.equal(await elsewhere.kv.get("here"), undefined);
   });

@@ -5,21 +5,21 @@ import { type Client, Group, LeaderLatch, Semaphore, type Session } from "@kvoru
 import type { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
-import { untilKnown } from "./until-known.ts";
+import { retryUnavailable } from "./until-known.ts";
 
 const LIMIT = 2;
 const ROUNDS_EACH = 5;
 
 /** Kills each member while `progress` increases, and restarts it once the workload has progressed without it. */
 async function killEach(cluster: Cluster, progress: () => number): Promise<void> {
-  const goesOn = (): Promise<boolean> => {
+  const hasProgressed = (): Promise<boolean> => {
     const before = progress();
     return waitFor(() => progress() >= before + ROUNDS_EACH, "the work to go on");
   };
   for (const member of cluster.members) {
-    await goesOn();
+    await hasProgressed();
     await member.kill();
-    await goesOn();
+    await hasProgressed();
     await cluster.startAll();
   }
 }
@@ -31,12 +31,12 @@ test("a semaphore has as many holders as its limit, and no more", async (t) => {
     const session = await client.session({ ttlSeconds: 30 });
     const semaphore = new Semaphore(session, "slots", LIMIT);
     while (!state.isOver) {
-      await untilKnown(() => semaphore.lock());
+      await retryUnavailable(() => semaphore.lock());
       state.most = Math.max(state.most, ++state.inside);
-      await untilKnown(() => client.kv.put({ key: "k" }, { retry: "repeatable" }));
+      await retryUnavailable(() => client.kv.put({ key: "k" }, { retry: "repeatable" }));
       state.inside--;
       state.entered++;
-      await untilKnown(() => semaphore.unlock());
+      await retryUnavailable(() => semaphore.unlock());
     }
     return session;
   };
@@ -51,21 +51,21 @@ test("a semaphore has as many holders as its limit, and no more", async (t) => {
 test("latches pass leadership on and never share it", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const state = { leaders: 0, reigns: 0, isOver: false };
-  const reign = async (client: Client): Promise<void> => {
+  const holdLeadership = async (client: Client): Promise<void> => {
     while (!state.isOver) {
       const latch = new LeaderLatch(client, "office", { ttlSeconds: 30 });
       const lead = await latch.lead();
       assert.deepEqual([++state.leaders, lead.aborted], [1, false]);
-      await untilKnown(() => client.kv.put({ key: "k" }, { retry: "repeatable" }));
+      await retryUnavailable(() => client.kv.put({ key: "k" }, { retry: "repeatable" }));
       state.leaders--;
       state.reigns++;
       await latch.close();
     }
   };
-  const reigning = [1, 2, 3].map(() => reign(connect(t, cluster)));
+  const leading = [1, 2, 3].map(() => holdLeadership(connect(t, cluster)));
   await killEach(cluster, () => state.reigns);
   state.isOver = true;
-  await Promise.all(reigning);
+  await Promise.all(leading);
 });
 
 test("a group's sequence numbers are unique and increasing, and its watch sees each member once", async (t) => {

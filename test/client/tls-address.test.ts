@@ -9,7 +9,7 @@ import { createClient } from "@kvorum/client";
 import { readPage } from "../../packages/ctl/src/diagnosis/member-http.ts";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 
-const authority = new TestCa();
+const ca = new TestCa();
 const EMPTY_GRPC_MESSAGE = Buffer.alloc(5);
 const hasIpv6 = Object.values(networkInterfaces())
   .flat()
@@ -31,7 +31,7 @@ for (const { host, serverName, san, isValid, sni = false } of CASES) {
   test(`clients that expect ${serverName ?? host} ${outcome} a certificate for ${san}`, {
     skip,
   }, async (t) => {
-    const options = { ...authority.issue({ hosts: [san] }), allowHTTP1: true };
+    const options = { ...ca.issue({ hosts: [san] }), allowHTTP1: true };
     const server = createSecureServer(options, (request, response) => {
       request.resume();
       response.setHeader("content-type", "application/grpc");
@@ -47,7 +47,7 @@ for (const { host, serverName, san, isValid, sni = false } of CASES) {
     await once(server.listen(0, host), "listening");
     const { port } = server.address() as AddressInfo;
     const endpoint = `https://${host === "::1" ? "[::1]" : host}:${port}`;
-    const tls = { ca: Buffer.from(authority.cert), serverName };
+    const tls = { ca: Buffer.from(ca.cert), serverName };
     const client = createClient({
       endpoints: [endpoint],
       tls,

@@ -6,9 +6,9 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { after, test } from "node:test";
-import { shellWord } from "../../packages/ctl/src/host/shell-word.ts";
+import { shellQuote } from "../../packages/ctl/src/host/shell-word.ts";
 import { connect, startCluster } from "../client/connect.ts";
-import { runHere } from "../golden/programs.ts";
+import { runInProcess } from "../golden/programs.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { bareEnvironment, runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
@@ -27,9 +27,9 @@ const RECORD = join(dir, "arguments");
 writeFileSync(
   join(dir, "kvorumctl"),
   `#!/bin/sh
-[ "$1" = __complete ] && exec ${launcher("kvorumctl").map(shellWord).join(" ")} "$@"
+[ "$1" = __complete ] && exec ${launcher("kvorumctl").map(shellQuote).join(" ")} "$@"
 for last; do :; done
-printf '%s\\n' "$last" >>${shellWord(RECORD)}
+printf '%s\\n' "$last" >>${shellQuote(RECORD)}
 `,
   { mode: 0o755 },
 );
@@ -49,7 +49,7 @@ function skipReason(shell: string): string | false {
 
 async function scriptFor(shell: string): Promise<string> {
   const path = join(dir, `script.${shell === "powershell" ? "ps1" : shell}`);
-  writeFileSync(path, (await runHere({ args: ["completion", shell], env: {} })).stdout);
+  writeFileSync(path, (await runInProcess({ args: ["completion", shell], env: {} })).stdout);
   return path;
 }
 

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { connect, startCluster } from "../client/connect.ts";
-import { runHere } from "../golden/programs.ts";
+import { runInProcess } from "../golden/programs.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { freePorts } from "../harness/free-ports.ts";
 
@@ -25,7 +25,7 @@ for (const key of [...KEYS, "/app/bytes\n"]) await ctl.out("put", key, "x");
 /** Returns the candidates for the last word. */
 async function complete(...words: string[]): Promise<string[]> {
   const env = { ETCDCTL_ENDPOINTS: ctl.endpoints };
-  const result = await runHere({ args: ["__complete", "--", ...words], env });
+  const result = await runInProcess({ args: ["__complete", "--", ...words], env });
   assert.deepEqual([result.exit, result.stderr.toString()], [0, ""]);
   return result.stdout
     .toString()

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { runHere } from "../golden/programs.ts";
+import { runInProcess } from "../golden/programs.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 
 type Variables = Readonly<Record<string, string>>;
@@ -17,7 +17,7 @@ export class ContextRunner {
 
   async run(line: string, variables: Variables = {}, input = ""): Promise<Result> {
     const env = { KVORUMCTL_CONTEXTS: this.file, ...variables };
-    const { exit, stdout, stderr } = await runHere({ args: line.split(" "), env }, input);
+    const { exit, stdout, stderr } = await runInProcess({ args: line.split(" "), env }, input);
     return { code: exit, stdout: stdout.toString(), stderr: stderr.toString() };
   }
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { startCluster } from "../client/connect.ts";
-import { runHere } from "../golden/programs.ts";
+import { runInProcess } from "../golden/programs.ts";
 
 interface Result {
   readonly code: number | string;
@@ -19,7 +19,7 @@ const start = () => startCluster({ after }, { size: 1 });
 const [cluster, other] = await Promise.all([start(), start()]);
 
 async function run(line: string, env: Record<string, string> = { HOME: home }): Promise<Result> {
-  const { exit, stdout, stderr } = await runHere({ args: line.split(" "), env });
+  const { exit, stdout, stderr } = await runInProcess({ args: line.split(" "), env });
   return { code: exit, stdout: stdout.toString(), stderr: stderr.toString() };
 }
 

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { prefixRange } from "@kvorum/client";
 import { oneKey } from "../../packages/ctl/src/input/key-range.ts";
-import { ChangedMeanwhileError } from "../../packages/ctl/src/bulk/guarded-writer.ts";
+import { ConcurrentModificationError } from "../../packages/ctl/src/bulk/guarded-writer.ts";
 import { Plan } from "../../packages/ctl/src/bulk/plan.ts";
 import { planUndo } from "../../packages/ctl/src/bulk/plan-undo.ts";
 import { writePlan } from "../../packages/ctl/src/bulk/write-plan.ts";
 import type { Store } from "../../packages/ctl/src/keyspace/pages.ts";
 import { beforeLastChange } from "../../packages/ctl/src/history/last-change.ts";
-import { openPast } from "../../packages/ctl/src/history/open-history.ts";
+import { openHistory } from "../../packages/ctl/src/history/open-history.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import { runCommand, type RunOptions } from "../harness/run-command.ts";
 import { launcher, serverKind } from "../harness/server-kind.ts";
@@ -107,12 +107,12 @@ test("undo does not revert a change made while it was looking up the latest one"
   const revision = await put("race/a", "1");
   await put("race/a", "2");
   const range = oneKey("race/a");
-  const past = await openPast(store, range);
+  const past = await openHistory(store, range);
   const target = await beforeLastChange(store, past, range);
   assert.equal(target.revision, revision);
   await put("race/a", "theirs");
-  const planned = planUndo(new Plan(), store, { past, range, ...target, withoutLease: false });
-  await assert.rejects(planned, ChangedMeanwhileError);
+  const planned = planUndo(new Plan(), store, { history: past, range, ...target, withoutLease: false });
+  await assert.rejects(planned, ConcurrentModificationError);
 });
 
 test("a large undo is written in batches", async () => {
@@ -123,9 +123,9 @@ test("a large undo is written in batches", async () => {
   await store.client.kv.deleteRange(prefixRange("large/"));
   await put("large/new", "x");
   const range = prefixRange("large/");
-  const past = await openPast(store, range);
+  const past = await openHistory(store, range);
   const plan = new Plan();
-  await planUndo(plan, store, { past, range, revision, withoutLease: false });
+  await planUndo(plan, store, { history: past, range, revision, withoutLease: false });
   const progress = [0];
   await writePlan(store, plan, { onProgress: (count) => void progress.push(count) });
   const parts = progress.slice(1).map((count, i) => count - progress[i]!);
@@ -139,13 +139,13 @@ test("a concurrently modified key is reported, and its batch is not written", as
   await put("shared/a", "2");
   await put("shared/b", "2");
   const range = prefixRange("shared/");
-  const past = await openPast(store, range);
+  const past = await openHistory(store, range);
   const plan = new Plan();
-  await planUndo(plan, store, { past, range, revision, withoutLease: false });
+  await planUndo(plan, store, { history: past, range, revision, withoutLease: false });
   await put("shared/b", "theirs");
   const { count, failure } = await writePlan(store, plan);
   assert.equal(count, 0);
-  assert.match(String(failure?.error), /^ChangedMeanwhileError: shared\/b has/);
+  assert.match(String(failure?.error), /^ConcurrentModificationError: shared\/b has/);
   assert.deepEqual(await contents("shared/"), { "shared/a": "2", "shared/b": "theirs" });
 });
 

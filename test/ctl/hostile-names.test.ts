@@ -8,7 +8,7 @@ import { Readable } from "node:stream";
 import { after, test } from "node:test";
 import { parse } from "yaml";
 import type { Host } from "../../packages/ctl/src/host/host.ts";
-import { coloured, unstyled } from "../../packages/ctl/src/host/style.ts";
+import { colored, unstyled } from "../../packages/ctl/src/host/style.ts";
 import { displayWidth } from "../../packages/ctl/src/printers/display-width.ts";
 import { run } from "../../packages/ctl/src/run.ts";
 import { connect, startCluster } from "../client/connect.ts";
@@ -41,12 +41,12 @@ async function printed(args: readonly string[], isTerminal = false): Promise<str
     stdin: Readable.from([]),
     stdinIsTerminal: false,
     stdoutIsTerminal: isTerminal,
-    stderrHasAudience: isTerminal,
+    stderrIsTTY: isTerminal,
     columns: isTerminal ? 400 : undefined,
     out: write,
     err: write,
     flush: () => Promise.resolve(),
-    styleOf: () => Promise.resolve(isTerminal ? coloured : unstyled),
+    styleOf: () => Promise.resolve(isTerminal ? colored : unstyled),
   };
   await run(host);
   return Buffer.concat(chunks).toString();

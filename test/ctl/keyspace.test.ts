@@ -58,7 +58,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       let written = 0;
       const writer = new GuardedWriter<Step>(store, (steps) => void (written += steps.length));
       for (const key of numbered(1000)) await writer.add(create(key));
-      await writer.end();
+      await writer.finish();
       assert.equal(written, 1000);
       assert.ok(writer.revision - before <= 40, `${writer.revision - before} transactions`);
       const { count } = await client.kv.range({ ...prefixRange("/n/"), countOnly: true });
@@ -74,7 +74,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await client.kv.put({ key: "/g/2", value: "theirs" });
       const writer = new GuardedWriter<Step>(store);
       for (const key of ["/g/1", "/g/2", "/g/3"]) await writer.add(create(key));
-      await assert.rejects(writer.end(), /^ChangedMeanwhileError: \/g\/2 has been changed/);
+      await assert.rejects(writer.finish(), /^ConcurrentModificationError: \/g\/2 has been changed/);
       const { kvs } = await client.kv.range(prefixRange("/g/"));
       assert.deepEqual(
         kvs.map(({ value }) => toText(value)),
@@ -87,7 +87,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const { ID: lease } = await client.lease.grant({ TTL: 600 });
       const writer = new GuardedWriter<Step>(store);
       for (const key of numbered(300, "/old/")) await writer.add(create(key));
-      await writer.end();
+      await writer.finish();
       await client.kv.put({ key: "/old/held", value: "x", lease });
       // Simulate an earlier run that was interrupted after these keys.
       for (const key of numbered(3, "/new/")) {
@@ -150,7 +150,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const { ctl, store } = side;
       const writer = new GuardedWriter<Step>(store);
       for (const key of numbered(101, "/d/")) await writer.add(create(key));
-      await writer.end();
+      await writer.finish();
       const del = [...ctl.command, `--endpoints=${ctl.endpoints}`, "del", "--prefix", "/d/"];
       const sized = 'stty rows 24 cols 90; exec "$0" "$@"';
       const child = start("sh", ["-c", sized, ...del], { pty: true });

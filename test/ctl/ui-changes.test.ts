@@ -1,7 +1,7 @@
 /** `kvorumctl ui` creates keys and undoes deletions. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { runHere } from "../golden/programs.ts";
+import { runInProcess } from "../golden/programs.ts";
 import { KEYS, type Screen } from "./screen.ts";
 import { UiCluster } from "./ui-cluster.ts";
 
@@ -9,7 +9,7 @@ const ui = await UiCluster.start();
 after(() => ui.dispose());
 
 async function ctl(...args: string[]): Promise<string> {
-  const result = await runHere({ args: [`--endpoints=${ui.cluster.endpoints}`, ...args], env: {} });
+  const result = await runInProcess({ args: [`--endpoints=${ui.cluster.endpoints}`, ...args], env: {} });
   assert.equal(result.exit, 0, result.stderr.toString());
   return result.stdout.toString();
 }

@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { connect } from "node:tls";
-import type { AboutMember } from "@kvorum/proto";
+import type { MemberDetails } from "@kvorum/proto";
 import { Etcd3 } from "etcd3";
 import {
   TestCa,
@@ -138,7 +138,7 @@ describe("a member that requires client certificates", () => {
     const ctl = kvorumctl(`https://${endpoint}`);
     const { certFile, keyFile } = testCa.issueFiles(dir, "asking", named);
     const own = [`--cacert=${ca}`, `--cert=${certFile}`, `--key=${keyFile}`];
-    const [status] = await ctl.json<[{ Kvorum: AboutMember }]>("endpoint", "status", ...own);
+    const [status] = await ctl.json<[{ Kvorum: MemberDetails }]>("endpoint", "status", ...own);
     const { version, clusterVersion, certificates } = status.Kvorum;
     assert.equal(clusterVersion, version);
     // Issued yesterday for thirty days.

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { type Client, createClient, deleteOp, prefixRange, putOp } from "@kvorum/client";
 import type { KeyValue, RequestOp } from "@kvorum/proto";
 import { Prng } from "../../packages/server/src/lib/prng.ts";
-import { runHere } from "../golden/programs.ts";
+import { runInProcess } from "../golden/programs.ts";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
@@ -127,7 +127,7 @@ class UndoRun {
     const to = isByTime ? new Date(point.time).toISOString() : String(point.revision);
     const { endpoint } = this.#pick(this.#cluster.members.filter(({ running }) => running));
     const args = [`--endpoints=${endpoint}`, "undo", "--prefix", PREFIX, "--to", to];
-    const { exit, stdout, stderr } = await runHere({
+    const { exit, stdout, stderr } = await runInProcess({
       env: { ETCDCTL_COMMAND_TIMEOUT: "20s" },
       args,
     });

@@ -1,6 +1,6 @@
 /** Compares the recorded output of two client/server combinations. */
-import { deliberate } from "./differences.ts";
-import type { Column, Entry } from "./session.ts";
+import { intentionalDifference } from "./differences.ts";
+import type { Combination, Entry } from "./session.ts";
 
 /** Returns the lines that appear in only one of the outputs, in order. */
 function difference(expected: string, actual: string): string {
@@ -17,17 +17,17 @@ function difference(expected: string, actual: string): string {
  */
 export function compareEntries(
   scenario: string,
-  column: Column,
+  combination: Combination,
   expected: readonly Entry[],
   actual: readonly Entry[],
 ): string[] {
-  const found: string[] = [];
+  const mismatches: string[] = [];
   for (const [i, { title, text }] of expected.entries()) {
-    const wanted = deliberate(scenario, title, column) ?? text;
+    const expectedText = intentionalDifference(scenario, title, combination) ?? text;
     const other = actual[i];
-    if (other?.title === title && other.text === wanted) continue;
-    const was = other?.title === title ? difference(wanted, other.text) : "  not run\n";
-    found.push(`  ${title}\n${was}`);
+    if (other?.title === title && other.text === expectedText) continue;
+    const detail = other?.title === title ? difference(expectedText, other.text) : "  not run\n";
+    mismatches.push(`  ${title}\n${detail}`);
   }
-  return found;
+  return mismatches;
 }

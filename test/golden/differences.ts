@@ -2,7 +2,7 @@
  * Invocations for which kvorumctl or Kvorum intentionally produces different output. The reasons are in
  * docs/compatibility.md, "Command line differences" and "Deliberate differences".
  */
-import type { Column } from "./session.ts";
+import type { Combination } from "./session.ts";
 
 export interface Difference {
   readonly scenario: string;
@@ -56,10 +56,10 @@ export const DIFFERENCES: readonly Difference[] = [
 ];
 
 /** Returns the expected output if an intentional difference is listed for this entry and combination. */
-export function deliberate(
+export function intentionalDifference(
   scenario: string,
   title: string,
-  { ctl, server }: Column,
+  { ctl, server }: Combination,
 ): string | undefined {
   return DIFFERENCES.find(
     (one) =>

@@ -5,14 +5,14 @@
 
 const ID_DIGITS = 16;
 
-export class Known {
+export class Placeholders {
   readonly #values = new Map<string, string>();
   /** The printed forms of the values, longest first. */
-  #written: (readonly [text: string, name: string])[] = [];
+  #printedForms: (readonly [text: string, name: string])[] = [];
 
   set(name: string, text: string): void {
     this.#values.set(name, text);
-    this.#write(text, name);
+    this.#addPrintedForm(text, name);
   }
 
   /** Sets an ID, which etcd's tools print in both decimal and hexadecimal. */
@@ -20,25 +20,25 @@ export class Known {
     const hex = id.toString(16);
     this.#values.set(name, hex);
     this.#values.set(`${name}Dec`, id.toString());
-    this.#write(hex.padStart(ID_DIGITS, "0"), name);
-    this.#write(hex, name);
-    this.#write(id.toString(), `${name}Dec`);
+    this.#addPrintedForm(hex.padStart(ID_DIGITS, "0"), name);
+    this.#addPrintedForm(hex, name);
+    this.#addPrintedForm(id.toString(), `${name}Dec`);
   }
 
-  #write(text: string, name: string): void {
-    this.#written.push([text, name]);
-    this.#written.sort(([a], [b]) => b.length - a.length);
+  #addPrintedForm(text: string, name: string): void {
+    this.#printedForms.push([text, name]);
+    this.#printedForms.sort(([a], [b]) => b.length - a.length);
   }
 
   /** Replaces placeholders with their values. */
-  fill(text: string): string {
+  expand(text: string): string {
     return text.replaceAll(/\{(\w+)\}/g, (whole, name: string) => this.#values.get(name) ?? whole);
   }
 
   /** Replaces values with their placeholders. */
-  hide(text: string): string {
-    let hidden = text;
-    for (const [value, name] of this.#written) hidden = hidden.replaceAll(value, `{${name}}`);
-    return hidden;
+  mask(text: string): string {
+    let masked = text;
+    for (const [value, name] of this.#printedForms) masked = masked.replaceAll(value, `{${name}}`);
+    return masked;
   }
 }

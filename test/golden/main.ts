@@ -9,47 +9,47 @@ import { SCENARIOS } from "./all-scenarios.ts";
 import { compareEntries } from "./compare.ts";
 import { writeRecorded } from "./recorded.ts";
 import { invocationCount, type Scenario } from "./scenario.ts";
-import { type Column, runScenario } from "./session.ts";
+import { type Combination, runScenario } from "./session.ts";
 
-const REFERENCE: Column = { ctl: "etcdctl", server: "etcd" };
+const REFERENCE: Combination = { ctl: "etcdctl", server: "etcd" };
 /** kvorumctl runs as a subprocess only against Kvorum. Once is enough, and process startup is slow. */
-const OTHERS: readonly Column[] = [
+const OTHERS: readonly Combination[] = [
   { ctl: "etcdctl", server: "kvorum" },
-  { ctl: "kvorumctl", server: "etcd", here: true },
+  { ctl: "kvorumctl", server: "etcd", inProcess: true },
   { ctl: "kvorumctl", server: "kvorum" },
 ];
 
 /** Returns the combinations to run, with the reference first. */
-function columnsOf({ members, own }: Scenario): readonly [Column, ...Column[]] {
-  if (own === true) return [{ ctl: "kvorumctl", server: "etcd", here: true }, ...OTHERS.slice(2)];
+function combinationsOf({ members, kvorumctlOnly }: Scenario): readonly [Combination, ...Combination[]] {
+  if (kvorumctlOnly === true) return [{ ctl: "kvorumctl", server: "etcd", inProcess: true }, ...OTHERS.slice(2)];
   // A scenario without a server has one combination per CLI.
   return [REFERENCE, ...(members === 0 ? OTHERS.slice(2) : OTHERS)];
 }
 
 async function check(scenario: Scenario): Promise<number> {
-  const columns = columnsOf(scenario);
+  const combinations = combinationsOf(scenario);
   const [expected = [], ...others] = await Promise.all(
-    columns.map((column) => runScenario(scenario, column)),
+    combinations.map((combination) => runScenario(scenario, combination)),
   );
   if (process.env["REWRITE"] !== undefined) writeRecorded(scenario.name, expected);
   let different = 0;
   for (const [i, entries] of others.entries()) {
-    const column = columns[i + 1] as Column;
-    const found = compareEntries(scenario.name, column, expected, entries);
+    const combination = combinations[i + 1] as Combination;
+    const found = compareEntries(scenario.name, combination, expected, entries);
     different += found.length;
     for (const text of found) {
-      console.log(`${scenario.name}: ${column.ctl} with ${column.server}\n${text}`);
+      console.log(`${scenario.name}: ${combination.ctl} with ${combination.server}\n${text}`);
     }
   }
   const count = invocationCount(scenario);
   console.log(
-    `${scenario.name}: ${count} invocations, ${columns.length} combinations, ${different} differences`,
+    `${scenario.name}: ${count} invocations, ${combinations.length} combinations, ${different} differences`,
   );
   return different;
 }
 
-const wanted = process.argv.slice(2);
-const selected = SCENARIOS.filter(({ name }) => wanted.length === 0 || wanted.includes(name));
+const requested = process.argv.slice(2);
+const selected = SCENARIOS.filter(({ name }) => requested.length === 0 || requested.includes(name));
 let total = 0;
 for (const scenario of selected) total += await check(scenario);
 const invocations = selected.reduce((sum, scenario) => sum + invocationCount(scenario), 0);

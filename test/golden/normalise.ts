@@ -1,20 +1,20 @@
 /** Removes only the parts of an output that necessarily differ between runs. */
 import { CAUSE_LINES } from "../harness/ctl.ts";
-import type { Known } from "./known.ts";
-import type { Same } from "./scenario.ts";
+import type { Placeholders } from "./known.ts";
+import type { Replacements } from "./scenario.ts";
 
 /** Failure logs of etcd's client library. The error itself follows on a separate line. */
 const LIBRARY_LOG =
   /^\{"level":"(?:warn|error)",[^\n]*"msg":"(?:retrying of unary invoker failed|streamer failed to create ClientStream)"[^\n]*\n/gm;
 const LOG_LINE = /^\{"level":[^\n]*\}\r?$/gm;
 /** Log fields that hold the time and source location. */
-const PLACES = new Set(["ts", "caller", "logger", "stacktrace"]);
+const VOLATILE_FIELDS = new Set(["ts", "caller", "logger", "stacktrace"]);
 
 /** Strips the time and source location from a log line. */
 function logLine(line: string): string {
   try {
     const fields = Object.entries(JSON.parse(line) as object);
-    return JSON.stringify(Object.fromEntries(fields.filter(([name]) => !PLACES.has(name))));
+    return JSON.stringify(Object.fromEntries(fields.filter(([name]) => !VOLATILE_FIELDS.has(name))));
   } catch {
     return line;
   }
@@ -22,7 +22,7 @@ function logLine(line: string): string {
 
 const DURATION = String.raw`(?:\d+h)?(?:\d+m(?!s))?\d+(?:\.\d+)?(?:[mnµ]?s|[hm])`;
 
-const PATTERNS: Same = [
+const PATTERNS: Replacements = [
   [/\b(Member|cluster) +(?=\{)/g, "$1 "], // Shorter IDs are padded with spaces.
   [/(?<![a-z])(?:kvorumctl|etcdctl|etcdutl)/g, "<ctl>"],
   [new RegExp(`(took(?:"?[ :="]*))${DURATION}`, "g"), "$1<duration>"],
@@ -37,11 +37,11 @@ const PATTERNS: Same = [
 /** Matches a response header by field number: cluster, member, revision, term. */
 const PROTO_TERM = /(1: \{\w+\} 2: \{\w+\} (?:3: \d+ )?4: )\d+/g;
 
-export function normalise(text: string, known: Known, same: Same = []): string {
+export function normalize(text: string, placeholders: Placeholders, replacements: Replacements = []): string {
   let normal = text.replaceAll(LIBRARY_LOG, "").replaceAll(CAUSE_LINES, "");
   normal = normal.replaceAll(LOG_LINE, logLine);
-  normal = known.hide(normal).replaceAll(PROTO_TERM, "$1<n>");
-  for (const [pattern, replacement] of [...PATTERNS, ...same]) {
+  normal = placeholders.mask(normal).replaceAll(PROTO_TERM, "$1<n>");
+  for (const [pattern, replacement] of [...PATTERNS, ...replacements]) {
     normal = normal.replaceAll(pattern, replacement);
   }
   return normal;

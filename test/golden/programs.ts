@@ -15,7 +15,7 @@ export interface Outcome {
   readonly exit: number | string;
 }
 
-export interface Circumstances {
+export interface RunOptions {
   readonly input?: string | undefined;
   readonly pty?: boolean | undefined;
   readonly cwd: string;
@@ -24,14 +24,14 @@ export interface Circumstances {
 const TIMEOUT_MS = 40_000;
 
 /** A background process. */
-export class Running {
+export class RunningProcess {
   readonly #child: ChildProcess;
   readonly #stdout: Buffer[] = [];
   readonly #stderr: Buffer[] = [];
-  readonly #ended: Promise<number | string>;
+  readonly #exited: Promise<number | string>;
   readonly #title: string;
 
-  constructor(program: readonly string[], command: CommandLine, { pty, cwd }: Circumstances) {
+  constructor(program: readonly string[], command: CommandLine, { pty, cwd }: RunOptions) {
     const [file = "", ...before] = program;
     const env = bareEnvironment(command.env);
     this.#title = command.args.join(" ");
@@ -39,7 +39,7 @@ export class Running {
     this.#child.stdout?.on("data", (chunk: Buffer) => this.#stdout.push(chunk));
     this.#child.stderr?.on("data", (chunk: Buffer) => this.#stderr.push(chunk));
     this.#child.stdin?.on("error", () => undefined); // The process may exit without reading its input.
-    this.#ended = new Promise((resolve, reject) => {
+    this.#exited = new Promise((resolve, reject) => {
       this.#child.once("error", reject);
       this.#child.once("close", (code, signal) => resolve(code ?? signal ?? ""));
     });
@@ -58,18 +58,18 @@ export class Running {
   }
 
   /** Waits until stdout or stderr matches the pattern. */
-  async shows(pattern: RegExp): Promise<void> {
-    const said = (): string => Buffer.concat([...this.#stdout, ...this.#stderr]).toString();
+  async waitForOutput(pattern: RegExp): Promise<void> {
+    const output = (): string => Buffer.concat([...this.#stdout, ...this.#stderr]).toString();
     try {
-      await waitFor(() => pattern.test(said()), `${pattern}`, { intervalMs: 10 });
+      await waitFor(() => pattern.test(output()), `${pattern}`, { intervalMs: 10 });
     } catch (error) {
-      throw new Error(`${this.#title}: the output was\n${said()}`, { cause: error });
+      throw new Error(`${this.#title}: the output was\n${output()}`, { cause: error });
     }
   }
 
   async outcome(timeoutMs = TIMEOUT_MS): Promise<Outcome> {
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), timeoutMs);
-    const exit = await this.#ended;
+    const exit = await this.#exited;
     clearTimeout(timer);
     return { stdout: Buffer.concat(this.#stdout), stderr: Buffer.concat(this.#stderr), exit };
   }
@@ -78,10 +78,10 @@ export class Running {
 export function runProcess(
   program: readonly string[],
   command: CommandLine,
-  circumstances: Circumstances,
+  options: RunOptions,
 ): Promise<Outcome> {
-  const running = new Running(program, command, circumstances);
-  if (circumstances.input !== undefined) running.type(circumstances.input);
+  const running = new RunningProcess(program, command, options);
+  if (options.input !== undefined) running.type(options.input);
   running.endInput();
   return running.outcome();
 }
@@ -92,7 +92,7 @@ class CapturingHost implements Host {
   readonly env: NodeJS.ProcessEnv;
   readonly stdin: Readable;
   readonly stdoutIsTerminal = false;
-  readonly stderrHasAudience = false;
+  readonly stderrIsTTY = false;
   readonly stdinIsTerminal = false;
   readonly stdout: Buffer[] = [];
   readonly stderr: Buffer[] = [];
@@ -121,13 +121,13 @@ class CapturingHost implements Host {
 }
 
 /** Runs kvorumctl in-process. */
-export async function runHere(command: CommandLine, input = ""): Promise<Outcome> {
+export async function runInProcess(command: CommandLine, input = ""): Promise<Outcome> {
   const host = new CapturingHost(command, input);
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<string>((resolve) => {
+  const timeout = new Promise<string>((resolve) => {
     timer = setTimeout(() => resolve("timed out"), TIMEOUT_MS);
   });
-  const exit = await Promise.race([run(host), late]);
+  const exit = await Promise.race([run(host), timeout]);
   clearTimeout(timer);
   return { stdout: Buffer.concat(host.stdout), stderr: Buffer.concat(host.stderr), exit };
 }

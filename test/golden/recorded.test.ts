@@ -10,9 +10,9 @@ import { compareEntries } from "./compare.ts";
 import { DIFFERENCES } from "./differences.ts";
 import { readRecorded } from "./recorded.ts";
 import { invocationCount } from "./scenario.ts";
-import { type Column, runScenario } from "./session.ts";
+import { type Combination, runScenario } from "./session.ts";
 
-const OURS: Column = { ctl: "kvorumctl", server: "kvorum", here: true };
+const OURS: Combination = { ctl: "kvorumctl", server: "kvorum", inProcess: true };
 const INVOCATIONS_MIN = 400;
 
 // Scenarios mostly wait for processes, timeouts and member startup, so they can run concurrently.

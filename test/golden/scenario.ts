@@ -4,7 +4,7 @@
  */
 
 /** Patterns and replacements that mask irrelevant differences. */
-export type Same = readonly (readonly [RegExp, string])[];
+export type Replacements = readonly (readonly [RegExp, string])[];
 
 export interface Invocation {
   /**
@@ -23,14 +23,14 @@ export interface Invocation {
   readonly lease?: string;
   /** The placeholder name for the added member's ID in the output. */
   readonly newMember?: string;
-  readonly same?: Same;
+  readonly same?: Replacements;
   /** Sorts the output lines, because their order depends on IDs. */
   readonly sorted?: true;
 }
 
 /** Starts a background command or interacts with one. */
 export type Action =
-  | { readonly begin: string; readonly run: string; readonly pty?: true; readonly same?: Same }
+  | { readonly begin: string; readonly run: string; readonly pty?: true; readonly same?: Replacements }
   | { readonly type: string; readonly text: string }
   | { readonly until: string; readonly shows: RegExp }
   /** Stops the command with a signal or by closing its stdin, and records its output. */
@@ -49,7 +49,7 @@ export interface Scenario {
   /** Set when the reference is etcdutl instead of etcdctl. */
   readonly utl?: true;
   /** Set when only kvorumctl has the commands. The reference is kvorumctl with etcd. */
-  readonly own?: true;
+  readonly kvorumctlOnly?: true;
   readonly steps: readonly Step[];
 }
 

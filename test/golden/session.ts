@@ -7,18 +7,18 @@ import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
 import { helpStructure } from "../harness/help-structure.ts";
-import { Known } from "./known.ts";
-import { normalise } from "./normalise.ts";
-import { type Outcome, runHere, Running, runProcess } from "./programs.ts";
+import { Placeholders } from "./known.ts";
+import { normalize } from "./normalise.ts";
+import { type Outcome, runInProcess, RunningProcess, runProcess } from "./programs.ts";
 import { protoText } from "./proto-text.ts";
 import { type CommandLine, type Invocation, parseCommandLine } from "./scenario.ts";
-import type { Action, Same, Scenario, Step } from "./scenario.ts";
+import type { Action, Replacements, Scenario, Step } from "./scenario.ts";
 
-export interface Column {
+export interface Combination {
   readonly ctl: "etcdctl" | "kvorumctl";
   readonly server: ServerKind;
   /** Runs kvorumctl in-process wherever that makes no difference. */
-  readonly here?: boolean;
+  readonly inProcess?: boolean;
 }
 
 /** An invocation and its recorded output. */
@@ -32,7 +32,7 @@ const ID_DIGITS = 16;
  * On a busy machine, a command may exceed the default timeouts, which allow only two seconds for
  * authentication.
  */
-const PATIENT = ["--command-timeout=30s", "--dial-timeout=30s"];
+const LONG_TIMEOUTS = ["--command-timeout=30s", "--dial-timeout=30s"];
 
 /** Prefixes each line to distinguish stdout from stderr. `\` marks a missing final newline. */
 function marked(text: string, mark: string): string {
@@ -59,33 +59,33 @@ async function startCluster(kind: ServerKind, size: number): Promise<Cluster> {
 class Session {
   readonly entries: Entry[] = [];
   readonly #scenario: Scenario;
-  readonly #column: Column;
+  readonly #combination: Combination;
   readonly #program: readonly string[];
-  readonly #known = new Known();
-  readonly #folder = makeTempDir("golden");
-  readonly #running = new Map<string, { running: Running; run: string; same: Same }>();
+  readonly #placeholders = new Placeholders();
+  readonly #directory = makeTempDir("golden");
+  readonly #running = new Map<string, { running: RunningProcess; run: string; same: Replacements }>();
 
-  constructor(scenario: Scenario, column: Column, program: readonly string[]) {
+  constructor(scenario: Scenario, combination: Combination, program: readonly string[]) {
     this.#scenario = scenario;
-    this.#column = column;
+    this.#combination = combination;
     this.#program = program;
-    this.#known.set("dir", this.#folder);
+    this.#placeholders.set("dir", this.#directory);
   }
 
   /** Records the members' IDs and addresses as placeholders. The names without a suffix refer to the leader. */
-  async meet(cluster: Cluster): Promise<void> {
+  async registerCluster(cluster: Cluster): Promise<void> {
     const leader = await cluster.leader();
     const others = cluster.members.filter((member) => member !== leader);
     for (const [i, member] of [leader, ...others].entries()) {
       const suffix = i === 0 ? "" : String(i);
-      this.#known.set(`endpoint${suffix}`, member.endpoint);
-      this.#known.set(`peer${suffix}`, member.peerUrl);
+      this.#placeholders.set(`endpoint${suffix}`, member.endpoint);
+      this.#placeholders.set(`peer${suffix}`, member.peerUrl);
       const { id } = await cluster.statusOf(member);
-      this.#known.setId(`member${suffix}`, BigInt(id));
-      this.#known.set(`name${suffix}`, member.name);
+      this.#placeholders.setId(`member${suffix}`, BigInt(id));
+      this.#placeholders.set(`name${suffix}`, member.name);
     }
     const list = await cluster.clientOf(leader).cluster.memberList({});
-    this.#known.setId("cluster", BigInt(list.header.cluster_id));
+    this.#placeholders.setId("cluster", BigInt(list.header.cluster_id));
   }
 
   async step(step: Step): Promise<void> {
@@ -96,23 +96,23 @@ class Session {
 
   #commandLine(run: string): CommandLine {
     const { env, args } = parseCommandLine(run);
-    const fill = (text: string): string => this.#known.fill(text);
+    const fill = (text: string): string => this.#placeholders.expand(text);
     const isBare = this.#scenario.bare === true || this.#scenario.members === 0;
     const at = isBare || run.includes("--endpoints") ? [] : [`--endpoints=${fill("{endpoint}")}`];
-    const patient = isBare || run.includes("-timeout=") ? [] : PATIENT;
+    const timeouts = isBare || run.includes("-timeout=") ? [] : LONG_TIMEOUTS;
     const filled = Object.entries(env).map(([name, value]) => [name, fill(value)]);
-    return { env: Object.fromEntries(filled), args: [...at, ...patient, ...args.map(fill)] };
+    return { env: Object.fromEntries(filled), args: [...at, ...timeouts, ...args.map(fill)] };
   }
 
   async #invoke(invocation: Invocation): Promise<void> {
     const { run, pty, same } = invocation;
     const command = this.#commandLine(run);
-    const input = invocation.input === undefined ? undefined : this.#known.fill(invocation.input);
-    const isHere = this.#column.here === true && pty !== true && invocation.process !== true;
-    const outcome = isHere
-      ? await runHere(command, input)
-      : await runProcess(this.#program, command, { input, pty, cwd: this.#folder });
-    this.#learn(invocation, outcome.stdout.toString());
+    const input = invocation.input === undefined ? undefined : this.#placeholders.expand(invocation.input);
+    const isInProcess = this.#combination.inProcess === true && pty !== true && invocation.process !== true;
+    const outcome = isInProcess
+      ? await runInProcess(command, input)
+      : await runProcess(this.#program, command, { input, pty, cwd: this.#directory });
+    this.#captureIds(invocation, outcome.stdout.toString());
     const typed = input === undefined ? "" : ` <<< ${JSON.stringify(invocation.input)}`;
     this.#write(`${pty === true ? "pty" : ""}$ ${run}${typed}`, command, outcome, {
       same: same ?? [],
@@ -120,31 +120,31 @@ class Session {
     });
   }
 
-  #learn({ run, lease, newMember }: Invocation, stdout: string): void {
-    const take = (name: string, pattern: RegExp): void => {
+  #captureIds({ run, lease, newMember }: Invocation, stdout: string): void {
+    const capture = (name: string, pattern: RegExp): void => {
       const found = pattern.exec(stdout)?.groups;
       if (found === undefined) throw new Error(`${run} did not print ${name}: ${stdout}`);
-      this.#known.setId(name, BigInt(found["decimal"] ?? `0x${found["hex"]}`));
+      this.#placeholders.setId(name, BigInt(found["decimal"] ?? `0x${found["hex"]}`));
     };
-    if (lease !== undefined) take(lease, /lease (?<hex>\w+)|"ID"(?: : |:)(?<decimal>\d+)/);
-    if (newMember !== undefined) take(newMember, /Member +(?<hex>\w+) added/);
+    if (lease !== undefined) capture(lease, /lease (?<hex>\w+)|"ID"(?: : |:)(?<decimal>\d+)/);
+    if (newMember !== undefined) capture(newMember, /Member +(?<hex>\w+) added/);
   }
 
   #write(
     title: string,
     command: CommandLine,
     { stdout, stderr, exit }: Outcome,
-    { same, isSorted }: { same: Same; isSorted: boolean },
+    { same, isSorted }: { same: Replacements; isSorted: boolean },
   ): void {
     const isMessage = isProtobuf(command) && (exit === 0 || typeof exit === "string");
     const raw = isMessage ? `${protoText(stdout)}\n` : stdout.toString();
-    const shown = (text: string): string => {
-      const comparable = this.#scenario.own === true ? text : helpStructure(text);
-      const normal = normalise(comparable, this.#known, same);
+    const normalized = (text: string): string => {
+      const comparable = this.#scenario.kvorumctlOnly === true ? text : helpStructure(text);
+      const normal = normalize(comparable, this.#placeholders, same);
       return isSorted ? normal.split("\n").toSorted().join("\n").replace(/^\n/, "") : normal;
     };
     const end = exit === 0 ? "" : `exit ${exit}\n`;
-    const text = marked(shown(raw), "|") + marked(shown(stderr.toString()), "!") + end;
+    const text = marked(normalized(raw), "|") + marked(normalized(stderr.toString()), "!") + end;
     // A title must be a single line in the golden file.
     this.entries.push({ title: title.replaceAll("\n", String.raw`\n`), text });
   }
@@ -152,21 +152,21 @@ class Session {
   async #act(action: Action): Promise<void> {
     if ("begin" in action) {
       const { begin, run, pty, same = [] } = action;
-      const circumstances = { pty, cwd: this.#folder };
-      const running = new Running(this.#program, this.#commandLine(run), circumstances);
+      const options = { pty, cwd: this.#directory };
+      const running = new RunningProcess(this.#program, this.#commandLine(run), options);
       this.#running.set(begin, { running, run: `${pty === true ? "pty" : ""}$ ${run} &`, same });
     } else if ("file" in action) {
       this.#writeFile(action);
     } else if ("type" in action) {
-      this.#named(action.type).running.type(this.#known.fill(action.text));
+      this.#named(action.type).running.type(this.#placeholders.expand(action.text));
     } else if ("until" in action) {
-      await this.#named(action.until).running.shows(action.shows);
+      await this.#named(action.until).running.waitForOutput(action.shows);
     } else {
       await this.#end(action.end, action.signal);
     }
   }
 
-  #named(name: string): { running: Running; run: string; same: Same } {
+  #named(name: string): { running: RunningProcess; run: string; same: Replacements } {
     const found = this.#running.get(name);
     if (found === undefined) throw new Error(`no background command is named ${name}`);
     return found;
@@ -182,7 +182,7 @@ class Session {
   }
 
   #writeFile({ file, text, from }: Extract<Action, { file: string }>): void {
-    const target = join(this.#folder, file);
+    const target = join(this.#directory, file);
     mkdirSync(dirname(target), { recursive: true });
     if (from === undefined) return writeFileSync(target, text ?? "");
     const stored = readFileSync(from);
@@ -198,7 +198,7 @@ class Session {
   }
 }
 
-async function programOf(scenario: Scenario, { ctl }: Column): Promise<readonly string[]> {
+async function programOf(scenario: Scenario, { ctl }: Combination): Promise<readonly string[]> {
   if (ctl === "kvorumctl") return launcher(ctl);
   const tools = await goTools("etcdctl", "etcdutl");
   if (tools.skip !== false) throw new Error(tools.skip);
@@ -206,12 +206,12 @@ async function programOf(scenario: Scenario, { ctl }: Column): Promise<readonly 
 }
 
 /** Runs a scenario. Resolves to its recorded invocations. */
-export async function runScenario(scenario: Scenario, column: Column): Promise<readonly Entry[]> {
-  const session = new Session(scenario, column, await programOf(scenario, column));
+export async function runScenario(scenario: Scenario, combination: Combination): Promise<readonly Entry[]> {
+  const session = new Session(scenario, combination, await programOf(scenario, combination));
   const cluster =
-    scenario.members === 0 ? undefined : await startCluster(column.server, scenario.members);
+    scenario.members === 0 ? undefined : await startCluster(combination.server, scenario.members);
   try {
-    if (cluster !== undefined) await session.meet(cluster);
+    if (cluster !== undefined) await session.registerCluster(cluster);
     for (const step of scenario.steps) await session.step(step);
     return session.entries;
   } finally {

@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { buildModules } from "../../scripts/package/bundles.ts";
-import { buildCommandLine, buildDaemon } from "../../scripts/package/programs.ts";
+import { buildCli, buildDaemon } from "../../scripts/package/programs.ts";
 import { atExit } from "./cleanup.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -21,6 +21,6 @@ export async function bundlePrograms(): Promise<string> {
   cpSync(join(root, "bin"), launchers, { recursive: true });
   const target = join(dir, "dist");
   mkdirSync(target);
-  for (const build of [buildModules, buildDaemon, buildCommandLine]) await build(root, target);
+  for (const build of [buildModules, buildDaemon, buildCli]) await build(root, target);
   return launchers;
 }

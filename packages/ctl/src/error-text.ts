@@ -1,7 +1,7 @@
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 
 /** Errors that the Go client does not map to named errors. It prints them in gRPC's full "rpc error" form. */
-const NAMELESS: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
+const UNMAPPED_ERRORS: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
   EtcdErrors.watchCanceled,
   EtcdErrors.canceled,
   EtcdErrors.deadlineExceeded,
@@ -19,7 +19,7 @@ const NAMELESS: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
 ]);
 
 /** Errors that a server formats in gRPC's full form when it uses them as a watch cancel reason. */
-const WRITTEN_IN_FULL: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
+const FULL_FORM_CANCEL_REASONS: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
   EtcdErrors.permissionDenied,
   EtcdErrors.invalidAuthToken,
   EtcdErrors.userEmpty,
@@ -29,13 +29,13 @@ const WRITTEN_IN_FULL: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
 /** Returns etcdctl's message for a canceled watch: the cancel reason as the server sent it. */
 export function watchErrorText(error: unknown): string {
   if (!(error instanceof EtcdError)) return errorText(error);
-  const inFull = error.status !== undefined && WRITTEN_IN_FULL.has(error.status);
-  return inFull ? error.toRpcString() : error.message;
+  const isFullForm = error.status !== undefined && FULL_FORM_CANCEL_REASONS.has(error.status);
+  return isFullForm ? error.toRpcString() : error.message;
 }
 
 /** Returns etcdctl's message for an RPC error. */
 export function errorText(error: unknown): string {
   if (!(error instanceof EtcdError)) return error instanceof Error ? error.message : String(error);
-  const isNamed = error.status !== undefined && !NAMELESS.has(error.status);
-  return isNamed ? error.message : error.toRpcString();
+  const isMapped = error.status !== undefined && !UNMAPPED_ERRORS.has(error.status);
+  return isMapped ? error.message : error.toRpcString();
 }

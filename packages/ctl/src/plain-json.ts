@@ -4,14 +4,14 @@
  */
 
 /** Characters that JSON allows in strings, but that control a terminal or hide text from a reader. */
-export const CONTROLS: RegExp = /[\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
+export const CONTROL_CHARACTERS: RegExp = /[\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
-export const escapedControl = (character: string): string =>
+export const escapeControl = (character: string): string =>
   `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 
 /** Serializes a value as one line of JSON that is safe to print on a terminal. */
 export function plainJson(value: unknown): string {
-  return JSON.stringify(value).replaceAll(CONTROLS, escapedControl);
+  return JSON.stringify(value).replaceAll(CONTROL_CHARACTERS, escapeControl);
 }
 
 export type Fields = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 /** The results of commands as data. Printers turn them into text. */
 import type {
-  AboutMember,
+  MemberDetails,
   AlarmResponse,
   AuthRoleGetResponse,
   AuthRoleListResponse,
@@ -43,7 +43,7 @@ export interface EndpointStatus {
   readonly endpoint: string;
   readonly response: StatusResponse;
   /** Present if the member runs Kvorum. */
-  readonly about?: AboutMember | undefined;
+  readonly about?: MemberDetails | undefined;
 }
 
 /** The status of a snapshot file. Sizes are in bytes. */

@@ -11,7 +11,7 @@ import {
   COMPLETE_COMMAND,
   type CommandPath,
   HELP_FLAG,
-  isOwnCommand,
+  isExtensionCommand,
   pathName,
 } from "./grammar/command-spec.ts";
 import { findCommand } from "./grammar/find-command.ts";
@@ -76,7 +76,7 @@ class Invocation {
       const isExplained = await this.#explain(error);
       // Scripts look for etcdctl's last line. On a terminal it is omitted, because the printed causes are
       // more specific.
-      const omitsMessage = isExplained && this.#host.stderrHasAudience;
+      const omitsMessage = isExplained && this.#host.stderrIsTTY;
       throw omitsMessage ? new SilentExit(describeError(error).code) : error;
     } finally {
       await this.#close();
@@ -155,7 +155,7 @@ async function dispatch(host: Host, policy: EscapePolicy): Promise<void> {
     return (await import("./completion/shell-request.ts")).printCompletions(ROOT, host);
   }
   const { path, args, error } = findCommand(ROOT, host.args);
-  policy.escapesInPipes = isOwnCommand(path);
+  policy.escapesInPipes = isExtensionCommand(path);
   if (error !== undefined) {
     throw new UsageError(multiline(error), `Run '${pathName(path)} --help' for usage.\n`);
   }
@@ -197,7 +197,7 @@ export async function run(rawHost: Host): Promise<number> {
     if (error instanceof SilentExit) return error.exitCode;
     const { message, code, usage } = describeError(error);
     const { bad } = await host.styleOf("stderr");
-    const advice = host.stderrHasAudience && (await import("./session/hints.ts")).adviceOn(error);
+    const advice = host.stderrIsTTY && (await import("./session/hints.ts")).hintFor(error);
     host.err(`${bad("Error:")} ${message}${advice ? `; ${advice}` : ""}\n`);
     if (usage !== "") host.err(multiline(usage));
     return code;

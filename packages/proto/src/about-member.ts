@@ -1,17 +1,17 @@
 /**
  * Details of a Kvorum member for which etcd's `Status` has no field. A client requests them with the metadata
- * key `ABOUT_REQUEST` in its `Status` call. The member returns JSON under `ABOUT_RESPONSE` in the response
+ * key `DETAILS_REQUEST` in its `Status` call. The member returns JSON under `DETAILS_RESPONSE` in the response
  * metadata. etcd ignores the key, and etcd's clients never send it.
  */
-export const ABOUT_REQUEST = "kvorum-about";
-export const ABOUT_RESPONSE = "kvorum-about-bin";
+export const DETAILS_REQUEST = "kvorum-about";
+export const DETAILS_RESPONSE = "kvorum-about-bin";
 
-export interface AboutMember {
+export interface MemberDetails {
   /** The member's Kvorum version. */
   readonly version: string;
   /** The lowest release among the members. */
   readonly clusterVersion: string;
-  readonly certificates: readonly CertificateLeft[];
+  readonly certificates: readonly CertificateValidity[];
   /**
    * The last entry in the member's log, committed or not. When a cluster has lost its quorum, these two fields
    * identify which member has the newest data.
@@ -23,11 +23,11 @@ export interface AboutMember {
   /** An absolute path. */
   readonly dataDir?: string;
   /** The peers that this member rejects; absent if there are none. */
-  readonly refused?: readonly RefusedMember[];
+  readonly refused?: readonly RejectedMember[];
 }
 
 /** A member whose release is too old to apply all log entries. */
-export interface RefusedMember {
+export interface RejectedMember {
   /** Hexadecimal. */
   readonly id: string;
   readonly release: string;
@@ -36,7 +36,7 @@ export interface RefusedMember {
 }
 
 /** The remaining validity of a certificate. */
-export interface CertificateLeft {
+export interface CertificateValidity {
   /** The connections that use the certificate. */
   readonly side: "client" | "peer";
   /** `server`: presented to clients. `client`: presented to other members. `authority`: a CA certificate. */

@@ -146,7 +146,7 @@ const TO = "--name=new --peer-urls=http://127.0.0.1:1";
 export const replacement: Scenario = {
   name: "replacement",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
     "member promote {name}",
     "member promote nosuch",

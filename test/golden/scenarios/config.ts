@@ -4,7 +4,7 @@ import type { Scenario } from "../scenario.ts";
 export const config: Scenario = {
   name: "config",
   members: 0,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
     "config",
     "config set",

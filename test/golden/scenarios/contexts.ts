@@ -6,7 +6,7 @@ const inFile = (run: string): string => `KVORUMCTL_CONTEXTS={dir}/contexts.json 
 export const contexts: Scenario = {
   name: "contexts",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   bare: true,
   steps: [
     ...[

@@ -1,7 +1,7 @@
 /** kvorumctl-only commands for everyday key operations. */
 import type { Scenario } from "../scenario.ts";
 
-const FILL = [
+const SEED_KEYS = [
   "put /app/db/host a.example",
   "put /app/db/port 5432",
   "put /app/name shop",
@@ -15,12 +15,12 @@ const FILL = [
 export const browsing: Scenario = {
   name: "browsing",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
     "ls",
     "tree",
     "count",
-    ...FILL,
+    ...SEED_KEYS,
     "ls",
     "ls /app",
     "ls /app/",
@@ -61,9 +61,9 @@ export const browsing: Scenario = {
 export const moving: Scenario = {
   name: "moving",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
-    ...FILL,
+    ...SEED_KEYS,
     "cp /app/name /app/title",
     "cp /app/name /app/title",
     "cp /app/name plain",
@@ -99,9 +99,9 @@ const EXPORTED = `{"prefix":"/app/"}
 export const files: Scenario = {
   name: "files",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
-    ...FILL,
+    ...SEED_KEYS,
     { file: "app.jsonl", text: EXPORTED },
     { file: "broken.jsonl", text: EXPORTED.replace('"value":"shop2"', '"value":"shop2') },
     { file: "no-prefix.yaml", text: "- key: /app/name\n  value: shop3\n" },
@@ -152,9 +152,9 @@ export const files: Scenario = {
 export const editing: Scenario = {
   name: "editing",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
-    ...FILL,
+    ...SEED_KEYS,
     "EDITOR='sed -i s/shop/store/' edit /app/name",
     "get /app/name",
     "VISUAL='sed -i s/store/market/' EDITOR=false edit /app/name -w json",
@@ -177,9 +177,9 @@ export const editing: Scenario = {
 export const additions: Scenario = {
   name: "additions",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
-    ...FILL,
+    ...SEED_KEYS,
     "del --prefix /app/ --dry-run",
     "del /app/name --dry-run -w json",
     "del a z --dry-run",

@@ -4,13 +4,13 @@ import type { Scenario } from "../scenario.ts";
 const FORMATS = ["json", "yaml", "table"];
 const KEYS = "get --prefix /app/";
 /** Only Kvorum records the time and client address of a change. */
-const ORIGIN = [[/"time":"[^"]*","address":"[^"]*",/g, ""]] as const;
+const REVISION_META = [[/"time":"[^"]*","address":"[^"]*",/g, ""]] as const;
 const TOOK = [[/took: \S+/g, "took: <duration>"]] as const;
 
 export const output: Scenario = {
   name: "output",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
     "put /app/name shop -o json",
     `put /app/conf '{"size": 12345678901234567890, "hosts": ["a", {"b": "x\\ny"}], "none": {}}'`,
@@ -47,7 +47,7 @@ export const output: Scenario = {
     "role get reader -o json",
     "ls /app/ -o yaml",
     "ls /app/ -o template={{.key}}",
-    { run: "history /app/conf -o json", same: ORIGIN },
+    { run: "history /app/conf -o json", same: REVISION_META },
     "compaction 3 -o json",
     "get /app/name -o template={{.nosuch}}",
     "get /app/name -o 'template={{range .}}'",

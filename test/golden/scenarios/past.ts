@@ -10,17 +10,17 @@ const SNAPSHOT = join(
 const ZONE = [[/ [+-]\d\d:\d\d(?=")/g, " <zone>"]] as const;
 
 /** Timestamps and authors, which only Kvorum records. */
-const ORIGINS = [
+const REVISION_META = [
   [/ {2}\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}/g, ""],
   [/ {2}\(127\.0\.0\.1\)/g, ""],
   [/"time":"[^"]*","address":"127\.0\.0\.1",/g, ""],
 ] as const;
-const history = (rest: string) => ({ run: `history ${rest}`, same: ORIGINS }) as const;
+const history = (rest: string) => ({ run: `history ${rest}`, same: REVISION_META }) as const;
 
 export const past: Scenario = {
   name: "past",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
     "put /app/host a.example",
     "put /app/port 5432",

@@ -20,7 +20,7 @@ const restore = (name: string) =>
 export const rescue: Scenario = {
   name: "rescue",
   members: 0,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
     "cluster",
     "cluster rescue",

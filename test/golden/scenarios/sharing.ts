@@ -7,7 +7,7 @@ const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
 export const sharing: Scenario = {
   name: "sharing",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
     "queue take jobs --no-wait",
     "queue add jobs first",

@@ -15,7 +15,7 @@ const STATE = [
 export const state: Scenario = {
   name: "state",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
     { run: "status", same: STATE },
     { run: "status -w json", same: STATE },

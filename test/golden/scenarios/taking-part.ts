@@ -6,7 +6,7 @@ const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
 export const takingPart: Scenario = {
   name: "taking-part",
   members: 1,
-  own: true,
+  kvorumctlOnly: true,
   steps: [
     {
       run: "semaphore slots 2 -- sh -c 'env | grep ^ETCD_LOCK_KEY; exit 7'",

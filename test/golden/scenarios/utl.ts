@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { Scenario } from "../scenario.ts";
 
-const STORED = join(
+const SNAPSHOT = join(
   import.meta.dirname,
   "../../../packages/server/src/backup/testdata/etcd-3.7.1.db.gz",
 );
@@ -20,7 +20,7 @@ export const utl: Scenario = {
   members: 0,
   utl: true,
   steps: [
-    { file: "snap.db", from: STORED },
+    { file: "snap.db", from: SNAPSHOT },
     { file: "broken.db", text: "no database at all" },
     { file: "full/something", text: "" },
     ...FORMATS.map((format) => `snapshot status {dir}/snap.db -w ${format}`),

@@ -4,7 +4,7 @@ import type { Scenario } from "../scenario.ts";
 const ONCE = "-- sh -c 'env | grep ^ETCD_WATCH | sort; exit 3'";
 const exec = (run: string) => ({ run: `${run} ${ONCE}`, process: true }) as const;
 /** Watches past events, and interrupts the watch once the expected output appears. */
-const seen = (run: string, shows: RegExp, pty = false) =>
+const watchUntil = (run: string, shows: RegExp, pty = false) =>
   [
     { begin: "watch", run, ...(pty ? ({ pty: true } as const) : {}) },
     { until: "watch", shows },
@@ -31,13 +31,13 @@ export const watch: Scenario = {
     exec("ETCDCTL_WATCH_KEY=foo watch --rev=2 --prefix"),
     { run: "ETCDCTL_WATCH_KEY=foo watch --rev=2 -- false", process: true },
     { run: "watch foo --rev=2 -- no-such-program-anywhere", process: true },
-    ...seen("watch foo --rev=1", /DELETE\nfoo\n\n/),
-    ...seen("watch foo --prefix --rev=2 --prev-kv", /foo\/a\n3\n/),
-    ...seen("watch foo --rev=2 -w json", /\n/),
-    ...seen("watch foo --rev=2 -w fields --prev-kv", /"Type" : DELETE[\s\S]*Lease[\s\S]*Lease/),
-    ...seen("watch --prefix foo --rev=2 --hex", /\\x33/),
-    ...seen("watch '' --prefix --rev=2", /foo\/a\r\n3\r\n/, true),
-    ...seen("watch foo --rev=2 -w protobuf", /foo/),
+    ...watchUntil("watch foo --rev=1", /DELETE\nfoo\n\n/),
+    ...watchUntil("watch foo --prefix --rev=2 --prev-kv", /foo\/a\n3\n/),
+    ...watchUntil("watch foo --rev=2 -w json", /\n/),
+    ...watchUntil("watch foo --rev=2 -w fields --prev-kv", /"Type" : DELETE[\s\S]*Lease[\s\S]*Lease/),
+    ...watchUntil("watch --prefix foo --rev=2 --hex", /\\x33/),
+    ...watchUntil("watch '' --prefix --rev=2", /foo\/a\r\n3\r\n/, true),
+    ...watchUntil("watch foo --rev=2 -w protobuf", /foo/),
     "watch --from-key fo --rev=2",
     { begin: "typed", run: "watch -i" },
     { type: "typed", text: "watch foo --rev=4\n" },

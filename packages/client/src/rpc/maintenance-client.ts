@@ -1,8 +1,8 @@
 import type { Metadata } from "@grpc/grpc-js";
 import {
-  ABOUT_REQUEST,
-  ABOUT_RESPONSE,
-  type AboutMember,
+  DETAILS_REQUEST,
+  DETAILS_RESPONSE,
+  type MemberDetails,
   type AlarmRequest,
   type AlarmResponse,
   type DefragmentResponse,
@@ -23,7 +23,7 @@ export interface StatusOptions extends CallOptions {
    * Called before the call resolves, with details that only Kvorum members report. Never called for an etcd
    * member.
    */
-  readonly onAbout?: ((about: AboutMember) => void) | undefined;
+  readonly onAbout?: ((about: MemberDetails) => void) | undefined;
 }
 
 export interface SnapshotOptions extends CallOptions {
@@ -54,10 +54,10 @@ export class MaintenanceClient {
       return this.#invoker.unary(Maintenance.status, {}, "repeatable", call);
     }
     const onResponse = (metadata: Metadata): void => {
-      const [about] = metadata.get(ABOUT_RESPONSE);
-      if (about !== undefined) onAbout(JSON.parse(about.toString()) as AboutMember);
+      const [about] = metadata.get(DETAILS_RESPONSE);
+      if (about !== undefined) onAbout(JSON.parse(about.toString()) as MemberDetails);
     };
-    const headers = { request: { [ABOUT_REQUEST]: "true" }, onResponse };
+    const headers = { request: { [DETAILS_REQUEST]: "true" }, onResponse };
     return this.#invoker.unary(Maintenance.status, {}, "repeatable", { ...call, headers });
   }
 

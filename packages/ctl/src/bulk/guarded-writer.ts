@@ -6,10 +6,10 @@ import { compare } from "@kvorum/client";
 import { type KeyValue, type RequestOp, TxnRequest } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { shown } from "../printers/key-text.ts";
+import { formatKey } from "../printers/key-text.ts";
 import type { Store } from "../keyspace/pages.ts";
 import { readKeys } from "./read-keys.ts";
-import { BYTES_MAX, inParts, OPERATIONS_MAX } from "./txn-size.ts";
+import { BYTES_MAX, sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";
 
 /** A key and its mod revision when it was read, or 0 if it did not exist. */
 export interface Guard {
@@ -24,27 +24,27 @@ export interface Step {
 }
 
 /** Another client modified keys after they were read. No step that guards those keys was written. */
-export class ChangedMeanwhileError extends CtlError {
-  override readonly name = "ChangedMeanwhileError";
+export class ConcurrentModificationError extends CtlError {
+  override readonly name = "ConcurrentModificationError";
   /** The message without its remedy. */
   readonly reason: string;
 
   constructor(keys: readonly Uint8Array[]) {
     const [first = new Uint8Array()] = keys;
     const others = keys.length > 1 ? ` and ${keys.length - 1} more have` : " has";
-    const reason = `${shown(first)}${others} been modified concurrently by another client`;
+    const reason = `${formatKey(first)}${others} been modified concurrently by another client`;
     super(ExitCode.error, `${reason}; run the command again`);
     this.reason = reason;
   }
 }
 
-function bytesOf({ requestPut, requestDeleteRange }: RequestOp): number {
+function operationSize({ requestPut, requestDeleteRange }: RequestOp): number {
   const { key = requestDeleteRange?.key, value } = requestPut ?? {};
   // The guard repeats the key.
   return 2 * (key?.length ?? 0) + (value?.length ?? 0);
 }
 
-export function requestOf(steps: readonly Step[]): TxnRequest {
+export function buildTxnRequest(steps: readonly Step[]): TxnRequest {
   const guards = steps.flatMap((step) => step.guards);
   return TxnRequest.create({
     compare: guards.map(({ key, modRevision }) => compare(key, "modRevision", "=", modRevision)),
@@ -64,13 +64,13 @@ function areApplied(operations: readonly RequestOp[], kvs: readonly KeyValue[]):
 }
 
 /** The maximum number of transactions in flight. */
-const PARALLEL = 4;
+const MAX_IN_FLIGHT = 4;
 
 /** `S` may extend `Step` with caller data, which is passed back to `onWritten`. */
 export class GuardedWriter<S extends Step> {
   readonly #store: Store;
   readonly #onWritten: (steps: readonly S[]) => void;
-  readonly #underWay = new Set<Promise<void>>();
+  readonly #inFlight = new Set<Promise<void>>();
   #steps: S[] = [];
   #size = { guards: 0, operations: 0, bytes: 0 };
   #failure: { readonly error: unknown } | undefined;
@@ -84,7 +84,7 @@ export class GuardedWriter<S extends Step> {
 
   /** Adds a step, waiting while too many transactions are in flight. Throws if an earlier one failed. */
   async add(step: S): Promise<void> {
-    const bytes = step.operations.reduce((sum, operation) => sum + bytesOf(operation), 0);
+    const bytes = step.operations.reduce((sum, operation) => sum + operationSize(operation), 0);
     const isFull =
       this.#size.guards + step.guards.length > OPERATIONS_MAX ||
       this.#size.operations + step.operations.length > OPERATIONS_MAX ||
@@ -97,37 +97,37 @@ export class GuardedWriter<S extends Step> {
   }
 
   /** Sends the remaining steps and waits for all transactions. Throws the first failure. */
-  async end(): Promise<void> {
+  async finish(): Promise<void> {
     await this.#send();
-    await this.#settle();
+    await this.#drain();
   }
 
   /** Waits for in-flight transactions and drops unsent steps. Never rejects. */
-  async abandon(): Promise<void> {
-    await Promise.all(this.#underWay);
+  async abort(): Promise<void> {
+    await Promise.all(this.#inFlight);
   }
 
-  async #settle(): Promise<void> {
-    await Promise.all(this.#underWay);
+  async #drain(): Promise<void> {
+    await Promise.all(this.#inFlight);
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
   async #send(): Promise<void> {
-    while (this.#underWay.size >= PARALLEL) await Promise.race(this.#underWay);
-    if (this.#failure !== undefined) await this.#settle();
+    while (this.#inFlight.size >= MAX_IN_FLIGHT) await Promise.race(this.#inFlight);
+    if (this.#failure !== undefined) await this.#drain();
     const steps = this.#steps;
     this.#steps = [];
     this.#size = { guards: 0, operations: 0, bytes: 0 };
     if (steps.length === 0) return;
-    const writing = inParts(steps, (part) => this.#write(part))
+    const writing = sendWithSplitting(steps, (part) => this.#write(part))
       .catch((error: unknown) => void (this.#failure ??= { error }))
-      .finally(() => this.#underWay.delete(writing));
-    this.#underWay.add(writing);
+      .finally(() => this.#inFlight.delete(writing));
+    this.#inFlight.add(writing);
   }
 
   async #write(steps: readonly S[]): Promise<void> {
     const { client, call } = this.#store;
-    const request = requestOf(steps);
+    const request = buildTxnRequest(steps);
     let attempts = 0;
     const response = await call((limits) => {
       attempts++;
@@ -136,14 +136,14 @@ export class GuardedWriter<S extends Step> {
     if (!response.succeeded) {
       const guards = steps.flatMap((step) => step.guards);
       const keys = guards.map(({ key }) => key);
-      const now = await readKeys(this.#store, keys);
+      const current = await readKeys(this.#store, keys);
       // If an attempt was applied but its response was lost, the guards of the retry fail.
-      const present = now.filter((kv) => kv !== undefined);
+      const present = current.filter((kv) => kv !== undefined);
       if (attempts === 1 || !areApplied(request.success, present)) {
         const changed = keys.filter(
-          (_, i) => (now[i]?.modRevision ?? 0) !== guards[i]!.modRevision,
+          (_, i) => (current[i]?.modRevision ?? 0) !== guards[i]!.modRevision,
         );
-        throw new ChangedMeanwhileError(changed.length > 0 ? changed : keys.slice(0, 1));
+        throw new ConcurrentModificationError(changed.length > 0 ? changed : keys.slice(0, 1));
       }
     }
     this.revision = Math.max(this.revision, response.header?.revision ?? 0);

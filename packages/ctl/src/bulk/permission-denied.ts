@@ -2,13 +2,13 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { shown } from "../printers/key-text.ts";
+import { formatKey } from "../printers/key-text.ts";
 
-export const isDenied = (error: unknown): boolean =>
+export const isPermissionDenied = (error: unknown): boolean =>
   error instanceof EtcdError && error.is(EtcdErrors.permissionDenied);
 
 /** The message starts with etcd's text, which scripts match. */
-export function deniedError(verb: "read" | "write", key: Uint8Array): CtlError {
-  const reason = `${EtcdErrors.permissionDenied.message}: no ${verb} permission for ${shown(key)}`;
+export function permissionDeniedError(verb: "read" | "write", key: Uint8Array): CtlError {
+  const reason = `${EtcdErrors.permissionDenied.message}: no ${verb} permission for ${formatKey(key)}`;
   return new CtlError(ExitCode.error, `${reason}; nothing was changed`);
 }

@@ -5,37 +5,37 @@
  */
 import type { CommandContext } from "../command.ts";
 import type { Style } from "../host/style.ts";
-import { shown, textField } from "../printers/key-text.ts";
+import { formatKey, textField } from "../printers/key-text.ts";
 import { loadValueDiff, type ValueDiff } from "../history/value-diff.ts";
-import { colouredDiffLine } from "../history/value-text.ts";
+import { colorizeDiffLine } from "../history/value-text.ts";
 import { printStreamed } from "../printers/streamed-list.ts";
 import type { Listing } from "../report.ts";
 import type { Edit, Plan } from "./plan.ts";
 import type { WriteOutcome } from "./write-plan.ts";
 
-type Shown = Edit & { readonly action: keyof typeof SIGNS };
+type VisibleEdit = Edit & { readonly action: keyof typeof SIGNS };
 type Fields = Readonly<Record<string, string>>;
 
 const SIGNS = { create: "+", change: "~", delete: "-" } as const;
-const COLOURS = { create: "good", change: "strong", delete: "bad" } as const;
+const COLORS = { create: "good", change: "strong", delete: "bad" } as const;
 const ACTIONS = ["create", "change", "delete"] as const;
 
-const isShown = (edit: Edit): edit is Shown => edit.action !== "keep";
-const beforeOf = ({ action, previous }: Shown) => (action === "create" ? undefined : previous);
-const afterOf = ({ action, value }: Shown) => (action === "delete" ? undefined : value);
+const isVisible = (edit: Edit): edit is VisibleEdit => edit.action !== "keep";
+const beforeOf = ({ action, previous }: VisibleEdit) => (action === "create" ? undefined : previous);
+const afterOf = ({ action, value }: VisibleEdit) => (action === "delete" ? undefined : value);
 
-function linesOf(edit: Shown, compare: ValueDiff | undefined, style: Style): string[] {
+function linesOf(edit: VisibleEdit, compare: ValueDiff | undefined, style: Style): string[] {
   const { action, key } = edit;
   const diff = compare?.(beforeOf(edit), afterOf(edit)) ?? [];
   const isLeaseOnly = compare !== undefined && action === "change" && diff.length === 0;
   return [
-    style[COLOURS[action]](`${SIGNS[action]} ${shown(key)}`),
-    ...diff.map((line) => `    ${colouredDiffLine(line, style)}`),
+    style[COLORS[action]](`${SIGNS[action]} ${formatKey(key)}`),
+    ...diff.map((line) => `    ${colorizeDiffLine(line, style)}`),
     ...(isLeaseOnly ? ["    the value stays, and the lease changes"] : []),
   ];
 }
 
-function fieldsOf(edit: Shown, hasValues: boolean): Fields {
+function fieldsOf(edit: VisibleEdit, hasValues: boolean): Fields {
   const [before, after] = hasValues ? [beforeOf(edit), afterOf(edit)] : [];
   return {
     action: edit.action,
@@ -46,7 +46,7 @@ function fieldsOf(edit: Shown, hasValues: boolean): Fields {
 }
 
 function rowOf({ action = "", key, keyBase64 = "" }: Fields): string[] {
-  return [action, shown(key === undefined ? Buffer.from(keyBase64, "base64") : Buffer.from(key))];
+  return [action, formatKey(key === undefined ? Buffer.from(keyBase64, "base64") : Buffer.from(key))];
 }
 
 /** "1 created, 2 deleted, 997 unchanged", or "1 to create, 2 to delete, 997 unchanged". */
@@ -83,13 +83,13 @@ export function planReport(
   };
 }
 
-async function* editsOf(plan: Plan, made: Uint8Array | undefined): AsyncGenerator<Shown[]> {
+async function* editsOf(plan: Plan, applied: Uint8Array | undefined): AsyncGenerator<VisibleEdit[]> {
   let index = 0;
   for await (const changes of plan.changes()) {
     yield changes
-      .filter(() => made?.[index++] !== 0)
+      .filter(() => applied?.[index++] !== 0)
       .flat()
-      .filter(isShown);
+      .filter(isVisible);
   }
 }
 
@@ -131,7 +131,7 @@ export async function printPlan(
     return;
   }
   const compare = plan.keepsPrevious ? await loadValueDiff() : undefined;
-  for await (const edits of editsOf(plan, outcome?.made)) {
+  for await (const edits of editsOf(plan, outcome?.applied)) {
     const lines = (style: Style): string[] =>
       edits.flatMap((edit) => linesOf(edit, compare, style));
     await print({ kind: "listing", lines, json: () => undefined });

@@ -4,11 +4,11 @@ import type { ProgressBar } from "../host/progress.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { pagesOf, type Store } from "../keyspace/pages.ts";
 import { differences, hasSameValue } from "../history/range-diff.ts";
-import type { Past } from "../history/history.ts";
-import { UnknownKeys } from "../history/incomplete-ranges.ts";
-import { ChangedMeanwhileError } from "./guarded-writer.ts";
+import type { History } from "../history/history.ts";
+import { IncompleteRanges } from "../history/incomplete-ranges.ts";
+import { ConcurrentModificationError } from "./guarded-writer.ts";
 import { type Plan, putEdit } from "./plan.ts";
-import { keyCount, shown } from "../printers/key-text.ts";
+import { keyCount, formatKey } from "../printers/key-text.ts";
 
 /** Counts keys and retains the first, to summarize any number of keys in a message. */
 class KeySample {
@@ -16,7 +16,7 @@ class KeySample {
   #first = "";
 
   add(key: Uint8Array): void {
-    if (this.count++ === 0) this.#first = shown(key);
+    if (this.count++ === 0) this.#first = formatKey(key);
   }
 
   /** `/app/a`, or `/app/a and 2 keys more`. */
@@ -25,8 +25,8 @@ class KeySample {
   }
 }
 
-export interface UndoOrder {
-  readonly past: Past;
+export interface UndoRequest {
+  readonly history: History;
   readonly range: KeyRange;
   readonly revision: number;
   /** If set, the key's mod revision must equal this value; 0 means that the key must not exist. */
@@ -38,19 +38,19 @@ export interface UndoOrder {
 }
 
 /** The keys that are left unchanged although they differ, or may differ, from the target revision. */
-export interface Skipped {
+export interface SkippedKeys {
   /** Keys whose historical version had a lease that has since expired or been revoked. */
-  readonly leaseEnded: KeySample;
+  readonly leaseExpired: KeySample;
   /** Existing keys whose state at the target revision is unknown. */
-  readonly forgotten: KeySample;
+  readonly noHistory: KeySample;
   /** The ranges that may have held keys that cannot be restored. */
-  readonly unknown: UnknownKeys;
+  readonly unknown: IncompleteRanges;
 }
 
 /** Caches lease liveness, so that each lease is queried once. */
-class Leases {
+class LeaseCache {
   readonly #store: Store;
-  readonly #known = new Map<bigint, boolean>([[0n, true]]);
+  readonly #alive = new Map<bigint, boolean>([[0n, true]]);
 
   constructor(store: Store) {
     this.#store = store;
@@ -58,11 +58,11 @@ class Leases {
 
   async isAlive(ID: bigint): Promise<boolean> {
     const { client, call } = this.#store;
-    if (!this.#known.has(ID)) {
+    if (!this.#alive.has(ID)) {
       const { TTL } = await call((limits) => client.lease.timeToLive({ ID }, limits));
-      this.#known.set(ID, TTL > 0);
+      this.#alive.set(ID, TTL > 0);
     }
-    return this.#known.get(ID) === true;
+    return this.#alive.get(ID) === true;
   }
 }
 
@@ -71,29 +71,29 @@ const isSame = (a: KeyValue, b: KeyValue): boolean => hasSameValue(a, b) && a.le
 export async function planUndo(
   plan: Plan,
   store: Store,
-  { past, range, revision, modRevision, withoutLease, onlyDeleted }: UndoOrder,
+  { history, range, revision, modRevision, withoutLease, onlyDeleted }: UndoRequest,
   bar?: ProgressBar,
-): Promise<Skipped> {
-  const leases = new Leases(store);
-  const unknown = new UnknownKeys(revision);
-  const skipped = { leaseEnded: new KeySample(), forgotten: new KeySample(), unknown };
-  const [now, then] = [pagesOf(store, range), unknown.noting(past.pages(range, { revision }))];
-  for await (const difference of differences(now, then, isSame)) {
-    const { key, before: present, after: wanted } = difference;
+): Promise<SkippedKeys> {
+  const leases = new LeaseCache(store);
+  const unknown = new IncompleteRanges(revision);
+  const skipped = { leaseExpired: new KeySample(), noHistory: new KeySample(), unknown };
+  const [currentPages, historicalPages] = [pagesOf(store, range), unknown.track(history.pages(range, { revision }))];
+  for await (const difference of differences(currentPages, historicalPages, isSame)) {
+    const { key, before: present, after: target } = difference;
     if (modRevision !== undefined && modRevision !== (present?.modRevision ?? 0)) {
-      throw new ChangedMeanwhileError([key]);
+      throw new ConcurrentModificationError([key]);
     }
     if (onlyDeleted === true && present !== undefined) continue;
-    if (wanted === undefined) {
+    if (target === undefined) {
       const { modRevision: guard, value: previous } = present!;
-      if (unknown.mayHaveExisted(present!)) skipped.forgotten.add(key);
+      if (unknown.mayHaveExisted(present!)) skipped.noHistory.add(key);
       else await plan.add({ action: "delete", key, modRevision: guard, previous });
-    } else if (await leases.isAlive(wanted.lease)) {
-      await plan.add(putEdit(wanted, present));
+    } else if (await leases.isAlive(target.lease)) {
+      await plan.add(putEdit(target, present));
     } else if (!withoutLease) {
-      skipped.leaseEnded.add(key);
-    } else if (present === undefined || !hasSameValue(present, wanted)) {
-      await plan.add(putEdit({ ...wanted, lease: 0n }, present));
+      skipped.leaseExpired.add(key);
+    } else if (present === undefined || !hasSameValue(present, target)) {
+      await plan.add(putEdit({ ...target, lease: 0n }, present));
     }
     if (plan.length % 256 === 0) bar?.advance(plan.length);
   }

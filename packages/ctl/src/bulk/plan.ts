@@ -7,7 +7,7 @@ import { EMPTY_BYTES, type KeyValue, type RequestOp } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { Spool } from "../input/spool.ts";
-import { shown } from "../printers/key-text.ts";
+import { formatKey } from "../printers/key-text.ts";
 import type { Step } from "./guarded-writer.ts";
 
 /** "keep" writes nothing, but the key must not have changed. */
@@ -31,21 +31,21 @@ export type Change = readonly Edit[];
 /** `existing` is the key's current version in the store, if any. */
 export function putEdit(
   { key, value, lease }: Pick<KeyValue, "key" | "value" | "lease">,
-  there: KeyValue | undefined,
+  existing: KeyValue | undefined,
 ): Edit {
-  const action = there === undefined ? "create" : "change";
+  const action = existing === undefined ? "create" : "change";
   return {
     action,
     key,
     value,
     lease,
-    modRevision: there?.modRevision ?? 0,
-    previous: there?.value,
+    modRevision: existing?.modRevision ?? 0,
+    previous: existing?.value,
   };
 }
 
 export function overwriteError(key: Uint8Array): CtlError {
-  const text = `${shown(key)} exists with a different value; use --force to overwrite it`;
+  const text = `${formatKey(key)} exists with a different value; use --force to overwrite it`;
   return new CtlError(ExitCode.error, text);
 }
 
@@ -68,11 +68,11 @@ function encode(edit: Edit, keepsPrevious: boolean): Uint8Array[] {
 
 function decode(record: Buffer): Change {
   const edits: Edit[] = [];
-  for (let at = 0; at < record.length; ) {
-    const start = at;
-    at += HEADER_BYTES;
+  for (let offset = 0; offset < record.length; ) {
+    const start = offset;
+    offset += HEADER_BYTES;
     const next = (field: number): Buffer =>
-      record.subarray(at, (at += record.readUInt32BE(start + field)));
+      record.subarray(offset, (offset += record.readUInt32BE(start + field)));
     edits.push({
       action: ACTIONS[record[start + FIELD.action]!]!,
       modRevision: record.readDoubleBE(start + FIELD.modRevision),
@@ -119,7 +119,7 @@ export class Plan {
       this.counts[action]++;
       // A request contains each key twice: in its guard and in its operation.
       bytes += 2 * key.length + (value?.length ?? 0);
-      if (action !== "keep") this.#cover(key);
+      if (action !== "keep") this.#extendBounds(key);
     }
     this.length++;
     const parts = change.flatMap((edit) => encode(edit, this.keepsPrevious));
@@ -138,7 +138,7 @@ export class Plan {
     return this.#spool.close();
   }
 
-  #cover(key: Uint8Array): void {
+  #extendBounds(key: Uint8Array): void {
     const bounds = (this.bounds ??= { first: Buffer.from(key), last: Buffer.from(key) });
     if (bounds.last.compare(key) < 0) bounds.last = Buffer.from(key);
     else if (bounds.first.compare(key) > 0) bounds.first = Buffer.from(key);

@@ -7,23 +7,23 @@ import { compare, deleteOp } from "@kvorum/client";
 import { type Compare, EtcdError, type RequestOp, TxnRequest } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { shown } from "../printers/key-text.ts";
-import { after, type Store } from "../keyspace/pages.ts";
-import { deniedError, isDenied } from "./permission-denied.ts";
-import { requestOf } from "./guarded-writer.ts";
+import { formatKey } from "../printers/key-text.ts";
+import { nextKey, type Store } from "../keyspace/pages.ts";
+import { permissionDeniedError, isPermissionDenied } from "./permission-denied.ts";
+import { buildTxnRequest } from "./guarded-writer.ts";
 import { type Plan, stepOf } from "./plan.ts";
-import { inParts, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";
+import { sendWithSplitting, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";
 
 /** Any usable server accepts requests smaller than this. */
 const UNCHECKED_BYTES = 512;
 
-const never = (key: Uint8Array): Compare => compare(key, "modRevision", "=", -1);
+const alwaysFalse = (key: Uint8Array): Compare => compare(key, "modRevision", "=", -1);
 
 /** The delete sends the probe through Raft, where the size limit applies. A put would count against the quota. */
 function probeOfSize(key: Uint8Array, bytes: number): TxnRequest {
   const padded = (padding: number): TxnRequest =>
     TxnRequest.create({
-      compare: [never(key), compare(key, "value", "=", Buffer.alloc(Math.max(0, padding)))],
+      compare: [alwaysFalse(key), compare(key, "value", "=", Buffer.alloc(Math.max(0, padding)))],
       success: [deleteOp(key)],
     });
   return padded(2 * bytes - TxnRequest.encode(padded(bytes)).length);
@@ -33,50 +33,50 @@ function probeOfSize(key: Uint8Array, bytes: number): TxnRequest {
 export async function checkSize({ client, call }: Store, { largest }: Plan): Promise<void> {
   if (largest === undefined || largest.bytes < UNCHECKED_BYTES) return;
   const { key, value } = largest.change[0]!;
-  const bytes = TxnRequest.encode(requestOf([stepOf(largest.change)])).length;
+  const bytes = TxnRequest.encode(buildTxnRequest([stepOf(largest.change)])).length;
   try {
     await call((limits) => client.kv.txn(probeOfSize(key, bytes), limits));
   } catch (error) {
     // Any other rejection either follows the size check or will recur on the write.
     if (!(error instanceof EtcdError)) throw error;
     if (!isTooLarge(error)) return;
-    const whose = error.message.includes("trying to send")
+    const target = error.message.includes("trying to send")
       ? "kvorumctl and the members"
       : "the members";
-    const name = shown(key.subarray(0, 200));
+    const name = formatKey(key.subarray(0, 200));
     const text =
       `${name} is too large: its value is ${value?.length ?? 0} bytes and its request is ${bytes} bytes; ` +
-      `nothing was changed; shrink the value, or raise --max-request-bytes on ${whose}`;
+      `nothing was changed; shrink the value, or raise --max-request-bytes on ${target}`;
     throw new CtlError(ExitCode.invalidInput, text);
   }
 }
 
-async function mayDelete(
+async function canDelete(
   { client, call }: Store,
   key: Uint8Array,
   success: readonly RequestOp[],
 ): Promise<boolean> {
   try {
-    await call((limits) => client.kv.txn({ compare: [never(key)], success: [...success] }, limits));
+    await call((limits) => client.kv.txn({ compare: [alwaysFalse(key)], success: [...success] }, limits));
     return true;
   } catch (error) {
-    if (isDenied(error)) return false;
+    if (isPermissionDenied(error)) return false;
     throw error;
   }
 }
 
 async function checkKeys(store: Store, keys: readonly Uint8Array[]): Promise<void> {
-  const mayWrite = (some: readonly Uint8Array[]): Promise<boolean> =>
-    mayDelete(
+  const canWrite = (batch: readonly Uint8Array[]): Promise<boolean> =>
+    canDelete(
       store,
-      some[0]!,
-      some.map((key) => deleteOp(key)),
+      batch[0]!,
+      batch.map((key) => deleteOp(key)),
     );
-  await inParts(keys, async (part) => {
-    if (await mayWrite(part)) return;
+  await sendWithSplitting(keys, async (part) => {
+    if (await canWrite(part)) return;
     for (const key of part) {
-      if (await mayWrite([key])) continue;
-      throw deniedError("write", key);
+      if (await canWrite([key])) continue;
+      throw permissionDeniedError("write", key);
     }
   });
 }
@@ -85,7 +85,7 @@ async function checkKeys(store: Store, keys: readonly Uint8Array[]): Promise<voi
 export async function checkPermissions(store: Store, plan: Plan): Promise<void> {
   if (plan.bounds === undefined) return;
   const { first, last } = plan.bounds;
-  if (await mayDelete(store, first, [deleteOp({ key: first, rangeEnd: after(last) })])) return;
+  if (await canDelete(store, first, [deleteOp({ key: first, rangeEnd: nextKey(last) })])) return;
   // The user's roles may cover every planned key without covering the whole range that spans them.
   for await (const changes of plan.changes()) {
     const keys = changes.flat().flatMap(({ action, key }) => (action === "keep" ? [] : [key]));

@@ -3,8 +3,8 @@ import { getOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
-import { deniedError, isDenied } from "./permission-denied.ts";
-import { inParts, OPERATIONS_MAX } from "./txn-size.ts";
+import { permissionDeniedError, isPermissionDenied } from "./permission-denied.ts";
+import { sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";
 
 /** Returns the latest version of each key, in the order of `keys`, or undefined for a key that does not exist. */
 export async function readKeys(
@@ -13,7 +13,7 @@ export async function readKeys(
 ): Promise<readonly (KeyValue | undefined)[]> {
   const found: (KeyValue | undefined)[] = [];
   for (let start = 0; start < keys.length; start += OPERATIONS_MAX) {
-    await inParts(keys.slice(start, start + OPERATIONS_MAX), async (part) => {
+    await sendWithSplitting(keys.slice(start, start + OPERATIONS_MAX), async (part) => {
       const success = part.map((key) => getOp(key));
       const { responses } = await call((limits) => client.kv.txn({ success }, limits));
       for (const { responseRange } of responses) found.push(responseRange?.kvs[0]);
@@ -30,8 +30,8 @@ export async function readKeysToPlan(
   try {
     return await readKeys(store, keys);
   } catch (error) {
-    if (!isDenied(error)) throw error;
-    if (keys.length === 1) throw deniedError("read", keys[0]!);
+    if (!isPermissionDenied(error)) throw error;
+    if (keys.length === 1) throw permissionDeniedError("read", keys[0]!);
     const half = Math.ceil(keys.length / 2);
     const first = await readKeysToPlan(store, keys.slice(0, half));
     return [...first, ...(await readKeysToPlan(store, keys.slice(half)))];
@@ -43,7 +43,7 @@ export async function isEmpty(store: Store, range: KeyRange): Promise<boolean> {
   try {
     return (await new PinnedReader(store).count(range)) === 0;
   } catch (error) {
-    if (isDenied(error)) return false;
+    if (isPermissionDenied(error)) return false;
     throw error;
   }
 }

@@ -9,27 +9,27 @@ const BACKOFF_MS = [250, 1000, 2000];
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return false;
   const { code } = error;
-  const isLost = code === GrpcCode.Unavailable || code === GrpcCode.DeadlineExceeded;
-  return isLost || error.is(EtcdErrors.tooManyRequests);
+  const isUnavailable = code === GrpcCode.Unavailable || code === GrpcCode.DeadlineExceeded;
+  return isUnavailable || error.is(EtcdErrors.tooManyRequests);
 }
 
 /**
  * Retries RPCs after transient errors, so they must be reads or guarded writes. If the cluster has never
  * responded, the error is thrown immediately.
  */
-export function retrying({ client, call }: Store): Store {
-  let hasAnswered = false;
+export function withRetries({ client, call }: Store): Store {
+  let hasResponded = false;
   return {
     client,
-    call: async (make) => {
+    call: async (send) => {
       for (let attempt = 0; ; attempt++) {
         try {
-          const response = await call(make);
-          hasAnswered = true;
+          const response = await call(send);
+          hasResponded = true;
           return response;
         } catch (error) {
           const backoffMs = BACKOFF_MS[attempt];
-          if (!hasAnswered || backoffMs === undefined || !isTransient(error)) throw error;
+          if (!hasResponded || backoffMs === undefined || !isTransient(error)) throw error;
           await sleep(backoffMs);
         }
       }

@@ -11,15 +11,15 @@ import { type ProgressBar, withProgressBar } from "../host/progress.ts";
 import { onInterruption } from "../host/signals.ts";
 import { confirmDeletion } from "../host/confirm.ts";
 import { keyCount } from "../printers/key-text.ts";
-import { despiteCompactions, type Store } from "../keyspace/pages.ts";
+import { retryOnCompaction, type Store } from "../keyspace/pages.ts";
 import { Output } from "../printers/output.ts";
 import type { Report } from "../report.ts";
 import { choosePrinter } from "../session/choose-printer.ts";
-import { ChangedMeanwhileError } from "./guarded-writer.ts";
+import { ConcurrentModificationError } from "./guarded-writer.ts";
 import { Plan } from "./plan.ts";
 import { planReport, printPlan } from "./plan-printer.ts";
 import { checkPermissions, checkSize } from "./preflight.ts";
-import { isTransient, retrying } from "./retry.ts";
+import { isTransient, withRetries } from "./retry.ts";
 import { writePlan } from "./write-plan.ts";
 
 export interface BulkChange {
@@ -50,13 +50,13 @@ export function checkPreviewFlags({ flags }: CommandContext): void {
 export async function runChange(context: CommandContext, change: BulkChange): Promise<void> {
   const { flags, host } = context;
   const session = await context.session();
-  const store = retrying(session);
+  const store = withRetries(session);
   const isDryRun = flags.bool("dry-run");
   if (!isDryRun) await checkOutputFormat(context, change);
   let plan = new Plan();
   try {
     await withProgressBar(host, { title: "Comparing", unit: "keys" }, (bar) =>
-      despiteCompactions(async () => {
+      retryOnCompaction(async () => {
         await plan.close();
         plan = new Plan(flags.bool("diff"));
         await change.plan(plan, store, bar);
@@ -64,14 +64,14 @@ export async function runChange(context: CommandContext, change: BulkChange): Pr
     );
     if (isDryRun) {
       // The probe cannot write, so it is exempt from the guard of a read-only context.
-      await checkSize({ ...session, client: session.another({ guard: undefined }) }, plan);
+      await checkSize({ ...session, client: session.createExtraClient({ guard: undefined }) }, plan);
       return await printPlan(context, plan);
     }
     if (plan.length > 0) await session.checkWritable();
     await checkSize(store, plan);
     await checkPermissions(store, plan);
-    const isSure = flags.bool("yes") || change.isMove === true;
-    if (!isSure) await confirmDeletion(host, plan.counts.delete);
+    const isConfirmed = flags.bool("yes") || change.isMove === true;
+    if (!isConfirmed) await confirmDeletion(host, plan.counts.delete);
     await write(context, change, { plan, store });
   } finally {
     await plan.close();
@@ -97,7 +97,7 @@ async function write(
   const interruption = onInterruption();
   const { signal } = interruption;
   // A second signal terminates the process immediately.
-  void interruption.happened.then(() => interruption.release());
+  void interruption.interrupted.then(() => interruption.release());
   const outcome = await withProgressBar(host, { title: "Writing", unit: "keys" }, (bar) =>
     writePlan(store, plan, { signal, onProgress: (count) => bar.advance(count, plan.length) }),
   );
@@ -119,7 +119,7 @@ function partialError(
   error: unknown,
   { count, total, remedy }: { count: number; total: number; remedy: () => string },
 ): CtlError {
-  const isConflict = error instanceof ChangedMeanwhileError;
+  const isConflict = error instanceof ConcurrentModificationError;
   const isSignal = typeof error === "string";
   const reason = isSignal ? "interrupted" : isConflict ? error.reason : errorText(error);
   const done = `${count} of ${keyCount(total)} changed`;

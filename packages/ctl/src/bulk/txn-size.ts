@@ -9,13 +9,13 @@ export const BYTES_MAX = 1_048_576;
 export function isTooLarge(error: unknown): error is EtcdError {
   if (!(error instanceof EtcdError)) return false;
   // gRPC enforces its own message size limit on both client and server.
-  const isOfGrpc =
+  const isGrpcLimit =
     error.code === GrpcCode.ResourceExhausted && /larger than max/.test(error.message);
-  return isOfGrpc || error.is(EtcdErrors.tooManyOps) || error.is(EtcdErrors.requestTooLarge);
+  return isGrpcLimit || error.is(EtcdErrors.tooManyOps) || error.is(EtcdErrors.requestTooLarge);
 }
 
 /** Sends all items in one request, and splits it in half recursively if the server rejects it as too large. */
-export async function inParts<T>(
+export async function sendWithSplitting<T>(
   items: readonly T[],
   send: (part: readonly T[]) => Promise<void>,
 ): Promise<void> {
@@ -24,7 +24,7 @@ export async function inParts<T>(
   } catch (error) {
     if (items.length < 2 || !isTooLarge(error)) throw error;
     const half = Math.ceil(items.length / 2);
-    await inParts(items.slice(0, half), send);
-    await inParts(items.slice(half), send);
+    await sendWithSplitting(items.slice(0, half), send);
+    await sendWithSplitting(items.slice(half), send);
   }
 }

@@ -5,7 +5,7 @@ import { type Plan, stepOf } from "./plan.ts";
 
 export interface WriteOutcome {
   /** Holds 1 at the index of each applied change. Transactions run concurrently, so a failure may leave gaps. */
-  readonly made: Uint8Array;
+  readonly applied: Uint8Array;
   readonly count: number;
   /** The revision of the last transaction; 0 if there was none. */
   readonly revision: number;
@@ -24,10 +24,10 @@ export async function writePlan(
   plan: Plan,
   { signal, onProgress }: WriteOptions = {},
 ): Promise<WriteOutcome> {
-  const made = new Uint8Array(plan.length);
+  const applied = new Uint8Array(plan.length);
   let count = 0;
   const writer = new GuardedWriter<Step & { readonly index: number }>(store, (steps) => {
-    for (const { index } of steps) made[index] = 1;
+    for (const { index } of steps) applied[index] = 1;
     count += steps.length;
     onProgress?.(count);
   });
@@ -40,10 +40,10 @@ export async function writePlan(
         await writer.add({ ...stepOf(change), index: index++ });
       }
     }
-    await writer.end();
+    await writer.finish();
   } catch (error) {
     failure = { error };
-    await writer.abandon();
+    await writer.abort();
   }
-  return { made, count, revision: writer.revision, failure };
+  return { applied, count, revision: writer.revision, failure };
 }

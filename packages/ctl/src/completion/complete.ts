@@ -9,7 +9,7 @@ import {
   type CommandPath,
   type CommandSpec,
   type FlagSpec,
-  isOwnCommand,
+  isExtensionCommand,
   type ResourceKind,
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
@@ -46,7 +46,7 @@ function targetOf(root: CommandSpec, words: readonly string[]): Target {
     return { path, before: before.slice(0, -1), text, resource: flag.completes, usesGrammar };
   }
   const { completes = [], commands = [] } = commandOf(path);
-  const { args } = scanArguments(allFlags(path), before, isOwnCommand(path));
+  const { args } = scanArguments(allFlags(path), before, isExtensionCommand(path));
   const isFlag = text.startsWith("-");
   const usesGrammar = isFlag || (commands.length > 0 && args.length === 0);
   return { path, before, text, resource: isFlag ? undefined : completes[args.length], usesGrammar };
@@ -59,7 +59,7 @@ const quietHost = (host: Host): Host => ({
   stdin: Readable.from([]),
   stdinIsTerminal: false,
   stdoutIsTerminal: false,
-  stderrHasAudience: false,
+  stderrIsTTY: false,
   out: () => undefined,
   err: () => undefined,
   flush: () => Promise.resolve(),
@@ -71,7 +71,7 @@ function lookUp(host: Host, { path, before, text, resource }: Target) {
   let session: Promise<OpenSession> | undefined;
   const open = (): Promise<OpenSession> => {
     const flags = allFlags(path);
-    const given = scannedFlags(flags, scanArguments(flags, before, isOwnCommand(path)));
+    const given = scannedFlags(flags, scanArguments(flags, before, isExtensionCommand(path)));
     session ??= openSession(path, given, quietHost(host));
     return session;
   };

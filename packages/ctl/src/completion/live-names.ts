@@ -5,8 +5,8 @@ import { fromBytes } from "../go/byte-string.ts";
 import type { ResourceKind } from "../grammar/command-spec.ts";
 import type { Host } from "../host/host.ts";
 import { type KeyRange, prefixEnd, withPrefix } from "../input/key-range.ts";
-import { FolderNames } from "../keyspace/directories.ts";
-import { after, PinnedReader } from "../keyspace/pages.ts";
+import { DirectorySplitter } from "../keyspace/directories.ts";
+import { nextKey, PinnedReader } from "../keyspace/pages.ts";
 import { hexId, leaseId } from "../printers/rows.ts";
 import type { Session } from "../session/session.ts";
 import { isPrintable } from "./shell-line.ts";
@@ -19,7 +19,7 @@ const NAMES_MAX = 100;
  * so that the shell does not insert a prefix that only the listed names share.
  */
 async function keys(store: Session, text: string): Promise<readonly string[]> {
-  const folders = new FolderNames(text.slice(0, text.lastIndexOf("/") + 1), "/");
+  const folders = new DirectorySplitter(text.slice(0, text.lastIndexOf("/") + 1), "/");
   const reader = new PinnedReader(store);
   const found = new Set<string>();
   let rest: KeyRange | undefined = withPrefix(text);
@@ -37,9 +37,9 @@ async function keys(store: Session, text: string): Promise<readonly string[]> {
 }
 
 /** Returns the rest of the range after `key`, skipping the key's directory if it is in one. */
-function rangeAfter(range: KeyRange, key: Uint8Array, folders: FolderNames): KeyRange | undefined {
+function rangeAfter(range: KeyRange, key: Uint8Array, folders: DirectorySplitter): KeyRange | undefined {
   const [end] = folders.ends(key, 1);
-  if (end === undefined) return { ...range, key: after(key) };
+  if (end === undefined) return { ...range, key: nextKey(key) };
   const next = prefixEnd(key.subarray(0, end));
   const isLast = Buffer.compare(next, range.rangeEnd) === 0;
   return isLast ? undefined : { ...range, key: next };

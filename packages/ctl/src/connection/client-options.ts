@@ -21,13 +21,13 @@ export function checkConnectionFlags(flags: FlagValues): void {
 }
 
 /** Reports whether any flag enables TLS. */
-function wantsTls(flags: FlagValues): boolean {
+function isTlsEnabled(flags: FlagValues): boolean {
   const files = ["cert", "key", "cacert"].some((name) => flags.string(name) !== "");
   return files || !flags.bool("insecure-transport") || flags.bool("insecure-skip-tls-verify");
 }
 
 export async function tlsOptions(flags: FlagValues): Promise<TlsOptions | undefined> {
-  if (!wantsTls(flags)) return undefined;
+  if (!isTlsEnabled(flags)) return undefined;
   const options = await (await import("./tls-files.ts")).readTlsOptions(flags);
   // SRV records can be forged. Unless insecure ones are accepted, certificates must be valid for the
   // domain.
@@ -39,10 +39,10 @@ export async function tlsOptions(flags: FlagValues): Promise<TlsOptions | undefi
 export async function authTokenSource(
   flags: FlagValues,
   host: Host,
-  question = "Password: ",
+  prompt = "Password: ",
 ): Promise<ClientOptions["authToken"]> {
   if (flags.string("user") === "" && flags.string("auth-jwt-token") === "") return undefined;
-  return (await import("./token-source.ts")).tokenSource(flags, host, question);
+  return (await import("./token-source.ts")).tokenSource(flags, host, prompt);
 }
 
 /** Returns the client's RPC logger for `--debug`. */
@@ -51,8 +51,8 @@ async function debugLog(flags: FlagValues, host: Host): Promise<ClientOptions["l
   const { logLine } = await import("../host/log.ts");
   return (level, message, fields) => {
     const texts = Object.entries(fields).map(([name, value]) => [name, String(value)]);
-    const shown = Object.fromEntries(texts) as Record<string, string>;
-    logLine(host, level === "warn" ? "warn" : "info", message, shown);
+    const stringFields = Object.fromEntries(texts) as Record<string, string>;
+    logLine(host, level === "warn" ? "warn" : "info", message, stringFields);
   };
 }
 

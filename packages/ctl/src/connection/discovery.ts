@@ -4,12 +4,12 @@ import { quote } from "../go/quote.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
 
-interface Answer {
+interface LookupResult {
   readonly endpoints: readonly string[];
   readonly error?: string;
 }
 
-async function lookUp(scheme: "https" | "http", flags: FlagValues): Promise<Answer> {
+async function lookUp(scheme: "https" | "http", flags: FlagValues): Promise<LookupResult> {
   const suffix = flags.string("discovery-srv-name");
   const service = `etcd-client${scheme === "https" ? "-ssl" : ""}${suffix === "" ? "" : `-${suffix}`}`;
   try {

@@ -4,12 +4,12 @@ import type { Host } from "../host/host.ts";
 import { StdinLines } from "../host/stdin-lines.ts";
 
 const INTERRUPT = "\u0003";
-const END = "\u0004";
+const EOF_CHARACTER = "\u0004";
 const ERASE: ReadonlySet<string> = new Set(["\u007f", "\b"]);
 const INTERRUPTED_STATUS = 255;
 
 /** Reads lines in raw mode, in which the terminal does not echo input. */
-class TypedLines {
+class RawLineReader {
   readonly #chunks: AsyncIterator<Buffer>;
   #pending = "";
 
@@ -22,7 +22,7 @@ class TypedLines {
     for (;;) {
       for (const character of this.#pending) {
         this.#pending = this.#pending.slice(character.length);
-        if (character === "\r" || character === "\n" || character === END) return typed;
+        if (character === "\r" || character === "\n" || character === EOF_CHARACTER) return typed;
         if (character === INTERRUPT) throw new SilentExit(INTERRUPTED_STATUS);
         typed = ERASE.has(character) ? typed.slice(0, -1) : typed + character;
       }
@@ -34,23 +34,23 @@ class TypedLines {
 }
 
 /** Shows each prompt in order and returns the trimmed input. Stops after the first empty input. */
-export async function askPasswords(
+export async function promptPasswords(
   host: Host,
-  questions: readonly string[],
+  prompts: readonly string[],
 ): Promise<readonly string[]> {
   const isTerminal = host.stdinIsTerminal;
-  const lines = isTerminal ? new TypedLines(host) : new StdinLines(host.stdin);
+  const lines = isTerminal ? new RawLineReader(host) : new StdinLines(host.stdin);
   if (isTerminal) process.stdin.setRawMode(true);
   try {
-    const answers: string[] = [];
-    for (const question of questions) {
-      host.out(question);
-      const answer = await lines.nextOrRest();
+    const passwords: string[] = [];
+    for (const prompt of prompts) {
+      host.out(prompt);
+      const input = await lines.nextOrRest();
       host.out("\n");
-      answers.push(answer.trim());
-      if (answers.at(-1) === "") break;
+      passwords.push(input.trim());
+      if (passwords.at(-1) === "") break;
     }
-    return answers;
+    return passwords;
   } finally {
     if (isTerminal) process.stdin.setRawMode(false);
   }

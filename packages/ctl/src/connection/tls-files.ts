@@ -27,9 +27,9 @@ async function read(path: string): Promise<TlsFile | undefined> {
   }
 }
 
-const holdsCertificate = ({ content }: TlsFile): boolean =>
+const containsCertificate = ({ content }: TlsFile): boolean =>
   /BEGIN [\w ]*CERTIFICATE-/.test(pem(content));
-const holdsKey = ({ content }: TlsFile): boolean => /BEGIN [\w ]*PRIVATE KEY-/.test(pem(content));
+const containsKey = ({ content }: TlsFile): boolean => /BEGIN [\w ]*PRIVATE KEY-/.test(pem(content));
 const pem = (content: Buffer): string => content.toString("latin1");
 
 function parseCertificate({ content }: TlsFile): X509Certificate | undefined {
@@ -41,29 +41,29 @@ function parseCertificate({ content }: TlsFile): X509Certificate | undefined {
 }
 
 /** Explains why a file contains no usable PEM certificate, and how to fix it. */
-function missingCertificate(file: TlsFile): string {
+function explainMissingCertificate(file: TlsFile): string {
   const { path } = file;
-  if (holdsCertificate(file)) return `the certificate in ${path} is corrupt`;
+  if (containsCertificate(file)) return `the certificate in ${path} is corrupt`;
   if (parseCertificate(file) === undefined) return `there is no certificate in ${path}`;
   return `${path} is DER-encoded; convert it to PEM: openssl x509 -inform der -in ${path}`;
 }
 
-function certificateIn(file: TlsFile, key: TlsFile): X509Certificate {
-  const certificate = holdsCertificate(file) ? parseCertificate(file) : undefined;
+function loadCertificate(file: TlsFile, key: TlsFile): X509Certificate {
+  const certificate = containsCertificate(file) ? parseCertificate(file) : undefined;
   if (certificate !== undefined) return certificate;
-  if (!holdsKey(file)) {
+  if (!containsKey(file)) {
     const message = "tls: failed to find any PEM data in certificate input";
-    throw badFile(message, missingCertificate(file));
+    throw badFile(message, explainMissingCertificate(file));
   }
   const message =
     "tls: failed to find certificate PEM data in certificate input, but did find a private key; " +
     "PEM inputs may have been switched";
-  const isSwapped = holdsCertificate(key) && !holdsKey(key);
+  const isSwapped = containsCertificate(key) && !containsKey(key);
   const swapped = `the certificate and key are swapped: ${file.path} contains the key and ${key.path} the certificate`;
   throw badFile(message, isSwapped ? swapped : `${file.path} contains a key but no certificate`);
 }
 
-function keyIn(file: TlsFile): KeyObject {
+function loadKey(file: TlsFile): KeyObject {
   const { path, content } = file;
   try {
     return createPrivateKey(content);
@@ -72,10 +72,10 @@ function keyIn(file: TlsFile): KeyObject {
       const explanation = `the key in ${path} is encrypted; decrypt it: openssl pkey -in ${path}`;
       throw badFile("tls: failed to parse private key", explanation);
     }
-    if (holdsKey(file)) {
+    if (containsKey(file)) {
       throw badFile("tls: failed to parse private key", `the key in ${path} is corrupt`);
     }
-    const message = holdsCertificate(file)
+    const message = containsCertificate(file)
       ? "tls: found a certificate rather than a key in the PEM for the private key"
       : "tls: failed to find any PEM data in key input";
     throw badFile(message, `there is no private key in ${path}`);
@@ -83,14 +83,14 @@ function keyIn(file: TlsFile): KeyObject {
 }
 
 function checkPair(cert: TlsFile, key: TlsFile): void {
-  if (certificateIn(cert, key).checkPrivateKey(keyIn(key))) return;
+  if (loadCertificate(cert, key).checkPrivateKey(loadKey(key))) return;
   const explanation = `the key in ${key.path} does not match the certificate in ${cert.path}`;
   throw badFile("tls: private key does not match public key", explanation);
 }
 
-function checkAuthority(file: TlsFile): void {
-  if (holdsCertificate(file) && parseCertificate(file) !== undefined) return;
-  throw badFile(missingCertificate(file));
+function checkCaFile(file: TlsFile): void {
+  if (containsCertificate(file) && parseCertificate(file) !== undefined) return;
+  throw badFile(explainMissingCertificate(file));
 }
 
 /** Reads the TLS files. A missing or invalid file is reported as a bad argument. */
@@ -103,7 +103,7 @@ export async function readTlsOptions(flags: FlagValues): Promise<TlsOptions> {
   const [certFile, keyFile] = [await read(cert), await read(key)];
   if (certFile !== undefined && keyFile !== undefined) checkPair(certFile, keyFile);
   const ca = await read(cacert);
-  if (ca !== undefined) checkAuthority(ca);
+  if (ca !== undefined) checkCaFile(ca);
   return {
     cert: certFile?.content,
     key: keyFile?.content,

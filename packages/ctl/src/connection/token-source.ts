@@ -5,7 +5,7 @@ import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
-import { askPasswords } from "./password.ts";
+import { promptPasswords } from "./password.ts";
 
 /**
  * Reads the credentials from the flags, and prompts for a missing password. Returns undefined if no user is
@@ -14,7 +14,7 @@ import { askPasswords } from "./password.ts";
 async function credentialsOf(
   flags: FlagValues,
   host: Host,
-  question: string,
+  prompt: string,
 ): Promise<Credentials | undefined> {
   const user = flags.string("user");
   if (user === "") return undefined;
@@ -28,7 +28,7 @@ async function credentialsOf(
         "cannot read the password from stdin, which was used for the input file; use --password or ETCDCTL_PASSWORD";
       throw new CtlError(ExitCode.badArgs, text);
     }
-    const [typed = ""] = await askPasswords(host, [question]);
+    const [typed = ""] = await promptPasswords(host, [prompt]);
     return { name: user, password: typed };
   }
   return { name: user.slice(0, colon), password: user.slice(colon + 1) };
@@ -38,11 +38,11 @@ async function credentialsOf(
 export async function tokenSource(
   flags: FlagValues,
   host: Host,
-  question: string,
+  prompt: string,
 ): Promise<ClientOptions["authToken"]> {
   const token = flags.string("auth-jwt-token");
   if (token !== "") return () => Promise.resolve(token);
-  const credentials = await credentialsOf(flags, host, question);
+  const credentials = await credentialsOf(flags, host, prompt);
   if (credentials === undefined || credentials.password === "") return undefined;
   const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
   return (client) => passwordToken(client, credentials, timeoutMs);

@@ -7,18 +7,18 @@ import type { Host } from "../host/host.ts";
 
 type Cause = UnreachableError | NoLeaderError;
 
-const MOMENT_MS = 1000;
+const NOTICE_DELAY_MS = 1000;
 
 export class WaitNotice {
   readonly #host: Host;
   readonly #delayMs: number;
   #timer: NodeJS.Timeout | undefined;
   #cause: Cause | undefined;
-  #isTold = false;
+  #notified = false;
 
   constructor(host: Host, commandTimeoutMs: number) {
     this.#host = host;
-    this.#delayMs = MOMENT_MS + (host.stderrHasAudience ? 0 : commandTimeoutMs);
+    this.#delayMs = NOTICE_DELAY_MS + (host.stderrIsTTY ? 0 : commandTimeoutMs);
   }
 
   /** `cause` is undefined when the command resumes or has finished. */
@@ -27,15 +27,15 @@ export class WaitNotice {
     if (cause === undefined) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
-    } else if (!this.#isTold) {
-      this.#timer ??= setTimeout(() => void this.#tell(), this.#delayMs).unref();
+    } else if (!this.#notified) {
+      this.#timer ??= setTimeout(() => void this.#notify(), this.#delayMs).unref();
     }
   };
 
-  async #tell(): Promise<void> {
+  async #notify(): Promise<void> {
     const { message = "" } = this.#cause ?? {};
-    this.#isTold = true;
-    if (this.#host.stderrHasAudience) return this.#host.err(`${message}; retrying\n`);
+    this.#notified = true;
+    if (this.#host.stderrIsTTY) return this.#host.err(`${message}; retrying\n`);
     const { logLine } = await import("../host/log.ts");
     return logLine(this.#host, "warn", "waiting for the cluster", { error: message });
   }

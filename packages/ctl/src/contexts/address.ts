@@ -5,17 +5,17 @@ import { parseEndpoint } from "@kvorum/client";
  * Normalizes an endpoint, ignoring the scheme, case and a trailing slash, and mapping `localhost` to
  * 127.0.0.1.
  */
-export function addressOf(endpoint: string): string {
+export function normalizeAddress(endpoint: string): string {
   const { target } = parseEndpoint(endpoint.trim(), false);
   if (!target.startsWith("dns:")) return target;
   return target.toLowerCase().replace(/^dns:localhost(?=:|$)/, "dns:127.0.0.1");
 }
 
 export function hasAddress(endpoints: readonly string[], endpoint: string): boolean {
-  return endpoints.map(addressOf).includes(addressOf(endpoint));
+  return endpoints.map(normalizeAddress).includes(normalizeAddress(endpoint));
 }
 
 /** Reports whether an address is host-local: a Unix socket, a loopback address or an unspecified address. */
 export function isLocal(endpoint: string): boolean {
-  return /^(?:unix:|dns:(?:127\.|0\.0\.0\.0|\[::1?\]))/.test(addressOf(endpoint));
+  return /^(?:unix:|dns:(?:127\.|0\.0\.0\.0|\[::1?\]))/.test(normalizeAddress(endpoint));
 }

@@ -21,13 +21,13 @@ const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The flags that locate a cluster. */
-export const PLACE_FLAGS: readonly string[] = ["endpoints", "discovery-srv", "discovery-srv-name"];
+export const ENDPOINT_FLAGS: readonly string[] = ["endpoints", "discovery-srv", "discovery-srv-name"];
 
-export interface ChosenContexts {
+export interface ContextSelection {
   readonly all?: readonly Context[];
   /** The context named by `--context` or $KVORUMCTL_CONTEXT. */
   readonly named?: Context | undefined;
-  readonly inUse?: Context | undefined;
+  readonly current?: Context | undefined;
   /** The context whose settings apply to the command. */
   readonly applied?: Context | undefined;
 }
@@ -43,13 +43,13 @@ export function endpointsOf({ flags }: Context): readonly string[] {
  * Reports whether flags or environment variables may point to another cluster, which must not receive the
  * context's passwords.
  */
-export function isElsewhere(flags: FlagValues, context: Context): boolean {
+export function targetsOtherCluster(flags: FlagValues, context: Context): boolean {
   const differs = (name: string): boolean =>
     flags.changed(name) && flags.string(name) !== context.flags.get(name);
   if (differs("discovery-srv")) return true;
   if (context.flags.has("discovery-srv")) {
     // Passing the domain explicitly discards the context's service name.
-    const service = inContext(flags, context).string("discovery-srv-name");
+    const service = withContextDefaults(flags, context).string("discovery-srv-name");
     const isDiscovered = flags.changed("discovery-srv") || !flags.changed("endpoints");
     if (isDiscovered) return service !== (context.flags.get("discovery-srv-name") ?? "");
   }
@@ -59,44 +59,44 @@ export function isElsewhere(flags: FlagValues, context: Context): boolean {
 }
 
 /** Throws CtlError if the named context does not exist. */
-export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): ChosenContexts {
-  const isGiven = flags.changed("context");
-  const name = isGiven ? flags.string("context") : env["KVORUMCTL_CONTEXT"];
-  if (isGiven && name === "") return {};
+export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): ContextSelection {
+  const isExplicit = flags.changed("context");
+  const name = isExplicit ? flags.string("context") : env["KVORUMCTL_CONTEXT"];
+  if (isExplicit && name === "") return {};
   const path = contextsPath(env);
   const contexts = path === undefined ? undefined : readContexts(path);
-  const inUse = contexts?.all.get(contexts.current ?? "");
+  const current = contexts?.all.get(contexts.current ?? "");
   const named = name ? contextNamed(contexts, name) : undefined;
   const all = [...(contexts?.all.values() ?? [])];
-  if (named !== undefined) return { all, named, inUse, applied: named };
+  if (named !== undefined) return { all, named, current, applied: named };
   return {
     all,
-    inUse,
-    applied: inUse === undefined || isElsewhere(flags, inUse) ? undefined : inUse,
+    current,
+    applied: current === undefined || targetsOtherCluster(flags, current) ? undefined : current,
   };
 }
 
-function replaced(flags: FlagValues, context: Context, which: readonly FlagSpec[]): FlagValues {
-  const values = which.map(
+function overrideFlags(flags: FlagValues, context: Context, specs: readonly FlagSpec[]): FlagValues {
+  const values = specs.map(
     (flag) => [flag.name, context.flags.get(flag.name) ?? defaultOf(flag)] as const,
   );
   return flags.with(new Map(values));
 }
 
 /** Returns the flags with the endpoints, user and certificates taken exclusively from the context. */
-export function onlyContext(flags: FlagValues, context: Context): FlagValues {
-  return replaced(flags, context, CONTEXT_FLAGS);
+export function withContextOnly(flags: FlagValues, context: Context): FlagValues {
+  return overrideFlags(flags, context, CONTEXT_FLAGS);
 }
 
 /** Returns the flags with the context's endpoints or discovery settings. */
-export function atContext(flags: FlagValues, context: Context): FlagValues {
-  const place = CONTEXT_FLAGS.filter(({ name }) => PLACE_FLAGS.includes(name));
-  return replaced(flags, context, place);
+export function withContextEndpoints(flags: FlagValues, context: Context): FlagValues {
+  const endpointFlags = CONTEXT_FLAGS.filter(({ name }) => ENDPOINT_FLAGS.includes(name));
+  return overrideFlags(flags, context, endpointFlags);
 }
 
 /** Returns the flags with the context's settings filled in where no flag or environment variable is set. */
-export function inContext(flags: FlagValues, context: Context): FlagValues {
-  const isFree = (name: string): boolean =>
+export function withContextDefaults(flags: FlagValues, context: Context): FlagValues {
+  const isUnset = (name: string): boolean =>
     ![name, ...(REPLACED_BY[name] ?? [])].some((given) => flags.changed(given));
-  return flags.with(new Map([...context.flags].filter(([name]) => isFree(name))));
+  return flags.with(new Map([...context.flags].filter(([name]) => isUnset(name))));
 }

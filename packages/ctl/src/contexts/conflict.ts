@@ -15,7 +15,7 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
 import { clientOptions } from "../connection/client-options.ts";
 import { hasAddress, isLocal } from "./address.ts";
-import { atContext, endpointsOf, PLACE_FLAGS } from "./choose-context.ts";
+import { withContextEndpoints, endpointsOf, ENDPOINT_FLAGS } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
 import { knownId } from "./known-ids.ts";
 import { Probe } from "./probe.ts";
@@ -23,7 +23,7 @@ import { Probe } from "./probe.ts";
 export interface Conflict {
   readonly context: Context;
   /** The command-line flags only. */
-  readonly given: FlagValues;
+  readonly cliFlags: FlagValues;
   /** The flags merged with the environment and the context. */
   readonly flags: FlagValues;
   /** The options that the command would connect with. */
@@ -33,40 +33,40 @@ export interface Conflict {
 /** Returns the context's endpoints and the client URLs of its cluster's members. */
 async function addressesOf(conflict: Conflict, host: Host): Promise<readonly string[]> {
   const { context, flags, options } = conflict;
-  const own = await clientOptions(atContext(flags, context), host, options.authToken);
+  const contextOptions = await clientOptions(withContextEndpoints(flags, context), host, options.authToken);
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
-  const probes = own.endpoints.map((endpoint) => new Probe(own, endpoint));
+  const probes = contextOptions.endpoints.map((endpoint) => new Probe(contextOptions, endpoint));
   try {
     const members = await Promise.any(probes.map((probe) => probe.members(timeoutMs)));
     const urls = members.flatMap(({ clientURLs }) => clientURLs);
     // The "localhost" of a cluster behind a tunnel or on another host is not this host.
-    const isHere = own.endpoints.some((one) => isLocal(one) && hasAddress(urls, one));
-    return [...own.endpoints, ...urls.filter((url) => isHere || !isLocal(url))];
+    const isOnThisHost = contextOptions.endpoints.some((address) => isLocal(address) && hasAddress(urls, address));
+    return [...contextOptions.endpoints, ...urls.filter((url) => isOnThisHost || !isLocal(url))];
   } finally {
     for (const probe of probes) probe.close();
   }
 }
 
-function refusal({ context, given }: Conflict, host: Host, why: string): CtlError {
-  const sources = PLACE_FLAGS.flatMap((name) => {
-    if (given.changed(name)) return [`--${name}`];
+function conflictError({ context, cliFlags }: Conflict, host: Host, reason: string): CtlError {
+  const sources = ENDPOINT_FLAGS.flatMap((name) => {
+    if (cliFlags.changed(name)) return [`--${name}`];
     return host.env[variableOf(name)] ? [variableOf(name)] : [];
   }).join(" and ");
-  const naming = given.changed("context") ? "--context" : "KVORUMCTL_CONTEXT";
-  const text = `${sources} and ${naming}=${context.name} conflict: ${why}; remove one of them`;
+  const contextSource = cliFlags.changed("context") ? "--context" : "KVORUMCTL_CONTEXT";
+  const text = `${sources} and ${contextSource}=${context.name} conflict: ${reason}; remove one of them`;
   return new CtlError(ExitCode.badArgs, text);
 }
 
 const noMemberAt = (endpoint: string): string =>
   `the context's cluster has no member at ${endpoint}`;
 
-function whyUnknown(failure: unknown): string {
+function describeFailure(failure: unknown): string {
   const errors: readonly unknown[] = failure instanceof AggregateError ? failure.errors : [failure];
-  const isSilence = (error: unknown): boolean =>
+  const isTimeout = (error: unknown): boolean =>
     error instanceof EtcdError &&
     (error.is(EtcdErrors.contextCanceled) || error.is(EtcdErrors.contextDeadlineExceeded));
-  const telling = errors.find((error) => !isSilence(error));
-  return telling === undefined ? "no response" : errorText(telling);
+  const specific = errors.find((error) => !isTimeout(error));
+  return specific === undefined ? "no response" : errorText(specific);
 }
 
 /** Returns undefined if no endpoint responds. Sends no password. */
@@ -80,31 +80,31 @@ async function clusterIdAt(options: ClientOptions, timeoutMs: number): Promise<b
   return identity?.clusterId;
 }
 
-async function refuseOtherId(conflict: Conflict, host: Host): Promise<void> {
+async function checkClusterId(conflict: Conflict, host: Host): Promise<void> {
   const { context, flags, options } = conflict;
-  const own = await clientOptions(atContext(flags, context), host, undefined);
+  const contextOptions = await clientOptions(withContextEndpoints(flags, context), host, undefined);
   const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
-  const expected = (await clusterIdAt(own, timeoutMs)) ?? knownId(host.env, context);
+  const expected = (await clusterIdAt(contextOptions, timeoutMs)) ?? knownId(host.env, context);
   if (expected === undefined) return;
   const ids = await Promise.all(
-    options.endpoints.map((one) => clusterIdAt({ ...options, endpoints: [one] }, timeoutMs)),
+    options.endpoints.map((address) => clusterIdAt({ ...options, endpoints: [address] }, timeoutMs)),
   );
-  const stranger = options.endpoints.find((_, i) => (ids[i] ?? expected) !== expected);
-  if (stranger !== undefined) throw refusal(conflict, host, noMemberAt(stranger));
+  const mismatch = options.endpoints.find((_, i) => (ids[i] ?? expected) !== expected);
+  if (mismatch !== undefined) throw conflictError(conflict, host, noMemberAt(mismatch));
 }
 
 /** Throws CtlError if the endpoints do not belong to the context's cluster. */
-export async function refuseConflict(conflict: Conflict, host: Host): Promise<void> {
+export async function checkConflict(conflict: Conflict, host: Host): Promise<void> {
   const outside = (known: readonly string[]): string | undefined =>
     conflict.options.endpoints.find((endpoint) => !hasAddress(known, endpoint));
   const unlisted = outside(endpointsOf(conflict.context));
   if (unlisted === undefined) return;
-  if (conflict.given.changed("endpoints")) return refuseOtherId(conflict, host);
+  if (conflict.cliFlags.changed("endpoints")) return checkClusterId(conflict, host);
   const known = await addressesOf(conflict, host).catch((error: unknown) => {
-    const why = `the context does not list ${unlisted}, and its cluster cannot confirm it`;
-    throw refusal(conflict, host, `${why} (${whyUnknown(error)})`);
+    const reason = `the context does not list ${unlisted}, and its cluster cannot confirm it`;
+    throw conflictError(conflict, host, `${reason} (${describeFailure(error)})`);
   });
-  const stranger = outside(known);
-  if (stranger === undefined) return;
-  throw refusal(conflict, host, noMemberAt(stranger));
+  const mismatch = outside(known);
+  if (mismatch === undefined) return;
+  throw conflictError(conflict, host, noMemberAt(mismatch));
 }

@@ -7,24 +7,24 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
 import { clientOptions } from "../connection/client-options.ts";
 import { hasAddress } from "./address.ts";
-import { endpointsOf, onlyContext } from "./choose-context.ts";
+import { endpointsOf, withContextOnly } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
-import { knownId, rememberId } from "./known-ids.ts";
+import { knownId, saveKnownId } from "./known-ids.ts";
 import { Probe } from "./probe.ts";
 
 /** The maximum time that an unresponsive cluster may delay a write to another cluster. */
-const PATIENCE_MS = 2000;
+const PROBE_TIMEOUT_MS = 2000;
 /**
  * The shorter timeout when the cluster ID is cached: the response matters only if a restore has changed the
  * ID.
  */
-const PATIENCE_WITH_ID_MS = 1000;
+const CACHED_ID_PROBE_TIMEOUT_MS = 1000;
 
 /**
  * `probably`: the cluster ID matches, but clusters bootstrapped with the same flags share an ID. `unknown`:
  * the context's cluster has never responded.
  */
-export type Belonging = "yes" | "probably" | "no" | "unknown";
+export type ClusterMatch = "yes" | "probably" | "no" | "unknown";
 
 /** An endpoint that is about to receive a write. */
 export interface Target {
@@ -32,25 +32,25 @@ export interface Target {
   readonly identity: () => Promise<Identity>;
 }
 
-interface Answer {
+interface ProbeResult {
   readonly probe: Probe;
   readonly identity: Identity;
 }
 
-const orNothing = <T>(promise: Promise<T>): Promise<T | undefined> =>
+const orUndefined = <T>(promise: Promise<T>): Promise<T | undefined> =>
   promise.catch(() => undefined);
 
 /**
  * Resolves to undefined on timeout or failure. This also limits steps that have no timeout of their own: SRV
  * lookups and diagnosing a connection failure.
  */
-async function within<T>(milliseconds: number, promise: Promise<T>): Promise<T | undefined> {
+async function withTimeout<T>(milliseconds: number, promise: Promise<T>): Promise<T | undefined> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<undefined>((resolve) => {
+  const timeout = new Promise<undefined>((resolve) => {
     timer = setTimeout(() => resolve(undefined), Math.min(milliseconds, 2 ** 31 - 1));
   });
   try {
-    return await Promise.race([orNothing(promise), late]);
+    return await Promise.race([orUndefined(promise), timeout]);
   } finally {
     clearTimeout(timer);
   }
@@ -62,22 +62,22 @@ async function within<T>(milliseconds: number, promise: Promise<T>): Promise<T |
  * response, the endpoints may be the same member.
  */
 async function areDifferentMembers(own: Probe, other: Probe, id: bigint): Promise<boolean> {
-  const before = await own.identify(PATIENCE_MS);
-  const between = await other.identify(PATIENCE_MS);
-  const after = await own.identify(PATIENCE_MS);
+  const before = await own.identify(PROBE_TIMEOUT_MS);
+  const between = await other.identify(PROBE_TIMEOUT_MS);
+  const after = await own.identify(PROBE_TIMEOUT_MS);
   // A load balancer may have switched to another member.
   if ([before, between, after].some(({ memberId }) => memberId !== id)) return false;
   for (const field of ["revision", "raftTerm"] as const) {
     const [first, second, third] = [before[field], between[field], after[field]];
     if (first > 0 && second > 0 && third > 0 && (second < first || second > third)) return true;
   }
-  const [here, there] = await Promise.all(
+  const [ownInfo, otherInfo] = await Promise.all(
     [own, other].map(async (probe) => {
-      const member = (await probe.members(PATIENCE_MS)).find(({ ID }) => ID === id);
+      const member = (await probe.members(PROBE_TIMEOUT_MS)).find(({ ID }) => ID === id);
       return member?.name ? [member.name, ...member.clientURLs].join(" ") : undefined;
     }),
   );
-  return here !== undefined && there !== undefined && here !== there;
+  return ownInfo !== undefined && otherInfo !== undefined && ownInfo !== otherInfo;
 }
 
 export class ContextCluster {
@@ -85,14 +85,14 @@ export class ContextCluster {
   readonly #flags: FlagValues;
   readonly #host: Host;
   readonly #probes: Probe[] = [];
-  #answers: readonly Promise<Answer>[] = [];
+  #responses: readonly Promise<ProbeResult>[] = [];
   #id: Promise<bigint | undefined> | undefined;
   #isClosed = false;
 
   /** Uses only the timeouts and limits of `flags`. */
   constructor(context: Context, flags: FlagValues, host: Host) {
     this.context = context;
-    this.#flags = onlyContext(flags, context);
+    this.#flags = withContextOnly(flags, context);
     this.#host = host;
   }
 
@@ -103,7 +103,7 @@ export class ContextCluster {
 
   /** Fetches the current cluster ID once and caches it. Resolves to undefined if no endpoint responds in time. */
   liveId(timeoutMs: number): Promise<bigint | undefined> {
-    this.#id ??= within(timeoutMs, this.#ask(timeoutMs));
+    this.#id ??= withTimeout(timeoutMs, this.#fetchId(timeoutMs));
     return this.#id;
   }
 
@@ -111,18 +111,18 @@ export class ContextCluster {
    * Determines whether the target belongs to this cluster. Rejects if the target does not report its
    * identity.
    */
-  async holds(target: Target): Promise<Belonging> {
+  async matches(target: Target): Promise<ClusterMatch> {
     if (this.lists(target.probe.endpoint)) return "yes";
     const known = knownId(this.#host.env, this.context);
     const [identity, live] = await Promise.all([
       target.identity(),
-      this.liveId(known === undefined ? PATIENCE_MS : PATIENCE_WITH_ID_MS),
+      this.liveId(known === undefined ? PROBE_TIMEOUT_MS : CACHED_ID_PROBE_TIMEOUT_MS),
     ]);
     if (live !== undefined) {
       return live === identity.clusterId ? this.#compare(target.probe, identity) : "no";
     }
     if (known === identity.clusterId) return "probably";
-    if (await this.#isFellowMember(target.probe, identity)) return "probably";
+    if (await this.#hasListedPeer(target.probe, identity)) return "probably";
     return known === undefined ? "unknown" : "no";
   }
 
@@ -131,17 +131,17 @@ export class ContextCluster {
     for (const probe of this.#probes) probe.close();
   }
 
-  async #ask(timeoutMs: number): Promise<bigint | undefined> {
+  async #fetchId(timeoutMs: number): Promise<bigint | undefined> {
     const options = await clientOptions(this.#flags, this.#host, undefined);
     if (this.#isClosed) return undefined;
     this.#probes.push(...options.endpoints.map((endpoint) => new Probe(options, endpoint)));
-    this.#answers = this.#probes.map(async (probe) => {
+    this.#responses = this.#probes.map(async (probe) => {
       const identity = await probe.identify(timeoutMs);
       if (identity.clusterId === 0n) throw new Error(`${probe.endpoint} reports no cluster ID`);
       return { probe, identity };
     });
-    const { clusterId } = (await Promise.any(this.#answers)).identity;
-    rememberId(this.#host.env, this.context, clusterId);
+    const { clusterId } = (await Promise.any(this.#responses)).identity;
+    saveKnownId(this.#host.env, this.context, clusterId);
     return clusterId;
   }
 
@@ -149,15 +149,15 @@ export class ContextCluster {
    * Distinguishes a member of this cluster from a member of an unrelated cluster with the same ID, using only
    * reads.
    */
-  async #compare(target: Probe, { memberId }: Identity): Promise<Belonging> {
-    const candidates = this.#answers.map(async (answer) => {
-      const { probe, identity } = await answer;
+  async #compare(target: Probe, { memberId }: Identity): Promise<ClusterMatch> {
+    const candidates = this.#responses.map(async (response) => {
+      const { probe, identity } = await response;
       if (identity.memberId !== memberId) throw new Error(`${probe.endpoint} is another member`);
       return probe;
     });
-    const own = await within(PATIENCE_MS, Promise.any(candidates));
+    const own = await withTimeout(PROBE_TIMEOUT_MS, Promise.any(candidates));
     if (own === undefined) return "probably";
-    return (await orNothing(areDifferentMembers(own, target, memberId))) === true ? "no" : "yes";
+    return (await orUndefined(areDifferentMembers(own, target, memberId))) === true ? "no" : "yes";
   }
 
   /**
@@ -165,8 +165,8 @@ export class ContextCluster {
    * own URL is no evidence: the target responds and the context's endpoints do not, so they cannot be the
    * same server.
    */
-  async #isFellowMember(target: Probe, { memberId }: Identity): Promise<boolean> {
-    const members = (await orNothing(target.members(PATIENCE_MS))) ?? [];
+  async #hasListedPeer(target: Probe, { memberId }: Identity): Promise<boolean> {
+    const members = (await orUndefined(target.members(PROBE_TIMEOUT_MS))) ?? [];
     const others = members.filter(({ ID }) => ID !== memberId);
     return others.some(({ clientURLs }) => clientURLs.some((url) => this.lists(url)));
   }

@@ -30,13 +30,13 @@ export const CONTEXT_NAME: RegExp = /^\w[\w.@-]*$/;
 const READ_ONLY = "read-only";
 /** Settings that only the file's owner may read. */
 export const SECRETS: ReadonlySet<string> = new Set(["password", "auth-jwt-token"]);
-const OTHERS = 0o077;
+const GROUP_OTHER_BITS = 0o077;
 const OWNER_ONLY = 0o700;
 /**
  * Errors treated as "no file": it does not exist, or its directory is inaccessible to a service account
  * without a home.
  */
-const ABSENT: ReadonlySet<unknown> = new Set(["ENOENT", "ENOTDIR", "EACCES"]);
+const NO_FILE_ERRORS: ReadonlySet<unknown> = new Set(["ENOENT", "ENOTDIR", "EACCES"]);
 
 const KINDS: Partial<Record<FlagKind, string>> = {
   bool: "true or false",
@@ -46,22 +46,22 @@ const KINDS: Partial<Record<FlagKind, string>> = {
 
 /** Returns undefined if the environment does not determine a path. */
 export function contextsPath(env: NodeJS.ProcessEnv): string | undefined {
-  const { KVORUMCTL_CONTEXTS: file, XDG_CONFIG_HOME: settings } = env;
+  const { KVORUMCTL_CONTEXTS: file, XDG_CONFIG_HOME: configHome } = env;
   if (file) return file;
   const home = env["HOME"] || env["USERPROFILE"];
-  const folder = settings || (home && join(home, ".config"));
-  return folder ? join(folder, "kvorumctl", "contexts.json") : undefined;
+  const directory = configHome || (home && join(home, ".config"));
+  return directory ? join(directory, "kvorumctl", "contexts.json") : undefined;
 }
 
 function hasKind(value: unknown, kind: FlagKind): value is FlagValue {
   if (kind !== "strings") return typeof value === (kind === "bool" ? "boolean" : "string");
-  return Array.isArray(value) && value.every((one) => typeof one === "string");
+  return Array.isArray(value) && value.every((item) => typeof item === "string");
 }
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-class Reader {
+class ContextsParser {
   readonly #path: string;
 
   constructor(path: string) {
@@ -69,13 +69,13 @@ class Reader {
   }
 
   read(text: string): Contexts {
-    const whole = this.#parse(text);
-    const { current, contexts = {} } = isObject(whole) ? whole : {};
-    if (!isObject(whole) || !isObject(contexts))
-      throw this.#mistake('expected a JSON object with a "contexts" object');
+    const root = this.#parse(text);
+    const { current, contexts = {} } = isObject(root) ? root : {};
+    if (!isObject(root) || !isObject(contexts))
+      throw this.#invalid('expected a JSON object with a "contexts" object');
     const all = Object.entries(contexts).map(([name, fields]) => this.#context(name, fields));
     if (current !== undefined && !all.some(({ name }) => name === current)) {
-      throw this.#mistake(`"current" refers to the unknown context ${JSON.stringify(current)}`);
+      throw this.#invalid(`"current" refers to the unknown context ${JSON.stringify(current)}`);
     }
     const byName = new Map(all.map((context) => [context.name, context]));
     return { current: current as string | undefined, all: byName };
@@ -85,18 +85,18 @@ class Reader {
     try {
       return JSON.parse(text);
     } catch (error) {
-      throw this.#mistake((error as Error).message);
+      throw this.#invalid((error as Error).message);
     }
   }
 
   #context(name: string, fields: unknown): Context {
-    if (!isObject(fields)) throw this.#mistake(`context ${name} has no settings`);
+    if (!isObject(fields)) throw this.#invalid(`context ${name} has no settings`);
     const { [READ_ONLY]: isReadOnly = false, ...rest } = fields;
     if (typeof isReadOnly !== "boolean") throw this.#wrongKind(name, READ_ONLY, "bool");
     const flags = Object.entries(rest).map(([field, value]) => {
       const flag = CONTEXT_FLAGS.find((known) => known.name === field);
       if (flag === undefined)
-        throw this.#mistake(`context ${name} has an unknown field "${field}"`);
+        throw this.#invalid(`context ${name} has an unknown field "${field}"`);
       if (!hasKind(value, flag.kind)) throw this.#wrongKind(name, field, flag.kind);
       return [field, value] as const;
     });
@@ -104,10 +104,10 @@ class Reader {
   }
 
   #wrongKind(name: string, field: string, kind: FlagKind): CtlError {
-    return this.#mistake(`"${field}" of context ${name} must be ${KINDS[kind]}`);
+    return this.#invalid(`"${field}" of context ${name} must be ${KINDS[kind]}`);
   }
 
-  #mistake(text: string): CtlError {
+  #invalid(text: string): CtlError {
     return new CtlError(ExitCode.badArgs, `${this.#path}: ${text}`);
   }
 }
@@ -127,16 +127,16 @@ export function readContexts(path: string): Contexts | undefined {
   try {
     text = readFileSync(path, "utf8");
   } catch (error) {
-    if (ABSENT.has((error as NodeJS.ErrnoException).code)) return undefined;
+    if (NO_FILE_ERRORS.has((error as NodeJS.ErrnoException).code)) return undefined;
     throw new CtlError(ExitCode.badArgs, openErrorText(error, path), { cause: error });
   }
-  const contexts = new Reader(path).read(text);
+  const contexts = new ContextsParser(path).read(text);
   // Windows controls access with ACLs, and reports every file as readable by all.
-  const isOpen = process.platform !== "win32" && (statSync(path).mode & OTHERS) !== 0;
-  if (isOpen && [...contexts.all.values()].some(hasSecret)) {
-    const why =
+  const isAccessibleToOthers = process.platform !== "win32" && (statSync(path).mode & GROUP_OTHER_BITS) !== 0;
+  if (isAccessibleToOthers && [...contexts.all.values()].some(hasSecret)) {
+    const reason =
       "the file contains a password and is accessible to other users; restrict its permissions";
-    throw new CtlError(ExitCode.badArgs, `${path}: ${why}: chmod 600 ${path}`);
+    throw new CtlError(ExitCode.badArgs, `${path}: ${reason}: chmod 600 ${path}`);
   }
   return contexts;
 }
@@ -150,28 +150,28 @@ export function contextNamed(contexts: Contexts | undefined, name: string): Cont
 
 /** Replaces the file atomically, readable only by its owner. */
 export async function writeContexts(path: string, { current, all }: Contexts): Promise<void> {
-  const { WholeFile } = await import("../host/atomic-file.ts");
+  const { AtomicFile } = await import("../host/atomic-file.ts");
   const contexts = [...all.values()].map(({ name, flags, isReadOnly }) => {
     const fields = { ...Object.fromEntries(flags), ...(isReadOnly && { [READ_ONLY]: true }) };
     return [name, fields] as const;
   });
   const text = JSON.stringify({ current, contexts: Object.fromEntries(contexts) }, undefined, 2);
-  await WholeFile.write(target(path), (file) => file.append(`${text}\n`));
+  await AtomicFile.write(resolveWritePath(path), (file) => file.append(`${text}\n`));
 }
 
 /**
  * Resolves a symlink so that replacing the file preserves the link. Creates the parent directory of a new
  * file.
  */
-function target(path: string): string {
+function resolveWritePath(path: string): string {
   try {
     return realpathSync(path);
   } catch {
-    const folder = dirname(path);
+    const directory = dirname(path);
     try {
-      mkdirSync(folder, { recursive: true, mode: OWNER_ONLY });
+      mkdirSync(directory, { recursive: true, mode: OWNER_ONLY });
     } catch (error) {
-      throw new CtlError(ExitCode.io, osErrorText("mkdir", error, folder), { cause: error });
+      throw new CtlError(ExitCode.io, osErrorText("mkdir", error, directory), { cause: error });
     }
     return path;
   }

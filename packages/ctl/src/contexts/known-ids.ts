@@ -7,7 +7,7 @@
  * cache, so errors are ignored.
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { PLACE_FLAGS } from "./choose-context.ts";
+import { ENDPOINT_FLAGS } from "./choose-context.ts";
 import { type Context, contextsPath } from "./context-file.ts";
 
 type Ids = Readonly<Record<string, unknown>>;
@@ -24,7 +24,7 @@ function pathOf(env: NodeJS.ProcessEnv): string | undefined {
  * its ID.
  */
 function keyOf({ flags }: Context): string {
-  return PLACE_FLAGS.map((name) => String(flags.get(name) ?? ""))
+  return ENDPOINT_FLAGS.map((name) => String(flags.get(name) ?? ""))
     .join(" ")
     .trimEnd();
 }
@@ -56,17 +56,17 @@ export function knownId(env: NodeJS.ProcessEnv, context: Context): bigint | unde
   return typeof id === "string" && /^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : undefined;
 }
 
-export function rememberId(env: NodeJS.ProcessEnv, context: Context, id: bigint): void {
+export function saveKnownId(env: NodeJS.ProcessEnv, context: Context, id: bigint): void {
   const path = pathOf(env);
   if (path === undefined || id === 0n || knownId(env, context) === id) return;
   write(path, { ...read(path), [keyOf(context)]: id.toString(16) });
 }
 
 /** Evicts the IDs of all contexts except the given ones. */
-export function keepIdsOf(env: NodeJS.ProcessEnv, contexts: Iterable<Context>): void {
+export function pruneKnownIds(env: NodeJS.ProcessEnv, contexts: Iterable<Context>): void {
   const path = pathOf(env);
-  const wanted = new Set([...contexts].map(keyOf));
+  const retainedKeys = new Set([...contexts].map(keyOf));
   const all = Object.entries(read(path));
-  const kept = all.filter(([key]) => wanted.has(key));
+  const kept = all.filter(([key]) => retainedKeys.has(key));
   if (path !== undefined && kept.length < all.length) write(path, Object.fromEntries(kept));
 }

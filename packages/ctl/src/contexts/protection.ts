@@ -8,24 +8,24 @@ import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
-import { type Belonging, ContextCluster, type Target } from "./context-cluster.ts";
+import { type ClusterMatch, ContextCluster, type Target } from "./context-cluster.ts";
 import type { Context } from "./context-file.ts";
 import { Probe } from "./probe.ts";
-import { isChange, readOnlyError, type WriteGuard } from "./read-only.ts";
+import { isMutation, readOnlyError, type WriteGuard } from "./read-only.ts";
 
-export interface Protected {
+export interface ProtectedContexts {
   readonly readOnly: readonly Context[];
   /** A writable context that the user named explicitly. It permits writes to its own cluster. */
   readonly permitted?: Context | undefined;
 }
 
 function sameClusterError({ name }: Context, endpoint: string): CtlError {
-  const why = `context ${name} is read-only, and ${endpoint} has the same cluster ID`;
-  const text = `${why}, so nothing was changed; use --allow-changes to override`;
+  const reason = `context ${name} is read-only, and ${endpoint} has the same cluster ID`;
+  const text = `${reason}, so nothing was changed; use --allow-changes to override`;
   return new CtlError(ExitCode.error, text);
 }
 
-export class Protection implements WriteGuard {
+export class ClusterWriteGuard implements WriteGuard {
   readonly #readOnly: readonly ContextCluster[];
   readonly #permitted: ContextCluster | undefined;
   readonly #options: ClientOptions;
@@ -35,7 +35,7 @@ export class Protection implements WriteGuard {
   #hasWarned = false;
 
   /** `options` are those of the client to be guarded. */
-  constructor(contexts: Protected, options: ClientOptions, flags: FlagValues, host: Host) {
+  constructor(contexts: ProtectedContexts, options: ClientOptions, flags: FlagValues, host: Host) {
     const clusterOf = (context: Context): ContextCluster =>
       new ContextCluster(context, flags, host);
     this.#readOnly = contexts.readOnly.map(clusterOf);
@@ -46,11 +46,11 @@ export class Protection implements WriteGuard {
   }
 
   readonly guard: ClientOptions["guard"] = (method, request) =>
-    isChange(method, request) ? (endpoint) => this.#check(endpoint) : undefined;
+    isMutation(method, request) ? (endpoint) => this.#check(endpoint) : undefined;
 
   async checkWritable(client: Client): Promise<void> {
     const { endpoints } = client;
-    const listed = endpoints.find((endpoint) => this.#readOnly.some((one) => one.lists(endpoint)));
+    const listed = endpoints.find((endpoint) => this.#readOnly.some((cluster) => cluster.lists(endpoint)));
     if (listed !== undefined) await this.#check(listed);
     const { endpoint } = await client.cluster.identify({ timeoutMs: this.#timeoutMs });
     await this.#check(endpoint);
@@ -63,7 +63,7 @@ export class Protection implements WriteGuard {
   #check(endpoint: string): Promise<void> {
     let check = this.#checks.get(endpoint);
     if (check === undefined) {
-      check = this.#judge(endpoint).catch((error: unknown) => {
+      check = this.#verifyEndpoint(endpoint).catch((error: unknown) => {
         // A rejection is cached, but an endpoint that did not respond is probed again.
         if (!(error instanceof CtlError)) this.#checks.delete(endpoint);
         throw error;
@@ -73,16 +73,16 @@ export class Protection implements WriteGuard {
     return check;
   }
 
-  async #judge(endpoint: string): Promise<void> {
+  async #verifyEndpoint(endpoint: string): Promise<void> {
     const probe = new Probe(this.#options, endpoint, { waitsForMember: true });
     let identity: Promise<Identity> | undefined;
     const target: Target = { probe, identity: () => (identity ??= this.#identify(probe)) };
     try {
       for (const cluster of this.#readOnly) {
-        const belonging = await cluster.holds(target);
-        if (belonging === "unknown") this.#warn(cluster.context, endpoint);
-        if (belonging === "no" || belonging === "unknown") continue;
-        if (await this.#isPermitted(target, belonging)) return;
+        const match = await cluster.matches(target);
+        if (match === "unknown") this.#warn(cluster.context, endpoint);
+        if (match === "no" || match === "unknown") continue;
+        if (await this.#isPermitted(target, match)) return;
         if (cluster.lists(endpoint)) throw readOnlyError(cluster.context.name);
         throw sameClusterError(cluster.context, endpoint);
       }
@@ -92,9 +92,9 @@ export class Protection implements WriteGuard {
   }
 
   /** The match with the writable context must be at least as certain as the match with the read-only one. */
-  async #isPermitted(target: Target, readOnly: Belonging): Promise<boolean> {
-    const belonging = await this.#permitted?.holds(target);
-    return belonging === "yes" || belonging === readOnly;
+  async #isPermitted(target: Target, readOnly: ClusterMatch): Promise<boolean> {
+    const match = await this.#permitted?.matches(target);
+    return match === "yes" || match === readOnly;
   }
 
   async #identify(probe: Probe): Promise<Identity> {
@@ -102,12 +102,12 @@ export class Protection implements WriteGuard {
     if (identity !== undefined && identity.clusterId !== 0n) return identity;
     const fromStatus = await probe.identifyByStatus(this.#timeoutMs);
     if (fromStatus !== undefined) return fromStatus;
-    const why = `${probe.endpoint} reports no cluster ID, so it may belong to a read-only context`;
-    throw new CtlError(ExitCode.error, `${why}; use --allow-changes to override`);
+    const reason = `${probe.endpoint} reports no cluster ID, so it may belong to a read-only context`;
+    throw new CtlError(ExitCode.error, `${reason}; use --allow-changes to override`);
   }
 
   #warn({ name }: Context, endpoint: string): void {
-    if (this.#hasWarned || !this.#host.stderrHasAudience) return;
+    if (this.#hasWarned || !this.#host.stderrIsTTY) return;
     this.#hasWarned = true;
     this.#host.err(
       `read-only context ${name} has never responded; assuming that ${endpoint} belongs to another cluster\n`,

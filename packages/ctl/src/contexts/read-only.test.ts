@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AlarmRequest, Auth, History, KV, Lease, Maintenance, TxnRequest } from "@kvorum/proto";
 import { deleteOp, getOp, putOp, txnOp } from "@kvorum/client";
-import { isChange } from "./read-only.ts";
+import { isMutation } from "./read-only.ts";
 
 test("a transaction is a mutation if any of its operations writes", () => {
   const read = getOp("a");
   const isWrite = (request: Partial<TxnRequest>): boolean =>
-    isChange(KV.txn.path, TxnRequest.create(request));
+    isMutation(KV.txn.path, TxnRequest.create(request));
   assert.equal(isWrite({ success: [read], failure: [read] }), false);
   assert.equal(isWrite({ success: [read, putOp("a", "1")] }), true);
   assert.equal(isWrite({ failure: [deleteOp("a")] }), true);
@@ -20,7 +20,7 @@ test("a transaction is a mutation if any of its operations writes", () => {
 
 test("read-only methods are allowed, and all others are mutations", () => {
   for (const { path } of [KV.range, Auth.authenticate, History.changes, Maintenance.snapshot]) {
-    assert.equal(isChange(path, {}), false, path);
+    assert.equal(isMutation(path, {}), false, path);
   }
   for (const path of [
     KV.compact.path,
@@ -28,8 +28,8 @@ test("read-only methods are allowed, and all others are mutations", () => {
     History.purge.path,
     "/new.Service/X",
   ]) {
-    assert.equal(isChange(path, {}), true, path);
+    assert.equal(isMutation(path, {}), true, path);
   }
-  assert.equal(isChange(Maintenance.alarm.path, AlarmRequest.create({ action: 0 })), false);
-  assert.equal(isChange(Maintenance.alarm.path, AlarmRequest.create({ action: 2 })), true);
+  assert.equal(isMutation(Maintenance.alarm.path, AlarmRequest.create({ action: 0 })), false);
+  assert.equal(isMutation(Maintenance.alarm.path, AlarmRequest.create({ action: 2 })), true);
 });

@@ -21,7 +21,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 
 /** The read-only methods. All others count as writes, so a new method is blocked by default. */
-const READS: ReadonlySet<string> = new Set(
+const READ_METHODS: ReadonlySet<string> = new Set(
   [
     KV.range,
     KV.rangeStream,
@@ -57,7 +57,7 @@ function writes({ requestPut, requestDeleteRange, requestTxn }: RequestOp): bool
 const hasWrites = ({ success, failure }: TxnRequest): boolean =>
   success.some(writes) || failure.some(writes);
 
-export function isChange(method: string, request: object): boolean {
+export function isMutation(method: string, request: object): boolean {
   switch (method) {
     case KV.txn.path:
       return hasWrites(request as TxnRequest);
@@ -66,7 +66,7 @@ export function isChange(method: string, request: object): boolean {
     case Maintenance.downgrade.path:
       return (request as DowngradeRequest).action !== DowngradeRequest_DowngradeAction.VALIDATE;
     default:
-      return !READS.has(method);
+      return !READ_METHODS.has(method);
   }
 }
 
@@ -83,10 +83,10 @@ export interface WriteGuard {
 }
 
 /** Returns the guard for a client whose endpoints came from the read-only context. */
-export function refuseChanges(context: string): WriteGuard {
+export function rejectAllWrites(context: string): WriteGuard {
   return {
     guard: (method, request) => {
-      if (isChange(method, request)) throw readOnlyError(context);
+      if (isMutation(method, request)) throw readOnlyError(context);
     },
     checkWritable: () => Promise.reject(readOnlyError(context)),
     close: () => undefined,

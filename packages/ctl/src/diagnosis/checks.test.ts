@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterFacts, MemberFacts } from "./observations.ts";
+import type { ClusterState, MemberState } from "./observations.ts";
 import { CHECKS, diagnose } from "./run-checks.ts";
 import { cluster, down, member, NOW, statusOf } from "./testing/observations.ts";
 import { Metrics } from "./metrics.ts";
 
 /** Formats each finding as "where, check: problem". */
-function found(facts: ClusterFacts): readonly string[] {
-  const { findings } = diagnose(facts, CHECKS);
+function findingsOf(state: ClusterState): readonly string[] {
+  const { findings } = diagnose(state, CHECKS);
   return findings.map(({ where, check, problem }) => `${where}, ${check}: ${problem}`);
 }
 
@@ -26,11 +26,11 @@ test("a healthy cluster has no findings and no gaps", () => {
 });
 
 test("a member that is down is reported with the remaining fault tolerance", () => {
-  assert.deepEqual(found(cluster([member(1), member(2), down(3)])), [
+  assert.deepEqual(findingsOf(cluster([member(1), member(2), down(3)])), [
     "m3, down: down: connection refused; if one more fails, writes stop",
   ]);
   const five = [member(1), member(2), member(3), member(4), down(5)];
-  assert.deepEqual(found(cluster(five)), ["m5, down: down: connection refused"]);
+  assert.deepEqual(findingsOf(cluster(five)), ["m5, down: down: connection refused"]);
 });
 
 test("the command that replaces a member can be pasted into a shell", () => {
@@ -46,8 +46,8 @@ test("removal is suggested for a member that never started", () => {
 });
 
 test("an upgrade is suggested for a member that its peers reject", () => {
-  const refused = [{ id: "4", release: "0.1.0", needed: "0.2.0" }];
-  const about = { version: "0.2.0", clusterVersion: "0.2.0", certificates: [], refused };
+  const rejected = [{ id: "4", release: "0.1.0", needed: "0.2.0" }];
+  const about = { version: "0.2.0", clusterVersion: "0.2.0", certificates: [], refused: rejected };
   const added = { ...down(4), hasStarted: false };
   const { findings } = diagnose(cluster([member(1, { about }), member(2, { about }), added]), [
     ...CHECKS,
@@ -62,17 +62,17 @@ test("without a leader, the number of missing voters is reported", () => {
   const alone = member(1, { status: { value: statusOf(1, { leader: 0n }) } });
   const lost = cluster([alone, down(2), down(3)]);
   assert.equal(
-    found(lost)[0],
+    findingsOf(lost)[0],
     "cluster, leader: no leader, so writes fail: 1 of 3 voters answer, and 2 are needed",
   );
   const steps = diagnose(lost, CHECKS).findings.flatMap(({ next }) => next);
   assert.doesNotMatch(steps.join(), /member replace/);
-  assert.match(found(cluster([alone, member(2), member(3)])).join(), /^m1, leader: .*cut off/);
+  assert.match(findingsOf(cluster([alone, member(2), member(3)])).join(), /^m1, leader: .*cut off/);
 });
 
 test("an alarm is one finding, though every member reports it", () => {
   const errors = ["memberID:2  alarm:NOSPACE "];
-  const lastStep = (more: Partial<MemberFacts>): unknown => {
+  const lastStep = (more: Partial<MemberState>): unknown => {
     const status = (id: number) => ({ status: { value: statusOf(id, { errors }) } });
     const members = [1, 2, 3].map((id) => member(id, { ...status(id), ...more }));
     const { findings } = diagnose(cluster(members), CHECKS);
@@ -95,10 +95,10 @@ test("garbage does not count toward the quota of a member that reclaims it", () 
 test("a nearly full database is detected from the status, or from the metrics of older members", () => {
   const full = { dbSize: 900, dbSizeQuota: 1000 };
   const newer = member(1, { status: { value: statusOf(1, full) } });
-  assert.match(found(cluster([newer])).join(), /^m1, space: .*90% of its quota/);
+  assert.match(findingsOf(cluster([newer])).join(), /^m1, space: .*90% of its quota/);
   const status = { value: statusOf(1, { ...full, dbSizeQuota: 0 }) };
   const metrics = { value: new Metrics("etcd_server_quota_backend_bytes 1e+03\n") };
-  assert.match(found(cluster([member(1, { status, metrics })])).join(), /^m1, space: .*90%/);
+  assert.match(findingsOf(cluster([member(1, { status, metrics })])).join(), /^m1, space: .*90%/);
 });
 
 test("database usage above 75% of the quota is a warning, and above 90% is critical", () => {
@@ -111,7 +111,7 @@ test("database usage above 75% of the quota is a warning, and above 90% is criti
 
 test("only the member whose disk is nearly full is reported", () => {
   const status = { value: statusOf(2, { errors: ["disk nearly full: 12 MiB left"] }) };
-  assert.deepEqual(found(cluster([member(1), member(2, { status }), member(3)])), [
+  assert.deepEqual(findingsOf(cluster([member(1), member(2, { status }), member(3)])), [
     "m2, disk-room: its disk is nearly full: 12 MiB left",
   ]);
 });
@@ -127,16 +127,16 @@ test("expiring certificates are detected from Kvorum's status and from etcd's se
   const certificates = [{ side: "peer", use: "authority", daysLeft: 3 }] as const;
   const about = { version: "0.2.0", clusterVersion: "0.2.0", certificates };
   assert.match(
-    found(cluster([member(1, { about })])).join(),
+    findingsOf(cluster([member(1, { about })])).join(),
     /the authority's certificate for connections with members expires in 3 days$/,
   );
-  const etcd = member(1, { about: undefined, certificateEnd: NOW + 1.5 * DAY });
-  assert.match(found(cluster([etcd])).join(), /expires in 1 day$/);
+  const etcd = member(1, { about: undefined, certificateExpiry: NOW + 1.5 * DAY });
+  assert.match(findingsOf(cluster([etcd])).join(), /expires in 1 day$/);
 });
 
 test("a member that lags far behind the others is reported", () => {
   const status = { value: statusOf(2, { raftAppliedIndex: 10, raftIndex: 10 }) };
   const ahead = { value: statusOf(1, { raftAppliedIndex: 9010, raftIndex: 9010 }) };
   const members = [member(1, { status: ahead }), member(2, { status })];
-  assert.match(found(cluster(members)).join(), /^m2, .*: 9,000 entries/);
+  assert.match(findingsOf(cluster(members)).join(), /^m2, .*: 9,000 entries/);
 });

@@ -1,26 +1,26 @@
 /** Queries all members concurrently for the observations that the checks need. It never modifies the cluster. */
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
-import type { AboutMember, Member, StatusResponse } from "@kvorum/proto";
+import type { MemberDetails, Member, StatusResponse } from "@kvorum/proto";
 import { MILLISECOND } from "../go/duration.ts";
 import type { Session } from "../session/session.ts";
 import {
   type ClockReading,
-  type ClusterFacts,
-  type Fact,
-  type MemberFacts,
-  NOTHING_COMMON,
-  NOTHING_DEEP,
+  type ClusterState,
+  type Observation,
+  type MemberState,
+  NO_CLUSTER_OBSERVATIONS,
+  NO_DEEP_OBSERVATIONS,
   valueOf,
 } from "./observations.ts";
-import { metricsIn, type Page, readPage } from "./member-http.ts";
+import { parseMetrics, type Page, readPage } from "./member-http.ts";
 import { Prober } from "./prober.ts";
 import type { PageReader } from "./deep-observations.ts";
 import { tlsOptions } from "../connection/client-options.ts";
 
-interface Answer {
+interface StatusProbe {
   readonly endpoint: string;
-  readonly status: Fact<StatusResponse>;
-  readonly about: AboutMember | undefined;
+  readonly status: Observation<StatusResponse>;
+  readonly about: MemberDetails | undefined;
 }
 
 const addressOf = (endpoint: string): string => parseEndpoint(endpoint, false).target;
@@ -37,58 +37,58 @@ export class Collector {
     this.#pages = (endpoint, path) => readPage(endpoint, path, { tls, timeoutMs });
   }
 
-  async collect(): Promise<ClusterFacts> {
-    const [list, given] = await Promise.all([
+  async collect(): Promise<ClusterState> {
+    const [list, configured] = await Promise.all([
       // Use a serializable read, so that a cluster without a quorum can still be diagnosed.
-      this.#prober.ask(undefined, (client, options) =>
+      this.#prober.probe(undefined, (client, options) =>
         client.cluster.memberList({ ...options, linearizable: false }),
       ),
-      Promise.all(this.#session.endpoints.map((endpoint) => this.#ask(endpoint))),
+      Promise.all(this.#session.endpoints.map((endpoint) => this.#probeStatus(endpoint))),
     ]);
     const known = valueOf(list)?.members;
     const now = Date.now();
     if (known === undefined) {
-      const members = given.map((answer) => this.#facts(unlisted(answer), answer));
-      return { now, members: await Promise.all(members), strangers: [], ...NOTHING_COMMON };
+      const members = configured.map((probe) => this.#observeMember(placeholderMember(probe), probe));
+      return { now, members: await Promise.all(members), unknownEndpoints: [], ...NO_CLUSTER_OBSERVATIONS };
     }
     const sorted = known.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    const members = await Promise.all(sorted.map((member) => this.#member(member, given)));
-    return { now, members, strangers: strangersIn(given, known), ...NOTHING_COMMON };
+    const members = await Promise.all(sorted.map((member) => this.#member(member, configured)));
+    return { now, members, unknownEndpoints: findUnknownEndpoints(configured, known), ...NO_CLUSTER_OBSERVATIONS };
   }
 
   /** Returns the observations of `collect` plus the more expensive ones. */
-  async examine(): Promise<ClusterFacts> {
-    const { deepFacts } = await import("./deep-observations.ts");
-    return deepFacts(await this.collect(), this.#prober, this.#pages);
+  async collectDeep(): Promise<ClusterState> {
+    const { collectDeepObservations } = await import("./deep-observations.ts");
+    return collectDeepObservations(await this.collect(), this.#prober, this.#pages);
   }
 
-  async #ask(endpoint: string): Promise<Answer> {
-    let about: AboutMember | undefined;
-    const onAbout = (answer: AboutMember): void => void (about = answer);
-    const status = await this.#prober.ask(endpoint, (client, options) =>
+  async #probeStatus(endpoint: string): Promise<StatusProbe> {
+    let about: MemberDetails | undefined;
+    const onAbout = (probe: MemberDetails): void => void (about = probe);
+    const status = await this.#prober.probe(endpoint, (client, options) =>
       client.maintenance.status(endpoint, { ...options, onAbout }),
     );
     return { endpoint, status, about };
   }
 
   /** A member that none of the configured endpoints reaches is probed at its advertised client URLs. */
-  async #member(member: Member, given: readonly Answer[]): Promise<MemberFacts> {
-    const own = given.find(({ status }) => valueOf(status)?.header?.memberId === member.ID);
-    if (own !== undefined) return this.#facts(member, own);
-    const answers = await Promise.all(
+  async #member(member: Member, configured: readonly StatusProbe[]): Promise<MemberState> {
+    const direct = configured.find(({ status }) => valueOf(status)?.header?.memberId === member.ID);
+    if (direct !== undefined) return this.#observeMember(member, direct);
+    const probes = await Promise.all(
       member.clientURLs.map((url) => {
-        const known = given.find(({ endpoint }) => addressOf(endpoint) === addressOf(url));
-        return known === undefined ? this.#ask(url) : Promise.resolve(known);
+        const known = configured.find(({ endpoint }) => addressOf(endpoint) === addressOf(url));
+        return known === undefined ? this.#probeStatus(url) : Promise.resolve(known);
       }),
     );
-    const best = answers.find(({ status }) => "value" in status) ?? answers[0];
-    return this.#facts(member, best ?? NOT_STARTED);
+    const best = probes.find(({ status }) => "value" in status) ?? probes[0];
+    return this.#observeMember(member, best ?? NOT_STARTED);
   }
 
-  async #facts(
+  async #observeMember(
     { ID, name, isLearner, clientURLs }: Member,
-    { endpoint, status, about }: Answer,
-  ): Promise<MemberFacts> {
+    { endpoint, status, about }: StatusProbe,
+  ): Promise<MemberState> {
     const page = "value" in status ? await this.#pages(endpoint, "/metrics") : status;
     return {
       id: ID,
@@ -99,48 +99,48 @@ export class Collector {
       endpoint,
       status,
       about,
-      metrics: metricsIn(page),
-      certificateEnd: valueOf(page)?.certificateEnd,
-      deep: { ...NOTHING_DEEP, clock: clockOf(page) },
+      metrics: parseMetrics(page),
+      certificateExpiry: valueOf(page)?.certificateExpiry,
+      deep: { ...NO_DEEP_OBSERVATIONS, clock: clockOf(page) },
     };
   }
 }
 
-function clockOf(page: Fact<Page>): Fact<ClockReading> {
+function clockOf(page: Observation<Page>): Observation<ClockReading> {
   if ("missing" in page) return page;
-  const { clock, asked, answered } = page.value;
+  const { clock, sentAt, receivedAt } = page.value;
   if (clock === undefined) return { missing: "its responses have no Date header" };
   // The Date header is truncated to seconds, and may have been generated at any time between request and
   // response.
-  const aheadMs = clock + 500 - (asked + answered) / 2;
-  return { value: { aheadMs, errorMs: 500 + (answered - asked) / 2 } };
+  const aheadMs = clock + 500 - (sentAt + receivedAt) / 2;
+  return { value: { aheadMs, errorMs: 500 + (receivedAt - sentAt) / 2 } };
 }
 
-const NOT_STARTED: Answer = {
+const NOT_STARTED: StatusProbe = {
   endpoint: "",
   status: { missing: "was added and has not started yet" },
   about: undefined,
 };
 
 /** Builds a placeholder for the member at an endpoint when the member list is unavailable. */
-function unlisted({ endpoint, status }: Answer): Member {
+function placeholderMember({ endpoint, status }: StatusProbe): Member {
   const { header, isLearner = false } = valueOf(status) ?? {};
   const ID = header?.memberId ?? 0n;
   return { ID, name: "", isLearner, clientURLs: [endpoint], peerURLs: [] };
 }
 
-function strangersIn(
-  given: readonly Answer[],
+function findUnknownEndpoints(
+  configured: readonly StatusProbe[],
   members: readonly Member[],
-): ClusterFacts["strangers"] {
+): ClusterState["unknownEndpoints"] {
   const ids = new Set(members.map(({ ID }) => ID));
   const addresses = new Set(members.flatMap(({ clientURLs }) => clientURLs.map(addressOf)));
-  return given.flatMap(({ endpoint, status }) => {
+  return configured.flatMap(({ endpoint, status }) => {
     if ("missing" in status) {
       return addresses.has(addressOf(endpoint)) ? [] : [{ endpoint, problem: status.missing }];
     }
-    const isOurs = ids.has(status.value.header?.memberId ?? 0n);
-    return isOurs ? [] : [{ endpoint, problem: "belongs to another cluster" }];
+    const isMember = ids.has(status.value.header?.memberId ?? 0n);
+    return isMember ? [] : [{ endpoint, problem: "belongs to another cluster" }];
   });
 }
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ResponseHeader } from "@kvorum/proto";
-import type { ClusterFacts, DeepFacts, Fact, MemberFacts } from "./observations.ts";
+import type { ClusterState, DeepObservations, Observation, MemberState } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 import { CHECKS, diagnose } from "./run-checks.ts";
 import { cluster, deep, member, metrics, NOW, statusOf } from "./testing/observations.ts";
@@ -11,22 +11,22 @@ const DAY_MS = 86_400_000;
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
 
 /** Formats each finding as "where, check: problem". */
-function found(facts: ClusterFacts): readonly string[] {
-  const { findings } = diagnose(facts, CHECKS);
+function findingsOf(state: ClusterState): readonly string[] {
+  const { findings } = diagnose(state, CHECKS);
   return findings.map(({ where, check, problem }) => `${where}, ${check}: ${problem}`);
 }
 
 /** Diagnoses three members, the last of which has the given overrides. */
-function foundWith(more: Partial<MemberFacts>): readonly string[] {
-  return found(cluster([member(1), member(2), member(3, more)]));
+function findingsWith(overrides: Partial<MemberState>): readonly string[] {
+  return findingsOf(cluster([member(1), member(2), member(3, overrides)]));
 }
 
-const withDeep = (more: Partial<DeepFacts>): readonly string[] => foundWith({ deep: deep(more) });
+const withDeep = (overrides: Partial<DeepObservations>): readonly string[] => findingsWith({ deep: deep(overrides) });
 
-const withMetrics = (more: Parameters<typeof metrics>[0]): readonly string[] =>
-  foundWith({ metrics: metrics(more) });
+const withMetrics = (overrides: Parameters<typeof metrics>[0]): readonly string[] =>
+  findingsWith({ metrics: metrics(overrides) });
 
-const settings = (all: Readonly<Record<string, string>>): Fact<ReadonlyMap<string, string>> => ({
+const settings = (all: Readonly<Record<string, string>>): Observation<ReadonlyMap<string, string>> => ({
   value: new Map(Object.entries(all)),
 });
 
@@ -55,7 +55,7 @@ test("reports a growing database, unless it is months from full", () => {
 
 test("reports a quota that is mostly consumed by free space", () => {
   const status = { value: statusOf(3, { dbSize: 1.4 * GIB, dbSizeInUse: GIB / 10 }) };
-  assert.match(foundWith({ status }).join(), /^m3, fragmentation: 1\.4 GB of its 1\.5 GB are free/);
+  assert.match(findingsWith({ status }).join(), /^m3, fragmentation: 1\.4 GB of its 1\.5 GB are free/);
 });
 
 test("reports uncompacted history, unless a compaction may still happen", () => {
@@ -70,7 +70,7 @@ test("reports uncompacted history, unless a compaction may still happen", () => 
         settings: settings({ name: "m1", ...own }),
       }),
     });
-    return found(cluster([one]));
+    return findingsOf(cluster([one]));
   };
   const problem = /^cluster, compaction: nobody .*: 20,000 revisions of 100 keys/;
   assert.match(busy("0", -1, 0).join(), problem);
@@ -82,12 +82,12 @@ test("reports uncompacted history, unless a compaction may still happen", () => 
 });
 
 test("reports a week without a backup, as far as all members can tell", () => {
-  const old = (more: Parameters<typeof metrics>[0] = {}): MemberFacts =>
-    member(1, { metrics: metrics({ process_start_time_seconds: 0, ...more }) });
-  assert.match(found(cluster([old()])).join(), /^cluster, backups: nobody/);
+  const old = (overrides: Parameters<typeof metrics>[0] = {}): MemberState =>
+    member(1, { metrics: metrics({ process_start_time_seconds: 0, ...overrides }) });
+  assert.match(findingsOf(cluster([old()])).join(), /^cluster, backups: nobody/);
   const yesterday = (NOW - DAY_MS) / 1000;
-  assert.deepEqual(found(cluster([old({ kvorum_last_backup_time_seconds: yesterday })])), []);
-  assert.deepEqual(found(cluster([old(), member(2), member(3)])), [], "m2 may have made one");
+  assert.deepEqual(findingsOf(cluster([old({ kvorum_last_backup_time_seconds: yesterday })])), []);
+  assert.deepEqual(findingsOf(cluster([old(), member(2), member(3)])), [], "m2 may have made one");
   const etcd = old({ etcd_disk_backend_snapshot_duration_seconds_count: 1 });
   const { findings, gaps } = diagnose(cluster([etcd]), CHECKS);
   assert.deepEqual([findings, gaps.map(({ check }) => check)], [[], ["backups"]]);
@@ -111,7 +111,7 @@ test("reports slow disks and peers from their histogram buckets", () => {
   const sync = "etcd_disk_wal_fsync_duration_seconds";
   const trip = "etcd_network_peer_round_trip_time_seconds";
   const withText = (text: string): readonly string[] =>
-    foundWith({ metrics: { value: new Metrics(text) } });
+    findingsWith({ metrics: { value: new Metrics(text) } });
   assert.match(
     withText(series(sync, "", 10)).join(),
     /^m3, disk: its disk is slow: 10 of 210 syncs of the log took over 0\.512 s$/,
@@ -138,24 +138,24 @@ test("reports mismatched settings and releases", () => {
   const kept = (bytes: string) => deep({ settings: settings({ "history-max-bytes": bytes }) });
   const two = cluster([member(1, { deep: kept("5") }), member(2, { deep: kept("6") })]);
   assert.match(
-    found(two).join(),
+    findingsOf(two).join(),
     /--history-max-bytes differs between members: 5 \(m1\), 6 \(m2\)/,
   );
   const status = { value: statusOf(3, { dbSizeQuota: 4 * GIB }) };
-  assert.match(foundWith({ status }).join(), /--quota-backend-bytes differs .* 4294967296 \(m3\)/);
+  assert.match(findingsWith({ status }).join(), /--quota-backend-bytes differs .* 4294967296 \(m3\)/);
   assert.match(
-    foundWith({ about: undefined }).join(),
+    findingsWith({ about: undefined }).join(),
     /^cluster, versions: .* kvorum 0\.1\.0 \(m3\), kvorum 0\.2\.0 \(m1, m2\)$/,
   );
 });
 
 test("suggests one command that sets all Kvorum members to the majority's value", () => {
-  const quota = (id: number, more: Partial<MemberFacts> = {}): MemberFacts =>
+  const quota = (id: number, overrides: Partial<MemberState> = {}): MemberState =>
     member(id, {
       status: { value: statusOf(id, { dbSizeQuota: id === 1 ? GIB : 4 * GIB }) },
-      ...more,
+      ...overrides,
     });
-  const next = (...members: MemberFacts[]) =>
+  const next = (...members: MemberState[]) =>
     diagnose(cluster(members), CHECKS).findings.find(({ check }) => check === "settings")?.next;
   const command = "kvorumctl config set quota-backend-bytes 4294967296";
   assert.deepEqual(next(quota(1), quota(2), quota(3)), [command]);
@@ -168,7 +168,7 @@ test("reports learners and an even number of voters", () => {
   const { findings } = diagnose(cluster([member(1), member(2), member(3), learner]), CHECKS);
   assert.deepEqual(findings[0]?.next, ["kvorumctl member promote 4"]);
   const two = cluster([member(1), member(2)]);
-  assert.deepEqual(found(two), [
+  assert.deepEqual(findingsOf(two), [
     "cluster, voters: 2 voters survive no loss; 3 survive the loss of 1",
   ]);
   assert.match(diagnose(two, CHECKS).findings[0]?.next.join() ?? "", /kvorumctl member invite$/);
@@ -180,7 +180,7 @@ test("reports unused leases, and a lease that holds nearly all keys", () => {
       count: keys.length,
       keys: keys.map((own, i) => ({ id: BigInt(i), keys: own })),
     };
-    return found(cluster(undefined, { leases: { value } }));
+    return findingsOf(cluster(undefined, { leases: { value } }));
   };
   const unused = Array.from({ length: 1000 }, () => 0);
   assert.match(leases(unused).join(), /1000 of 1000 .* hold no key; there are 1,000$/);
@@ -194,10 +194,10 @@ test("reports watchers that lag for several seconds", () => {
 });
 
 test("reports ports exposed to all networks without TLS or without authentication", () => {
-  const at = (url: string, more = {}, hasUsers = false): readonly string[] => {
-    const own = settings({ "auto-compaction-retention": "0", "listen-client-urls": url, ...more });
+  const at = (url: string, overrides = {}, hasUsers = false): readonly string[] => {
+    const own = settings({ "auto-compaction-retention": "0", "listen-client-urls": url, ...overrides });
     const one = member(1, { deep: deep({ settings: own }) });
-    return found(cluster([one], { hasUsers: { value: hasUsers } }));
+    return findingsOf(cluster([one], { isAuthEnabled: { value: hasUsers } }));
   };
   for (const open of [
     "http://0.0.0.0:2379",

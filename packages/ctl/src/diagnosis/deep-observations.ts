@@ -1,17 +1,17 @@
 /** Collects the observations that `doctor` needs beyond those of `status`. They put some load on the members. */
 import { setTimeout as pause } from "node:timers/promises";
-import { commonFacts } from "./cluster-observations.ts";
+import { observeCluster } from "./cluster-observations.ts";
 import {
-  answering,
-  type ClusterFacts,
-  type DeepFacts,
-  type Fact,
+  responsiveMembers,
+  type ClusterState,
+  type DeepObservations,
+  type Observation,
   type HistoryHash,
-  type MemberFacts,
+  type MemberState,
   type Missing,
   valueOf,
 } from "./observations.ts";
-import { metricsIn, type Page } from "./member-http.ts";
+import { parseMetrics, type Page } from "./member-http.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Prober } from "./prober.ts";
 
@@ -19,44 +19,44 @@ import type { Prober } from "./prober.ts";
  * The maximum number of samples of the slow watcher count, taken a second apart because most watchers catch
  * up.
  */
-const COUNTS_MAX = 5;
-const COUNT_EVERY_MS = 1_000;
+const SAMPLES_MAX = 5;
+const SAMPLE_INTERVAL_MS = 1_000;
 
-const NO_ANSWER: Missing = { missing: "no member is responding" };
-const NOBODY = { hasUsers: NO_ANSWER, keys: NO_ANSWER, leases: NO_ANSWER };
+const NO_RESPONSE: Missing = { missing: "no member is responding" };
+const UNREACHABLE = { isAuthEnabled: NO_RESPONSE, keys: NO_RESPONSE, leases: NO_RESPONSE };
 
-export type PageReader = (endpoint: string, path: string) => Promise<Fact<Page>>;
+export type PageReader = (endpoint: string, path: string) => Promise<Observation<Page>>;
 
-export async function deepFacts(
-  facts: ClusterFacts,
+export async function collectDeepObservations(
+  state: ClusterState,
   prober: Prober,
   pages: PageReader,
-): Promise<ClusterFacts> {
-  const all = answering(facts);
-  if (all.length === 0) return { ...facts, ...NOBODY };
+): Promise<ClusterState> {
+  const all = responsiveMembers(state);
+  if (all.length === 0) return { ...state, ...UNREACHABLE };
   const revision = Math.min(...all.map(([, { header }]) => header?.revision ?? 0));
-  const examine = async (member: MemberFacts): Promise<MemberFacts> =>
+  const examine = async (member: MemberState): Promise<MemberState> =>
     "missing" in member.status
       ? member
-      : { ...member, deep: await memberFacts(member, revision, prober, pages) };
+      : { ...member, deep: await observeMember(member, revision, prober, pages) };
   const [members, common] = await Promise.all([
-    Promise.all(facts.members.map(examine)),
-    commonFacts(prober),
+    Promise.all(state.members.map(examine)),
+    observeCluster(prober),
   ]);
-  return { ...facts, members, ...common };
+  return { ...state, members, ...common };
 }
 
-async function memberFacts(
-  member: MemberFacts,
+async function observeMember(
+  member: MemberState,
   revision: number,
   prober: Prober,
   pages: PageReader,
-): Promise<DeepFacts> {
+): Promise<DeepObservations> {
   const { endpoint, deep } = member;
   const [vars, lagging, hash] = await Promise.all([
     pages(endpoint, "/debug/vars"),
     laggingWatchers(member, pages),
-    prober.ask(endpoint, async (client, options): Promise<HistoryHash> => {
+    prober.probe(endpoint, async (client, options): Promise<HistoryHash> => {
       const { hash: sum, compactRevision } = await client.maintenance.hashKV(
         endpoint,
         revision,
@@ -67,27 +67,27 @@ async function memberFacts(
   ]);
   return {
     clock: deep.clock,
-    settings: "value" in vars ? settingsIn(vars.value.text) : vars,
+    settings: "value" in vars ? parseSettings(vars.value.text) : vars,
     lagging,
     hash,
-    afterHash: metricsIn(await pages(endpoint, "/metrics")),
+    afterHash: parseMetrics(await pages(endpoint, "/metrics")),
   };
 }
 
 async function laggingWatchers(
-  { endpoint, metrics }: MemberFacts,
+  { endpoint, metrics }: MemberState,
   pages: PageReader,
-): Promise<Fact<number>> {
-  const countIn = (latest: Fact<Metrics>): number =>
+): Promise<Observation<number>> {
+  const countIn = (latest: Observation<Metrics>): number =>
     valueOf(latest)?.value("etcd_debugging_mvcc_slow_watcher_total") ?? 0;
   let latest = metrics;
-  let least = countIn(latest);
-  for (let counts = 1; counts < COUNTS_MAX && least > 0; counts++) {
-    await pause(COUNT_EVERY_MS);
-    latest = metricsIn(await pages(endpoint, "/metrics"));
-    least = Math.min(least, countIn(latest));
+  let minimum = countIn(latest);
+  for (let samples = 1; samples < SAMPLES_MAX && minimum > 0; samples++) {
+    await pause(SAMPLE_INTERVAL_MS);
+    latest = parseMetrics(await pages(endpoint, "/metrics"));
+    minimum = Math.min(minimum, countIn(latest));
   }
-  return "missing" in latest ? latest : { value: least };
+  return "missing" in latest ? latest : { value: minimum };
 }
 
 interface Vars {
@@ -97,7 +97,7 @@ interface Vars {
 }
 
 /** Parses the settings, keyed by flag name. etcd exposes only those on its command line. */
-function settingsIn(text: string): Fact<ReadonlyMap<string, string>> {
+function parseSettings(text: string): Observation<ReadonlyMap<string, string>> {
   let vars: Vars;
   try {
     vars = JSON.parse(text) as Vars;
@@ -106,12 +106,12 @@ function settingsIn(text: string): Fact<ReadonlyMap<string, string>> {
   }
   const { cmdline = [], "kvorum.settings": all } = vars;
   if (all !== undefined) return { value: new Map(Object.entries(all)) };
-  const flags = flagsIn(cmdline.slice(1));
+  const flags = parseFlags(cmdline.slice(1));
   if (flags.has("config-file")) return { missing: "its settings are in a config file" };
   return flags.size === 0 ? { missing: "its command line has no flags" } : { value: flags };
 }
 
-function flagsIn(words: readonly string[]): ReadonlyMap<string, string> {
+function parseFlags(words: readonly string[]): ReadonlyMap<string, string> {
   const flags = new Map<string, string>();
   for (const [i, word] of words.entries()) {
     const [, name, value] = /^--?([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];

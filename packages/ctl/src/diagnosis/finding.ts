@@ -1,5 +1,5 @@
 /** The results of checks. */
-import type { ClusterFacts, Fact, MemberFacts } from "./observations.ts";
+import type { ClusterState, Observation, MemberState } from "./observations.ts";
 import type { Metrics } from "./metrics.ts";
 
 export type Severity = "critical" | "warning";
@@ -28,28 +28,28 @@ export interface Check {
   readonly name: string;
   /** True if `status` also runs the check. */
   readonly isQuick?: true;
-  readonly examine: (facts: ClusterFacts) => readonly (Finding | Gap)[];
+  readonly examine: (state: ClusterState) => readonly (Finding | Gap)[];
 }
 
 export const CLUSTER = "cluster";
 
 /** Runs `examine` on one observation of each responsive member. A missing observation produces a gap. */
-export function ofEach<T>(
-  { members }: ClusterFacts,
-  factOf: (member: MemberFacts) => Fact<T>,
-  examine: (value: T, member: MemberFacts) => readonly Finding[],
+export function checkEachMember<T>(
+  { members }: ClusterState,
+  select: (member: MemberState) => Observation<T>,
+  examine: (value: T, member: MemberState) => readonly Finding[],
 ): readonly (Finding | Gap)[] {
   return members
     .filter(({ status }) => "value" in status)
     .flatMap((member): readonly (Finding | Gap)[] => {
-      const fact = factOf(member);
-      if ("value" in fact) return examine(fact.value, member);
-      return [{ where: member.name, reason: fact.missing }];
+      const observation = select(member);
+      if ("value" in observation) return examine(observation.value, member);
+      return [{ where: member.name, reason: observation.missing }];
     });
 }
 
 /** Reads a Kvorum-specific metric, which etcd and older releases lack. */
-export function ownMetric(metrics: Fact<Metrics>, name: string): Fact<number> {
+export function kvorumMetric(metrics: Observation<Metrics>, name: string): Observation<number> {
   if ("missing" in metrics) return metrics;
   const value = metrics.value.value(name);
   return value === undefined ? { missing: "not in the metrics" } : { value };

@@ -1,19 +1,19 @@
 /** Formats findings as text, at most 80 columns wide, and as JSON. */
 import type { Style } from "../host/style.ts";
-import { shown } from "../printers/key-text.ts";
+import { formatKey } from "../printers/key-text.ts";
 import { timeText } from "../printers/wall-time.ts";
 import { displayWidth } from "../printers/display-width.ts";
-import { grouped } from "./group-by.ts";
+import { groupBy } from "./group-by.ts";
 import type { Diagnosis } from "./run-checks.ts";
 
 const COLUMNS = 80;
-const STEP = "    ";
+const STEP_INDENT = "    ";
 
 /** Escapes control characters and line breaks, because names and addresses come from the cluster. */
-export const plain = (text: string): string => shown(Buffer.from(text));
+export const sanitize = (text: string): string => formatKey(Buffer.from(text));
 
 /** Wraps text at spaces. Continuation lines start with `indent`. */
-function wrapped(text: string, indent: string, first = ""): string[] {
+function wrapText(text: string, indent: string, first = ""): string[] {
   const lines: string[] = [];
   let line = first;
   for (const word of text.split(" ")) {
@@ -29,31 +29,31 @@ function findingLines(
   { where, severity, problem, since, next }: Diagnosis["findings"][number],
   { bad, strong }: Style,
 ): readonly string[] {
-  const name = plain(where);
+  const name = sanitize(where);
   const time = since === undefined ? "" : ` (since ${timeText(since)})`;
-  const [first = "", ...rest] = wrapped(`${name}: ${plain(problem)}${time}`, "  ");
-  const look = severity === "critical" ? bad : strong;
-  const steps = next.flatMap((step) => wrapped(plain(step), STEP, STEP));
-  return [look(name) + first.slice(name.length), ...rest, ...steps];
+  const [first = "", ...rest] = wrapText(`${name}: ${sanitize(problem)}${time}`, "  ");
+  const highlight = severity === "critical" ? bad : strong;
+  const steps = next.flatMap((step) => wrapText(sanitize(step), STEP_INDENT, STEP_INDENT));
+  return [highlight(name) + first.slice(name.length), ...rest, ...steps];
 }
 
 /** Groups the gaps, so that members and checks that share a reason share a line. */
 function gapLines({ gaps }: Diagnosis, { dim }: Style): readonly string[] {
-  const places = grouped(gaps, ({ where, reason }) => `${plain(where)}\n${plain(reason)}`);
-  const alike = grouped(places, ([place, own]) => {
-    const names = own.map(({ check }) => check).join(", ");
-    return `(${place.split("\n")[1]}): ${names}`;
+  const byMemberAndReason = groupBy(gaps, ({ where, reason }) => `${sanitize(where)}\n${sanitize(reason)}`);
+  const merged = groupBy(byMemberAndReason, ([groupKey, group]) => {
+    const names = group.map(({ check }) => check).join(", ");
+    return `(${groupKey.split("\n")[1]}): ${names}`;
   });
-  return [...alike].flatMap(([what, all]) => {
-    const names = all.map(([place]) => place.split("\n")[0]).join(", ");
-    return wrapped(`Not checked on ${names} ${what}`, "  ").map(dim);
+  return [...merged].flatMap(([what, all]) => {
+    const names = all.map(([groupKey]) => groupKey.split("\n")[0]).join(", ");
+    return wrapText(`Not checked on ${names} ${what}`, "  ").map(dim);
   });
 }
 
 export function diagnosisLines(diagnosis: Diagnosis, style: Style): readonly string[] {
   const found = diagnosis.findings.flatMap((finding) => findingLines(finding, style));
-  const isWell = diagnosis.findings.length === 0;
-  return [...(isWell ? [style.good("All is well.")] : found), ...gapLines(diagnosis, style)];
+  const isHealthy = diagnosis.findings.length === 0;
+  return [...(isHealthy ? [style.good("All is well.")] : found), ...gapLines(diagnosis, style)];
 }
 
 export function diagnosisJson({ findings, gaps }: Diagnosis): Readonly<Record<string, unknown>> {

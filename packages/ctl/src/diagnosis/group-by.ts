@@ -1,5 +1,5 @@
 /** Groups items by key. Groups are ordered by first occurrence. */
-export function grouped<T>(
+export function groupBy<T>(
   items: Iterable<T>,
   keyOf: (item: T) => string,
 ): ReadonlyMap<string, readonly T[]> {

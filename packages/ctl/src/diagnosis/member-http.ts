@@ -5,7 +5,7 @@ import { request as requestSecure } from "node:https";
 import { isIP } from "node:net";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { parseEndpoint, type TlsOptions, verifyHost } from "@kvorum/client";
-import type { Fact } from "./observations.ts";
+import type { Observation } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 
 export interface Page {
@@ -13,10 +13,10 @@ export interface Page {
   /** The member's clock in Unix milliseconds, with one-second resolution. */
   readonly clock: number | undefined;
   /** The local time at which the request was sent; `receivedAt` is when the response arrived. */
-  readonly asked: number;
-  readonly answered: number;
+  readonly sentAt: number;
+  readonly receivedAt: number;
   /** The expiry time of the certificate that the member presented. */
-  readonly certificateEnd: number | undefined;
+  readonly certificateExpiry: number | undefined;
 }
 
 /** An IP address is verified like a host name, but must not be sent as the server name (RFC 6066). */
@@ -44,27 +44,27 @@ function optionsFor(
   return { host: hostname.replaceAll(/[[\]]/g, ""), port: port || 443, isSecure, ...trust };
 }
 
-function certificateEnd({ socket }: IncomingMessage): number | undefined {
+function certificateExpiry({ socket }: IncomingMessage): number | undefined {
   const certificate = (socket as Partial<TLSSocket>).getPeerCertificate?.();
-  const end = Date.parse(certificate?.valid_to ?? "");
-  return Number.isNaN(end) ? undefined : end;
+  const expiry = Date.parse(certificate?.valid_to ?? "");
+  return Number.isNaN(expiry) ? undefined : expiry;
 }
 
 export async function readPage(
   endpoint: string,
   path: string,
   { tls, timeoutMs }: { readonly tls: TlsOptions | undefined; readonly timeoutMs: number },
-): Promise<Fact<Page>> {
+): Promise<Observation<Page>> {
   const { isSecure, ...options } = optionsFor(endpoint, tls);
   const request = isSecure ? requestSecure : requestPlain;
-  const asked = Date.now();
+  const sentAt = Date.now();
   try {
     return await new Promise((resolve, reject) => {
       const signal = AbortSignal.timeout(timeoutMs);
       const call = request({ ...options, path, signal, agent: false }, (response) => {
-        const end = certificateEnd(response);
+        const expiry = certificateExpiry(response);
         const clock = Date.parse(response.headers.date ?? "");
-        const answered = Date.now();
+        const receivedAt = Date.now();
         let text = "";
         response.setEncoding("utf8");
         response.on("data", (chunk: string) => (text += chunk));
@@ -73,7 +73,7 @@ export async function readPage(
           const { statusCode } = response;
           if (statusCode !== 200) resolve({ missing: `${path} returned HTTP ${statusCode}` });
           const known = Number.isNaN(clock) ? undefined : clock;
-          resolve({ value: { text, clock: known, asked, answered, certificateEnd: end } });
+          resolve({ value: { text, clock: known, sentAt, receivedAt, certificateExpiry: expiry } });
         });
       });
       call.on("error", reject);
@@ -84,6 +84,6 @@ export async function readPage(
   }
 }
 
-export function metricsIn(page: Fact<Page>): Fact<Metrics> {
+export function parseMetrics(page: Observation<Page>): Observation<Metrics> {
   return "value" in page ? { value: new Metrics(page.value.text) } : page;
 }

@@ -5,9 +5,9 @@ import { CHECKS, diagnose } from "./run-checks.ts";
 import { cluster, down, member } from "./testing/observations.ts";
 
 test("a member that rejects the caller is not reported as down", () => {
-  const refusing = member(2, { status: { missing: "no user", advice: "--user=root" } });
-  const facts = cluster([member(1), refusing, down(3)]);
-  const rows = memberRows(facts, diagnose(facts, CHECKS));
+  const rejecting = member(2, { status: { missing: "no user", advice: "--user=root" } });
+  const state = cluster([member(1), rejecting, down(3)]);
+  const rows = memberRows(state, diagnose(state, CHECKS));
   assert.deepEqual(
     rows.map(({ health }) => health),
     ["ok", "unknown", "down"],

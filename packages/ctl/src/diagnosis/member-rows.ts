@@ -4,14 +4,14 @@ import type { Style } from "../host/style.ts";
 import { alignedCells, GAP, widthsOf } from "../printers/columns.ts";
 import { truncate } from "../printers/display-width.ts";
 import { ageText } from "../printers/age-text.ts";
-import { entriesBehind } from "./checks/apply-lag.ts";
-import { type ClusterFacts, type MemberFacts, releaseOf, valueOf } from "./observations.ts";
-import { plain } from "./findings-text.ts";
-import { startOf } from "./metrics.ts";
+import { applyLagByMember } from "./checks/apply-lag.ts";
+import { type ClusterState, type MemberState, releaseOf, valueOf } from "./observations.ts";
+import { sanitize } from "./findings-text.ts";
+import { processStartTime } from "./metrics.ts";
 import type { Diagnosis } from "./run-checks.ts";
 
 export interface MemberRow {
-  readonly member: MemberFacts;
+  readonly member: MemberState;
   readonly role: "leader" | "follower" | "learner" | undefined;
   /** "unknown" if the member is running but rejects the caller. */
   readonly health: "ok" | "attention" | "no leader" | "down" | "unknown";
@@ -32,47 +32,47 @@ export const HEADER: readonly string[] = [
   "up",
 ];
 
-export function memberRows(facts: ClusterFacts, { findings }: Diagnosis): readonly MemberRow[] {
-  const behind = entriesBehind(facts);
-  const marked = new Set(findings.map(({ where }) => where));
-  return facts.members.map((member) => ({
+export function memberRows(state: ClusterState, { findings }: Diagnosis): readonly MemberRow[] {
+  const behind = applyLagByMember(state);
+  const withFindings = new Set(findings.map(({ where }) => where));
+  return state.members.map((member) => ({
     member,
     role: roleOf(member),
-    health: healthOf(member, marked.has(member.name)),
+    health: healthOf(member, withFindings.has(member.name)),
     behind: behind.get(member.id),
     release: releaseOf(member),
-    upSince: startOf(valueOf(member.metrics)),
+    upSince: processStartTime(valueOf(member.metrics)),
   }));
 }
 
-function roleOf({ id, isLearner, status }: MemberFacts): MemberRow["role"] {
+function roleOf({ id, isLearner, status }: MemberState): MemberRow["role"] {
   if (isLearner) return "learner";
   if ("missing" in status) return undefined;
   return status.value.leader === id ? "leader" : "follower";
 }
 
-function healthOf({ status }: MemberFacts, isMarked: boolean): MemberRow["health"] {
+function healthOf({ status }: MemberState, hasFinding: boolean): MemberRow["health"] {
   if ("missing" in status) return status.advice === undefined ? "down" : "unknown";
   if (status.value.leader === 0n) return "no leader";
-  return isMarked ? "attention" : "ok";
+  return hasFinding ? "attention" : "ok";
 }
 
 export function rowCells(row: MemberRow, now: number): readonly string[] {
   const { member, role = "-", health, behind, release = "-", upSince } = row;
   const status = valueOf(member.status);
   return [
-    plain(member.name),
+    sanitize(member.name),
     role,
     health,
     behind?.toLocaleString("en") ?? "-",
     status === undefined ? "-" : humanizeBytes(status.dbSize),
-    plain(release),
+    sanitize(release),
     upSince === undefined ? "-" : ageText(upSince, now),
   ];
 }
 
 const COLUMNS = 80;
-const FIGURES = new Set(["behind", "size", "up"]);
+const NUMERIC_COLUMNS = new Set(["behind", "size", "up"]);
 
 export function memberLines(
   rows: readonly MemberRow[],
@@ -84,13 +84,13 @@ export function memberLines(
     ...rows.map((row) => rowCells(row, now)),
   ];
   const [, ...others] = widthsOf(cells);
-  const room = others.reduce((left, width) => left - width - GAP.length, COLUMNS);
-  const fitted = cells.map(([name = "", ...more]) => [truncate(name, room), ...more]);
-  const looks = [strong, ...rows.map(({ health }) => (health === "ok" ? good : bad))];
-  return alignedCells(fitted, (column) => FIGURES.has(HEADER[column] ?? "")).map((row, i) => {
-    const look = (text: string, column: number): string =>
-      i === 0 || HEADER[column] === "health" ? (looks[i]?.(text) ?? text) : text;
-    return row.map(look).join(GAP);
+  const nameWidth = others.reduce((left, width) => left - width - GAP.length, COLUMNS);
+  const fitted = cells.map(([name = "", ...more]) => [truncate(name, nameWidth), ...more]);
+  const styles = [strong, ...rows.map(({ health }) => (health === "ok" ? good : bad))];
+  return alignedCells(fitted, (column) => NUMERIC_COLUMNS.has(HEADER[column] ?? "")).map((row, i) => {
+    const applyStyle = (text: string, column: number): string =>
+      i === 0 || HEADER[column] === "health" ? (styles[i]?.(text) ?? text) : text;
+    return row.map(applyStyle).join(GAP);
   });
 }
 

@@ -35,7 +35,7 @@ export class Metrics {
 }
 
 /** Returns the start time of the member's process in Unix milliseconds. */
-export function startOf(metrics: Metrics | undefined): number | undefined {
+export function processStartTime(metrics: Metrics | undefined): number | undefined {
   const seconds = metrics?.value("process_start_time_seconds");
   return seconds === undefined ? undefined : seconds * 1000;
 }

@@ -1,9 +1,9 @@
 /** The observed state of a cluster at one point in time. It is the only input to the checks. */
-import type { AboutMember, StatusResponse } from "@kvorum/proto";
+import type { MemberDetails, StatusResponse } from "@kvorum/proto";
 import type { Metrics } from "./metrics.ts";
 
 /** An observed value, or the reason why it is unavailable. */
-export type Fact<T> = { readonly value: T } | Missing;
+export type Observation<T> = { readonly value: T } | Missing;
 
 export interface Missing {
   readonly missing: string;
@@ -11,11 +11,11 @@ export interface Missing {
   readonly advice?: string | undefined;
 }
 
-export function valueOf<T>(fact: Fact<T>): T | undefined {
-  return "value" in fact ? fact.value : undefined;
+export function valueOf<T>(observation: Observation<T>): T | undefined {
+  return "value" in observation ? observation.value : undefined;
 }
 
-export interface MemberFacts {
+export interface MemberState {
   /** 0 if the member list cannot be read. */
   readonly id: bigint;
   /** The member's name, falling back to its address or its ID. */
@@ -26,25 +26,25 @@ export interface MemberFacts {
   readonly clientUrls: readonly string[];
   /** The address that was probed. */
   readonly endpoint: string;
-  readonly status: Fact<StatusResponse>;
+  readonly status: Observation<StatusResponse>;
   /** Present if the member runs Kvorum. */
-  readonly about: AboutMember | undefined;
-  readonly metrics: Fact<Metrics>;
+  readonly about: MemberDetails | undefined;
+  readonly metrics: Observation<Metrics>;
   /** The expiry of the certificate that it presents to clients, in Unix milliseconds; undefined without TLS. */
-  readonly certificateEnd: number | undefined;
+  readonly certificateExpiry: number | undefined;
   /** Collected only by `doctor`. */
-  readonly deep: DeepFacts;
+  readonly deep: DeepObservations;
 }
 
-export interface DeepFacts {
+export interface DeepObservations {
   /** Keyed by flag name. etcd exposes only the flags on its command line. */
-  readonly settings: Fact<ReadonlyMap<string, string>>;
-  readonly hash: Fact<HistoryHash>;
+  readonly settings: Observation<ReadonlyMap<string, string>>;
+  readonly hash: Observation<HistoryHash>;
   /** The metrics after hashing, which reads every record and therefore detects corrupt ones. */
-  readonly afterHash: Fact<Metrics>;
+  readonly afterHash: Observation<Metrics>;
   /** The number of watchers that lagged for several seconds. */
-  readonly lagging: Fact<number>;
-  readonly clock: Fact<ClockReading>;
+  readonly lagging: Observation<number>;
+  readonly clock: Observation<ClockReading>;
 }
 
 export interface ClockReading {
@@ -61,50 +61,50 @@ export interface HistoryHash {
   readonly compactRevision: number;
 }
 
-export interface LeaseFacts {
+export interface LeaseSample {
   readonly count: number;
   /** The key count of each sampled lease. */
   readonly keys: readonly { readonly id: bigint; readonly keys: number }[];
 }
 
-export interface ClusterFacts {
+export interface ClusterState {
   /** The local time in Unix milliseconds. */
   readonly now: number;
-  readonly members: readonly MemberFacts[];
+  readonly members: readonly MemberState[];
   /** The configured endpoints that do not reach a member of this cluster, with the reason. */
-  readonly strangers: readonly { readonly endpoint: string; readonly problem: string }[];
+  readonly unknownEndpoints: readonly { readonly endpoint: string; readonly problem: string }[];
   /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
-  readonly hasUsers: Fact<boolean>;
+  readonly isAuthEnabled: Observation<boolean>;
   /** The number of keys. */
-  readonly keys: Fact<number>;
-  readonly leases: Fact<LeaseFacts>;
+  readonly keys: Observation<number>;
+  readonly leases: Observation<LeaseSample>;
 }
 
-const NOT_ASKED: Missing = { missing: "not collected" };
-export const NOTHING_DEEP: DeepFacts = {
-  settings: NOT_ASKED,
-  hash: NOT_ASKED,
-  afterHash: NOT_ASKED,
-  lagging: NOT_ASKED,
-  clock: NOT_ASKED,
+const NOT_COLLECTED: Missing = { missing: "not collected" };
+export const NO_DEEP_OBSERVATIONS: DeepObservations = {
+  settings: NOT_COLLECTED,
+  hash: NOT_COLLECTED,
+  afterHash: NOT_COLLECTED,
+  lagging: NOT_COLLECTED,
+  clock: NOT_COLLECTED,
 };
-export const NOTHING_COMMON: Pick<ClusterFacts, "hasUsers" | "keys" | "leases"> = {
-  hasUsers: NOT_ASKED,
-  keys: NOT_ASKED,
-  leases: NOT_ASKED,
+export const NO_CLUSTER_OBSERVATIONS: Pick<ClusterState, "isAuthEnabled" | "keys" | "leases"> = {
+  isAuthEnabled: NOT_COLLECTED,
+  keys: NOT_COLLECTED,
+  leases: NOT_COLLECTED,
 };
 
 /** Returns the responsive members with their status responses. */
-export function answering({
+export function responsiveMembers({
   members,
-}: ClusterFacts): readonly (readonly [MemberFacts, StatusResponse])[] {
+}: ClusterState): readonly (readonly [MemberState, StatusResponse])[] {
   return members.flatMap((member) =>
     "value" in member.status ? [[member, member.status.value] as const] : [],
   );
 }
 
 /** Returns "kvorum 0.2.0" or "etcd 3.5.9", for example, or undefined for an unresponsive member. */
-export function releaseOf({ about, status }: MemberFacts): string | undefined {
+export function releaseOf({ about, status }: MemberState): string | undefined {
   if ("missing" in status) return undefined;
   return about === undefined ? `etcd ${status.value.version}` : `kvorum ${about.version}`;
 }

@@ -9,10 +9,10 @@ import {
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { connectionAdvice } from "../session/causes.ts";
 import type { Session } from "../session/session.ts";
-import { problemText } from "../session/problem-text.ts";
-import type { Fact, Missing } from "./observations.ts";
+import { errorSummary } from "../session/problem-text.ts";
+import type { Observation, Missing } from "./observations.ts";
 
-interface Waiting {
+interface PendingProbe {
   readonly endpoints: readonly string[];
   readonly abort: AbortController;
   cause?: UnreachableError;
@@ -21,33 +21,33 @@ interface Waiting {
 export class Prober {
   readonly #session: Session;
   readonly #client: Client;
-  readonly #waiting = new Set<Waiting>();
+  readonly #pending = new Set<PendingProbe>();
 
   constructor(session: Session) {
     this.#session = session;
-    this.#client = session.another({ onWait: (cause) => this.#onWait(cause) });
+    this.#client = session.createExtraClient({ onWait: (cause) => this.#onWait(cause) });
   }
 
   /** Probes one endpoint, or any configured endpoint if `endpoint` is undefined. */
-  async ask<T>(
+  async probe<T>(
     endpoint: string | undefined,
-    make: (client: Client, options: CallOptions) => Promise<T>,
-  ): Promise<Fact<T>> {
+    send: (client: Client, options: CallOptions) => Promise<T>,
+  ): Promise<Observation<T>> {
     const endpoints = endpoint === undefined ? this.#session.endpoints : [endpoint];
-    const call: Waiting = { endpoints, abort: new AbortController() };
+    const call: PendingProbe = { endpoints, abort: new AbortController() };
     // One observation may take many RPCs, which all listen to this signal.
     setMaxListeners(0, call.abort.signal);
-    this.#waiting.add(call);
+    this.#pending.add(call);
     try {
       const { signal } = call.abort;
       const value = await this.#session.call((limits) =>
-        make(this.#client, { ...limits, signal, endpoint }),
+        send(this.#client, { ...limits, signal, endpoint }),
       );
       return { value };
     } catch (error) {
-      return missing(call.cause ?? error, endpoint);
+      return toMissing(call.cause ?? error, endpoint);
     } finally {
-      this.#waiting.delete(call);
+      this.#pending.delete(call);
     }
   }
 
@@ -58,7 +58,7 @@ export class Prober {
   #onWait(cause: UnreachableError | NoLeaderError | undefined): void {
     if (!(cause instanceof UnreachableError)) return;
     const failed = new Set(cause.failures.map(({ endpoint }) => endpoint));
-    for (const call of this.#waiting) {
+    for (const call of this.#pending) {
       if (!call.endpoints.every((endpoint) => failed.has(endpoint))) continue;
       call.cause = cause;
       call.abort.abort();
@@ -70,19 +70,19 @@ export class Prober {
  * Converts an error to a missing observation. Omits the address if a single endpoint was probed, because the
  * report already shows it.
  */
-function missing(error: unknown, endpoint: string | undefined): Missing {
+function toMissing(error: unknown, endpoint: string | undefined): Missing {
   const cause = error instanceof Error ? (error.cause ?? error) : error;
   const failure = cause instanceof UnreachableError ? cause.failures[0] : undefined;
   if (failure !== undefined && endpoint !== undefined) {
     return { missing: failure.text, advice: connectionAdvice(failure.reason) };
   }
-  if (!(error instanceof EtcdError)) return { missing: problemText(error) };
+  if (!(error instanceof EtcdError)) return { missing: errorSummary(error) };
   if (error.is(EtcdErrors.contextDeadlineExceeded)) return { missing: "no response" };
-  const isRefused = [EtcdErrors.userEmpty, EtcdErrors.permissionDenied].some((one) =>
-    error.is(one),
+  const isDenied = [EtcdErrors.userEmpty, EtcdErrors.permissionDenied].some((status) =>
+    error.is(status),
   );
   return {
-    missing: problemText(error),
-    advice: isRefused ? "authenticate as a user with the root role: --user=root" : undefined,
+    missing: errorSummary(error),
+    advice: isDenied ? "authenticate as a user with the root role: --user=root" : undefined,
   };
 }

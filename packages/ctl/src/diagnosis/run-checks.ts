@@ -2,20 +2,20 @@
  * All checks, in the order in which their findings are displayed. To add a check, create its file and list it
  * here.
  */
-import type { ClusterFacts } from "./observations.ts";
+import type { ClusterState } from "./observations.ts";
 import type { Check, Finding, Gap } from "./finding.ts";
 import { access } from "./checks/access.ts";
 import { alarms } from "./checks/alarms.ts";
 import { backups } from "./checks/backups.ts";
-import { behind } from "./checks/apply-lag.ts";
+import { applyLag } from "./checks/apply-lag.ts";
 import { certificates } from "./checks/certificates.ts";
 import { clocks } from "./checks/clocks.ts";
 import { compaction } from "./checks/compaction.ts";
-import { damage } from "./checks/corruption.ts";
-import { diskRoom } from "./checks/disk-space.ts";
-import { disk } from "./checks/disk-latency.ts";
+import { corruption } from "./checks/corruption.ts";
+import { diskSpace } from "./checks/disk-space.ts";
+import { diskLatency } from "./checks/disk-latency.ts";
 import { endpoints } from "./checks/endpoints.ts";
-import { files } from "./checks/file-limit.ts";
+import { fileLimit } from "./checks/file-limit.ts";
 import { fragmentation } from "./checks/fragmentation.ts";
 import { growth } from "./checks/growth.ts";
 import { hashes } from "./checks/hashes.ts";
@@ -25,7 +25,7 @@ import { leases } from "./checks/leases.ts";
 import { membersDown } from "./checks/members-down.ts";
 import { memory } from "./checks/memory.ts";
 import { peers } from "./checks/peers.ts";
-import { refused } from "./checks/rejected-members.ts";
+import { rejectedMembers } from "./checks/rejected-members.ts";
 import { settings } from "./checks/settings.ts";
 import { space } from "./checks/quota.ts";
 import { versions } from "./checks/versions.ts";
@@ -35,22 +35,22 @@ import { watchers } from "./checks/watchers.ts";
 export const CHECKS: readonly Check[] = [
   leader,
   membersDown,
-  refused,
+  rejectedMembers,
   alarms,
   hashes,
-  damage,
+  corruption,
   endpoints,
-  behind,
-  diskRoom,
+  applyLag,
+  diskSpace,
   space,
   growth,
   compaction,
   fragmentation,
   certificates,
   backups,
-  files,
+  fileLimit,
   memory,
-  disk,
+  diskLatency,
   peers,
   clocks,
   versions,
@@ -68,9 +68,9 @@ export interface Diagnosis {
   readonly gaps: readonly (Gap & { readonly check: string })[];
 }
 
-export function diagnose(facts: ClusterFacts, checks: readonly Check[]): Diagnosis {
+export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnosis {
   const results = checks.flatMap(({ name: check, examine }) =>
-    examine(facts).map((result) => ({ ...result, check })),
+    examine(state).map((result) => ({ ...result, check })),
   );
   const findings = results.filter((result) => "problem" in result);
   const gaps = results.filter((result) => "reason" in result);

@@ -27,7 +27,7 @@ export interface FlagSpec {
   /** The kind of resource that the value names, for shell completion. */
   readonly completes?: ResourceKind;
   /** True if etcdctl's command has no such flag. Help lists these flags separately. */
-  readonly own?: boolean;
+  readonly extension?: boolean;
 }
 
 /** Validates a command's positional arguments. Returns an error message, or undefined. */
@@ -48,7 +48,7 @@ export interface CommandSpec {
   readonly persistentFlags?: readonly FlagSpec[];
   readonly commands?: readonly CommandSpec[];
   /** True if etcdctl has no such command. An ambiguous abbreviation resolves to the etcdctl command. */
-  readonly own?: boolean;
+  readonly extension?: boolean;
   /** Omits "[flags]" from the usage line. */
   readonly plainUseLine?: boolean;
   readonly argumentRule?: ArgumentRule;
@@ -102,8 +102,8 @@ export function allFlags(path: CommandPath): FlagSpec[] {
 }
 
 /** True if etcdctl lacks the command or one of its ancestors. */
-export function isOwnCommand(path: CommandPath): boolean {
-  return path.some(({ own }) => own === true);
+export function isExtensionCommand(path: CommandPath): boolean {
+  return path.some(({ extension }) => extension === true);
 }
 
 export function isRunnable(command: CommandSpec): boolean {

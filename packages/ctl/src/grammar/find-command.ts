@@ -57,7 +57,7 @@ function matchCommand(parent: CommandSpec, name: string): CommandSpec | undefine
   if (exact !== undefined || isRunnable(parent)) return exact;
   const matches = commands.filter((command) => command.name.startsWith(name));
   if (matches.length === 1) return matches[0];
-  const inEtcdctl = matches.filter((command) => command.own !== true);
+  const inEtcdctl = matches.filter((command) => command.extension !== true);
   return inEtcdctl.length === 1 ? inEtcdctl[0] : undefined;
 }
 
@@ -65,8 +65,8 @@ function matchCommand(parent: CommandSpec, name: string): CommandSpec | undefine
 function suggestions(root: CommandSpec, name: string): string[] {
   const typed = name.toLowerCase();
   const commands = (root.commands ?? []).filter((command) => command.name !== "help");
-  const [own, etcdctl] = [true, false].map((isOwn) =>
-    commands.filter((command) => (command.own === true) === isOwn).map((command) => command.name),
+  const [own, etcdctl] = [true, false].map((isExtension) =>
+    commands.filter((command) => (command.extension === true) === isExtension).map((command) => command.name),
   );
   const similar = etcdctl?.filter(
     (known) => distance(typed, known) <= SUGGESTION_DISTANCE_MAX || known.startsWith(typed),

@@ -54,9 +54,9 @@ const DRY_RUN = /^--?dry[-_]?run(?:=|$)/i;
 function checkSeparateValue(grammar: Grammar, flag: FlagSpec, next: string): string | undefined {
   const name = /^--([^=]+)/.exec(next)?.[1];
   const isFlag =
-    grammar.isOwnCommand || flag.own === true
+    grammar.isExtensionCommand || flag.extension === true
       ? looksLikeFlag(next)
-      : DRY_RUN.test(next) || grammar.flags.some((one) => one.own === true && one.name === name);
+      : DRY_RUN.test(next) || grammar.flags.some((one) => one.extension === true && one.name === name);
   if (!isFlag) return undefined;
   // The message omits the argument, which may be a password.
   return (
@@ -67,7 +67,7 @@ function checkSeparateValue(grammar: Grammar, flag: FlagSpec, next: string): str
 
 function invalidValue(grammar: Grammar, flag: FlagSpec, text: string, cause: string): string {
   const short = flag.shorthand === undefined ? "" : `-${flag.shorthand}, `;
-  const hint = grammar.isOwnCommand || flag.own === true ? unitHint(flag) : undefined;
+  const hint = grammar.isExtensionCommand || flag.extension === true ? unitHint(flag) : undefined;
   return `invalid argument ${quote(text)} for "${short}--${flag.name}" flag: ${hint ?? cause}`;
 }
 
@@ -116,9 +116,9 @@ function parse(grammar: Grammar, words: readonly string[]): ParseResult {
 export function scanArguments(
   flags: readonly FlagSpec[],
   words: readonly string[],
-  isOwnCommand = false,
+  isExtensionCommand = false,
 ): ScannedArguments {
-  const grammar = { flags, isOwnCommand };
+  const grammar = { flags, isExtensionCommand };
   const { incomplete, ...scanned } = parse(grammar, words);
   if (scanned.error !== undefined) return upToFirstError(grammar, words, scanned.error);
   if (incomplete === undefined) return scanned;

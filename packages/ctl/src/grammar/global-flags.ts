@@ -120,7 +120,7 @@ const output: readonly FlagSpec[] = [
   {
     name: "output",
     shorthand: "o",
-    own: true,
+    extension: true,
     kind: "string",
     usage:
       "output format without base64 for text: json, yaml, table, raw (values only) or template='{{.key}}'",
@@ -131,14 +131,14 @@ const output: readonly FlagSpec[] = [
 const context: readonly FlagSpec[] = [
   {
     name: "context",
-    own: true,
+    extension: true,
     kind: "string",
     usage: "saved context to use, from 'context list' ('' for none)",
     completes: "context",
   },
   {
     name: "allow-changes",
-    own: true,
+    extension: true,
     kind: "bool",
     usage: "allow writes even if the context is read-only",
   },

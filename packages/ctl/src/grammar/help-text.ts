@@ -95,14 +95,14 @@ export function usageText(
   if (example !== undefined) parts.push(`\n\n${strong("Examples:")}\n${example}`);
   if (hasCommands) parts.push(commandSection(command, strong));
   const flags = localFlags(path);
-  const isOwn = (flag: FlagSpec): boolean => flag.own === true;
+  const isExtension = (flag: FlagSpec): boolean => flag.extension === true;
   parts.push(
     flagSection(
       strong("Flags:"),
-      flags.filter((flag) => !isOwn(flag)),
+      flags.filter((flag) => !isExtension(flag)),
     ),
   );
-  parts.push(flagSection(strong(OWN_FLAGS), flags.filter(isOwn)));
+  parts.push(flagSection(strong(OWN_FLAGS), flags.filter(isExtension)));
   parts.push(flagSection(strong("Global Flags:"), inheritedFlags(path)));
   if (hasCommands) {
     parts.push(

@@ -18,7 +18,7 @@ export interface Grammar {
   /** If two flags share a name or a shorthand, the first one wins. */
   readonly flags: readonly FlagSpec[];
   /** True if etcdctl has no such command. */
-  readonly isOwnCommand: boolean;
+  readonly isExtensionCommand: boolean;
 }
 
 export interface Tokens {
@@ -87,7 +87,7 @@ export function tokenize(grammar: Grammar, words: readonly string[]): Tokens {
     const { flag, head, value = flag.kind === "bool" ? "true" : undefined } = found;
     if (value === undefined) return word;
     // `--prefix` takes a value in some commands and none in others, so Kvorum's accept `--prefix=/app/` in both.
-    const isPrefixSwitch = grammar.isOwnCommand && head === "--prefix" && flag.kind === "bool";
+    const isPrefixSwitch = grammar.isExtensionCommand && head === "--prefix" && flag.kind === "bool";
     if (!isPrefixSwitch || parseBool(value).error === undefined || (dash >= 0 && index > dash)) {
       return standIn(`${head}=${tag}=${value}`, word);
     }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ROOT } from "../commands/root.ts";
-import { allFlags, commandOf, type CommandPath, isOwnCommand, pathName } from "./command-spec.ts";
+import { allFlags, commandOf, type CommandPath, isExtensionCommand, pathName } from "./command-spec.ts";
 import { findCommand } from "./find-command.ts";
 import type { ScannedArguments } from "./flag-scan.ts";
 import { scanCommand } from "./scan-command.ts";
@@ -27,8 +27,8 @@ const SWALLOWED = /^flag needs an argument: --[\w-]+ is followed by /;
 test("no flag consumes another flag as its value if either is Kvorum-specific", () => {
   for (const path of pathsBelow([ROOT])) {
     for (const flag of allFlags(path).filter(({ kind }) => kind !== "bool")) {
-      const isOwn = isOwnCommand(path) || flag.own === true;
-      const others = isOwn ? ["--dry-rnu", "--hex", "-h", "-prune", "--", "—force"] : [];
+      const isExtension = isExtensionCommand(path) || flag.extension === true;
+      const others = isExtension ? ["--dry-rnu", "--hex", "-h", "-prune", "--", "—force"] : [];
       const spellings = [`--${flag.name}`, ...(flag.shorthand ? [`-${flag.shorthand}`] : [])];
       for (const next of ["--dry-run", "--dry-run=true", "--context=test", ...others]) {
         for (const spelling of spellings) {

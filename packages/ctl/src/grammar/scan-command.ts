@@ -1,6 +1,6 @@
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { allFlags, type CommandPath, isOwnCommand } from "./command-spec.ts";
+import { allFlags, type CommandPath, isExtensionCommand } from "./command-spec.ts";
 import { type ScannedArguments, scanArguments } from "./flag-scan.ts";
 
 /**
@@ -9,7 +9,7 @@ import { type ScannedArguments, scanArguments } from "./flag-scan.ts";
  */
 export function scanCommand(path: CommandPath, args: readonly string[]): ScannedArguments {
   const flags = allFlags(path);
-  const scanned = scanArguments(flags, args, isOwnCommand(path));
+  const scanned = scanArguments(flags, args, isExtensionCommand(path));
   if (scanned.error === undefined) return scanned;
   const hasExitCode =
     flags.some(({ name }) => name === "exit-code") &&

@@ -1,15 +1,15 @@
 /** Formats key changes as text and as JSON. */
 import type { Style } from "../host/style.ts";
-import { shown, textField } from "../printers/key-text.ts";
+import { formatKey, textField } from "../printers/key-text.ts";
 import type { Change } from "./history.ts";
 import { StoredValue } from "../printers/plain/stored-value.ts";
 import { patchOf, type ValueDiff } from "./value-diff.ts";
 import { summary } from "./value-text.ts";
 import { timestampText } from "../printers/wall-time.ts";
 
-export type Kind = "created" | "changed" | "deleted" | "expired";
+export type ChangeKind = "created" | "changed" | "deleted" | "expired";
 
-export function kindOf({ before, after, origin }: Change): Kind {
+export function kindOf({ before, after, origin }: Change): ChangeKind {
   if (after === undefined) return origin?.leaseExpired === true ? "expired" : "deleted";
   return before === undefined && after.version === 1 ? "created" : "changed";
 }
@@ -18,11 +18,11 @@ export function kindOf({ before, after, origin }: Change): Kind {
 export function authorOf({ origin }: Change): string {
   return [origin?.user, origin?.address]
     .filter((part) => part !== undefined && part !== "")
-    .map((part = "") => shown(Buffer.from(part)))
+    .map((part = "") => formatKey(Buffer.from(part)))
     .join(", ");
 }
 
-function whenText({ revision, origin }: Change, width: number): string {
+function formatRevision({ revision, origin }: Change, width: number): string {
   const time = origin?.time ?? 0;
   return `${String(revision).padStart(width)}${time === 0 ? "" : `  ${timestampText(time)}`}`;
 }
@@ -35,12 +35,12 @@ function values({ before, after }: Change): string {
 /** Formats a change as one line. */
 export function changeLine(change: Change, width: number, style: Style): string {
   const kind = kindOf(change);
-  const colour = { created: style.good, changed: String, deleted: style.bad, expired: style.bad };
+  const color = { created: style.good, changed: String, deleted: style.bad, expired: style.bad };
   const author = authorOf(change);
   const parts = [
-    whenText(change, width),
-    colour[kind](kind),
-    shown(change.key),
+    formatRevision(change, width),
+    color[kind](kind),
+    formatKey(change.key),
     values(change),
     ...(author === "" ? [] : [style.dim(`(${author})`)]),
   ];
@@ -53,7 +53,7 @@ export function changePatch(change: Change, compare: ValueDiff, style: Style): r
   const about = author === "" ? kindOf(change) : `${kindOf(change)}  (${author})`;
   const isBeforeUnknown = change.before === undefined && kindOf(change) !== "created";
   const patch = patchOf(change, compare, style, isBeforeUnknown);
-  return [`revision ${whenText(change, 0)}  ${about}`, ...patch, ""];
+  return [`revision ${formatRevision(change, 0)}  ${about}`, ...patch, ""];
 }
 
 /** Returns the JSON form of a change, which is printed one per line. */

@@ -6,17 +6,17 @@ import { ExitCode } from "../exit-codes.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { Spool } from "../input/spool.ts";
 import { type Page, type PageOptions, pagesOf, type Store } from "../keyspace/pages.ts";
-import { ForgottenError } from "./errors.ts";
+import { HistoryUnavailableError } from "./errors.ts";
 import { eventsBetween } from "./events-between.ts";
-import { type Change, changeOf, type ChangeQuery, type Moment, type Past } from "./history.ts";
-import type { When } from "./time-spec.ts";
+import { type Change, changeOf, type ChangeQuery, type HistoryPoint, type History } from "./history.ts";
+import type { TimeSpec } from "./time-spec.ts";
 
-const NO_TIMES =
+const NO_TIMESTAMPS_MESSAGE =
   "this cluster does not record revision timestamps: specify a revision instead of a time; " +
   "lookup by time requires Kvorum";
 
-export class EtcdPast implements Past {
-  readonly isKept = false;
+export class EtcdHistory implements History {
+  readonly survivesCompaction = false;
   readonly #store: Store;
   /** The revision of the last compaction, 0 if there was none; undefined until it is known. */
   #compacted: number | undefined;
@@ -25,12 +25,12 @@ export class EtcdPast implements Past {
     this.#store = store;
   }
 
-  moment({ revision }: When): Promise<Moment> {
+  resolve({ revision }: TimeSpec): Promise<HistoryPoint> {
     if (revision !== undefined) return Promise.resolve({ revision });
-    return Promise.reject(new CtlError(ExitCode.badFeature, NO_TIMES));
+    return Promise.reject(new CtlError(ExitCode.badFeature, NO_TIMESTAMPS_MESSAGE));
   }
 
-  async beginning(range: KeyRange): Promise<Moment> {
+  async oldest(range: KeyRange): Promise<HistoryPoint> {
     try {
       // Receiving the first event, or reaching the end without one, proves that there was no compaction.
       if (this.#compacted === undefined) await this.#eventsFrom(range, 1, 1).next();
@@ -49,10 +49,10 @@ export class EtcdPast implements Past {
     const spool = new Spool();
     try {
       await this.#collect(spool, range, { from: query.from, to });
-      let left = limit;
+      let remaining = limit;
       for await (const records of spool.readBackward()) {
         for (const record of records) {
-          if (left-- === 0) return;
+          if (remaining-- === 0) return;
           yield changeOf(Event.decode(record));
         }
       }
@@ -79,8 +79,8 @@ export class EtcdPast implements Past {
     } catch (error) {
       // Resuming after a compaction that overtook the watch would leave a gap.
       if (!(error instanceof WatchCompactedError) || hasAny) throw error;
-      const [wanted, revision] = [from ?? to, error.compactRevision];
-      if (wanted < revision) throw new ForgottenError(`revision ${wanted}`, { revision });
+      const [requested, revision] = [from ?? to, error.compactRevision];
+      if (requested < revision) throw new HistoryUnavailableError(`revision ${requested}`, { revision });
       await addEvents(revision);
     }
   }
@@ -94,7 +94,7 @@ export class EtcdPast implements Past {
     } catch (error) {
       const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
       if (!isCompacted) throw error;
-      throw new ForgottenError(`revision ${options.revision}`, await this.beginning(range));
+      throw new HistoryUnavailableError(`revision ${options.revision}`, await this.oldest(range));
     }
   }
 

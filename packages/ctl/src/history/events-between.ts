@@ -5,9 +5,9 @@
 import type { Event } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Store } from "../keyspace/pages.ts";
-import { claimsTooEarly, endWhenQuiet } from "./premature-progress.ts";
+import { hasPrematureProgress, cancelWhenIdle } from "./premature-progress.ts";
 
-const ASK_AGAIN_MS = 100;
+const PROGRESS_INTERVAL_MS = 100;
 
 /** Throws WatchCompactedError if `from` is compacted. */
 export async function* eventsBetween(
@@ -17,13 +17,13 @@ export async function* eventsBetween(
 ): AsyncGenerator<Event, void, void> {
   if (from > to) return;
   const watcher = store.client.watch({ ...range, startRevision: from, prevKv: true });
-  const progress = { revision: from - 1, isOver: false };
-  const isHasty = await claimsTooEarly(store);
-  const ending = isHasty ? endWhenQuiet({ store, range, to, watcher, progress }) : undefined;
-  ending?.catch(() => undefined); // It is awaited below, unless the watch fails first.
-  const ask = (): void => void (isHasty || watcher.requestProgress());
-  ask();
-  const timer = setInterval(ask, ASK_AGAIN_MS);
+  const progress = { revision: from - 1, isDone: false };
+  const isProgressUnreliable = await hasPrematureProgress(store);
+  const idleCancellation = isProgressUnreliable ? cancelWhenIdle({ store, range, to, watcher, progress }) : undefined;
+  idleCancellation?.catch(() => undefined); // It is awaited below, unless the watch fails first.
+  const requestProgress = (): void => void (isProgressUnreliable || watcher.requestProgress());
+  requestProgress();
+  const timer = setInterval(requestProgress, PROGRESS_INTERVAL_MS);
   try {
     for await (const { created, events, header } of watcher) {
       for (const event of events) {
@@ -32,12 +32,12 @@ export async function* eventsBetween(
         yield event;
         progress.revision = revision;
       }
-      const isProgress = !created && events.length === 0 && !isHasty;
+      const isProgress = !created && events.length === 0 && !isProgressUnreliable;
       if (isProgress && (header?.revision ?? 0) >= to) return;
     }
-    await ending;
+    await idleCancellation;
   } finally {
-    progress.isOver = true;
+    progress.isDone = true;
     clearInterval(timer);
     watcher.cancel();
   }

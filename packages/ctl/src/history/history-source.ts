@@ -12,14 +12,14 @@ export interface HistorySource {
 }
 
 /** Keeps a member that is down from delaying every command by the full timeout. */
-const WAIT_MS = 2000;
+const PROBE_TIMEOUT_MS = 2000;
 
 /** Probes with `key`, because the user may not have permission to read any other key. */
 export async function longestHistory(
   { client, call }: Store,
   key: Uint8Array,
 ): Promise<HistorySource> {
-  const ask = async (
+  const probe = async (
     endpoint: string | undefined,
     signal?: AbortSignal,
   ): Promise<HistorySource> => {
@@ -29,17 +29,17 @@ export async function longestHistory(
     );
     return { reach: reach ?? { revision: 0, time: 0 }, endpoint };
   };
-  const first = await ask(undefined);
+  const first = await probe(undefined);
   if (client.endpoints.length === 1) return first;
-  const enough = new AbortController();
-  const timer = setTimeout(() => enough.abort(), WAIT_MS);
-  const answers = await Promise.all(
+  const controller = new AbortController();
+  const timer = setTimeout(() => controller.abort(), PROBE_TIMEOUT_MS);
+  const responses = await Promise.all(
     client.endpoints.map(async (endpoint) => {
-      const answer = await ask(endpoint, enough.signal).catch(() => undefined);
-      if (answer?.reach.revision === 0) enough.abort();
-      return answer ?? [];
+      const response = await probe(endpoint, controller.signal).catch(() => undefined);
+      if (response?.reach.revision === 0) controller.abort();
+      return response ?? [];
     }),
   );
   clearTimeout(timer);
-  return answers.flat().toSorted((a, b) => a.reach.revision - b.reach.revision)[0] ?? first;
+  return responses.flat().toSorted((a, b) => a.reach.revision - b.reach.revision)[0] ?? first;
 }

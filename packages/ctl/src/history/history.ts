@@ -11,10 +11,10 @@ import {
 } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Page, PageOptions } from "../keyspace/pages.ts";
-import type { When } from "./time-spec.ts";
+import type { TimeSpec } from "./time-spec.ts";
 
 /** A revision and its timestamp. */
-export interface Moment {
+export interface HistoryPoint {
   readonly revision: number;
   /** Milliseconds since the Unix epoch; undefined if the server does not know it. */
   readonly time?: number | undefined;
@@ -39,7 +39,7 @@ export function changeOf({ type, kv, prevKv }: Event): Change {
   };
 }
 
-export interface PastPage extends Page {
+export interface HistoryPage extends Page {
   /** Ranges in which keys may have existed that are missing from the pages. */
   readonly unknown?: readonly KeyRange[];
 }
@@ -52,26 +52,26 @@ export interface ChangeQuery {
   readonly limit?: number | undefined;
 }
 
-export interface Past {
+export interface History {
   /** True if history survives compaction and changes have timestamps and authors. */
-  readonly isKept: boolean;
+  readonly survivesCompaction: boolean;
   /**
    * Resolves to the revision that was current at `when`; before the first write, that is the empty store's
    * revision. Rejects times and revisions outside the available history.
    */
-  moment(when: When): Promise<Moment>;
+  resolve(when: TimeSpec): Promise<HistoryPoint>;
   /**
    * Returns the oldest revision at which the range can be read. All later changes are available. Revision 0
    * means that the history is complete.
    */
-  beginning(range: KeyRange): Promise<Moment>;
+  oldest(range: KeyRange): Promise<HistoryPoint>;
   /** Yields changes, newest first. */
   changes(range: KeyRange, query?: ChangeQuery): AsyncGenerator<Change, void, void>;
   /** Yields the keys of a range in order, as of a revision. */
   pages(
     range: KeyRange,
     options: PageOptions & { readonly revision: number },
-  ): AsyncGenerator<PastPage, void, void>;
+  ): AsyncGenerator<HistoryPage, void, void>;
   /** False if versions at that revision were purged or are corrupt. */
   isComplete(range: KeyRange, revision: number): Promise<boolean>;
 }

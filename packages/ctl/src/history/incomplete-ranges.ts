@@ -1,8 +1,8 @@
 /** Tracks key ranges whose state at a revision is unknown because versions were purged or are corrupt. */
 import type { KeyValue } from "@kvorum/proto";
 import { type KeyRange, prefixEnd } from "../input/key-range.ts";
-import { shown } from "../printers/key-text.ts";
-import type { PastPage } from "./history.ts";
+import { formatKey } from "../printers/key-text.ts";
+import type { HistoryPage } from "./history.ts";
 
 const isOpenEnded = ({ rangeEnd }: KeyRange): boolean => rangeEnd.length === 1 && rangeEnd[0] === 0;
 
@@ -12,17 +12,17 @@ function contains(range: KeyRange, key: Uint8Array): boolean {
   return order >= 0 && (isOpenEnded(range) || Buffer.compare(key, range.rangeEnd) < 0);
 }
 
-function nameOf(range: KeyRange): string {
+function describeRange(range: KeyRange): string {
   const { key, rangeEnd } = range;
-  if (rangeEnd.length === 0) return shown(key);
+  if (rangeEnd.length === 0) return formatKey(key);
   if (isOpenEnded(range)) return "some keys";
   const isPrefix = Buffer.compare(prefixEnd(key), rangeEnd) === 0;
   return isPrefix
-    ? `keys with prefix ${shown(key)}`
-    : `keys from ${shown(key)} to ${shown(rangeEnd)}`;
+    ? `keys with prefix ${formatKey(key)}`
+    : `keys from ${formatKey(key)} to ${formatKey(rangeEnd)}`;
 }
 
-export class UnknownKeys {
+export class IncompleteRanges {
   readonly #revision: number;
   #ranges: readonly KeyRange[] = [];
 
@@ -34,7 +34,7 @@ export class UnknownKeys {
    * Passes the pages through and records their unknown ranges. The other methods are valid after the first
    * page.
    */
-  async *noting(pages: AsyncIterable<PastPage>): AsyncGenerator<PastPage, void, void> {
+  async *track(pages: AsyncIterable<HistoryPage>): AsyncGenerator<HistoryPage, void, void> {
     for await (const page of pages) {
       this.#ranges = page.unknown ?? this.#ranges;
       yield page;
@@ -57,6 +57,6 @@ export class UnknownKeys {
     const [first, ...others] = this.#ranges;
     if (first === undefined) return undefined;
     const more = others.length === 0 ? "" : ` (and ${others.length} more)`;
-    return `the state of ${nameOf(first)}${more} at revision ${this.#revision} is unknown, because history was purged or is corrupt`;
+    return `the state of ${describeRange(first)}${more} at revision ${this.#revision} is unknown, because history was purged or is corrupt`;
   }
 }

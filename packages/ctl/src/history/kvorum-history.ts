@@ -4,57 +4,57 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import type { PageOptions, Store } from "../keyspace/pages.ts";
-import { ForgottenError, UntimedError } from "./errors.ts";
+import { HistoryUnavailableError, NoTimestampsError } from "./errors.ts";
 import type { HistorySource } from "./history-source.ts";
 import {
   type Change,
   changeOf,
   type ChangeQuery,
-  type Moment,
-  type Past,
-  type PastPage,
+  type HistoryPoint,
+  type History,
+  type HistoryPage,
 } from "./history.ts";
-import type { When } from "./time-spec.ts";
+import type { TimeSpec } from "./time-spec.ts";
 import { zonedTimeText } from "../printers/wall-time.ts";
 
-const known = (time: number): number | undefined => (time === 0 ? undefined : time);
+const optionalTime = (time: number): number | undefined => (time === 0 ? undefined : time);
 
-export class KvorumPast implements Past {
-  readonly isKept = true;
+export class KvorumHistory implements History {
+  readonly survivesCompaction = true;
   readonly #store: Store;
-  readonly #beginning: Moment;
+  readonly #oldest: HistoryPoint;
   readonly #member: { readonly endpoint?: string };
 
   constructor(store: Store, { reach, endpoint }: HistorySource) {
     this.#store = store;
-    this.#beginning = { revision: reach.revision, time: known(reach.time) };
+    this.#oldest = { revision: reach.revision, time: optionalTime(reach.time) };
     this.#member = endpoint === undefined ? {} : { endpoint };
   }
 
-  async moment(when: When): Promise<Moment> {
+  async resolve(when: TimeSpec): Promise<HistoryPoint> {
     const { client, call } = this.#store;
-    if ((when.revision ?? Infinity) < this.#beginning.revision) throw this.#forgotten(when);
+    if ((when.revision ?? Infinity) < this.#oldest.revision) throw this.#unavailableError(when);
     try {
       const { revision = 0, time = 0 } = when;
       const found = await call((options) =>
         client.history.revisionAt({ revision, time }, { ...options, ...this.#member }),
       );
-      return { revision: found.revision, time: known(found.time) };
+      return { revision: found.revision, time: optionalTime(found.time) };
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
-      if (error.is(EtcdErrors.compacted)) throw this.#forgotten(when);
+      if (error.is(EtcdErrors.compacted)) throw this.#unavailableError(when);
       const isAmbiguous = error.code === GrpcCode.FailedPrecondition && error.status === undefined;
       throw isAmbiguous ? new CtlError(ExitCode.error, error.message) : error;
     }
   }
 
-  beginning(): Promise<Moment> {
-    return Promise.resolve(this.#beginning);
+  oldest(): Promise<HistoryPoint> {
+    return Promise.resolve(this.#oldest);
   }
 
   async *changes(range: KeyRange, query: ChangeQuery = {}): AsyncGenerator<Change, void, void> {
     const { from = 0, to = 0, limit = 0 } = query;
-    if (from !== 0 && from < this.#beginning.revision) throw this.#forgotten({ revision: from });
+    if (from !== 0 && from < this.#oldest.revision) throw this.#unavailableError({ revision: from });
     const parts = this.#store.client.history.changes(
       {
         ...range,
@@ -76,14 +76,14 @@ export class KvorumPast implements Past {
   async *pages(
     range: KeyRange,
     { revision, keysOnly = false }: PageOptions & { readonly revision: number },
-  ): AsyncGenerator<PastPage, void, void> {
-    if (revision < this.#beginning.revision) throw this.#forgotten({ revision });
+  ): AsyncGenerator<HistoryPage, void, void> {
+    if (revision < this.#oldest.revision) throw this.#unavailableError({ revision });
     const parts = this.#store.client.history.rangeAtStream(
       { ...range, revision, keysOnly },
       this.#member,
     );
     // Hold back one page, so that `more` tells the caller whether another follows.
-    let last: PastPage = { revision, kvs: [], more: false };
+    let last: HistoryPage = { revision, kvs: [], more: false };
     for await (const { kvs, unknown } of parts) {
       if (unknown.length > 0) last = { ...last, unknown };
       if (kvs.length === 0) continue;
@@ -110,11 +110,11 @@ export class KvorumPast implements Past {
     return true;
   }
 
-  #forgotten({ revision, time }: When): CtlError {
-    if (revision === undefined && this.#beginning.time === undefined) {
-      return new UntimedError(zonedTimeText(time));
+  #unavailableError({ revision, time }: TimeSpec): CtlError {
+    if (revision === undefined && this.#oldest.time === undefined) {
+      return new NoTimestampsError(zonedTimeText(time));
     }
-    const wanted = revision === undefined ? zonedTimeText(time) : `revision ${revision}`;
-    return new ForgottenError(wanted, this.#beginning);
+    const requested = revision === undefined ? zonedTimeText(time) : `revision ${revision}`;
+    return new HistoryUnavailableError(requested, this.#oldest);
   }
 }

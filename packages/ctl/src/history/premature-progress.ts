@@ -11,24 +11,24 @@ import type { Store } from "../keyspace/pages.ts";
 
 const ROUND_MS = 100;
 /** A response may be in flight for several rounds. */
-const QUIET_ROUNDS = 5;
+const IDLE_ROUNDS = 5;
 /** The first patch release with the fix, by minor version. */
-const HONEST_PATCH: Readonly<Record<string, number>> = { "3.4": 25, "3.5": 8 };
+const FIRST_FIXED_PATCH: Readonly<Record<string, number>> = { "3.4": 25, "3.5": 8 };
 
-export async function claimsTooEarly({ client, call }: Store): Promise<boolean> {
+export async function hasPrematureProgress({ client, call }: Store): Promise<boolean> {
   const { version } = await call((limits) => client.call(Maintenance.status, {}, limits));
   const [major, minor, patch] = version.split(".");
-  return Number.parseInt(patch ?? "", 10) < (HONEST_PATCH[`${major}.${minor}`] ?? 0);
+  return Number.parseInt(patch ?? "", 10) < (FIRST_FIXED_PATCH[`${major}.${minor}`] ?? 0);
 }
 
-export interface QuietWatch {
+export interface BoundedWatch {
   readonly store: Store;
   readonly range: KeyRange;
   /** The last requested revision. */
   readonly to: number;
   readonly watcher: Watcher;
   /** The revision of the last event, updated by the consumer of the watch. */
-  readonly progress: { readonly revision: number; readonly isOver: boolean };
+  readonly progress: { readonly revision: number; readonly isDone: boolean };
 }
 
 /** Returns an existing key, preferably from the range. A watch from its mod revision starts unsynced. */
@@ -46,7 +46,7 @@ async function anyKey({ client, call }: Store, range: KeyRange): Promise<KeyValu
 }
 
 /** Resolves when the server has served its unsynced watchers. */
-async function roundIsOver(store: Store, range: KeyRange): Promise<void> {
+async function waitForSyncRound(store: Store, range: KeyRange): Promise<void> {
   const found = await anyKey(store, range);
   if (found === undefined) return pause(ROUND_MS);
   const watcher = store.client.watch({ key: found.key, startRevision: found.modRevision });
@@ -60,7 +60,7 @@ async function roundIsOver(store: Store, range: KeyRange): Promise<void> {
 }
 
 /** True if a key of the range was written after the last event. */
-async function hasMore({ store, range, to, progress }: QuietWatch): Promise<boolean> {
+async function hasMore({ store, range, to, progress }: BoundedWatch): Promise<boolean> {
   const bounds = { minModRevision: progress.revision + 1, maxModRevision: to };
   const request = { ...range, ...bounds, limit: 1, keysOnly: true };
   const { kvs } = await store.call((limits) => store.client.kv.range(request, limits));
@@ -68,13 +68,13 @@ async function hasMore({ store, range, to, progress }: QuietWatch): Promise<bool
 }
 
 /** Cancels a watch once no event has arrived for several rounds and none can be missing. */
-export async function endWhenQuiet(watch: QuietWatch): Promise<void> {
+export async function cancelWhenIdle(watch: BoundedWatch): Promise<void> {
   const { store, range, to, watcher, progress } = watch;
   try {
-    for (let [quiet, last] = [0, 0]; !progress.isOver; last = progress.revision) {
-      await roundIsOver(store, range);
-      quiet = progress.revision === last ? quiet + 1 : 0;
-      const isEnd = progress.revision >= to || (quiet >= QUIET_ROUNDS && !(await hasMore(watch)));
+    for (let [idleRounds, last] = [0, 0]; !progress.isDone; last = progress.revision) {
+      await waitForSyncRound(store, range);
+      idleRounds = progress.revision === last ? idleRounds + 1 : 0;
+      const isEnd = progress.revision >= to || (idleRounds >= IDLE_ROUNDS && !(await hasMore(watch)));
       if (isEnd) return;
     }
   } finally {

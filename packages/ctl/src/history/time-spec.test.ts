@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { timeText, wallTimeAt, type Zone, zonedTimeText } from "../printers/wall-time.ts";
-import { parseWhen } from "./time-spec.ts";
+import { parseTimeSpec } from "./time-spec.ts";
 
 const utc: Zone = () => 0;
 /** UTC+1, with daylight saving time (UTC+2) from March 29 to October 25, 2026. */
 const SUMMER = [Date.UTC(2026, 2, 29, 1), Date.UTC(2026, 9, 25, 1)] as const;
-const middleEurope: Zone = (moment) => (moment >= SUMMER[0] && moment < SUMMER[1] ? 120 : 60);
+const centralEurope: Zone = (moment) => (moment >= SUMMER[0] && moment < SUMMER[1] ? 120 : 60);
 const NOW = Date.UTC(2026, 11, 21, 13, 0, 3);
 
-function read(text: string, zone: Zone = middleEurope): string | number {
-  const { value, error } = parseWhen(text, { now: NOW, zone });
+function read(text: string, zone: Zone = centralEurope): string | number {
+  const { value, error } = parseTimeSpec(text, { now: NOW, zone });
   if (value === undefined) return `! ${error}`;
   return value.revision ?? new Date(value.time ?? 0).toISOString();
 }
@@ -79,14 +79,14 @@ const past = fc.integer({ min: Date.UTC(1970, 0, 3), max: NOW });
 test("a timestamp formatted with its offset round-trips", () => {
   const zones = fc.constantFrom(
     utc,
-    middleEurope,
+    centralEurope,
     () => -570,
     () => 345,
   );
   fc.assert(
     fc.property(past, zones, (moment, zone) => {
       const second = Math.floor(moment / 1000) * 1000;
-      const read = parseWhen(zonedTimeText(second, zone), { now: NOW, zone: utc });
+      const read = parseTimeSpec(zonedTimeText(second, zone), { now: NOW, zone: utc });
       assert.equal(read.value?.time, second);
     }),
     SEED,
@@ -96,10 +96,10 @@ test("a timestamp formatted with its offset round-trips", () => {
 test("a local time parses to a matching timestamp, or is rejected as ambiguous", () => {
   fc.assert(
     fc.property(past, (moment) => {
-      const shown = timeText(moment, middleEurope);
-      const { value, error } = parseWhen(shown, { now: NOW, zone: middleEurope });
+      const formatted = timeText(moment, centralEurope);
+      const { value, error } = parseTimeSpec(formatted, { now: NOW, zone: centralEurope });
       if (value?.time === undefined) assert.match(error ?? "", /can mean/);
-      else assert.equal(timeText(value.time, middleEurope), shown);
+      else assert.equal(timeText(value.time, centralEurope), formatted);
     }),
     SEED,
   );
@@ -129,7 +129,7 @@ test("arbitrary input never throws or yields a future time", () => {
         fc.array(word).map((words) => words.join("")),
       ),
       (text) => {
-        const { value, error } = parseWhen(text, { now: NOW, zone: middleEurope });
+        const { value, error } = parseTimeSpec(text, { now: NOW, zone: centralEurope });
         assert.ok(value === undefined ? error !== "" : (value.time ?? 0) <= NOW);
       },
     ),

@@ -7,7 +7,7 @@ import { quote } from "../go/quote.ts";
 import type { Parsed } from "../go/strconv.ts";
 import {
   localZone,
-  momentsOf,
+  timestampsOf,
   wallTimeAt,
   type WallTime,
   type Zone,
@@ -15,7 +15,7 @@ import {
 } from "../printers/wall-time.ts";
 
 /** A revision, or a time in milliseconds since the Unix epoch. */
-export type When =
+export type TimeSpec =
   | { readonly revision: number; readonly time?: undefined }
   | { readonly time: number; readonly revision?: undefined };
 
@@ -34,23 +34,23 @@ const UNITS: readonly (readonly [name: RegExp, milliseconds: number])[] = [
   [/^(?:w|weeks?)$/, 7 * DAY_MS],
 ];
 const AMOUNT = String.raw`(\d+(?:\.\d+)?) ?([A-Za-z]+)`;
-const SPAN = new RegExp(`^(?:${AMOUNT},? ?)+?(?: ?ago)?$`);
+const DURATION = new RegExp(`^(?:${AMOUNT},? ?)+?(?: ?ago)?$`);
 const CLOCK_TIME = String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:\.(?<fraction>\d{1,9}))?)?`;
 const OFFSET = String.raw` ?(?<offset>[Zz]|[+-]\d\d(?::?\d\d)?)`;
 const DAY = new RegExp(`^(?:(?<word>today|yesterday)(?:(?: at)? ${CLOCK_TIME})?)$`, "i");
-const CLOCK_ALONE = new RegExp(`^${CLOCK_TIME}$`);
+const TIME_ONLY = new RegExp(`^${CLOCK_TIME}$`);
 const ISO = new RegExp(
   String.raw`^(?<year>\d{4})-(?<month>\d\d)-(?<day>\d\d)(?:[Tt ]${CLOCK_TIME}(?:${OFFSET})?)?$`,
 );
 /** The order of day and month depends on the user's locale. */
-const NUMBERS = new RegExp(
+const NUMERIC_DATE = new RegExp(
   String.raw`^(?<one>\d\d?)([/.-])(?<two>\d\d?)\2(?<year>\d{4})(?: ${CLOCK_TIME})?$`,
 );
 
 type Groups = Readonly<Record<string, string | undefined>>;
 
 /** Parses a duration such as `1h 30 min`. Returns undefined for an unknown unit. */
-function spanMs(text: string): number | undefined {
+function parseDurationMs(text: string): number | undefined {
   let total = 0;
   for (const [, amount, name = ""] of text
     .replace(/ ?ago$/, "")
@@ -64,7 +64,7 @@ function spanMs(text: string): number | undefined {
   return total;
 }
 
-function clockOf({
+function timeOfDay({
   hour,
   minute,
   second,
@@ -86,38 +86,38 @@ function fixedZone(offset: string): Zone {
 }
 
 /** Returns all timestamps that a date or time of day can mean, or undefined if the text is neither. */
-function readings(text: string, { now, zone }: Clock): readonly number[] | undefined {
-  const day = (DAY.exec(text) ?? CLOCK_ALONE.exec(text))?.groups;
+function interpretations(text: string, { now, zone }: Clock): readonly number[] | undefined {
+  const day = (DAY.exec(text) ?? TIME_ONLY.exec(text))?.groups;
   if (day !== undefined) {
     const isYesterday = day["word"]?.toLowerCase() === "yesterday";
     const { year, month, day: date } = wallTimeAt(now, zone);
     const noon = Date.UTC(year, month - 1, date, 12) - (isYesterday ? DAY_MS : 0);
-    return momentsOf({ ...wallTimeAt(noon, () => 0), ...clockOf(day) }, zone);
+    return timestampsOf({ ...wallTimeAt(noon, () => 0), ...timeOfDay(day) }, zone);
   }
   const iso = ISO.exec(text)?.groups;
   if (iso !== undefined) {
     const [year, month, date] = [Number(iso["year"]), Number(iso["month"]), Number(iso["day"])];
-    const wall = { year, month, day: date, ...clockOf(iso) };
-    return momentsOf(wall, iso["offset"] === undefined ? zone : fixedZone(iso["offset"]));
+    const wall = { year, month, day: date, ...timeOfDay(iso) };
+    return timestampsOf(wall, iso["offset"] === undefined ? zone : fixedZone(iso["offset"]));
   }
-  const numbers = NUMBERS.exec(text)?.groups;
+  const numbers = NUMERIC_DATE.exec(text)?.groups;
   if (numbers === undefined) return undefined;
   const [one, two] = [Number(numbers["one"]), Number(numbers["two"])];
-  const rest = { year: Number(numbers["year"]), ...clockOf(numbers) };
+  const rest = { year: Number(numbers["year"]), ...timeOfDay(numbers) };
   const dates = [
     { ...rest, month: one, day: two },
     { ...rest, month: two, day: one },
   ];
-  return [...new Set(dates.flatMap((wall) => momentsOf(wall, zone)))];
+  return [...new Set(dates.flatMap((wall) => timestampsOf(wall, zone)))];
 }
 
 /** Parses a past time or a revision. Errors quote the input. */
-export function parseWhen(
-  given: string,
+export function parseTimeSpec(
+  input: string,
   clock: Clock = { now: Date.now(), zone: localZone },
-): Parsed<When> {
-  const text = given.trim().replaceAll(/\s+/g, " ");
-  const fail = (why: string): Parsed<When> => ({ error: `${quote(given)} ${why}` });
+): Parsed<TimeSpec> {
+  const text = input.trim().replaceAll(/\s+/g, " ");
+  const fail = (why: string): Parsed<TimeSpec> => ({ error: `${quote(input)} ${why}` });
   const [, digits] = /^(?:revision )?(\d+)$/.exec(text) ?? [];
   if (digits !== undefined) {
     const revision = Number(digits);
@@ -125,17 +125,17 @@ export function parseWhen(
     return isRevision ? { value: { revision } } : fail("is not a valid revision");
   }
   if (/^now$/i.test(text)) return { value: { time: clock.now } };
-  const span = SPAN.test(text) ? spanMs(text) : undefined;
-  const moments = span === undefined ? readings(text, clock) : [clock.now - span];
-  if (moments === undefined) {
+  const span = DURATION.test(text) ? parseDurationMs(text) : undefined;
+  const timestamps = span === undefined ? interpretations(text, clock) : [clock.now - span];
+  if (timestamps === undefined) {
     return fail(
       "is neither a revision nor a time such as '10 min ago', 2h, 'yesterday 14:00' or 2026-12-31T14:00",
     );
   }
-  const [time, ...others] = moments;
+  const [time, ...others] = timestamps;
   if (time === undefined) return fail("is not a valid date or time");
   if (others.length > 0) {
-    const all = moments.map((moment) => quote(zonedTimeText(moment, clock.zone)));
+    const all = timestamps.map((timestamp) => quote(zonedTimeText(timestamp, clock.zone)));
     return fail(`is ambiguous: specify ${all.join(" or ")}`);
   }
   // A timestamp copied from recent output comes from a member's clock, which may be ahead of the local one.

@@ -3,10 +3,10 @@ import type { structuredPatch } from "diff";
 import type { KeyValue } from "@kvorum/proto";
 import { fromBytes } from "../go/byte-string.ts";
 import type { Style } from "../host/style.ts";
-import { shown } from "../printers/key-text.ts";
+import { formatKey } from "../printers/key-text.ts";
 import type { Difference } from "./range-diff.ts";
 import { jsonLines } from "./pretty-json.ts";
-import { colouredDiffLine, linesOf } from "./value-text.ts";
+import { colorizeDiffLine, linesOf } from "./value-text.ts";
 
 /** One side of the diff, undefined if the key does not exist. */
 type Value = Uint8Array | undefined;
@@ -29,17 +29,17 @@ const NEWLINE = 0x0a;
 /** Splits both values into lines. If both end with a newline, it does not produce an empty last line. */
 function linesOfBoth(before: Value, after: Value): [readonly string[], readonly string[]] {
   const values = [before, after];
-  const isEnded = values.every((value) => value === undefined || value.at(-1) === NEWLINE);
+  const endsWithNewline = values.every((value) => value === undefined || value.at(-1) === NEWLINE);
   const [a = [], b = []] = values.map((value) => {
     if (value === undefined) return [];
-    return linesOf(isEnded ? value.subarray(0, -1) : value);
+    return linesOf(endsWithNewline ? value.subarray(0, -1) : value);
   });
   const isLong = values.some((value) => (value?.length ?? 0) > SHORT_LINE);
   if (!isLong || (a.length > 1 && b.length > 1)) return [a, b];
   const [c, d] = values.map((value) => value && jsonLines(fromBytes(value)));
-  const broken: [readonly string[], readonly string[]] = [c ?? a, d ?? b];
+  const reformatted: [readonly string[], readonly string[]] = [c ?? a, d ?? b];
   // Reformatting drops whitespace, which may be the only change.
-  return isSame(...broken) ? [a, b] : broken;
+  return isSame(...reformatted) ? [a, b] : reformatted;
 }
 
 function hunks(
@@ -76,10 +76,10 @@ export function patchOf(
   isBeforeUnknown = false,
 ): readonly string[] {
   const name = (kv: KeyValue | undefined): string =>
-    kv === undefined ? "/dev/null" : `${shown(key)}  revision ${kv.modRevision}`;
+    kv === undefined ? "/dev/null" : `${formatKey(key)}  revision ${kv.modRevision}`;
   return [
-    style.strong(`--- ${isBeforeUnknown ? `${shown(key)}  unknown` : name(before)}`),
+    style.strong(`--- ${isBeforeUnknown ? `${formatKey(key)}  unknown` : name(before)}`),
     style.strong(`+++ ${name(after)}`),
-    ...compare(before?.value, after?.value).map((line) => colouredDiffLine(line, style)),
+    ...compare(before?.value, after?.value).map((line) => colorizeDiffLine(line, style)),
   ];
 }

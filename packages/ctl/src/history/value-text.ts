@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { isUtf8 } from "node:buffer";
 import { quote } from "../go/quote.ts";
 import type { Style } from "../host/style.ts";
-import { shown } from "../printers/key-text.ts";
+import { formatKey } from "../printers/key-text.ts";
 
 const ESCAPED_BYTES_MAX = 32;
 const SUMMARY_MAX = 60;
@@ -34,10 +34,10 @@ export function linesOf(value: Uint8Array): readonly string[] {
 export function summary(value: Uint8Array): string {
   if (value.length === 0) return '""';
   if (value.length > SUMMARY_MAX) return `${value.length} bytes`;
-  return shown(value);
+  return formatKey(value);
 }
 
-export function colouredDiffLine(line: string, { good, bad, dim }: Style): string {
+export function colorizeDiffLine(line: string, { good, bad, dim }: Style): string {
   if (line.startsWith("+")) return good(line);
   if (line.startsWith("-")) return bad(line);
   return line.startsWith("@@") ? dim(line) : line;

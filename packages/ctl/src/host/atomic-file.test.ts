@@ -14,7 +14,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { WholeFile } from "./atomic-file.ts";
+import { AtomicFile } from "./atomic-file.ts";
 
 async function newPath(t: TestContext): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-whole-file-"));
@@ -22,7 +22,7 @@ async function newPath(t: TestContext): Promise<string> {
   return join(directory, "s.db");
 }
 
-const save = (path: string, text: string) => WholeFile.write(path, (file) => file.append(text));
+const save = (path: string, text: string) => AtomicFile.write(path, (file) => file.append(text));
 
 async function assertOnlyFile(path: string, text: string): Promise<void> {
   assert.equal(await readFile(path, "utf8"), text);
@@ -33,7 +33,7 @@ async function assertOnlyFile(path: string, text: string): Promise<void> {
 test("a failed write keeps the previous file", async (t) => {
   const path = await newPath(t);
   await save(path, "old");
-  const failing = WholeFile.write(path, async (file) => {
+  const failing = AtomicFile.write(path, async (file) => {
     await file.append("new");
     throw new Error("connection lost");
   });
@@ -43,7 +43,7 @@ test("a failed write keeps the previous file", async (t) => {
 
 test("overlapping writers each publish their own content", async (t) => {
   const path = await newPath(t);
-  await WholeFile.write(path, async (slow) => {
+  await AtomicFile.write(path, async (slow) => {
     await slow.append("slow ");
     await save(path, "quick");
     await slow.append("writer");

@@ -58,7 +58,7 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-export class WholeFile implements Destination {
+export class AtomicFile implements Destination {
   readonly partPath: string;
   readonly #path: string;
   readonly #uniquePath: string;
@@ -74,16 +74,16 @@ export class WholeFile implements Destination {
   }
 
   /** If `name` is a symbolic link, the link is preserved and its target is replaced. */
-  static async create(name: string): Promise<WholeFile> {
+  static async create(name: string): Promise<AtomicFile> {
     const path = await withOsError("open", name, () => followLinks(name));
     // Leftovers only cost space, so a failure to remove them must not fail this run.
     await removeLeftovers(path).catch(() => undefined);
     const part = `${path}.part`;
-    return new WholeFile(await withOsError("open", part, () => recreate(part)), path);
+    return new AtomicFile(await withOsError("open", part, () => recreate(part)), path);
   }
 
-  static async write<T>(path: string, work: (file: WholeFile) => Promise<T>): Promise<T> {
-    const file = await WholeFile.create(path);
+  static async write<T>(path: string, work: (file: AtomicFile) => Promise<T>): Promise<T> {
+    const file = await AtomicFile.create(path);
     try {
       const result = await work(file);
       await file.commit();
@@ -135,8 +135,8 @@ export class WholeFile implements Destination {
       // An empty name gives ENOENT too, and would be retried forever.
       if (code === "ENOENT" && (to === this.#uniquePath || !(await tryStat(from)))) return false;
       // When a directory has that name, Linux reports EISDIR, but Go prints "file exists".
-      const shown = code === "EISDIR" ? { code: "EEXIST" } : error;
-      const text = osErrorText("rename", shown, `${this.partPath} ${this.#path}`);
+      const reported = code === "EISDIR" ? { code: "EEXIST" } : error;
+      const text = osErrorText("rename", reported, `${this.partPath} ${this.#path}`);
       throw new Error(`could not rename ${this.partPath} to ${this.#path} (${text})`, {
         cause: error,
       });

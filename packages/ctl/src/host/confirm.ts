@@ -5,26 +5,26 @@ import type { Host } from "./host.ts";
 import { StdinLines } from "./stdin-lines.ts";
 
 /** Deleting more keys than this requires confirmation. */
-export const UNASKED_MAX = 100;
+export const CONFIRM_THRESHOLD = 100;
 
 /** True if stdin, stdout and stderr are all terminals. */
-export function hasPerson(host: Host): boolean {
-  return host.stdinIsTerminal && host.stdoutIsTerminal && host.stderrHasAudience;
+export function isInteractive(host: Host): boolean {
+  return host.stdinIsTerminal && host.stdoutIsTerminal && host.stderrIsTTY;
 }
 
 /** Prompts the user and returns true on confirmation. Always true in a non-interactive run. */
-export async function isAgreed(host: Host, question: string): Promise<boolean> {
-  if (!hasPerson(host)) return true;
-  host.err(`${question} [y/N] `);
+export async function promptYesNo(host: Host, prompt: string): Promise<boolean> {
+  if (!isInteractive(host)) return true;
+  host.err(`${prompt} [y/N] `);
   const lines = new StdinLines(host.stdin);
-  const answer = await lines.nextOrRest();
+  const response = await lines.nextOrRest();
   await lines.close();
-  return /^\s*y(?:es)?\s*$/i.test(answer);
+  return /^\s*y(?:es)?\s*$/i.test(response);
 }
 
 /** Throws unless the user confirms. */
 export async function confirmDeletion(host: Host, keys: number): Promise<void> {
-  if (keys <= UNASKED_MAX) return;
-  if (await isAgreed(host, `This deletes ${keys} keys. Continue?`)) return;
+  if (keys <= CONFIRM_THRESHOLD) return;
+  if (await promptYesNo(host, `This deletes ${keys} keys. Continue?`)) return;
   throw new CtlError(ExitCode.interrupted, "nothing was deleted");
 }

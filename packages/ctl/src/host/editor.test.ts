@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryHost } from "../testing/memory-host.ts";
-import { editorOf } from "./editor.ts";
+import { editorCommand } from "./editor.ts";
 
 test("without a terminal, only an explicitly configured editor is started", () => {
-  assert.equal(editorOf(new MemoryHost([], "", { EDITOR: "ed -s" })), "ed -s");
-  assert.throws(() => editorOf(new MemoryHost([])), {
+  assert.equal(editorCommand(new MemoryHost([], "", { EDITOR: "ed -s" })), "ed -s");
+  assert.throws(() => editorCommand(new MemoryHost([])), {
     message:
       "the editor vi needs a terminal, and stdin is none; set EDITOR to a program that needs none, or use put",
   });

@@ -16,10 +16,10 @@ const DEFAULT_EDITOR = IS_WINDOWS ? "notepad" : "vi";
  * Returns the editor command, which may have arguments ("code --wait"). Throws CtlError if the default editor
  * is needed and there is no terminal.
  */
-export function editorOf(host: Host): string {
+export function editorCommand(host: Host): string {
   const { VISUAL, EDITOR } = host.env;
-  const chosen = VISUAL || EDITOR;
-  if (chosen) return chosen;
+  const configured = VISUAL || EDITOR;
+  if (configured) return configured;
   requireTerminal(
     host,
     `the editor ${DEFAULT_EDITOR}`,
@@ -30,11 +30,11 @@ export function editorOf(host: Host): string {
 
 /** A temporary file that only its owner can read. */
 export class Draft {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly path: string;
 
-  private constructor(folder: string, path: string) {
-    this.#folder = folder;
+  private constructor(directory: string, path: string) {
+    this.#directory = directory;
     this.path = path;
   }
 
@@ -43,11 +43,11 @@ export class Draft {
    * "config.json".
    */
   static async create(title: string, text: Uint8Array): Promise<Draft> {
-    const folder = await mkdtemp(join(tmpdir(), "kvorumctl-"));
+    const directory = await mkdtemp(join(tmpdir(), "kvorumctl-"));
     const name = title.replaceAll(/.*\/(?=.)|[^\w.-]/g, "").slice(-NAME_LENGTH_MAX);
-    const path = join(folder, /^\.*$/.test(name) ? "value" : name);
+    const path = join(directory, /^\.*$/.test(name) ? "value" : name);
     await writeFile(path, text, { mode: OWNER_ONLY, flag: "wx" });
-    return new Draft(folder, path);
+    return new Draft(directory, path);
   }
 
   read(): Promise<Buffer> {
@@ -55,7 +55,7 @@ export class Draft {
   }
 
   remove(): Promise<void> {
-    return rm(this.#folder, { recursive: true, force: true });
+    return rm(this.#directory, { recursive: true, force: true });
   }
 }
 

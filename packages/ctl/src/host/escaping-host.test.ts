@@ -4,7 +4,7 @@ import { fromBytes } from "../go/byte-string.ts";
 import { MemoryHost } from "../testing/memory-host.ts";
 import { escapeCell, escapeLine, multiline } from "./escape.ts";
 import { escapingHost } from "./escaping-host.ts";
-import { coloured } from "./style.ts";
+import { colored } from "./style.ts";
 
 function written(data: string | Uint8Array, escapesInPipes = true): string {
   const host = new MemoryHost([]);
@@ -22,9 +22,9 @@ test("a name can neither control the terminal nor start a line", () => {
 });
 
 test("our color codes are preserved, and the same sequence in a name is escaped", () => {
-  assert.equal(written(coloured.bad("\u001b[31mx")), "\u001b[31m\\x1b[31mx\u001b[39m");
+  assert.equal(written(colored.bad("\u001b[31mx")), "\u001b[31m\\x1b[31mx\u001b[39m");
   assert.equal(
-    written(coloured.strong(`${coloured.dim("a")}b`)),
+    written(colored.strong(`${colored.dim("a")}b`)),
     "\u001b[1m\u001b[2ma\u001b[22m\u001b[1mb\u001b[22m",
   );
 });

@@ -11,7 +11,7 @@ export interface EscapePolicy {
 }
 
 /** A string is treated as one line, with an optional trailing newline. Use `multiline` for multi-line text. */
-function finished(text: string, isEscaped: boolean): string {
+function finalize(text: string, isEscaped: boolean): string {
   if (!isEscaped) return render(text);
   const end = text.endsWith("\n") ? "\n" : "";
   // The marker of a final line break gets its newline back before it is rendered.
@@ -22,10 +22,10 @@ function finished(text: string, isEscaped: boolean): string {
 export function escapingHost(host: Host, policy: Readonly<EscapePolicy>): Host {
   const out: Host["out"] = (data) => {
     if (typeof data !== "string") return host.out(data);
-    host.out(finished(data, policy.escapesInPipes || host.columns !== undefined));
+    host.out(finalize(data, policy.escapesInPipes || host.columns !== undefined));
   };
   const err: Host["err"] = (text) =>
-    host.err(finished(text, policy.escapesInPipes || host.stderrHasAudience));
+    host.err(finalize(text, policy.escapesInPipes || host.stderrIsTTY));
   // Copying descriptors keeps the getter of stdin lazy, where a spread would open it.
   return Object.create(Object.getPrototypeOf(host) as object, {
     ...Object.getOwnPropertyDescriptors(host),

@@ -19,7 +19,7 @@ export interface Host {
   /** The terminal width, if stdout is a terminal. */
   readonly columns?: number | undefined;
   /** True if stderr is a terminal that a user probably reads, rather than a pipe or another program. */
-  readonly stderrHasAudience: boolean;
+  readonly stderrIsTTY: boolean;
   readonly stdinIsTerminal: boolean;
   /** A string is one line, and `escapingHost` escapes its control characters. Bytes are written exactly. */
   out(data: string | Uint8Array): void;
@@ -48,13 +48,13 @@ function processArguments(): string[] {
   if (!args.some((argument) => argument.includes(REPLACEMENT))) return args;
   try {
     const all = readFileSync("/proc/self/cmdline");
-    const whole: string[] = [];
+    const rawArgs: string[] = [];
     for (let start = 0; start < all.length; ) {
       const end = all.indexOf(0, start);
-      whole.push(fromBytes(all.subarray(start, end < 0 ? all.length : end)));
+      rawArgs.push(fromBytes(all.subarray(start, end < 0 ? all.length : end)));
       start = end < 0 ? all.length : end + 1;
     }
-    return args.length === 0 ? [] : whole.slice(-args.length);
+    return args.length === 0 ? [] : rawArgs.slice(-args.length);
   } catch {
     return args; // Without /proc, only Node's decoded arguments are available.
   }
@@ -63,15 +63,15 @@ function processArguments(): string[] {
 /** The exit status that shells report for a process killed by SIGPIPE. */
 const SIGPIPE_STATUS = 141;
 
-let endsOnClosedPipe = true;
+let exitsOnClosedPipe = true;
 
-function endOnClosedPipe(error: NodeJS.ErrnoException): void {
-  if (error.code === "EPIPE" && endsOnClosedPipe) process.exit(SIGPIPE_STATUS);
+function exitOnClosedPipe(error: NodeJS.ErrnoException): void {
+  if (error.code === "EPIPE" && exitsOnClosedPipe) process.exit(SIGPIPE_STATUS);
 }
 
 /** A write error must fail the command, or a script would continue with a truncated file. */
-function endOnLostOutput(error: NodeJS.ErrnoException): void {
-  if (error.code === "EPIPE") return endOnClosedPipe(error);
+function exitOnWriteError(error: NodeJS.ErrnoException): void {
+  if (error.code === "EPIPE") return exitOnClosedPipe(error);
   process.stderr.write(
     `Error: ${osErrorText("write", error, "stdout")}; the output is incomplete\n`,
   );
@@ -82,11 +82,11 @@ function writeToFile(data: string | Uint8Array): void {
   try {
     writeFileSync(STDOUT, data);
   } catch (error) {
-    endOnLostOutput(error as NodeJS.ErrnoException);
+    exitOnWriteError(error as NodeJS.ErrnoException);
   }
 }
 
-function taken(stream: NodeJS.WriteStream): Promise<void> {
+function drained(stream: NodeJS.WriteStream): Promise<void> {
   if (stream.writableLength === 0) return Promise.resolve();
   return new Promise((resolve) => stream.write("", () => resolve()));
 }
@@ -95,13 +95,13 @@ function taken(stream: NodeJS.WriteStream): Promise<void> {
  * True for a terminal with a size. Programs that drive a pseudo-terminal seldom set its size, and they expect
  * plain text.
  */
-function hasAudience(stream: NodeJS.WriteStream): boolean {
+function isTTY(stream: NodeJS.WriteStream): boolean {
   return stream.isTTY === true && stream.columns !== 0;
 }
 
 export function processHost(): Host {
-  process.stdout.on("error", endOnLostOutput);
-  process.stderr.on("error", endOnClosedPipe);
+  process.stdout.on("error", exitOnWriteError);
+  process.stderr.on("error", exitOnClosedPipe);
   return {
     args: processArguments(),
     env: { ...process.env },
@@ -113,18 +113,18 @@ export function processHost(): Host {
     },
     stdoutIsTerminal: process.stdout.isTTY === true,
     get columns() {
-      return hasAudience(process.stdout) ? process.stdout.columns : undefined;
+      return isTTY(process.stdout) ? process.stdout.columns : undefined;
     },
-    stderrHasAudience: hasAudience(process.stderr),
+    stderrIsTTY: isTTY(process.stderr),
     out: isStdoutFile() ? writeToFile : (data) => void process.stdout.write(data),
     err: (text) => void process.stderr.write(text),
     flush: async () => {
-      await taken(process.stdout);
-      await taken(process.stderr);
+      await drained(process.stdout);
+      await drained(process.stderr);
     },
-    ignoreClosedPipes: () => void (endsOnClosedPipe = false),
+    ignoreClosedPipes: () => void (exitsOnClosedPipe = false),
     styleOf: (output) => {
-      return styleOf(output, hasAudience(process[output]), process.env);
+      return styleOf(output, isTTY(process[output]), process.env);
     },
   };
 }

@@ -12,17 +12,17 @@ export const HAS_PROCESS_GROUPS: boolean = process.platform !== "win32";
  * Sends SIGTERM to the group, then SIGKILL after the grace period. Resolves when the group has exited or
  * SIGKILL has been sent.
  */
-export async function endGroup(leader: number, graceMs: number): Promise<void> {
+export async function terminateGroup(leader: number, graceMs: number): Promise<void> {
   if (!HAS_PROCESS_GROUPS) return killTree(leader);
   const deadline = performance.now() + graceMs;
   signalGroup(leader, "SIGTERM");
   while (signalGroup(leader, 0)) {
-    const left = deadline - performance.now();
-    if (left <= 0) {
+    const remainingMs = deadline - performance.now();
+    if (remainingMs <= 0) {
       signalGroup(leader, "SIGKILL");
       return;
     }
-    await sleep(Math.min(POLL_MS, left));
+    await sleep(Math.min(POLL_MS, remainingMs));
   }
 }
 
@@ -46,20 +46,20 @@ function signalGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
 }
 
 /** Watchdog script. It blocks until EOF on stdin, which occurs when the parent process dies. */
-const GUARD = 'read -r end; kill -s TERM -- "-$1"; sleep "$2"; kill -s KILL -- "-$1"';
+const WATCHDOG_SCRIPT = 'read -r end; kill -s TERM -- "-$1"; sleep "$2"; kill -s KILL -- "-$1"';
 
 /**
  * Starts a watchdog that terminates the group if this process is killed and cannot clean up. Returns a
  * function that stops the watchdog.
  */
-export function guardGroup(leader: number, graceMs: number): () => void {
+export function startWatchdog(leader: number, graceMs: number): () => void {
   // On Windows, libuv puts the child in a job object that is terminated with this process.
   if (!HAS_PROCESS_GROUPS) return () => undefined;
   const seconds = Math.ceil(graceMs / 1000);
-  const guard = spawn("sh", ["-c", GUARD, "guard", String(leader), String(seconds)], {
+  const watchdog = spawn("sh", ["-c", WATCHDOG_SCRIPT, "guard", String(leader), String(seconds)], {
     stdio: ["pipe", "ignore", "ignore"],
     detached: true, // otherwise Ctrl-C in a terminal would also kill it
   });
-  guard.on("error", () => undefined); // Without a shell, run without a watchdog.
-  return () => void guard.kill("SIGKILL");
+  watchdog.on("error", () => undefined); // Without a shell, run without a watchdog.
+  return () => void watchdog.kill("SIGKILL");
 }

@@ -34,10 +34,10 @@ function logProgress(host: Host): Progress {
 
 /** Loads ora only if stderr is a terminal. */
 export async function openSpinner(
-  host: Pick<Host, "stderrHasAudience">,
+  host: Pick<Host, "stderrIsTTY">,
   title: string,
 ): Promise<Spinner> {
-  if (!host.stderrHasAudience) return { show: () => undefined, end: () => undefined };
+  if (!host.stderrIsTTY) return { show: () => undefined, end: () => undefined };
   const { default: ora } = await import("ora");
   const spinner = ora({
     text: escapeCell(title),
@@ -52,7 +52,7 @@ export async function openSpinner(
 
 /** Loads ora only if stderr is a terminal. */
 export async function openProgress(host: Host, title: string): Promise<Progress> {
-  if (!host.stderrHasAudience) return logProgress(host);
+  if (!host.stderrIsTTY) return logProgress(host);
   const { default: ora } = await import("ora");
   const spinner = ora({
     text: escapeCell(title),
@@ -88,11 +88,11 @@ function barText(done: number, total: number | undefined, format: (n: number) =>
 
 /** Shows a bar on a terminal while `work` runs. `work` must print nothing. */
 export async function withProgressBar<T>(
-  host: Pick<Host, "stderrHasAudience">,
+  host: Pick<Host, "stderrIsTTY">,
   { title, unit }: { readonly title: string; readonly unit: "keys" | "bytes" },
   work: (bar: ProgressBar) => Promise<T>,
 ): Promise<T> {
-  if (!host.stderrHasAudience) return work({ advance: () => undefined });
+  if (!host.stderrIsTTY) return work({ advance: () => undefined });
   const format = unit === "bytes" ? humanizeBytes : String;
   const start = performance.now();
   let spinner: Promise<Spinner> | undefined;

@@ -5,11 +5,11 @@ import type { Host } from "./host.ts";
 /** Throws CtlError unless stdin and stdout are terminals. `alternative` is the advice for non-interactive use. */
 export function requireTerminal(
   { stdinIsTerminal, stdoutIsTerminal }: Host,
-  what: string,
-  instead: string,
+  feature: string,
+  alternative: string,
 ): void {
   if (stdinIsTerminal && stdoutIsTerminal) return;
   const missing = stdinIsTerminal ? "stdout" : "stdin";
-  const text = `${what} requires a terminal, but ${missing} is not one; ${instead}`;
+  const text = `${feature} requires a terminal, but ${missing} is not one; ${alternative}`;
   throw new CtlError(ExitCode.badFeature, text);
 }

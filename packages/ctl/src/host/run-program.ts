@@ -35,7 +35,7 @@ export function runProgram(
   program: readonly string[],
   env: NodeJS.ProcessEnv,
 ): Promise<ProgramFailure | undefined> {
-  return outcomeOf(program, startProgram(program, { env }));
+  return waitForExit(program, startProgram(program, { env }));
 }
 
 export function startProgram(
@@ -50,15 +50,15 @@ export function startProgram(
 }
 
 /** Resolves to the child's failure, or to undefined if it exits with status 0. */
-export function outcomeOf(
+export function waitForExit(
   [program = ""]: readonly string[],
   child: ChildProcess,
 ): Promise<ProgramFailure | undefined> {
   return new Promise((resolve) => {
     child.once("error", (error: NodeJS.ErrnoException) => {
       const isMissing = error.code === "ENOENT";
-      const why = isMissing ? "executable file not found in $PATH" : error.message;
-      resolve({ text: `exec: ${quote(program)}: ${why}`, exitCode: NOT_STARTED });
+      const reason = isMissing ? "executable file not found in $PATH" : error.message;
+      resolve({ text: `exec: ${quote(program)}: ${reason}`, exitCode: NOT_STARTED });
     });
     child.once("close", (code, signal) => {
       if (code === 0) resolve(undefined);

@@ -1,8 +1,8 @@
-import { endGroup, guardGroup, HAS_PROCESS_GROUPS } from "./process-group.ts";
-import { outcomeOf, type ProgramFailure, startProgram, type StartOptions } from "./run-program.ts";
+import { terminateGroup, startWatchdog, HAS_PROCESS_GROUPS } from "./process-group.ts";
+import { waitForExit, type ProgramFailure, startProgram, type StartOptions } from "./run-program.ts";
 
 /** The signal that terminates a child process, and the grace period before it is killed. */
-export interface Ending {
+export interface TerminationOptions {
   readonly signal: AbortSignal;
   readonly graceMs: number;
 }
@@ -12,24 +12,24 @@ export interface Ending {
  * killed. Resolves when all of them have exited.
  */
 export async function runUntil(
-  { signal, graceMs }: Ending,
+  { signal, graceMs }: TerminationOptions,
   program: readonly string[],
   options: StartOptions,
 ): Promise<ProgramFailure | undefined> {
   const child = startProgram(program, { ...options, detached: HAS_PROCESS_GROUPS });
-  const outcome = outcomeOf(program, child);
+  const outcome = waitForExit(program, child);
   const { pid } = child;
   if (pid === undefined) return outcome;
-  const release = guardGroup(pid, graceMs);
-  let ending: Promise<void> | undefined;
-  const end = (): void => {
-    ending = endGroup(pid, graceMs);
+  const release = startWatchdog(pid, graceMs);
+  let termination: Promise<void> | undefined;
+  const terminate = (): void => {
+    termination = terminateGroup(pid, graceMs);
   };
-  signal.addEventListener("abort", end, { once: true });
-  if (signal.aborted) end();
+  signal.addEventListener("abort", terminate, { once: true });
+  if (signal.aborted) terminate();
   const failure = await outcome;
-  signal.removeEventListener("abort", end);
-  await ending;
+  signal.removeEventListener("abort", terminate);
+  await termination;
   release();
   return failure;
 }

@@ -8,7 +8,7 @@ export interface Interruption {
    */
   readonly signal: AbortSignal;
   /** Resolves when `signal` aborts. */
-  readonly happened: Promise<void>;
+  readonly interrupted: Promise<void>;
   /** Restores the default handling of both signals. */
   release(): void;
 }
@@ -16,14 +16,14 @@ export interface Interruption {
 export function onInterruption(): Interruption {
   const controller = new AbortController();
   const { signal } = controller;
-  const happened = new Promise<void>((resolve) => {
+  const interrupted = new Promise<void>((resolve) => {
     signal.addEventListener("abort", () => resolve(), { once: true });
   });
   const abort = (name: NodeJS.Signals): void => controller.abort(name);
   for (const name of SIGNALS) process.on(name, abort);
   return {
     signal,
-    happened,
+    interrupted,
     release: () => {
       for (const name of SIGNALS) process.off(name, abort);
     },

@@ -11,9 +11,9 @@ export interface Style {
   readonly dim: (text: string) => string;
 }
 
-const same = (text: string): string => text;
+const identity = (text: string): string => text;
 
-export const unstyled: Style = { good: same, bad: same, strong: same, dim: same };
+export const unstyled: Style = { good: identity, bad: identity, strong: identity, dim: identity };
 
 function styled(on: number, off: number): (text: string) => string {
   const [open, close] = [styleMarker(on), styleMarker(off)];
@@ -21,7 +21,7 @@ function styled(on: number, off: number): (text: string) => string {
   return (text) => (text === "" ? "" : open + text.replaceAll(close, close + open) + close);
 }
 
-export const coloured: Style = {
+export const colored: Style = {
   good: styled(32, 39),
   bad: styled(31, 39),
   strong: styled(1, 22),
@@ -34,12 +34,12 @@ export const coloured: Style = {
  */
 export async function styleOf(
   output: "stdout" | "stderr",
-  hasAudience: boolean,
+  isTTY: boolean,
   env: NodeJS.ProcessEnv,
 ): Promise<Style> {
   const noColor = env["NO_COLOR"];
-  if (!hasAudience || (noColor !== undefined && noColor !== "")) return unstyled;
+  if (!isTTY || (noColor !== undefined && noColor !== "")) return unstyled;
   const { default: stdout, chalkStderr } = await import("chalk");
   const chalk = output === "stdout" ? stdout : chalkStderr;
-  return chalk.level === 0 ? unstyled : coloured;
+  return chalk.level === 0 ? unstyled : colored;
 }

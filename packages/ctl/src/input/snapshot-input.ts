@@ -28,7 +28,7 @@ const STDIN = 0;
 const CHUNK_BYTES = 1024 * 1024;
 const REMEDY = 'specify a file written by "snapshot save"';
 
-interface Packing {
+interface Compression {
   readonly name: string;
   /** The format's magic bytes, in hexadecimal. */
   readonly start: string;
@@ -36,7 +36,7 @@ interface Packing {
   readonly command: string;
 }
 
-const PACKINGS: readonly Packing[] = [
+const COMPRESSIONS: readonly Compression[] = [
   { name: "gzip", start: "1f8b", command: "gunzip" },
   { name: "zstd", start: "28b52ffd", command: "unzstd" },
   { name: "xz", start: "fd377a585a00", command: "unxz" },
@@ -46,20 +46,20 @@ const PACKINGS: readonly Packing[] = [
 ];
 
 /** Magic number of the database's two meta pages, which are its first two pages. */
-const PAGE_MARK = Buffer.from("edda0ced", "hex");
-const PAGE_MARK_AT = 16;
+const PAGE_MAGIC = Buffer.from("edda0ced", "hex");
+const PAGE_MAGIC_OFFSET = 16;
 const PAGE_SIZES = [4096, 8192, 16_384, 32_768, 65_536];
-const START_BYTES = Math.max(...PAGE_SIZES) + PAGE_MARK_AT + PAGE_MARK.length;
+const START_BYTES = Math.max(...PAGE_SIZES) + PAGE_MAGIC_OFFSET + PAGE_MAGIC.length;
 
-function hasMark(start: Buffer): boolean {
+function hasMagic(start: Buffer): boolean {
   return [0, ...PAGE_SIZES].some((page) => {
-    const at = page + PAGE_MARK_AT;
-    return start.subarray(at, at + PAGE_MARK.length).equals(PAGE_MARK);
+    const at = page + PAGE_MAGIC_OFFSET;
+    return start.subarray(at, at + PAGE_MAGIC.length).equals(PAGE_MAGIC);
   });
 }
 
-function packingOf(start: Buffer): Packing | undefined {
-  return PACKINGS.find((one) => start.toString("hex", 0, one.start.length / 2) === one.start);
+function detectCompression(start: Buffer): Compression | undefined {
+  return COMPRESSIONS.find((one) => start.toString("hex", 0, one.start.length / 2) === one.start);
 }
 
 interface Source {
@@ -75,11 +75,11 @@ function problemOf(start: Buffer, { file }: Source): string | undefined {
       ? "is empty; check the command that writes it"
       : "is empty: it was never written, or the disk was full; take another backup";
   }
-  const packing = packingOf(start);
-  if (packing !== undefined) {
-    return `is compressed with ${packing.name}; decompress it first: ${packing.command} ${file ?? "-c"}`;
+  const compression = detectCompression(start);
+  if (compression !== undefined) {
+    return `is compressed with ${compression.name}; decompress it first: ${compression.command} ${file ?? "-c"}`;
   }
-  return hasMark(start) ? undefined : `is not a snapshot; ${REMEDY}`;
+  return hasMagic(start) ? undefined : `is not a snapshot; ${REMEDY}`;
 }
 
 async function openSource({ host, path, operation }: SnapshotArgument): Promise<Source> {
@@ -157,7 +157,7 @@ export async function withSnapshotFile<T>(
   const { name, stream, file } = source;
   try {
     const raw = await peek(stream, name);
-    const isGzip = packingOf(raw.start)?.name === "gzip";
+    const isGzip = detectCompression(raw.start)?.name === "gzip";
     const { start, chunks } = isGzip ? await peek(gunzip(raw.chunks), name) : raw;
     const problem = problemOf(start, source);
     if (problem !== undefined) throw new CtlError(ExitCode.error, `${name} ${problem}`);

@@ -10,7 +10,7 @@ async function names(prefix: string, depth = 1, separator = "/"): Promise<string
   const { session } = new MemoryStore(KEYS);
   const { entries } = await readEntries(session, { prefix, separator, depth });
   return entries.map(
-    ({ name, keys, isFolder }) => `${name.toString()}${isFolder ? ` ${keys}` : ""}`,
+    ({ name, keys, isDirectory }) => `${name.toString()}${isDirectory ? ` ${keys}` : ""}`,
   );
 }
 

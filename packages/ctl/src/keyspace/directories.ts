@@ -7,7 +7,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { toBytes } from "../go/byte-string.ts";
 import { type KeyRange, prefixEnd, startsWith, withPrefix } from "../input/key-range.ts";
-import { after, PinnedReader, type Store } from "./pages.ts";
+import { nextKey, PinnedReader, type Store } from "./pages.ts";
 
 /** A key, or a directory with its key count. */
 export interface Entry {
@@ -15,7 +15,7 @@ export interface Entry {
   readonly name: Uint8Array;
   /** The name lengths of the ancestor directories, outermost first. */
   readonly parents: readonly number[];
-  readonly isFolder: boolean;
+  readonly isDirectory: boolean;
   /** 1 for a key. */
   keys: number;
   /** For a key, the revision of its last change. */
@@ -29,7 +29,7 @@ export interface Entries {
 }
 
 /** Finds the directory boundaries in keys that start with `prefix`. */
-export class FolderNames {
+export class DirectorySplitter {
   readonly #start: number;
   readonly #separator: Buffer;
 
@@ -70,14 +70,14 @@ interface TreeQuery {
 
 class EntryReader {
   readonly #reader: PinnedReader;
-  readonly #names: FolderNames;
+  readonly #splitter: DirectorySplitter;
   readonly #depth: number;
   readonly #range: KeyRange;
   readonly #entries: Entry[] = [];
 
   constructor(store: Store, { prefix, separator, depth }: TreeQuery) {
     this.#reader = new PinnedReader(store);
-    this.#names = new FolderNames(prefix, separator);
+    this.#splitter = new DirectorySplitter(prefix, separator);
     this.#depth = depth;
     this.#range = withPrefix(prefix);
   }
@@ -94,7 +94,7 @@ class EntryReader {
   }
 
   #add({ key, modRevision, version }: KeyValue): void {
-    const ends = this.#names.ends(key, this.#depth);
+    const ends = this.#splitter.ends(key, this.#depth);
     const end = ends.length === this.#depth ? ends.at(-1) : undefined;
     const current = this.#entries.at(-1);
     if (end === undefined) {
@@ -102,13 +102,13 @@ class EntryReader {
       // Adjacent keys usually have the same ancestors, and sharing the array saves memory with millions of
       // keys.
       const parents = isSameList(current?.parents, ends) ? current.parents : ends;
-      this.#entries.push({ name, parents, isFolder: false, keys: 1, modRevision, version });
-    } else if (current?.isFolder === true && startsWith(key, current.name)) {
+      this.#entries.push({ name, parents, isDirectory: false, keys: 1, modRevision, version });
+    } else if (current?.isDirectory === true && startsWith(key, current.name)) {
       current.keys++;
     } else {
       const name = Buffer.from(key.subarray(0, end));
       const none = { modRevision: 0, version: 0 };
-      this.#entries.push({ name, parents: ends.slice(0, -1), isFolder: true, keys: 1, ...none });
+      this.#entries.push({ name, parents: ends.slice(0, -1), isDirectory: true, keys: 1, ...none });
     }
   }
 
@@ -119,9 +119,9 @@ class EntryReader {
   async #afterKey(key: Uint8Array): Promise<KeyRange | undefined> {
     const current = this.#entries.at(-1);
     const { rangeEnd } = this.#range;
-    if (current?.isFolder !== true) return { key: after(key), rangeEnd };
+    if (current?.isDirectory !== true) return { key: nextKey(key), rangeEnd };
     const end = prefixEnd(current.name);
-    current.keys += await this.#reader.count({ key: after(key), rangeEnd: end });
+    current.keys += await this.#reader.count({ key: nextKey(key), rangeEnd: end });
     const isLast = Buffer.compare(end, rangeEnd) === 0;
     return isLast ? undefined : { key: end, rangeEnd };
   }

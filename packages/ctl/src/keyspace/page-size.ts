@@ -3,18 +3,18 @@
  * fewer, larger pages are faster. However, old servers read every value even for keys-only requests, and
  * large values use a lot of memory. Pages therefore start small and grow as long as throughput improves.
  */
-const FIRST_KEYS = 1000;
+const INITIAL_KEYS = 1000;
 const KEYS_MAX = 50_000;
-const BYTES_AIM = 4 * 1024 * 1024;
+const TARGET_BYTES = 4 * 1024 * 1024;
 const GROWTH = 4;
-const QUICK_MS = 100;
+const FAST_MS = 100;
 /** Half of the default request timeout. */
 const SLOW_MS = 2500;
 /** The minimum throughput gain that justifies a larger page. */
 const GAIN_MIN = 1.3;
 
 export class PageSize {
-  #keys = FIRST_KEYS;
+  #keys = INITIAL_KEYS;
   /** The previous page's throughput, in keys per millisecond. */
   #rate = 0;
 
@@ -23,21 +23,21 @@ export class PageSize {
   }
 
   /** Adjusts the page size from the size and latency of a completed page. */
-  learn(keys: number, bytes: number, tookMs: number): void {
+  observe(keys: number, bytes: number, elapsedMs: number): void {
     if (keys === 0) return;
-    const rate = keys / Math.max(tookMs, 1);
-    const isWorthIt = tookMs < QUICK_MS || rate > this.#rate * GAIN_MIN;
+    const rate = keys / Math.max(elapsedMs, 1);
+    const shouldGrow = elapsedMs < FAST_MS || rate > this.#rate * GAIN_MIN;
     this.#rate = rate;
-    const room = SLOW_MS / Math.max(tookMs, 1);
-    const factor = room < 1 ? 1 / 2 : isWorthIt ? Math.min(GROWTH, room) : 1;
-    const bySize = (BYTES_AIM * keys) / Math.max(bytes, 1);
+    const headroom = SLOW_MS / Math.max(elapsedMs, 1);
+    const factor = headroom < 1 ? 1 / 2 : shouldGrow ? Math.min(GROWTH, headroom) : 1;
+    const bySize = (TARGET_BYTES * keys) / Math.max(bytes, 1);
     this.#keys = Math.max(1, Math.floor(Math.min(bySize, this.#keys * factor, KEYS_MAX)));
   }
 
   /** Resets the page size after a timeout. Returns false if it was already at or below the initial size. */
   shrink(): boolean {
-    const wasLarge = this.#keys > FIRST_KEYS;
-    this.#keys = Math.min(this.#keys, FIRST_KEYS);
+    const wasLarge = this.#keys > INITIAL_KEYS;
+    this.#keys = Math.min(this.#keys, INITIAL_KEYS);
     return wasLarge;
   }
 }

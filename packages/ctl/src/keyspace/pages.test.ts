@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPrefix } from "../input/key-range.ts";
 import { PageSize } from "./page-size.ts";
-import { CompactedMeanwhileError, despiteCompactions, pagesOf } from "./pages.ts";
+import { CompactedDuringReadError, retryOnCompaction, pagesOf } from "./pages.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 
 const numbered = (count: number): string[] =>
@@ -19,7 +19,7 @@ async function readAll(store: MemoryStore): Promise<string[]> {
 test("all pages use the first page's revision and stay within the range", async () => {
   const keys = numbered(5000);
   const store = new MemoryStore([...keys, "/b", "/"]);
-  store.afterwards = () => void store.revision++;
+  store.onResponse = () => void store.revision++;
   assert.deepEqual(await readAll(store), keys);
   assert.ok(store.requests.length > 1);
   assert.deepEqual(new Set(store.requests.slice(1).map(({ revision }) => revision)), new Set([10]));
@@ -27,18 +27,18 @@ test("all pages use the first page's revision and stay within the range", async 
 
 test("a read restarts at a newer revision after a compaction", async () => {
   const store = new MemoryStore(numbered(3000));
-  store.afterwards = (requests) => {
+  store.onResponse = (requests) => {
     if (requests === 1) store.compacted = ++store.revision;
   };
-  assert.equal((await despiteCompactions(() => readAll(store))).length, 3000);
+  assert.equal((await retryOnCompaction(() => readAll(store))).length, 3000);
   assert.equal(store.requests.at(-1)?.revision, 11);
 });
 
 test("a read reports an error after repeated compactions", async () => {
   const store = new MemoryStore(numbered(3000));
-  store.afterwards = () => void (store.compacted = ++store.revision);
-  const reading = despiteCompactions(() => readAll(store));
-  await assert.rejects(reading, CompactedMeanwhileError);
+  store.onResponse = () => void (store.compacted = ++store.revision);
+  const reading = retryOnCompaction(() => readAll(store));
+  await assert.rejects(reading, CompactedDuringReadError);
 });
 
 test("a large page that times out is retried with smaller pages", async () => {
@@ -50,16 +50,16 @@ test("a large page that times out is retried with smaller pages", async () => {
 
 test("pages grow while throughput improves, and shrink when they are large or slow", () => {
   const size = new PageSize();
-  size.learn(1000, 50_000, 500);
+  size.observe(1000, 50_000, 500);
   assert.equal(size.keys, 4000, "the time may be that of counting the rest");
-  size.learn(4000, 200_000, 1250);
+  size.observe(4000, 200_000, 1250);
   assert.equal(size.keys, 8000, "twice as many may take twice the time, which is long enough");
-  size.learn(8000, 800_000, 600);
+  size.observe(8000, 800_000, 600);
   assert.equal(size.keys, 32_000);
-  size.learn(16_000, 800_000, 4700);
+  size.observe(16_000, 800_000, 4700);
   assert.equal(size.keys, 16_000);
-  size.learn(8000, 400_000, 2400);
+  size.observe(8000, 400_000, 2400);
   assert.equal(size.keys, 16_000, "more keys would take more time");
-  size.learn(8000, 400_000_000, 10);
+  size.observe(8000, 400_000_000, 10);
   assert.equal(size.keys, 83);
 });

@@ -33,8 +33,8 @@ export interface PageOptions {
 }
 
 /** The revision was compacted while a range was being read at it. */
-export class CompactedMeanwhileError extends CtlError {
-  override readonly name = "CompactedMeanwhileError";
+export class CompactedDuringReadError extends CtlError {
+  override readonly name = "CompactedDuringReadError";
 
   constructor(revision: number, cause: unknown) {
     const text = `revision ${revision} was compacted while its keys were being read; run the command again`;
@@ -44,12 +44,12 @@ export class CompactedMeanwhileError extends CtlError {
 
 const ZERO_BYTE = Buffer.of(0);
 /** The first key after `key`. */
-export const after = (key: Uint8Array): Uint8Array => Buffer.concat([key, ZERO_BYTE]);
+export const nextKey = (key: Uint8Array): Uint8Array => Buffer.concat([key, ZERO_BYTE]);
 
 const sizeOf = (kvs: readonly KeyValue[]): number =>
   kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
 
-type Answer = Pick<RangeResponse, "kvs" | "more" | "count">;
+type RangeResult = Pick<RangeResponse, "kvs" | "more" | "count">;
 
 /** Sends all requests at one revision: the given one, or that of the first response. */
 export class PinnedReader {
@@ -67,13 +67,13 @@ export class PinnedReader {
   /** Reads the next page of the range. */
   async page(range: KeyRange, keysOnly: boolean): Promise<Page> {
     const start = performance.now();
-    const ask = (): Promise<Answer> => this.#range({ ...range, keysOnly, limit: this.#size.keys });
-    const { kvs, more } = await ask().catch((error: unknown) => {
-      const isLate = error instanceof EtcdError && error.is(EtcdErrors.deadlineExceeded);
-      if (isLate && this.#size.shrink()) return ask();
+    const request = (): Promise<RangeResult> => this.#range({ ...range, keysOnly, limit: this.#size.keys });
+    const { kvs, more } = await request().catch((error: unknown) => {
+      const isTimeout = error instanceof EtcdError && error.is(EtcdErrors.deadlineExceeded);
+      if (isTimeout && this.#size.shrink()) return request();
       throw error;
     });
-    this.#size.learn(kvs.length, sizeOf(kvs), performance.now() - start);
+    this.#size.observe(kvs.length, sizeOf(kvs), performance.now() - start);
     return { revision: this.revision, kvs, more: more && kvs.length > 0 };
   }
 
@@ -82,7 +82,7 @@ export class PinnedReader {
     return (await this.#range({ ...range, countOnly: true })).count;
   }
 
-  async #range(input: Partial<RangeRequest>): Promise<Answer> {
+  async #range(input: Partial<RangeRequest>): Promise<RangeResult> {
     const { client, call } = this.#store;
     const { revision } = this;
     try {
@@ -92,7 +92,7 @@ export class PinnedReader {
     } catch (error) {
       const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
       const wasReadable = revision !== 0 && !this.#isPinnedByCaller;
-      throw isCompacted && wasReadable ? new CompactedMeanwhileError(revision, error) : error;
+      throw isCompacted && wasReadable ? new CompactedDuringReadError(revision, error) : error;
     }
   }
 }
@@ -110,7 +110,7 @@ export async function* pagesOf(
     yield page;
     const last = page.kvs.at(-1);
     if (!page.more || last === undefined) return;
-    rest = { ...range, key: after(last.key) };
+    rest = { ...range, key: nextKey(last.key) };
   }
 }
 
@@ -120,12 +120,12 @@ const ATTEMPTS = 5;
  * Restarts `read` at a newer revision if its revision is compacted. `read` must have no side effects until it
  * completes.
  */
-export async function despiteCompactions<T>(read: () => Promise<T>): Promise<T> {
+export async function retryOnCompaction<T>(read: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await read();
     } catch (error) {
-      if (!(error instanceof CompactedMeanwhileError) || attempt === ATTEMPTS) throw error;
+      if (!(error instanceof CompactedDuringReadError) || attempt === ATTEMPTS) throw error;
     }
   }
 }

@@ -20,14 +20,14 @@ export function widthsOf(rows: readonly Row[]): readonly number[] {
 /** Pads cells to their column width. Numbers are right-aligned and text is left-aligned. */
 export function alignedCells(
   rows: readonly Row[],
-  isFigure: (column: number) => boolean,
+  isNumeric: (column: number) => boolean,
 ): readonly Row[] {
   // Escape before measuring, because escapes add width.
   const escaped = rows.map((row) => row.map(escapeCell));
   const widths = widthsOf(escaped);
   return escaped.map((row) =>
     row.map((cell, i) => {
-      if (isFigure(i)) return alignRight(cell, widths[i] ?? 0);
+      if (isNumeric(i)) return alignRight(cell, widths[i] ?? 0);
       return i === row.length - 1 ? cell : alignLeft(cell, widths[i] ?? 0);
     }),
   );
@@ -35,7 +35,7 @@ export function alignedCells(
 
 export function alignedLines(
   rows: readonly Row[],
-  isFigure: (column: number) => boolean,
+  isNumeric: (column: number) => boolean,
 ): readonly string[] {
-  return alignedCells(rows, isFigure).map((row) => row.join(GAP));
+  return alignedCells(rows, isNumeric).map((row) => row.join(GAP));
 }

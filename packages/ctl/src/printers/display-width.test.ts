@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { coloured } from "../host/style.ts";
+import { colored } from "../host/style.ts";
 import { codePointsWidth, displayWidth, graphemesOf, truncate } from "./display-width.ts";
 
 const FAMILY = "👨\u200d👩\u200d👧";
@@ -21,7 +21,7 @@ test("text is as wide as a terminal draws it", () => {
     ["\u1112\u1161\u11ab", 2],
     ["ｶﾞ", 2],
     ["a\u200bb", 2],
-    [coloured.bad("日本"), 4],
+    [colored.bad("日本"), 4],
   ];
   for (const [text, width] of cases) assert.equal(displayWidth(text), width, text);
 });

@@ -10,16 +10,16 @@ const rows: Rows = {
 };
 
 test("a narrow table wraps titles, then omits columns, then truncates cells, then goes vertical", () => {
-  const shown = (room: number): [string, number] => {
-    const { text, leftOut } = fitTable(rows, room);
+  const shown = (maxWidth: number): [string, number] => {
+    const { text, omitted } = fitTable(rows, maxWidth);
     const width = Math.max(...text.split("\n").map((line) => line.length));
-    assert.ok(width <= room, `${width} > ${room}`);
-    return [text, leftOut.length];
+    assert.ok(width <= maxWidth, `${width} > ${maxWidth}`);
+    return [text, omitted.length];
   };
   const [whole] = shown(60);
   assert.match(whole, /IS THE LEADER/);
-  const [broken, none] = shown(45);
-  assert.match(broken, / IS THE │.*\n.*LEADER/);
+  const [wrapped, none] = shown(45);
+  assert.match(wrapped, / IS THE │.*\n.*LEADER/);
   assert.equal(none, 0);
   const [shorter, one] = shown(40);
   assert.match(shorter, /http:\/\/10\.0\.0\.1:2379/);

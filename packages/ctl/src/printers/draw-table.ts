@@ -10,7 +10,7 @@ import { columnWidths, type Grid, gridOf, renderGrid } from "./render-table.ts";
 import type { Rows } from "./rows.ts";
 
 /** Narrower columns are unreadable, so the table is printed vertically instead. */
-const CUT_WIDTH_MIN = 12;
+const TRUNCATED_WIDTH_MIN = 12;
 /** Two spaces and a border per column. */
 const FRAME = 3;
 
@@ -18,9 +18,9 @@ const tableWidth = (widths: readonly number[]): number =>
   widths.reduce((sum, width) => sum + width + FRAME, 1);
 
 /** Wraps titles where that makes their columns narrower. */
-function withShortTitles(grid: Grid): Grid {
+function wrapTitles(grid: Grid): Grid {
   const { titles, cells } = grid;
-  const broken = titles.map(([title = ""], column) => {
+  const wrapped = titles.map(([title = ""], column) => {
     const words = title.split(" ");
     const width = Math.max(
       ...words.map(displayWidth),
@@ -34,10 +34,10 @@ function withShortTitles(grid: Grid): Grid {
     }
     return lines;
   });
-  return { ...grid, titles: broken };
+  return { ...grid, titles: wrapped };
 }
 
-function without(grid: Grid, column: number): Grid {
+function withoutColumn(grid: Grid, column: number): Grid {
   const { titles, cells } = grid;
   const others = (_: unknown, i: number): boolean => i !== column;
   return {
@@ -48,19 +48,19 @@ function without(grid: Grid, column: number): Grid {
 }
 
 /** Truncates the widest cells. Returns undefined if they would become too narrow. */
-function withShortCells(grid: Grid, room: number): Grid | undefined {
+function truncateCells(grid: Grid, maxWidth: number): Grid | undefined {
   const widths = columnWidths(grid);
-  for (let excess = tableWidth(widths) - room; excess > 0; excess--) {
+  for (let excess = tableWidth(widths) - maxWidth; excess > 0; excess--) {
     const widest = widths.indexOf(Math.max(...widths));
     widths[widest] = (widths[widest] ?? 0) - 1;
-    if ((widths[widest] ?? 0) < CUT_WIDTH_MIN) return undefined;
+    if ((widths[widest] ?? 0) < TRUNCATED_WIDTH_MIN) return undefined;
   }
   const cells = grid.cells.map((row) => row.map((cell, i) => truncate(cell, widths[i] ?? 0)));
   return { ...grid, cells };
 }
 
 /** Prints the table vertically: one line per cell, with a blank line between rows. */
-function blocks({ header, rows }: Rows): string {
+function verticalLayout({ header, rows }: Rows): string {
   const width = Math.max(...header.map(displayWidth));
   const block = (row: readonly string[]): string =>
     header
@@ -71,34 +71,34 @@ function blocks({ header, rows }: Rows): string {
 
 interface Fitted {
   readonly text: string;
-  readonly leftOut: readonly string[];
+  readonly omitted: readonly string[];
 }
 
-export function fitTable(rows: Rows, room: number): Fitted {
+export function fitTable(rows: Rows, maxWidth: number): Fitted {
   let grid = gridOf(rows);
-  const fits = (): boolean => tableWidth(columnWidths(grid)) <= room;
-  if (fits()) return { text: renderGrid(grid), leftOut: [] };
-  grid = withShortTitles(grid);
-  const shown = [...rows.header];
-  const leftOut: string[] = [];
+  const fits = (): boolean => tableWidth(columnWidths(grid)) <= maxWidth;
+  if (fits()) return { text: renderGrid(grid), omitted: [] };
+  grid = wrapTitles(grid);
+  const visible = [...rows.header];
+  const omitted: string[] = [];
   for (const title of rows.optional ?? []) {
     if (fits()) break;
-    const column = shown.indexOf(title);
-    grid = without(grid, column);
-    leftOut.push(...shown.splice(column, 1));
+    const column = visible.indexOf(title);
+    grid = withoutColumn(grid, column);
+    omitted.push(...visible.splice(column, 1));
   }
-  const fitted = fits() ? grid : withShortCells(grid, room);
+  const fitted = fits() ? grid : truncateCells(grid, maxWidth);
   return fitted === undefined
-    ? { text: blocks(rows), leftOut: [] }
-    : { text: renderGrid(fitted), leftOut };
+    ? { text: verticalLayout(rows), omitted: [] }
+    : { text: renderGrid(fitted), omitted };
 }
 
 export function drawTable(rows: Rows, output: Output): void {
-  if (!output.isEscaped) return output.exact(etcdctlTable(rows));
+  if (!output.isEscaped) return output.writeRaw(etcdctlTable(rows));
   const { columns = Infinity, style } = output;
-  const { text, leftOut } = fitTable(rows, columns);
+  const { text, omitted } = fitTable(rows, columns);
   output.block(text);
-  if (leftOut.length === 0) return;
-  const count = leftOut.length === 1 ? "1 more column does" : `${leftOut.length} more columns do`;
+  if (omitted.length === 0) return;
+  const count = omitted.length === 1 ? "1 more column does" : `${omitted.length} more columns do`;
   output.line(style.dim(`${count} not fit here; -o yaml shows all`));
 }

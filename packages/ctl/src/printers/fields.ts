@@ -1,6 +1,6 @@
 /** Prints one `"Name" : value` per line, for tools that read line by line. */
 import {
-  type AboutMember,
+  type MemberDetails,
   AlarmType,
   type DeleteRangeResponse,
   type KeyValue,
@@ -19,7 +19,7 @@ import { hexId } from "./rows.ts";
 const PERMISSION_NAMES: readonly string[] = ["READ", "WRITE", "READWRITE"];
 
 /** Prints the fields of messages. With `hex`, cluster, member and lease IDs are hexadecimal. */
-class FieldForms {
+class FieldFormatter {
   readonly #hex: boolean;
 
   constructor(hex: boolean) {
@@ -141,7 +141,7 @@ class FieldForms {
     }
   }
 
-  about(output: Output, { version, clusterVersion, certificates }: AboutMember): void {
+  about(output: Output, { version, clusterVersion, certificates }: MemberDetails): void {
     this.field(output, "KvorumVersion", quote(version));
     this.field(output, "KvorumClusterVersion", quote(clusterVersion));
     for (const { side, use, daysLeft } of certificates) {
@@ -211,33 +211,33 @@ class FieldForms {
 }
 
 export function createFieldsPrinter(hex: boolean): Printer {
-  const forms = new FieldForms(hex);
+  const formatter = new FieldFormatter(hex);
   return createPrinter("fields", {
-    get: ({ response }, output) => forms.get(output, response),
-    put: ({ response }, output) => forms.put(output, response),
-    del: ({ response }, output) => forms.del(output, response),
-    txn: ({ response }, output) => forms.txn(output, response),
-    watch: ({ response }, output) => forms.watch(output, response),
-    leaseGrant: ({ response }, output) => forms.lease(output, response),
-    leaseRevoke: ({ response }, output) => forms.header(output, response.header),
-    leaseKeepAlive: ({ response }, output) => forms.lease(output, response),
-    leaseTimeToLive: (report, output) => forms.timeToLive(output, report),
+    get: ({ response }, output) => formatter.get(output, response),
+    put: ({ response }, output) => formatter.put(output, response),
+    del: ({ response }, output) => formatter.del(output, response),
+    txn: ({ response }, output) => formatter.txn(output, response),
+    watch: ({ response }, output) => formatter.watch(output, response),
+    leaseGrant: ({ response }, output) => formatter.lease(output, response),
+    leaseRevoke: ({ response }, output) => formatter.header(output, response.header),
+    leaseKeepAlive: ({ response }, output) => formatter.lease(output, response),
+    leaseTimeToLive: (report, output) => formatter.timeToLive(output, report),
     leaseList: ({ response }, output) => {
-      forms.header(output, response.header);
-      for (const { ID } of response.leases) forms.leaseId(output, "ID", ID);
+      formatter.header(output, response.header);
+      for (const { ID } of response.leases) formatter.leaseId(output, "ID", ID);
     },
-    memberList: (report, output) => forms.memberList(output, report),
-    endpointHealth: (report, output) => forms.health(output, report),
-    endpointStatus: (report, output) => forms.status(output, report),
-    endpointHashKv: (report, output) => forms.hashKv(output, report),
-    alarm: (report, output) => forms.alarm(output, report),
-    authChange: ({ response }, output) => forms.header(output, response.header),
-    roleGet: (report, output) => forms.role(output, report),
+    memberList: (report, output) => formatter.memberList(output, report),
+    endpointHealth: (report, output) => formatter.health(output, report),
+    endpointStatus: (report, output) => formatter.status(output, report),
+    endpointHashKv: (report, output) => formatter.hashKv(output, report),
+    alarm: (report, output) => formatter.alarm(output, report),
+    authChange: ({ response }, output) => formatter.header(output, response.header),
+    roleGet: (report, output) => formatter.role(output, report),
     roleList: ({ response }, output) => {
-      forms.header(output, response.header);
+      formatter.header(output, response.header);
       output.line(`"Roles" :${response.roles.map((role) => ` ${quote(role)}`).join("")}`);
     },
-    hashKv: (report, output) => forms.fileHash(output, report),
-    snapshotStatus: (report, output) => forms.snapshot(output, report),
+    hashKv: (report, output) => formatter.fileHash(output, report),
+    snapshotStatus: (report, output) => formatter.snapshot(output, report),
   });
 }

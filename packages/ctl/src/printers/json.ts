@@ -36,7 +36,7 @@ import { plainJson } from "../plain-json.ts";
 import type { EndpointHealth, FileHash, SnapshotStatus } from "../report.ts";
 import type { Output } from "./output.ts";
 import { valuesAsText } from "./plain/stored-value.ts";
-import { createPrinter, type Forms, type Printer } from "./printer.ts";
+import { createPrinter, type Formatters, type Printer } from "./printer.ts";
 import { hexId } from "./rows.ts";
 
 /** Returns undefined for 0 and false, which omits the field. */
@@ -172,7 +172,7 @@ function hexMembers(
   );
 }
 
-function memberForms(hex: boolean): Forms {
+function memberFormatters(hex: boolean): Formatters {
   if (hex) {
     return {
       memberAdd: hexMembers,
@@ -191,7 +191,7 @@ function memberForms(hex: boolean): Forms {
   };
 }
 
-const leaseForms: Forms = {
+const leaseFormatters: Formatters = {
   leaseGrant: ({ response }, output) => {
     const { ID, TTL, error } = response;
     const own = { ID: String(ID), TTL: String(TTL), Error: jsonString(error) };
@@ -209,7 +209,7 @@ const leaseForms: Forms = {
   },
 };
 
-const endpointForms: Forms = {
+const endpointFormatters: Formatters = {
   endpointHealth: ({ items }, output) => output.line(listOf(items.map(health))),
   endpointStatus: ({ items }, output) => {
     const entries = items.map(({ endpoint, response, about }) =>
@@ -240,9 +240,9 @@ export function createJsonPrinter(hex: boolean): Printer {
     del: message(DeleteRangeResponse),
     txn: ({ response }, output) => output.line(txn(response)),
     watch: ({ response }, output) => output.line(watch(response)),
-    ...leaseForms,
-    ...memberForms(hex),
-    ...endpointForms,
+    ...leaseFormatters,
+    ...memberFormatters(hex),
+    ...endpointFormatters,
     alarm: message(AlarmResponse),
     moveLeader: message(MoveLeaderResponse),
     downgrade: message(DowngradeResponse),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shown, textField } from "./key-text.ts";
+import { formatKey, textField } from "./key-text.ts";
 
 test("text is printed as is, and anything else is escaped", () => {
   const cases: readonly (readonly [string | Buffer, string])[] = [
@@ -13,7 +13,7 @@ test("text is printed as is, and anything else is escaped", () => {
     ['"quoted"', '"\\"quoted\\""'],
     [Buffer.of(0x61, 0xff), '"a\\xff"'],
   ];
-  for (const [bytes, text] of cases) assert.equal(shown(Buffer.from(bytes as string)), text);
+  for (const [bytes, text] of cases) assert.equal(formatKey(Buffer.from(bytes as string)), text);
 });
 
 test("only invalid UTF-8 is base64-encoded", () => {

@@ -12,7 +12,7 @@ const asBuffer = (bytes: Uint8Array): Buffer =>
  * Formats bytes as one terminal-safe line. Input with control characters or invalid UTF-8 is escaped and
  * double-quoted. Text that starts with a double quote is also quoted.
  */
-export function shown(bytes: Uint8Array): string {
+export function formatKey(bytes: Uint8Array): string {
   const buffer = asBuffer(bytes);
   const text = buffer.toString("utf8");
   return isUtf8(buffer) && PRINTABLE.test(text) && !text.startsWith('"') ? text : quote(bytes);

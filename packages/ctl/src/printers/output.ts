@@ -24,9 +24,9 @@ export class Output {
   /** Writes parts of one line. Control characters in them are escaped, including newlines. */
   write(...parts: readonly Part[]): void {
     for (const part of parts) {
-      if (typeof part === "string") this.#pending += this.#finished(part);
+      if (typeof part === "string") this.#pending += this.#finalize(part);
       else if (this.isEscaped) this.#pending += escapeLine(fromBytes(part));
-      else this.exact(part);
+      else this.writeRaw(part);
     }
   }
 
@@ -39,12 +39,12 @@ export class Output {
   block(text: string): void {
     this.#pending += text
       .split("\n")
-      .map((line) => this.#finished(line))
+      .map((line) => this.#finalize(line))
       .join("\n");
   }
 
   /** Writes data without escaping: requested values and binary formats. */
-  exact(part: Part): void {
+  writeRaw(part: Part): void {
     if (typeof part === "string") {
       this.#pending += part;
     } else {
@@ -67,7 +67,7 @@ export class Output {
     return this.#errorLines;
   }
 
-  #finished(text: string): string {
+  #finalize(text: string): string {
     return render(this.isEscaped ? escapeLine(text) : text);
   }
 

@@ -21,7 +21,7 @@ export interface Printer {
 }
 
 /** A format's print function for each kind of report that it supports. */
-export type Forms = {
+export type Formatters = {
   readonly [K in ReportKind]?: (report: ReportOf<K>, output: Output) => void;
 };
 
@@ -29,20 +29,20 @@ export type Forms = {
 export const SIMPLE_ONLY: ReadonlySet<ReportKind> = new Set(["leaseLost"]);
 
 /** The error for a report that a format cannot print. */
-export function noForm(format: Format): CtlError {
+export function unsupportedFormatError(format: Format): CtlError {
   return new CtlError(ExitCode.badFeature, `${format} not supported as output format`);
 }
 
-export function createPrinter(format: Format, forms: Forms): Printer {
+export function createPrinter(format: Format, formatters: Formatters): Printer {
   return {
     format,
     print(report, output) {
-      const form = forms[report.kind] as ((report: Report, output: Output) => void) | undefined;
-      if (form === undefined) {
+      const formatter = formatters[report.kind] as ((report: Report, output: Output) => void) | undefined;
+      if (formatter === undefined) {
         if (SIMPLE_ONLY.has(report.kind)) return;
-        throw noForm(format);
+        throw unsupportedFormatError(format);
       }
-      form(report, output);
+      formatter(report, output);
     },
   };
 }

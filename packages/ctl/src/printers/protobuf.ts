@@ -31,14 +31,14 @@ import { createPrinter, type Printer } from "./printer.ts";
 
 function message<T>(type: MessageType<T>) {
   return ({ response }: { readonly response: T }, output: Output): void =>
-    output.exact(type.encode(response));
+    output.writeRaw(type.encode(response));
 }
 
 function headerOnly(
   { response }: { readonly response: { header: ResponseHeader | undefined } },
   output: Output,
 ): void {
-  output.exact(ResponseHeader.encode(response.header ?? ResponseHeader.create()));
+  output.writeRaw(ResponseHeader.encode(response.header ?? ResponseHeader.create()));
 }
 
 export function createProtobufPrinter(): Printer {
@@ -49,8 +49,8 @@ export function createProtobufPrinter(): Printer {
     txn: message(TxnResponse),
     watch: ({ response }, output) => {
       const { header, events, compactRevision, canceled, created } = response;
-      const shown = { header, events, compactRevision, canceled, created };
-      output.exact(WatchResponse.encode(WatchResponse.create(shown)));
+      const printed = { header, events, compactRevision, canceled, created };
+      output.writeRaw(WatchResponse.encode(WatchResponse.create(printed)));
     },
     leaseGrant: headerOnly,
     leaseRevoke: message(LeaseRevokeResponse),
@@ -66,7 +66,7 @@ export function createProtobufPrinter(): Printer {
     moveLeader: message(MoveLeaderResponse),
     downgrade: message(DowngradeResponse),
     authChange: ({ response: { header } }, output) =>
-      output.exact(AuthEnableResponse.encode({ header })),
+      output.writeRaw(AuthEnableResponse.encode({ header })),
     authStatus: message(AuthStatusResponse),
     roleGet: message(AuthRoleGetResponse),
     roleList: message(AuthRoleListResponse),

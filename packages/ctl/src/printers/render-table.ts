@@ -12,7 +12,7 @@ export interface Grid {
   readonly measure: (cell: string) => number;
 }
 
-function centred(text: string, width: number): string {
+function centered(text: string, width: number): string {
   const space = width - displayWidth(text);
   const before = Math.floor(space / 2);
   return " ".repeat(before) + text + " ".repeat(space - before);
@@ -55,7 +55,7 @@ export function renderGrid(grid: Grid): string {
   const lines = [border(widths, ["┌", "┬", "┐"])];
   for (let i = 0; i < titleLines; i++) {
     lines.push(
-      rowLine(titles.map((title, column) => centred(title[i] ?? "", widths[column] ?? 0))),
+      rowLine(titles.map((title, column) => centered(title[i] ?? "", widths[column] ?? 0))),
     );
   }
   if (cells.length > 0) lines.push(border(widths, ["├", "┼", "┤"]));

@@ -83,7 +83,7 @@ function escapedHex(bytes: Uint8Array): string {
 }
 
 /** Prints responses that hold key-value pairs. With `hex`, keys and values are escaped as `\x66\x6f`. */
-class KeyValueForms {
+class KeyValueFormatter {
   readonly #bytes: (bytes: Uint8Array) => Part;
 
   constructor(hex: boolean) {
@@ -92,7 +92,7 @@ class KeyValueForms {
 
   pair(pair: KeyValue, output: Output, valueOnly = false): void {
     if (!valueOnly) output.line(this.#bytes(pair.key));
-    output.exact(this.#bytes(pair.value));
+    output.writeRaw(this.#bytes(pair.value));
     output.line();
   }
 
@@ -199,7 +199,7 @@ function alarm({ response }: ReportOf<"alarm">, output: Output): void {
 }
 
 export function createSimplePrinter(hex: boolean): Printer {
-  const pairs = new KeyValueForms(hex);
+  const pairs = new KeyValueFormatter(hex);
   return createPrinter("simple", {
     listing: ({ lines }, output) => {
       for (const line of lines(output.style)) output.line(line);

@@ -1,6 +1,6 @@
 /** The table format. It supports only reports that consist of rows. */
 import { drawTable } from "./draw-table.ts";
-import { noForm, type Printer, SIMPLE_ONLY } from "./printer.ts";
+import { unsupportedFormatError, type Printer, SIMPLE_ONLY } from "./printer.ts";
 import { reportRows } from "./rows.ts";
 
 export function createTablePrinter(): Printer {
@@ -9,7 +9,7 @@ export function createTablePrinter(): Printer {
     print(report, output) {
       const rows = reportRows(report);
       if (rows !== undefined) drawTable(rows, output);
-      else if (!SIMPLE_ONLY.has(report.kind)) throw noForm("table");
+      else if (!SIMPLE_ONLY.has(report.kind)) throw unsupportedFormatError("table");
     },
   };
 }

@@ -12,17 +12,17 @@ export interface WallTime {
 }
 
 /** Returns the UTC offset at a timestamp, in minutes. */
-export type Zone = (moment: number) => number;
+export type Zone = (timestamp: number) => number;
 
 const DAY_MS = 86_400_000;
 const MINUTE_MS = 60_000;
 
 /** The process's time zone, from TZ or the system. */
-export const localZone: Zone = (moment) => -new Date(moment).getTimezoneOffset();
+export const localZone: Zone = (timestamp) => -new Date(timestamp).getTimezoneOffset();
 
 /** Returns the wall-clock time at a timestamp. */
-export function wallTimeAt(moment: number, zone: Zone): WallTime {
-  const date = new Date(moment + zone(moment) * MINUTE_MS);
+export function wallTimeAt(timestamp: number, zone: Zone): WallTime {
+  const date = new Date(timestamp + zone(timestamp) * MINUTE_MS);
   return {
     year: date.getUTCFullYear(),
     month: date.getUTCMonth() + 1,
@@ -55,25 +55,25 @@ function inUtc({
  * Returns all timestamps with this wall-clock time, in order. Usually there is one. At daylight saving
  * transitions, the repeated hour has two and the skipped hour has none.
  */
-export function momentsOf(wall: WallTime, zone: Zone): readonly number[] {
+export function timestampsOf(wall: WallTime, zone: Zone): readonly number[] {
   const utc = inUtc(wall);
   if (utc === undefined) return [];
-  const around = [utc - DAY_MS, utc + DAY_MS].map((moment) => utc - zone(moment) * MINUTE_MS);
-  const right = around.filter((moment) => moment + zone(moment) * MINUTE_MS === utc);
-  return [...new Set(right)].toSorted((a, b) => a - b);
+  const around = [utc - DAY_MS, utc + DAY_MS].map((timestamp) => utc - zone(timestamp) * MINUTE_MS);
+  const matching = around.filter((timestamp) => timestamp + zone(timestamp) * MINUTE_MS === utc);
+  return [...new Set(matching)].toSorted((a, b) => a - b);
 }
 
 const padded = (value: number, digits = 2): string => String(value).padStart(digits, "0");
 
 /** `2026-12-21 14:00:03`. */
-export function timeText(moment: number, zone: Zone = localZone): string {
-  const { year, month, day, hour, minute, second } = wallTimeAt(moment, zone);
+export function timeText(timestamp: number, zone: Zone = localZone): string {
+  const { year, month, day, hour, minute, second } = wallTimeAt(timestamp, zone);
   const date = `${padded(year, 4)}-${padded(month)}-${padded(day)}`;
   return `${date} ${padded(hour)}:${padded(minute)}:${padded(second)}`;
 }
 
-function offsetText(moment: number, zone: Zone): string {
-  const offset = zone(moment);
+function offsetText(timestamp: number, zone: Zone): string {
+  const offset = zone(timestamp);
   const [hours, minutes] = [Math.floor(Math.abs(offset) / 60), Math.abs(offset) % 60];
   return `${offset < 0 ? "-" : "+"}${padded(hours)}:${padded(minutes)}`;
 }
@@ -82,15 +82,15 @@ function offsetText(moment: number, zone: Zone): string {
  * Formats a timestamp as `2026-12-21 14:00:03.250`, which parses back exactly. In the repeated hour of a
  * daylight saving transition, the offset is appended.
  */
-export function timestampText(moment: number, zone: Zone = localZone): string {
-  const wall = wallTimeAt(moment, zone);
-  const offset = momentsOf(wall, zone).length > 1 ? offsetText(moment, zone) : "";
-  return `${timeText(moment, zone)}.${padded(wall.millisecond, 3)}${offset}`;
+export function timestampText(timestamp: number, zone: Zone = localZone): string {
+  const wall = wallTimeAt(timestamp, zone);
+  const offset = timestampsOf(wall, zone).length > 1 ? offsetText(timestamp, zone) : "";
+  return `${timeText(timestamp, zone)}.${padded(wall.millisecond, 3)}${offset}`;
 }
 
 /** `2026-12-21 14:00:03 +01:00`, with milliseconds if there are any. */
-export function zonedTimeText(moment: number, zone: Zone = localZone): string {
-  const { millisecond } = wallTimeAt(moment, zone);
+export function zonedTimeText(timestamp: number, zone: Zone = localZone): string {
+  const { millisecond } = wallTimeAt(timestamp, zone);
   const fraction = millisecond === 0 ? "" : `.${padded(millisecond, 3)}`;
-  return `${timeText(moment, zone)}${fraction} ${offsetText(moment, zone)}`;
+  return `${timeText(timestamp, zone)}${fraction} ${offsetText(timestamp, zone)}`;
 }

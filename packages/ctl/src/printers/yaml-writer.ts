@@ -1,6 +1,6 @@
 /** Writes readable YAML, with multi-line values as blocks, that every parser reads back exactly. */
 import { parse, Scalar, type ScalarTag, stringify } from "yaml";
-import { CONTROLS, escapedControl, type Fields } from "../plain-json.ts";
+import { CONTROL_CHARACTERS, escapeControl, type Fields } from "../plain-json.ts";
 
 /** A string that is written like a JSON string: on one line, in double quotes. */
 class EscapedText {
@@ -17,7 +17,7 @@ const ESCAPED_TEXT: ScalarTag = {
   identify: (value) => value instanceof EscapedText,
   resolve: (text) => text,
   stringify: ({ value }) =>
-    JSON.stringify((value as EscapedText).text).replaceAll(/[\ufeff\ufffe\uffff]/g, escapedControl),
+    JSON.stringify((value as EscapedText).text).replaceAll(/[\ufeff\ufffe\uffff]/g, escapeControl),
 };
 
 /** Quotes strings that YAML 1.1 would parse as numbers or booleans, and never folds lines. */
@@ -41,16 +41,16 @@ const NEEDS_QUOTES =
 
 function preferredScalar(text: string): Scalar {
   const scalar = new Scalar(text);
-  if (text.search(CONTROLS) >= 0) scalar.type = Scalar.QUOTE_DOUBLE;
+  if (text.search(CONTROL_CHARACTERS) >= 0) scalar.type = Scalar.QUOTE_DOUBLE;
   return scalar;
 }
 
 /** The result ends with a newline. Strings in `value` must have been passed through `exactScalar`. */
 export function yamlDocument(value: unknown): string {
-  return stringify(value, STYLE).replaceAll(CONTROLS, escapedControl);
+  return stringify(value, STYLE).replaceAll(CONTROL_CHARACTERS, escapeControl);
 }
 
-function survives(text: string): boolean {
+function roundTrips(text: string): boolean {
   const written = yamlDocument({ text: preferredScalar(text) });
   const isPlain = written === `text: ${text}\n`;
   // libyaml treats a tab at the start of a block as indentation.
@@ -65,7 +65,7 @@ function survives(text: string): boolean {
 /** Returns a node in the library's style if that round-trips exactly, and an escaped node otherwise. */
 export function exactScalar(text: string): Scalar {
   const isSuspect = BLANK_LINE.test(text) || NEEDS_QUOTES.test(text);
-  const isExact = !NONCHARACTERS.test(text) && (!isSuspect || survives(text));
+  const isExact = !NONCHARACTERS.test(text) && (!isSuspect || roundTrips(text));
   return isExact ? preferredScalar(text) : new Scalar(new EscapedText(text));
 }
 

@@ -36,12 +36,12 @@ function causeLines(error: unknown): string[] {
 }
 
 /** Prints the causes that are not yet in `reported`. Returns true if the error has any cause. */
-export async function printCauses(host: Host, error: unknown, told: Set<string>): Promise<boolean> {
+export async function printCauses(host: Host, error: unknown, reported: Set<string>): Promise<boolean> {
   const lines = causeLines(error);
   const { bad } = await host.styleOf("stderr");
   for (const line of lines) {
-    if (!told.has(line)) host.err(`${bad("Error:")} ${line}\n`);
-    told.add(line);
+    if (!reported.has(line)) host.err(`${bad("Error:")} ${line}\n`);
+    reported.add(line);
   }
   return lines.length > 0;
 }

@@ -11,14 +11,14 @@ import type { Printer } from "../printers/printer.ts";
  */
 export async function choosePrinter(
   path: CommandPath,
-  given: FlagValues,
-  flags: FlagValues = given,
+  cliFlags: FlagValues,
+  flags: FlagValues = cliFlags,
 ): Promise<Printer> {
   // `export` has its own --output flag, which names a file.
   const isFile = commandOf(path).flags?.some(({ name }) => name === "output") === true;
-  const output = isFile ? "" : given.string("output");
+  const output = isFile ? "" : cliFlags.string("output");
   if (output === "") return loadPrinter(flags.string("write-out"), flags.bool("hex"));
-  if (given.changed("write-out")) {
+  if (cliFlags.changed("write-out")) {
     throw new CtlError(
       ExitCode.badArgs,
       "-w and -o are mutually exclusive: -w selects an etcdctl format, -o a kvorumctl format",

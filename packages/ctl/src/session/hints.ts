@@ -1,7 +1,7 @@
 /** Hints for common server errors. Printed only on terminals. */
 import { EtcdError, EtcdErrors, type EtcdStatus, GrpcCode } from "@kvorum/proto";
 
-const ADVICE: ReadonlyMap<EtcdStatus, string> = new Map<EtcdStatus, string>([
+const HINTS: ReadonlyMap<EtcdStatus, string> = new Map<EtcdStatus, string>([
   [EtcdErrors.userEmpty, "this cluster requires authentication: use --user NAME"],
   [EtcdErrors.permissionDenied, "the user's roles do not permit this: see user get NAME --detail"],
   [EtcdErrors.authNotEnabled, "enable it: auth enable"],
@@ -10,10 +10,10 @@ const ADVICE: ReadonlyMap<EtcdStatus, string> = new Map<EtcdStatus, string>([
   [EtcdErrors.noSpace, "free up space: run compaction, then defrag; etcd also needs alarm disarm"],
 ]);
 
-export function adviceOn(error: unknown): string | undefined {
+export function hintFor(error: unknown): string | undefined {
   if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) {
     return "the server does not support this: use a newer server version";
   }
-  if (error instanceof EtcdError && error.status !== undefined) return ADVICE.get(error.status);
-  return error instanceof Error ? adviceOn(error.cause) : undefined;
+  if (error instanceof EtcdError && error.status !== undefined) return HINTS.get(error.status);
+  return error instanceof Error ? hintFor(error.cause) : undefined;
 }

@@ -2,19 +2,19 @@
 import { NoLeaderError, UnreachableError } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { errorText } from "../error-text.ts";
-import { adviceOn } from "./hints.ts";
+import { hintFor } from "./hints.ts";
 
 const isConnectionError = (error: unknown): error is UnreachableError | NoLeaderError =>
   error instanceof UnreachableError || error instanceof NoLeaderError;
 
-export function problemText(error: unknown): string {
+export function errorSummary(error: unknown): string {
   if (isConnectionError(error)) return error.message;
   if (error instanceof EtcdError) {
     if (isConnectionError(error.cause)) return error.cause.message;
     if (error.code === GrpcCode.DeadlineExceeded) return "request timed out";
     if (error.code === GrpcCode.Unimplemented) return "not supported by this server";
     if (error.is(EtcdErrors.permissionDenied)) return "permission denied";
-    const advice = adviceOn(error);
+    const advice = hintFor(error);
     return `${error.message}${advice === undefined ? "" : `; ${advice}`}`;
   }
   return errorText(error);

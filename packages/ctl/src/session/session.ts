@@ -3,7 +3,7 @@
  * are validated in the same order as in etcdctl.
  */
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
-import { chooseContexts, inContext, isElsewhere } from "../contexts/choose-context.ts";
+import { chooseContexts, withContextDefaults, targetsOtherCluster } from "../contexts/choose-context.ts";
 import { CtlError, SilentExit } from "../ctl-error.ts";
 import { errorText } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -12,7 +12,7 @@ import {
   type CommandPath,
   type FlagSpec,
   inheritedFlags,
-  isOwnCommand,
+  isExtensionCommand,
 } from "../grammar/command-spec.ts";
 import { flagsFromEnvironment, variableOf } from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
@@ -24,7 +24,7 @@ import {
   checkConnectionFlags,
   clientOptions,
 } from "../connection/client-options.ts";
-import { guardElsewhere, guardSession, learnId } from "./write-guard.ts";
+import { guardExplicitEndpoints, guardSession, recordClusterId } from "./write-guard.ts";
 
 /** Environment variables of the watch command that do not correspond to a flag. */
 const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
@@ -49,9 +49,9 @@ export interface Session {
    * session. `overrides` replaces options of the first client; `guard: undefined` exempts it from a read-only
    * context.
    */
-  readonly another: (more?: Partial<ClientOptions>) => Client;
+  readonly createExtraClient: (overrides?: Partial<ClientOptions>) => Client;
   /** Runs an RPC with `--command-timeout`. */
-  readonly call: <T>(make: (options: CallOptions) => Promise<T>) => Promise<T>;
+  readonly call: <T>(rpc: (options: CallOptions) => Promise<T>) => Promise<T>;
 }
 
 export interface OpenSession extends Session {
@@ -60,7 +60,7 @@ export interface OpenSession extends Session {
 
 /** The global flags that have ETCDCTL_* variables. */
 function etcdctlFlags(path: CommandPath): FlagSpec[] {
-  return inheritedFlags(path).filter((flag) => flag.own !== true);
+  return inheritedFlags(path).filter((flag) => flag.extension !== true);
 }
 
 /**
@@ -73,13 +73,13 @@ export async function withEnvironment(
   host: Host,
 ): Promise<FlagValues> {
   const found = flagsFromEnvironment(etcdctlFlags(path), flags, host.env);
-  const isOwn = isOwnCommand(path);
-  if (found.conflict === undefined ? found.unrecognized.length === 0 : isOwn) {
+  const isExtension = isExtensionCommand(path);
+  if (found.conflict === undefined ? found.unrecognized.length === 0 : isExtension) {
     return flags.with(found.values);
   }
   const { logLine } = await import("../host/log.ts");
   if (found.conflict !== undefined) {
-    if (host.stderrHasAudience) {
+    if (host.stderrIsTTY) {
       const text = `both ${found.conflict} and its flag are set; remove one of them`;
       throw new CtlError(ExitCode.error, text);
     }
@@ -105,7 +105,7 @@ function showFlags(path: CommandPath, flags: FlagValues, host: Host): void {
  * Creates a client and authenticates before the first RPC, because a wrong password must fail the command as
  * a bad connection. The client requests a new token when a server rejects the old one.
  */
-async function signedIn(options: ClientOptions): Promise<Client> {
+async function createAuthenticatedClient(options: ClientOptions): Promise<Client> {
   const { authToken: source } = options;
   if (source === undefined) return createClient(options);
   let first: Promise<string | undefined> | undefined;
@@ -126,9 +126,9 @@ async function signedIn(options: ClientOptions): Promise<Client> {
 }
 
 /** Opens a client for another cluster. The caller must close it. `prompt` is shown if the password is missing. */
-export async function openClient(flags: FlagValues, host: Host, question: string): Promise<Client> {
-  const authToken = await authTokenSource(flags, host, question);
-  return signedIn(await clientOptions(flags, host, authToken));
+export async function openClient(flags: FlagValues, host: Host, prompt: string): Promise<Client> {
+  const authToken = await authTokenSource(flags, host, prompt);
+  return createAuthenticatedClient(await clientOptions(flags, host, authToken));
 }
 
 /**
@@ -138,19 +138,19 @@ export async function openClient(flags: FlagValues, host: Host, question: string
 export async function withDestination<T>(
   flags: FlagValues,
   host: Host,
-  question: string,
+  prompt: string,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
   const contexts = chooseContexts(flags, host.env);
-  const options = await clientOptions(flags, host, await authTokenSource(flags, host, question));
+  const options = await clientOptions(flags, host, await authTokenSource(flags, host, prompt));
   // The current context belongs to the source, so any context may refer to the destination.
-  const writes = await guardElsewhere(
+  const writes = await guardExplicitEndpoints(
     { ...contexts, others: contexts.all ?? [] },
     options,
     flags,
     host,
   );
-  const client = await signedIn({ ...options, guard: writes.guard });
+  const client = await createAuthenticatedClient({ ...options, guard: writes.guard });
   try {
     await writes.checkWritable(client).catch((error: unknown) => {
       // `work` may wait for a cluster that is down. In that case, the guard checks its first write.
@@ -166,33 +166,33 @@ export async function withDestination<T>(
 /** Throws CtlError or SilentExit with etcdctl's exit status for each error. */
 export async function openSession(
   path: CommandPath,
-  given: FlagValues,
+  cliFlags: FlagValues,
   host: Host,
 ): Promise<OpenSession> {
-  const ownFlags = await withEnvironment(path, given, host);
+  const ownFlags = await withEnvironment(path, cliFlags, host);
   const contexts = chooseContexts(ownFlags, host.env);
   const context = contexts.applied;
-  const flags = context === undefined ? ownFlags : inContext(ownFlags, context);
+  const flags = context === undefined ? ownFlags : withContextDefaults(ownFlags, context);
   const debug = flags.bool("debug");
   if (debug) showFlags(path, flags, host);
   checkConnectionFlags(flags);
   const authToken = await authTokenSource(flags, host);
-  const printer = await choosePrinter(path, given, flags);
+  const printer = await choosePrinter(path, cliFlags, flags);
   const unguarded = await clientOptions(flags, host, authToken);
   if (unguarded.endpoints.length === 0) {
     throw new CtlError(ExitCode.badConnection, "etcdclient: no available endpoints");
   }
-  const isRedirected = context !== undefined && isElsewhere(ownFlags, context);
+  const isRedirected = context !== undefined && targetsOtherCluster(ownFlags, context);
   if (isRedirected) {
-    const { refuseConflict } = await import("../contexts/conflict.ts");
-    await refuseConflict({ context, given, flags, options: unguarded }, host);
+    const { checkConflict } = await import("../contexts/conflict.ts");
+    await checkConflict({ context, cliFlags, flags, options: unguarded }, host);
   }
   // Unconfirmed endpoints may lead to the cluster of a read-only context.
-  const guardOf = isRedirected && !context.isReadOnly ? guardElsewhere : guardSession;
+  const guardOf = isRedirected && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
   const writes = await guardOf(contexts, unguarded, flags, host);
   const options = { ...unguarded, guard: writes.guard };
-  const client = await signedIn(options);
-  if (context?.isReadOnly === true && !isRedirected) await learnId(context, client, host);
+  const client = await createAuthenticatedClient(options);
+  if (context?.isReadOnly === true && !isRedirected) await recordClusterId(context, client, host);
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
   const others: Client[] = [];
   return {
@@ -201,12 +201,12 @@ export async function openSession(
     printer,
     endpoints: options.endpoints,
     client,
-    another: (more) => {
-      const other = createClient({ ...options, ...more });
+    createExtraClient: (overrides) => {
+      const other = createClient({ ...options, ...overrides });
       others.push(other);
       return other;
     },
-    call: (make) => make({ timeoutMs }),
+    call: (rpc) => rpc({ timeoutMs }),
     close: () => {
       writes.close();
       for (const each of [client, ...others]) each.close();

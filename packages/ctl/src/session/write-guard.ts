@@ -3,7 +3,7 @@
  * or queried.
  */
 import type { Client, ClientOptions } from "@kvorum/client";
-import type { ChosenContexts } from "../contexts/choose-context.ts";
+import type { ContextSelection } from "../contexts/choose-context.ts";
 import type { Context } from "../contexts/context-file.ts";
 import type { WriteGuard } from "../contexts/read-only.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
@@ -22,17 +22,17 @@ const isReadOnly = (context: Context | undefined): context is Context =>
  * Returns the guard for a client whose endpoints did not come from a context. It checks the named context,
  * the current context and `others`.
  */
-export async function guardElsewhere(
-  { named, inUse, others = [] }: ChosenContexts & { readonly others?: readonly Context[] },
+export async function guardExplicitEndpoints(
+  { named, current, others = [] }: ContextSelection & { readonly others?: readonly Context[] },
   options: ClientOptions,
   flags: FlagValues,
   host: Host,
 ): Promise<WriteGuard> {
-  const readOnly = [...new Set([named, inUse, ...others])].filter(isReadOnly);
+  const readOnly = [...new Set([named, current, ...others])].filter(isReadOnly);
   if (readOnly.length === 0 || flags.bool("allow-changes")) return UNGUARDED;
   const permitted = named?.isReadOnly === false ? named : undefined;
-  const { Protection } = await import("../contexts/protection.ts");
-  return new Protection({ readOnly, permitted }, options, flags, host);
+  const { ClusterWriteGuard } = await import("../contexts/protection.ts");
+  return new ClusterWriteGuard({ readOnly, permitted }, options, flags, host);
 }
 
 /**
@@ -40,27 +40,27 @@ export async function guardElsewhere(
  * same cluster is read-only.
  */
 export async function guardSession(
-  contexts: ChosenContexts,
+  contexts: ContextSelection,
   options: ClientOptions,
   flags: FlagValues,
   host: Host,
 ): Promise<WriteGuard> {
   const { applied } = contexts;
-  if (applied === undefined) return guardElsewhere(contexts, options, flags, host);
+  if (applied === undefined) return guardExplicitEndpoints(contexts, options, flags, host);
   if (!applied.isReadOnly || flags.bool("allow-changes")) return UNGUARDED;
-  return (await import("../contexts/read-only.ts")).refuseChanges(applied.name);
+  return (await import("../contexts/read-only.ts")).rejectAllWrites(applied.name);
 }
 
-const LEARN_MS = 1000;
+const IDENTIFY_TIMEOUT_MS = 1000;
 
 /**
  * Records the cluster ID of a read-only context while a command uses it, because the cluster may have been
  * down when the context was added, or restored since. The command does not wait for the response.
  */
-export async function learnId(context: Context, client: Client, host: Host): Promise<void> {
-  const { rememberId } = await import("../contexts/known-ids.ts");
-  void client.cluster.identify({ timeoutMs: LEARN_MS }).then(
-    ({ clusterId }) => rememberId(host.env, context, clusterId),
+export async function recordClusterId(context: Context, client: Client, host: Host): Promise<void> {
+  const { saveKnownId } = await import("../contexts/known-ids.ts");
+  void client.cluster.identify({ timeoutMs: IDENTIFY_TIMEOUT_MS }).then(
+    ({ clusterId }) => saveKnownId(host.env, context, clusterId),
     () => undefined, // The command itself reports an unreachable cluster.
   );
 }

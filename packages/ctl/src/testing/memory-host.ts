@@ -8,7 +8,7 @@ export class MemoryHost implements Host {
   readonly env: NodeJS.ProcessEnv;
   readonly stdin: Readable;
   readonly stdoutIsTerminal = false;
-  readonly stderrHasAudience = false;
+  readonly stderrIsTTY = false;
   readonly stdinIsTerminal = false;
   stdout = "";
   stderr = "";

@@ -1,6 +1,6 @@
 /** The state of `kvorumctl ui`, independent of the terminal. Dispatches keys and composes frames from the pages. */
-import type { ClusterFacts } from "../diagnosis/observations.ts";
-import { isConnectionProblem, problemText } from "../session/problem-text.ts";
+import type { ClusterState } from "../diagnosis/observations.ts";
+import { isConnectionProblem, errorSummary } from "../session/problem-text.ts";
 import type { Session } from "../session/session.ts";
 import { ClusterPage } from "./cluster/cluster-page.ts";
 import type { Hint, Page, SuspendFor, UiContext } from "./context.ts";
@@ -25,7 +25,7 @@ import { wrapWords } from "./wrap.ts";
 export interface AppOptions {
   readonly session: Session;
   /** Queries the state of all members. */
-  readonly collect: () => Promise<ClusterFacts>;
+  readonly collect: () => Promise<ClusterState>;
   readonly prefix: string;
   readonly separator: string;
   /** Undefined in read-only mode. */
@@ -99,7 +99,7 @@ export class App {
         try {
           await task();
         } catch (error) {
-          this.#statusBar.notify(problemText(error));
+          this.#statusBar.notify(errorSummary(error));
         }
         redraw();
       },
@@ -116,7 +116,7 @@ export class App {
       await this.#page.refresh();
     } catch (error) {
       // The title bar already reports connection errors.
-      if (!isConnectionProblem(error)) this.#statusBar.notify(problemText(error));
+      if (!isConnectionProblem(error)) this.#statusBar.notify(errorSummary(error));
     }
     this.#options.redraw();
   }

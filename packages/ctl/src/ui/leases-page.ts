@@ -1,12 +1,12 @@
 /** The leases page: leases with their remaining TTL and attached keys. */
-import { shown } from "../printers/key-text.ts";
+import { formatKey } from "../printers/key-text.ts";
 import { keyCount } from "../printers/key-text.ts";
 import { leaseId } from "../printers/rows.ts";
 import { SelectList } from "./select-list.ts";
 import { type Hint, type Page, READ_ONLY, type UiContext } from "./context.ts";
 import { LatestTaskRunner } from "./latest-task-runner.ts";
 import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
-import { problemText } from "../session/problem-text.ts";
+import { errorSummary } from "../session/problem-text.ts";
 import { splitView } from "./split-view.ts";
 import type { Key } from "./terminal/ink-renderer.tsx";
 
@@ -72,7 +72,7 @@ export class LeasesPage implements Page {
       await Promise.all(this.#visible.map((lease) => this.#readTtl(lease)));
       await this.#readKeys(this.#leases.selected);
     } catch (error) {
-      this.#errorMessage = problemText(error);
+      this.#errorMessage = errorSummary(error);
     }
   }
 
@@ -99,7 +99,7 @@ export class LeasesPage implements Page {
   #keyLines(selected: Lease): readonly Line[] {
     const names = this.#keys?.id === selected.id ? this.#keys.names : undefined;
     const count = names === undefined ? "…" : `${keyCount(names.length)} attached`;
-    const keys = (names ?? []).map((name) => textLine(shown(name)));
+    const keys = (names ?? []).map((name) => textLine(formatKey(name)));
     return [textLine(idText(selected), "strong"), textLine(count, "dim"), EMPTY_LINE, ...keys];
   }
 

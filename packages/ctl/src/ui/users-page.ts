@@ -1,13 +1,13 @@
 /** The users page: users with their roles and permissions. */
 import { Auth, EtcdError, GrpcCode, type Permission, Permission_Type } from "@kvorum/proto";
 import { prefixEnd } from "../input/key-range.ts";
-import { shown } from "../printers/key-text.ts";
+import { formatKey } from "../printers/key-text.ts";
 import { normalizeWidth } from "./keys/value-lines.ts";
 import { SelectList } from "./select-list.ts";
 import type { Hint, Page, UiContext } from "./context.ts";
 import { LatestTaskRunner } from "./latest-task-runner.ts";
 import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
-import { problemText } from "../session/problem-text.ts";
+import { errorSummary } from "../session/problem-text.ts";
 import { splitView } from "./split-view.ts";
 import type { Key } from "./terminal/ink-renderer.tsx";
 
@@ -53,7 +53,7 @@ export class UsersPage implements Page {
       this.#errorMessage = "";
       await this.#readDetails();
     } catch (error) {
-      this.#errorMessage = problemText(error);
+      this.#errorMessage = errorSummary(error);
     }
   }
 
@@ -112,12 +112,12 @@ const PERMISSION_TYPES: Readonly<Record<number, string>> = {
 };
 
 function rangeText({ key, rangeEnd }: Permission): string {
-  if (rangeEnd.length === 0) return shown(key);
+  if (rangeEnd.length === 0) return formatKey(key);
   const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
   const isFirst = key.length === 0 || (key.length === 1 && key[0] === 0);
-  if (isOpen) return isFirst ? "all keys" : `${shown(key)} and all later keys`;
+  if (isOpen) return isFirst ? "all keys" : `${formatKey(key)} and all later keys`;
   const isPrefix = Buffer.compare(prefixEnd(key), rangeEnd) === 0;
-  return isPrefix ? `${shown(key)}*` : `${shown(key)} up to ${shown(rangeEnd)}`;
+  return isPrefix ? `${formatKey(key)}*` : `${formatKey(key)} up to ${formatKey(rangeEnd)}`;
 }
 
 function permissionText(permission: Permission): string {

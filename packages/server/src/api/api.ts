@@ -1,5 +1,5 @@
 /** Assembles a member's gRPC API: the methods, interceptors and error mapping for an RPC server. */
-import { type AboutMember, EtcdErrors } from "@kvorum/proto";
+import { type MemberDetails, EtcdErrors } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
 import type { InvariantError } from "../lib/assert.ts";
 import type { MemberPort } from "../member/ports.ts";
@@ -29,7 +29,7 @@ export interface ApiOptions {
   /** Unary requests slower than this are logged as warnings. */
   readonly slowRequestMs: number;
   /** Returns extra member details for clients that request them in a `Status` call. */
-  readonly about: () => AboutMember;
+  readonly about: () => MemberDetails;
   readonly joinConfig: JoinConfig;
   /** Called when a handler throws an `InvariantError`. Must terminate the process. */
   readonly onInvariantViolation: (error: InvariantError) => void;

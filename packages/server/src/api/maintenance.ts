@@ -1,7 +1,7 @@
 import {
-  ABOUT_REQUEST,
-  ABOUT_RESPONSE,
-  type AboutMember,
+  DETAILS_REQUEST,
+  DETAILS_RESPONSE,
+  type MemberDetails,
   DefragmentResponse,
   DowngradeRequest_DowngradeAction,
   type DowngradeRequest,
@@ -24,7 +24,7 @@ import { checkDowngrade } from "./validate.ts";
 
 interface MaintenanceOptions {
   readonly log: Log;
-  readonly about: () => AboutMember;
+  readonly about: () => MemberDetails;
 }
 
 export function maintenanceMethods(
@@ -39,8 +39,8 @@ export function maintenanceMethods(
       member,
       Maintenance.status,
       (scoped, _request, call) => {
-        if (call.get(ABOUT_REQUEST) === "true") {
-          call.setHeader(ABOUT_RESPONSE, Buffer.from(JSON.stringify(about())));
+        if (call.get(DETAILS_REQUEST) === "true") {
+          call.setHeader(DETAILS_RESPONSE, Buffer.from(JSON.stringify(about())));
         }
         return scoped.status();
       },

@@ -1,5 +1,5 @@
 /** Member details beyond etcd's status: its release, its certificates, and how recent its data is. */
-import type { AboutMember, RefusedMember } from "@kvorum/proto";
+import type { MemberDetails, RejectedMember } from "@kvorum/proto";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import type { Member } from "../member/member.ts";
 import { type Family, gauge, labels } from "../metrics/family.ts";
@@ -10,8 +10,8 @@ type DescribedMember = Pick<Member, "dataDirectory" | "lastEntry" | "lastWriteMs
 export function aboutMember(
   { dataDirectory: dataDir, lastEntry, lastWriteMs, releases }: DescribedMember,
   { clients, peers }: TlsSides,
-  refused: readonly RefusedMember[],
-): AboutMember {
+  refused: readonly RejectedMember[],
+): MemberDetails {
   return {
     version: KVORUM_VERSION,
     clusterVersion: releases.lowest,
@@ -24,7 +24,7 @@ export function aboutMember(
   };
 }
 
-export function aboutMetrics({ version, clusterVersion, certificates }: AboutMember): Family[] {
+export function aboutMetrics({ version, clusterVersion, certificates }: MemberDetails): Family[] {
   return [
     gauge(
       "kvorum_server_version",

@@ -1,5 +1,5 @@
 /** Everything that a member serves to clients: the gRPC API, and HTTP for health, version and metrics. */
-import type { AboutMember } from "@kvorum/proto";
+import type { MemberDetails } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { JoinConfig } from "../api/invitations.ts";
 import type { Config } from "../config/config.ts";
@@ -28,7 +28,7 @@ export interface ClientServiceOptions {
   readonly onBroken: (error: InvariantError) => void;
   readonly peerMetrics: () => Family[];
   readonly peerTraffic: () => readonly PeerStatistics[];
-  readonly about: () => AboutMember;
+  readonly about: () => MemberDetails;
   readonly joiners: JoinConfig;
   readonly overload: Overload;
   /** Interceptors that run before the API's own. */

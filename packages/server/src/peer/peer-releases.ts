@@ -1,5 +1,5 @@
 /** Tracks the release of each peer, and whether it supports every request type in the Raft log. */
-import type { RefusedMember } from "@kvorum/proto";
+import type { RejectedMember } from "@kvorum/proto";
 import { FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
 import type { NodeId } from "../raft/messages.ts";
 import { formatHex } from "./identity.ts";
@@ -50,7 +50,7 @@ export class PeerReleases {
     return true;
   }
 
-  get rejectedMembers(): RefusedMember[] {
+  get rejectedMembers(): RejectedMember[] {
     const needed = this.#needed();
     return [...this.#rejected].map(([id, release]) => ({ id: formatHex(id), release, needed }));
   }

@@ -1,6 +1,6 @@
 /** The Raft transport: maintains one `Peer` per remote member and routes messages to it. */
 import type { Socket } from "node:net";
-import type { RefusedMember } from "@kvorum/proto";
+import type { RejectedMember } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
 import type { PeerHost, PeerRequests, Transport } from "../member/ports.ts";
 import { encodeMessage } from "../raft/codec.ts";
@@ -150,7 +150,7 @@ export class PeerTransport implements Transport {
     if (this.#peers.has(id)) this.#releases.recordRejected(id, release);
   }
 
-  get rejectedMembers(): RefusedMember[] {
+  get rejectedMembers(): RejectedMember[] {
     return this.#releases.rejectedMembers;
   }
 

@@ -39,12 +39,12 @@ export const roleList: Command = async ({ args, session }) => {
   return { kind: "roleList", response };
 };
 
-const BOTH = "--from-key and --prefix flags are mutually exclusive";
+const CONFLICTING_FLAGS = "--from-key and --prefix flags are mutually exclusive";
 
 /** An empty key without a range is sent as a zero byte, because a permission cannot have an empty key. */
 function permissionRange([key = "", end]: readonly string[], flags: FlagValues): KeyRange {
   const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
-  if (prefix && from && (end === undefined || key === "")) throw badArguments(BOTH);
+  if (prefix && from && (end === undefined || key === "")) throw badArguments(CONFLICTING_FLAGS);
   if (key === "") return prefix || from ? fromKey("") : oneKey("\0");
   if (end !== undefined) {
     if (prefix) throw badArguments("unexpected endkey argument with --prefix flag");

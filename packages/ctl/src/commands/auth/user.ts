@@ -3,7 +3,7 @@ import type { Command } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { Host } from "../../host/host.ts";
 import { StdinLines } from "../../host/stdin-lines.ts";
-import { askPasswords } from "../../connection/password.ts";
+import { promptPasswords } from "../../connection/password.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 function userName(args: readonly string[], command: string): string {
@@ -18,10 +18,10 @@ async function newPassword(host: Host, flags: FlagValues, name: string): Promise
     const line = await new StdinLines(host.stdin).nextOrRest();
     return line.trim().split(/\s/)[0] ?? "";
   }
-  const questions = [`Password of ${name}: `, `Type password of ${name} again for confirmation: `];
-  const [password = "", again] = await askPasswords(host, questions);
+  const prompts = [`Password of ${name}: `, `Type password of ${name} again for confirmation: `];
+  const [password = "", confirmation] = await promptPasswords(host, prompts);
   if (password === "") throw badArguments("empty password");
-  if (password !== again) throw badArguments("given passwords are different");
+  if (password !== confirmation) throw badArguments("given passwords are different");
   return password;
 }
 
@@ -60,11 +60,11 @@ export const userGet: Command = async ({ args, flags, host, session, print }) =>
   const { client, call, printer } = await session();
   const response = await call((options) => client.call(Auth.userGet, { name }, options));
   if (!flags.bool("detail")) return { kind: "userGet", name, response };
-  const say = (text: string): void => (printer.isPlain === true ? undefined : host.out(text));
-  say(`User: ${name}\n`);
+  const printText = (text: string): void => (printer.isPlain === true ? undefined : host.out(text));
+  printText(`User: ${name}\n`);
   for (const role of response.roles) {
     const permissions = await call((options) => client.call(Auth.roleGet, { role }, options));
-    say("\n");
+    printText("\n");
     await print({ kind: "roleGet", role, response: permissions });
   }
   return undefined;

@@ -2,7 +2,7 @@
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { valueOf } from "../../diagnosis/observations.ts";
-import { metricsIn, readPage } from "../../diagnosis/member-http.ts";
+import { parseMetrics, readPage } from "../../diagnosis/member-http.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { MILLISECOND } from "../../go/duration.ts";
 import { openSpinner } from "../../host/progress.ts";
@@ -13,7 +13,7 @@ import {
   defragmentAll,
   deleteKeys,
   loadModel,
-  refuseLeftovers,
+  requireEmptyPrefix,
   printErrors,
 } from "./workload.ts";
 import { type LoadStats, runWriteLoad } from "./write-load.ts";
@@ -27,20 +27,20 @@ const MODELS = {
 
 const KEY_BYTES = 512;
 const VALUE_BYTES = 512;
-const MEMORY = "process_resident_memory_bytes";
+const MEMORY_METRIC = "process_resident_memory_bytes";
 const MEGABYTE = 1024 * 1024;
 
-async function memoryOr(context: CommandContext, when: "before" | "after"): Promise<number> {
+async function readMemoryUsage(context: CommandContext, when: "before" | "after"): Promise<number> {
   const { endpoints, flags } = await context.session();
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
   const page = await readPage(endpoints[0] ?? "", "/metrics", {
     tls: await tlsOptions(flags),
     timeoutMs,
   });
-  const bytes = valueOf(metricsIn(page))?.value(MEMORY);
+  const bytes = valueOf(parseMetrics(page))?.value(MEMORY_METRIC);
   if (bytes) return bytes;
   if ("missing" in page) context.host.out(`${page.missing}\n`);
-  context.host.out(`FAIL: Could not read ${MEMORY} ${when} the put operations.\n`);
+  context.host.out(`FAIL: Could not read ${MEMORY_METRIC} ${when} the put operations.\n`);
   throw new SilentExit(ExitCode.error);
 }
 
@@ -49,12 +49,12 @@ async function fill(
   prefix: string,
   model: { readonly pairs: number; readonly clients: number },
 ): Promise<LoadStats> {
-  const { client, another } = await session();
+  const { client, createExtraClient } = await session();
   const interruption = onInterruption();
   const spinner = await openSpinner(host, `writing ${model.pairs} pairs`);
   try {
     return await runWriteLoad({
-      clients: [client, ...Array.from({ length: model.clients - 1 }, () => another())],
+      clients: [client, ...Array.from({ length: model.clients - 1 }, () => createExtraClient())],
       prefix,
       keyBytes: KEY_BYTES,
       valueBytes: VALUE_BYTES,
@@ -74,12 +74,12 @@ export const checkDatascale: Command = async (context) => {
   const prefix = flags.string("prefix");
   const { client, checkWritable } = await session();
   await checkWritable();
-  await refuseLeftovers(client, prefix, `${path[0].name} del --prefix ${prefix}`);
-  const before = await memoryOr(context, "before");
+  await requireEmptyPrefix(client, prefix, `${path[0].name} del --prefix ${prefix}`);
+  const before = await readMemoryUsage(context, "before");
   const size = `${KEY_BYTES + VALUE_BYTES} bytes per key-value, ${model.clients} concurrent clients`;
   host.out(`Start data scale check for work load [${model.pairs} key-value pairs, ${size}].\n`);
   const { errors } = await fill(context, prefix, model);
-  const after = await memoryOr(context, "after");
+  const after = await readMemoryUsage(context, "after");
   const revision = await deleteKeys(client, prefix);
   if (flags.bool("auto-compact")) await compactAt(context, client, revision);
   if (flags.bool("auto-defrag")) await defragmentAll(context, client);

@@ -11,7 +11,7 @@ import {
   defragmentAll,
   deleteKeys,
   loadModel,
-  refuseLeftovers,
+  requireEmptyPrefix,
   printErrors,
 } from "./workload.ts";
 import { type LoadStats, runWriteLoad } from "./write-load.ts";
@@ -34,7 +34,7 @@ const STDDEV_MAX = 0.1;
 const DECIMALS = 6;
 
 /** Deletes the test keys. A failed deletion is printed and does not terminate the command. */
-async function tidy(context: CommandContext, client: Client): Promise<void> {
+async function cleanUp(context: CommandContext, client: Client): Promise<void> {
   let revision: number;
   try {
     revision = await deleteKeys(client, context.flags.string("prefix"));
@@ -47,31 +47,31 @@ async function tidy(context: CommandContext, client: Client): Promise<void> {
 }
 
 /** Prints the results. Returns true if all of them pass. */
-function judge(context: CommandContext, stats: LoadStats, perSecond: number): boolean {
+function printResults(context: CommandContext, stats: LoadStats, perSecond: number): boolean {
   const { host } = context;
   const { writesPerSecond, slowest, stddev, errors } = stats;
   const failed = printErrors(context, errors);
   const rate = `${Math.trunc(writesPerSecond) + 1} writes/s`;
-  const isFast = writesPerSecond / perSecond > THROUGHPUT_MIN;
-  host.out(isFast ? `PASS: Throughput is ${rate}\n` : `FAIL: Throughput too low: ${rate}\n`);
-  const [most, spread] = [`${slowest.toFixed(DECIMALS)}s`, `${stddev.toFixed(DECIMALS)}s`];
-  const isEven = slowest <= SLOWEST_MAX;
+  const throughputPassed = writesPerSecond / perSecond > THROUGHPUT_MIN;
+  host.out(throughputPassed ? `PASS: Throughput is ${rate}\n` : `FAIL: Throughput too low: ${rate}\n`);
+  const [slowestText, stddevText] = [`${slowest.toFixed(DECIMALS)}s`, `${stddev.toFixed(DECIMALS)}s`];
+  const latencyPassed = slowest <= SLOWEST_MAX;
   host.out(
-    isEven ? `PASS: Slowest request took ${most}\n` : `Slowest request took too long: ${most}\n`,
+    latencyPassed ? `PASS: Slowest request took ${slowestText}\n` : `Slowest request took too long: ${slowestText}\n`,
   );
-  const isNarrow = !(stddev > STDDEV_MAX);
-  host.out(isNarrow ? `PASS: Stddev is ${spread}\n` : `Stddev too high: ${spread}\n`);
-  return !failed && isFast && isEven && isNarrow;
+  const stddevPassed = !(stddev > STDDEV_MAX);
+  host.out(stddevPassed ? `PASS: Stddev is ${stddevText}\n` : `Stddev too high: ${stddevText}\n`);
+  return !failed && throughputPassed && latencyPassed && stddevPassed;
 }
 
 export const checkPerf: Command = async (context) => {
   const { flags, host, path, session } = context;
   const model = MODELS[loadModel(flags.string("load"))];
   const prefix = flags.string("prefix");
-  const { client, another, checkWritable } = await session();
+  const { client, createExtraClient, checkWritable } = await session();
   await checkWritable();
-  await refuseLeftovers(client, prefix, `'${path[0].name} del --prefix ${prefix}'`);
-  const clients = [client, ...Array.from({ length: model.clients - 1 }, () => another())];
+  await requireEmptyPrefix(client, prefix, `'${path[0].name} del --prefix ${prefix}'`);
+  const clients = [client, ...Array.from({ length: model.clients - 1 }, () => createExtraClient())];
   const interruption = onInterruption();
   const spinner = await openSpinner(host, `writing for ${DURATION_SECONDS} s`);
   let stats: LoadStats;
@@ -90,10 +90,10 @@ export const checkPerf: Command = async (context) => {
     interruption.release();
     spinner.end();
   }
-  await tidy(context, client);
+  await cleanUp(context, client);
   if (flags.bool("auto-defrag")) await defragmentAll(context, client);
-  const isGood = judge(context, stats, model.perSecond);
-  host.out(isGood ? "PASS\n" : "FAIL\n");
-  if (!isGood) throw new SilentExit(ExitCode.error);
+  const passed = printResults(context, stats, model.perSecond);
+  host.out(passed ? "PASS\n" : "FAIL\n");
+  if (!passed) throw new SilentExit(ExitCode.error);
   return undefined;
 };

@@ -4,7 +4,7 @@ import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 const group = "Utility commands";
 const LOADS = ["small", "medium", "large", "xLarge"];
 
-const AFTERWARDS: readonly FlagSpec[] = [
+const CLEANUP_FLAGS: readonly FlagSpec[] = [
   {
     name: "auto-compact",
     kind: "bool",
@@ -35,7 +35,7 @@ const perf: CommandSpec = {
       default: "/etcdctl-check-perf/",
       usage: "prefix for the temporary test keys",
     },
-    ...AFTERWARDS,
+    ...CLEANUP_FLAGS,
   ],
   load: async () => (await import("./perf.ts")).checkPerf,
 };
@@ -60,7 +60,7 @@ measured.`,
       default: "/etcdctl-check-datascale/",
       usage: "prefix for the temporary test keys",
     },
-    ...AFTERWARDS,
+    ...CLEANUP_FLAGS,
   ],
   load: async () => (await import("./datascale.ts")).checkDatascale,
 };

@@ -20,7 +20,7 @@ const MODELS: Readonly<Record<string, LoadModel>> = {
   xLarge: "xl",
 };
 
-const TIDY_TIMEOUT_MS = 30_000;
+const CLEANUP_TIMEOUT_MS = 30_000;
 
 export function loadModel(name: string): LoadModel {
   const model = Object.hasOwn(MODELS, name) ? MODELS[name] : undefined;
@@ -32,7 +32,7 @@ export function loadModel(name: string): LoadModel {
  * Throws if the prefix has keys, because the check deletes the whole prefix when it finishes. The error
  * suggests `command` for deleting them.
  */
-export async function refuseLeftovers(
+export async function requireEmptyPrefix(
   client: Client,
   prefix: string,
   command: string,
@@ -46,7 +46,7 @@ export async function refuseLeftovers(
 
 export function deleteKeys(client: Client, prefix: string): Promise<number> {
   return client.kv
-    .deleteRange(DeleteRangeRequest.create(withPrefix(prefix)), { timeoutMs: TIDY_TIMEOUT_MS })
+    .deleteRange(DeleteRangeRequest.create(withPrefix(prefix)), { timeoutMs: CLEANUP_TIMEOUT_MS })
     .then(({ header }) => header?.revision ?? 0);
 }
 
@@ -57,7 +57,7 @@ export async function compactAt(
 ): Promise<void> {
   host.out(`Compacting with revision ${revision}\n`);
   const request = CompactionRequest.create({ revision, physical: true });
-  await client.kv.compact(request, { timeoutMs: TIDY_TIMEOUT_MS });
+  await client.kv.compact(request, { timeoutMs: CLEANUP_TIMEOUT_MS });
   host.out(`Compacted with revision ${revision}\n`);
 }
 
@@ -67,7 +67,7 @@ export async function defragmentAll(
 ): Promise<void> {
   for (const endpoint of (await session()).endpoints) {
     host.out(`Defragmenting ${quote(endpoint)}\n`);
-    await client.maintenance.defragment(endpoint, { timeoutMs: TIDY_TIMEOUT_MS });
+    await client.maintenance.defragment(endpoint, { timeoutMs: CLEANUP_TIMEOUT_MS });
     host.out(`Defragmented ${quote(endpoint)}\n`);
   }
 }

@@ -41,9 +41,9 @@ class LoadRun {
   readonly #value: Uint8Array;
   readonly #prefix: Uint8Array;
   readonly #start = performance.now();
-  readonly #seconds: number[] = [];
+  readonly #latencies: number[] = [];
   readonly #errors = new Map<string, number>();
-  #begun = 0;
+  #started = 0;
   #done = 0;
 
   constructor(load: WriteLoad) {
@@ -58,13 +58,13 @@ class LoadRun {
   }
 
   async #work(client: Client): Promise<void> {
-    while (await this.#mayBegin()) await this.#write(client);
+    while (await this.#waitForNextWrite()) await this.#write(client);
   }
 
   /** Waits until the next write is due. Resolves to false when the load is over. */
-  async #mayBegin(): Promise<boolean> {
+  async #waitForNextWrite(): Promise<boolean> {
     const { count = Infinity, perSecond = Infinity, durationMs = Infinity, signal } = this.#load;
-    const number = this.#begun++;
+    const number = this.#started++;
     const due = (number / perSecond) * MS_PER_SECOND;
     if (number >= count || due >= durationMs || signal.aborted) return false;
     const wait = due - (performance.now() - this.#start);
@@ -79,7 +79,7 @@ class LoadRun {
     const start = performance.now();
     try {
       await client.kv.put(PutRequest.create({ key, value: this.#value }));
-      this.#seconds.push((performance.now() - start) / MS_PER_SECOND);
+      this.#latencies.push((performance.now() - start) / MS_PER_SECOND);
     } catch (error) {
       const text = errorText(error);
       this.#errors.set(text, (this.#errors.get(text) ?? 0) + 1);
@@ -88,12 +88,12 @@ class LoadRun {
   }
 
   #stats(total: number): LoadStats {
-    const count = this.#seconds.length;
-    const average = this.#seconds.reduce((sum, one) => sum + one, 0) / count;
-    const squares = this.#seconds.reduce((sum, one) => sum + (one - average) ** 2, 0);
+    const count = this.#latencies.length;
+    const average = this.#latencies.reduce((sum, latency) => sum + latency, 0) / count;
+    const squares = this.#latencies.reduce((sum, latency) => sum + (latency - average) ** 2, 0);
     return {
       writesPerSecond: count / total,
-      slowest: this.#seconds.reduce((most, one) => Math.max(most, one), 0),
+      slowest: this.#latencies.reduce((max, latency) => Math.max(max, latency), 0),
       stddev: Math.sqrt(squares / count),
       errors: this.#errors,
     };

@@ -5,8 +5,8 @@
  */
 import { EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
 import { CtlError, Explanation } from "../../ctl-error.ts";
-import type { Fact } from "../../diagnosis/observations.ts";
-import { plain } from "../../diagnosis/findings-text.ts";
+import type { Observation } from "../../diagnosis/observations.ts";
+import { sanitize } from "../../diagnosis/findings-text.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import { errorText } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -16,48 +16,48 @@ import type { Session } from "../../session/session.ts";
 
 export interface MemberChange<T> {
   /** etcdctl's error for an argument that is not an ID. `%s` is replaced with the parse error. */
-  readonly notAnId: string;
-  readonly make: (id: bigint) => Promise<T>;
+  readonly invalidIdMessage: string;
+  readonly apply: (id: bigint) => Promise<T>;
 }
 
 /** Applies a change to the member that the argument identifies. */
 export async function changeMember<T>(
   session: Session,
   argument: string,
-  { notAnId, make }: MemberChange<T>,
+  { invalidIdMessage, apply }: MemberChange<T>,
 ): Promise<{ readonly id: bigint; readonly response: T }> {
   const parsed = parseUint64(argument, 16);
   if (parsed.error !== undefined) {
-    const refusal = notAnId.replace("%s", () => parsed.error);
-    const id = await idOfName(session, argument, refusal);
-    return { id, response: await make(id) };
+    const invalidIdText = invalidIdMessage.replace("%s", () => parsed.error);
+    const id = await resolveMemberName(session, argument, invalidIdText);
+    return { id, response: await apply(id) };
   }
   try {
-    return { id: parsed.value, response: await make(parsed.value) };
+    return { id: parsed.value, response: await apply(parsed.value) };
   } catch (error) {
-    throw await remindOfName(session, argument, error);
+    throw await addNameHint(session, argument, error);
   }
 }
 
 /** `invalidIdText` stays the last line of the error, because scripts may match it. */
-async function idOfName(session: Session, name: string, refusal: string): Promise<bigint> {
-  const refused = (why: string): CtlError =>
-    new CtlError(ExitCode.badArgs, refusal, { cause: new Explanation(why) });
+async function resolveMemberName(session: Session, name: string, invalidIdText: string): Promise<bigint> {
+  const lookupError = (reason: string): CtlError =>
+    new CtlError(ExitCode.badArgs, invalidIdText, { cause: new Explanation(reason) });
   const list = await listMembers(session);
-  if ("missing" in list) throw refused(list.missing);
+  if ("missing" in list) throw lookupError(list.missing);
   const [member, ...others] = list.value.filter((each) => each.name === name);
   if (member === undefined) {
-    const names = list.value.map((each) => plain(each.name) || hexId(each.ID)).toSorted();
-    throw refused(`${plain(name)}: no member has this name; the members are ${names.join(", ")}`);
+    const names = list.value.map((each) => sanitize(each.name) || hexId(each.ID)).toSorted();
+    throw lookupError(`${sanitize(name)}: no member has this name; the members are ${names.join(", ")}`);
   }
   if (others.length === 0) return member.ID;
   const ids = [member, ...others].map(({ ID }) => hexId(ID)).join(" or ");
-  const text = `${others.length + 1} members are named ${plain(name)}: specify one by ID, ${ids}`;
+  const text = `${others.length + 1} members are named ${sanitize(name)}: specify one by ID, ${ids}`;
   throw new CtlError(ExitCode.badArgs, text);
 }
 
 /** Adds a hint to the error if the argument was parsed as an ID but matches a member's name. */
-async function remindOfName(session: Session, argument: string, error: unknown): Promise<unknown> {
+async function addNameHint(session: Session, argument: string, error: unknown): Promise<unknown> {
   const isUnknown =
     error instanceof EtcdError &&
     (error.is(EtcdErrors.memberNotFound) || error.is(EtcdErrors.badLeaderTransferee));
@@ -65,12 +65,12 @@ async function remindOfName(session: Session, argument: string, error: unknown):
   const list = await listMembers(session);
   const named = "value" in list ? list.value.find(({ name }) => name === argument) : undefined;
   if (named === undefined) return error;
-  const why = `${argument}: no member has this ID (a hexadecimal argument is always treated as an ID); the member with this name has ID ${hexId(named.ID)}`;
-  return new CtlError(ExitCode.error, errorText(error), { cause: new Explanation(why) });
+  const reason = `${argument}: no member has this ID (a hexadecimal argument is always treated as an ID); the member with this name has ID ${hexId(named.ID)}`;
+  return new CtlError(ExitCode.error, errorText(error), { cause: new Explanation(reason) });
 }
 
-function listMembers(session: Session): Promise<Fact<readonly Member[]>> {
-  return new Prober(session).ask(
+function listMembers(session: Session): Promise<Observation<readonly Member[]>> {
+  return new Prober(session).probe(
     undefined,
     async (client, options) => (await client.cluster.memberList(options)).members,
   );

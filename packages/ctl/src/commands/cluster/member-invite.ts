@@ -1,11 +1,11 @@
 /** `member invite`: prints the command that starts a new member. */
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { answerOfKvorum } from "../shared/kvorum-rpc.ts";
+import { awaitKvorumRpc } from "../shared/kvorum-rpc.ts";
 
-const NOT_HERE =
+const UNSUPPORTED_MESSAGE =
   "etcd does not support invitations: use member add; Kvorum supports them since 0.2.0";
-const NEEDS_FILES =
+const CERTIFICATES_HINT =
   "The responding member cannot sign certificates (see its --authority-key-file flag), so the new host needs its own: " +
   "replace each FILE with the path of the corresponding file.\n";
 
@@ -15,14 +15,14 @@ export const memberInvite: Command = async ({ args, flags, host, session }) => {
   if (ttlSeconds < 1) throw badArguments("--ttl must be at least one second");
   const { client, call } = await session();
   const invitation = { name: flags.string("name"), ttlSeconds };
-  const { token, name, expires, neededFlags } = await answerOfKvorum(
+  const { token, name, expires, neededFlags } = await awaitKvorumRpc(
     call((options) => client.cluster.memberInvite(invitation, options)),
-    NOT_HERE,
+    UNSUPPORTED_MESSAGE,
   );
   const command = ["kvorum --join", token, ...neededFlags.map((flag) => `--${flag}=FILE`)].join(
     " ",
   );
-  if (neededFlags.length > 0) host.err(NEEDS_FILES);
+  if (neededFlags.length > 0) host.err(CERTIFICATES_HINT);
   return {
     kind: "listing",
     lines: () => [command],

@@ -1,59 +1,59 @@
 /** `member replace`: replaces a member without cluster downtime. */
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { plain } from "../../diagnosis/findings-text.ts";
+import { sanitize } from "../../diagnosis/findings-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { LINE_BREAK } from "../../host/escape.ts";
-import { shellWord } from "../../host/shell-word.ts";
+import { shellQuote } from "../../host/shell-word.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
-import { isAgreed } from "../../host/confirm.ts";
-import { ClusterView, type MemberState } from "./replacement/cluster-view.ts";
-import { type Replacement, membersCalled, nameOf, refusal } from "./replacement/next-step.ts";
+import { promptYesNo } from "../../host/confirm.ts";
+import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
+import { type Replacement, findMembers, nameOf, replacementError } from "./replacement/next-step.ts";
 import { planReplacement, planReport } from "./replacement/plan.ts";
 import { Replacer } from "./replacement/replacer.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 /** Fills in defaults: the new member inherits the old member's name and peer URLs unless they were specified. */
-export function beginReplacement(
-  members: readonly MemberState[],
+export function resolveReplacement(
+  members: readonly MemberInfo[],
   { old, name, peerUrls }: Replacement,
 ): Replacement {
-  const [known, twin] = membersCalled(members, old);
-  const newName = name || known?.name || old;
+  const [oldMember, duplicate] = findMembers(members, old);
+  const newName = name || oldMember?.name || old;
   if (peerUrls.length > 0) {
-    const isThere = members.some((member) => member.peerUrls.some((url) => peerUrls.includes(url)));
-    if (known === undefined && !isThere && !lacksOne(members)) throw unknown(members, old);
+    const isUrlInUse = members.some((member) => member.peerUrls.some((url) => peerUrls.includes(url)));
+    if (oldMember === undefined && !isUrlInUse && !mayBeMissingVoter(members)) throw unknownMemberError(members, old);
     return { old, name: newName, peerUrls };
   }
-  if (twin !== undefined) {
-    throw refusal(
-      `several members are named ${plain(old)}: also specify the new member's --peer-urls`,
+  if (duplicate !== undefined) {
+    throw replacementError(
+      `several members are named ${sanitize(old)}: also specify the new member's --peer-urls`,
     );
   }
-  const newcomer =
-    known ?? members.find((each) => each.isLearner && ["", newName].includes(each.name));
-  if (newcomer === undefined) throw unknown(members, old);
-  return { old, name: newName, peerUrls: newcomer.peerUrls };
+  const joiner =
+    oldMember ?? members.find((each) => each.isLearner && ["", newName].includes(each.name));
+  if (joiner === undefined) throw unknownMemberError(members, old);
+  return { old, name: newName, peerUrls: joiner.peerUrls };
 }
 
 /**
  * Reports whether an interrupted replacement may already have removed a member. Clusters normally have an odd
  * number of voters, so a mistyped name is rarely mistaken for such a member.
  */
-function lacksOne(members: readonly MemberState[]): boolean {
+function mayBeMissingVoter(members: readonly MemberInfo[]): boolean {
   return members.filter(({ isLearner }) => !isLearner).length % 2 === 0;
 }
 
-function unknown(members: readonly MemberState[], old: string): Error {
+function unknownMemberError(members: readonly MemberInfo[], old: string): Error {
   const names = members.map(nameOf).toSorted().join(", ");
-  const more = lacksOne(members)
+  const hint = mayBeMissingVoter(members)
     ? "; to resume an interrupted replacement, pass the new member's address with --peer-urls"
     : "";
-  return refusal(`${plain(old)}: no member has this name; the members are ${names}${more}`);
+  return replacementError(`${sanitize(old)}: no member has this name; the members are ${names}${hint}`);
 }
 
 /** Parses the arguments. Omitted values are filled in later from the cluster's membership. */
-function wishOf({ args, flags }: CommandContext): Replacement {
+function parseReplacement({ args, flags }: CommandContext): Replacement {
   const [old] = args;
   if (old === undefined || args.length !== 1) {
     throw badArguments("member replace takes the name of the member to replace");
@@ -68,18 +68,18 @@ function wishOf({ args, flags }: CommandContext): Replacement {
  * Returns a command that resumes the replacement, even between removing the old member and adding the new
  * one.
  */
-function resumingLine({ old, name, peerUrls }: Replacement): string {
+function resumeCommand({ old, name, peerUrls }: Replacement): string {
   const words = [old, `--name=${name}`, `--peer-urls=${peerUrls.join(",")}`];
-  return plain(`kvorumctl member replace ${words.map(shellWord).join(" ")}`);
+  return sanitize(`kvorumctl member replace ${words.map(shellQuote).join(" ")}`);
 }
 
 export const memberReplace: Command = async (context) => {
   const { flags, host, print, session } = context;
-  const wish = wishOf(context);
+  const requested = parseReplacement(context);
   const open = await session();
   const view = new ClusterView(open);
   const members = await view.read();
-  const replacement = beginReplacement(members, wish);
+  const replacement = resolveReplacement(members, requested);
   const plan = planReplacement(members, replacement);
   // In formats other than text, the plan goes to stdout and progress messages go to stderr.
   const isText = open.printer.format === "simple";
@@ -90,20 +90,20 @@ export const memberReplace: Command = async (context) => {
   };
   if (plan.steps.length > 0 || !isText) await print(planReport(plan, replacement));
   if (plan.steps.length === 0) {
-    const where = `${plain(replacement.name)} at ${plain(replacement.peerUrls.join(","))}`;
+    const where = `${sanitize(replacement.name)} at ${sanitize(replacement.peerUrls.join(","))}`;
     const move =
-      wish.peerUrls.length > 0 ? "" : "; to move it, pass the new address with --peer-urls";
+      requested.peerUrls.length > 0 ? "" : "; to move it, pass the new address with --peer-urls";
     tell(`${where} is already a voter: nothing to do${move}.`);
     return undefined;
   }
   if (flags.bool("dry-run")) return undefined;
   await open.checkWritable();
-  if (!(await isAgreed(host, "Continue?"))) {
+  if (!(await promptYesNo(host, "Continue?"))) {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
   }
-  tell("", "If interrupted, resume with:", `  ${resumingLine(replacement)}`, "");
+  tell("", "If interrupted, resume with:", `  ${resumeCommand(replacement)}`, "");
   const explainWait = (reason: string): void => host.err(`Waiting: ${reason}\n`);
-  await new Replacer(replacement, { view, call: open.call, tell, explainWait }).run();
-  tell(`Replaced ${plain(replacement.old)}.`);
+  await new Replacer(replacement, { view, call: open.call, report: tell, explainWait }).run();
+  tell(`Replaced ${sanitize(replacement.old)}.`);
   return undefined;
 };

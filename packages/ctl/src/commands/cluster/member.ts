@@ -37,8 +37,8 @@ export const memberRemove: Command = async ({ args, session }) => {
   const member = memberArgument(args);
   const open = await session();
   const { id, response } = await changeMember(open, member, {
-    notAnId: NOT_AN_ID,
-    make: (ID) => open.call((options) => open.client.cluster.memberRemove(ID, options)),
+    invalidIdMessage: NOT_AN_ID,
+    apply: (ID) => open.call((options) => open.client.cluster.memberRemove(ID, options)),
   });
   return { kind: "memberRemove", id, response };
 };
@@ -51,8 +51,8 @@ export const memberUpdate: Command = async ({ args, flags, session }) => {
   const peerURLs = peerUrls.split(",");
   checkPeerUrls(peerURLs);
   const { id, response } = await changeMember(open, member, {
-    notAnId: NOT_AN_ID,
-    make: (ID) =>
+    invalidIdMessage: NOT_AN_ID,
+    apply: (ID) =>
       open.call((options) => open.client.cluster.memberUpdate({ ID, peerURLs }, options)),
   });
   return { kind: "memberUpdate", id, response };
@@ -62,8 +62,8 @@ export const memberPromote: Command = async ({ args, session }) => {
   const member = memberArgument(args);
   const open = await session();
   const { id, response } = await changeMember(open, member, {
-    notAnId: NOT_AN_ID,
-    make: (ID) => open.call((options) => open.client.cluster.memberPromote(ID, options)),
+    invalidIdMessage: NOT_AN_ID,
+    apply: (ID) => open.call((options) => open.client.cluster.memberPromote(ID, options)),
   });
   return { kind: "memberPromote", id, response };
 };

@@ -28,8 +28,8 @@ export const moveLeader: Command = async ({ args, session }) => {
   }
   const open = await session();
   const { id: to, response } = await changeMember(open, member, {
-    notAnId: "%s",
-    make: (id) => transfer(open, id),
+    invalidIdMessage: "%s",
+    apply: (id) => transfer(open, id),
   });
   return { kind: "moveLeader", from: response.from, to, response: response.response };
 };

@@ -5,7 +5,7 @@ const SCHEME = /^([a-zA-Z][a-zA-Z0-9+.-]*):(?:\/\/([^/?#]*))?([^?#]*)/;
 const HOST_AND_PORT = /^(?:\[[^\]]*\]|[^:[\]]*):[^:]*$/;
 
 /** Returns the Go client's error message for an invalid URL, or undefined if the URL is valid. */
-function whyNot(url: string): string | undefined {
+function validatePeerUrl(url: string): string | undefined {
   if (url.startsWith(":")) return `parse ${quote(url)}: missing protocol scheme`;
   const [, scheme = "", authority = "", path = ""] = SCHEME.exec(url) ?? [];
   if (["unix", "unixs"].includes(scheme.toLowerCase())) return undefined;
@@ -20,7 +20,7 @@ function whyNot(url: string): string | undefined {
 /** Throws for the first invalid URL. */
 export function checkPeerUrls(urls: readonly string[]): void {
   for (const url of urls) {
-    const wrong = whyNot(url.trim());
-    if (wrong !== undefined) throw new Error(wrong);
+    const problem = validatePeerUrl(url.trim());
+    if (problem !== undefined) throw new Error(problem);
   }
 }

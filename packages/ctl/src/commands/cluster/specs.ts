@@ -27,7 +27,7 @@ Progress is derived from the cluster's membership, so an interrupted replacement
 
   # Replace m3 with m4 on another host
   kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380`,
-  own: true,
+  extension: true,
   flags: [
     {
       name: "name",
@@ -67,7 +67,7 @@ export const member: CommandSpec = {
         },
         {
           name: "force",
-          own: true,
+          extension: true,
           kind: "bool",
           usage: "skip the confirmation prompt when the new voter puts quorum at risk",
         },
@@ -83,7 +83,7 @@ to voter as soon as it has caught up. The invitation admits one member, so keep 
 etcd servers.`,
       example: `  # Invite a third member, which must start within ten minutes
   kvorumctl member invite --name m3 --ttl 10m`,
-      own: true,
+      extension: true,
       flags: [
         {
           name: "name",
@@ -163,7 +163,7 @@ An interrupted recovery is safe to rerun.`,
 
   # Find the most up-to-date of the running members
   kvorumctl cluster rescue 10.0.0.1:2379 10.0.0.2:2379`,
-  own: true,
+  extension: true,
   flags: [
     { name: "yes", kind: "bool", usage: "skip the confirmation prompt" },
     {
@@ -186,6 +186,6 @@ export const cluster: CommandSpec = {
   short: "Recover a cluster that has lost its quorum",
   example: "  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2",
   group,
-  own: true,
+  extension: true,
   commands: [rescue],
 };

@@ -4,9 +4,9 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { Listing } from "../../report.ts";
-import { withLease, holderTimes } from "./held-lease.ts";
+import { withLease, leaseTimingFromFlags } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { LOST, runHeld } from "./run-while-held.ts";
+import { LOST, runWhileHeld } from "./run-while-held.ts";
 
 const LOST_TEXT = "lost the barrier slot; the program was terminated";
 
@@ -18,7 +18,7 @@ function barrierName({ args }: CommandContext, command: string): Uint8Array {
   return toBytes(name);
 }
 
-function stateIs(state: "held" | "released"): Listing {
+function stateReport(state: "held" | "released"): Listing {
   return { kind: "listing", lines: () => [state], json: () => ({ state }) };
 }
 
@@ -26,14 +26,14 @@ export const barrierHold: Command = async (context) => {
   const name = barrierName(context, "hold");
   const { client, call } = await context.session();
   await call((options) => new Barrier(client, name).hold(options));
-  return stateIs("held");
+  return stateReport("held");
 };
 
 export const barrierRelease: Command = async (context) => {
   const name = barrierName(context, "release");
   const { client, call } = await context.session();
   await call((options) => new Barrier(client, name).release(options));
-  return stateIs("released");
+  return stateReport("released");
 };
 
 export const barrierWait: Command = async (context) => {
@@ -43,7 +43,7 @@ export const barrierWait: Command = async (context) => {
   // timeout.
   await call((options) => client.kv.get(name, options));
   await new Barrier(client, name).wait();
-  return stateIs("released");
+  return stateReport("released");
 };
 
 /** Waits for all participants to enter, runs the program if there is one, and waits for all to leave. */
@@ -55,14 +55,14 @@ export const barrierEnter: Command = async ({ args, flags, host, session }) => {
       "barrier enter takes a barrier name, a participant count and an optional command to execute",
     );
   }
-  await withLease(await session(), holderTimes(flags, program), async ({ lease, interruption }) => {
+  await withLease(await session(), leaseTimingFromFlags(flags, program), async ({ lease, interruption }) => {
     const { signal } = interruption;
     const barrier = new DoubleBarrier(lease, toBytes(name), count);
     await barrier.enter({ signal });
     const failure =
       program.length === 0
         ? undefined
-        : await runHeld(flags, { held: lease.signal, interruption: signal }, program, host.env);
+        : await runWhileHeld(flags, { held: lease.signal, interruption: signal }, program, host.env);
     if (failure === LOST) throw new CtlError(ExitCode.error, LOST_TEXT);
     await barrier.leave({ signal });
     if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);

@@ -33,7 +33,7 @@ async function campaign(
   await election.campaign(toBytes(proposal), { signal: interruption.signal });
   const response = await call((options) => client.kv.range({ key: election.key }, options));
   await context.print({ kind: "get", response, valueOnly: false });
-  await Promise.race([interruption.happened, lease.done]);
+  await Promise.race([interruption.interrupted, lease.done]);
   if (!interruption.signal.aborted) throw new CtlError(ExitCode.error, "elect: session expired");
   await election.resign();
 }

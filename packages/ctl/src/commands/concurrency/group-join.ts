@@ -14,7 +14,7 @@ interface Arguments {
   readonly program: readonly string[];
 }
 
-function argumentsOf({ args, dashAt = args.length }: CommandContext): Arguments {
+function parseArguments({ args, dashAt = args.length }: CommandContext): Arguments {
   const [path = "", value = "", ...more] = args.slice(0, dashAt);
   const slash = path.lastIndexOf("/");
   const member = path.slice(slash + 1);
@@ -26,7 +26,7 @@ function argumentsOf({ args, dashAt = args.length }: CommandContext): Arguments 
   return { group: path.slice(0, slash), member, value, program: args.slice(dashAt) };
 }
 
-async function runAs(
+async function runAsMember(
   { host }: CommandContext,
   member: Membership,
   program: readonly string[],
@@ -40,7 +40,7 @@ async function runAs(
   if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
 }
 
-async function stay(
+async function holdUntilSignal(
   context: CommandContext,
   member: Membership,
   interruption: Interruption,
@@ -48,12 +48,12 @@ async function stay(
   const { client, call } = await context.session();
   const response = await call((options) => client.kv.range({ key: member.key }, options));
   await context.print({ kind: "get", response, valueOnly: false });
-  const failure = await Promise.race([interruption.happened, member.done]);
+  const failure = await Promise.race([interruption.interrupted, member.done]);
   if (failure !== undefined) throw failure;
 }
 
 export const groupJoin: Command = async (context) => {
-  const { group, member: name, value, program } = argumentsOf(context);
+  const { group, member: name, value, program } = parseArguments(context);
   const { client, call } = await context.session();
   // Waiting for the name has no timeout, so first check that the cluster responds within the command timeout.
   await call((options) => client.kv.get(toBytes(`${group}/`), options));
@@ -66,8 +66,8 @@ export const groupJoin: Command = async (context) => {
       signal: interruption.signal,
     });
     try {
-      if (program.length > 0) await runAs(context, member, program);
-      else await stay(context, member, interruption);
+      if (program.length > 0) await runAsMember(context, member, program);
+      else await holdUntilSignal(context, member, interruption);
     } finally {
       await member.leave();
     }

@@ -2,12 +2,12 @@
 import { Group, type GroupMember } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { shown, textField } from "../../printers/key-text.ts";
+import { formatKey, textField } from "../../printers/key-text.ts";
 import { onInterruption } from "../../host/signals.ts";
 import { alignedLines } from "../../printers/columns.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-const nameText = ({ name }: GroupMember): string => shown(toBytes(name));
+const nameText = ({ name }: GroupMember): string => formatKey(toBytes(name));
 
 function memberJson({
   name,
@@ -20,18 +20,18 @@ function memberJson({
 /** Prints the current members, then every join, departure and value change until interrupted. */
 async function follow({ print }: CommandContext, group: Group): Promise<void> {
   const interruption = onInterruption();
-  const say = async (event: string, members: readonly GroupMember[]): Promise<void> => {
+  const printEvents = async (event: string, members: readonly GroupMember[]): Promise<void> => {
     for (const member of members) {
-      const line = `${event} ${nameText(member)}${event === "left" ? "" : ` ${shown(member.value)}`}`;
+      const line = `${event} ${nameText(member)}${event === "left" ? "" : ` ${formatKey(member.value)}`}`;
       const json = (): unknown => ({ event, ...memberJson(member) });
       await print({ kind: "listing", lines: () => [line.trimEnd()], json });
     }
   };
   try {
     for await (const { joined, left, changed } of group.watch({ signal: interruption.signal })) {
-      await say("left", left);
-      await say("joined", joined);
-      await say("changed", changed);
+      await printEvents("left", left);
+      await printEvents("joined", joined);
+      await printEvents("changed", changed);
     }
   } finally {
     interruption.release();
@@ -48,7 +48,7 @@ export const groupMembers: Command = async (context) => {
     return undefined;
   }
   const members = await call((options) => group.members(options));
-  const rows = members.map((member) => [nameText(member), shown(member.value)]);
+  const rows = members.map((member) => [nameText(member), formatKey(member.value)]);
   return {
     kind: "listing",
     lines: () => alignedLines(rows, () => false).map((line) => line.trimEnd()),

@@ -11,7 +11,7 @@ export interface HeldLease {
 }
 
 /** In seconds; see SessionOptions. */
-type Times = Pick<SessionOptions, "ttlSeconds" | "graceSeconds">;
+type LeaseTiming = Pick<SessionOptions, "ttlSeconds" | "graceSeconds">;
 
 /**
  * Runs `work` with a dedicated lease, whose TTL is 60 s unless `ttlSeconds` is set. Revokes the lease
@@ -19,14 +19,14 @@ type Times = Pick<SessionOptions, "ttlSeconds" | "graceSeconds">;
  */
 export async function withLease(
   { client, call }: Session,
-  times: Times,
+  timing: LeaseTiming,
   work: (held: HeldLease) => Promise<void>,
 ): Promise<void> {
   const interruption = onInterruption();
   const { signal } = interruption;
   let lease: LeaseSession | undefined;
   try {
-    lease = await call((limits) => LeaseSession.create(client, { ...limits, ...times, signal }));
+    lease = await call((limits) => LeaseSession.create(client, { ...limits, ...timing, signal }));
     await work({ lease, interruption });
   } finally {
     interruption.release();
@@ -41,7 +41,7 @@ const MARGIN_SECONDS = 1;
  * Returns the session timing for `--ttl` and `--grace`. The program has the grace period to exit before
  * others can take over, and a margin allows for late timers.
  */
-export function holderTimes(
+export function leaseTimingFromFlags(
   flags: FlagValues,
   program: readonly string[],
 ): { readonly ttlSeconds: number; readonly graceSeconds: number } {

@@ -8,8 +8,8 @@ import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import type { ProgramFailure } from "../../host/run-program.ts";
 import { onInterruption } from "../../host/signals.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { holderTimes } from "./held-lease.ts";
-import { LOST, runHeld } from "./run-while-held.ts";
+import { leaseTimingFromFlags } from "./held-lease.ts";
+import { LOST, runWhileHeld } from "./run-while-held.ts";
 
 const LOST_TEXT = "lost leadership; the program was terminated";
 
@@ -22,7 +22,7 @@ function environmentOf({ host }: CommandContext, election: Election): NodeJS.Pro
 }
 
 /** Returns the leader task, which runs the program until it exits or must be terminated. */
-function workOf(
+function leaderTask(
   context: CommandContext,
   program: readonly string[],
   interruption: AbortSignal,
@@ -30,7 +30,7 @@ function workOf(
   const { flags, host } = context;
   return async (held, election) => {
     const env = environmentOf(context, election);
-    const outcome = await runHeld(flags, { held, interruption }, program, env);
+    const outcome = await runWhileHeld(flags, { held, interruption }, program, env);
     if (outcome === LOST && flags.bool("again")) host.err(`${LOST_TEXT}; campaigning again\n`);
     return outcome;
   };
@@ -42,7 +42,7 @@ export const lead: Command = async (context) => {
   if (name === undefined || program.length === 0) {
     throw badArguments("lead takes an election name and a program to run");
   }
-  const times = holderTimes(flags, program);
+  const timing = leaseTimingFromFlags(flags, program);
   const { client, call } = await context.session();
   const again = flags.bool("again");
   // The campaign has no timeout, so first check that the cluster responds. With --again, wait for the cluster
@@ -51,9 +51,9 @@ export const lead: Command = async (context) => {
   const interruption = onInterruption();
   const { signal } = interruption;
   try {
-    const outcome = await client.withLeadership(toBytes(name), workOf(context, program, signal), {
+    const outcome = await client.withLeadership(toBytes(name), leaderTask(context, program, signal), {
       value: toBytes(flags.changed("value") ? flags.string("value") : hostname()),
-      ...times,
+      ...timing,
       requeue: again,
       signal,
     });

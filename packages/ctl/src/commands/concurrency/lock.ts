@@ -4,9 +4,9 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { runProgram } from "../../host/run-program.ts";
-import { type HeldLease, withLease, holderTimes } from "./held-lease.ts";
+import { type HeldLease, withLease, leaseTimingFromFlags } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { LOST, runHeld } from "./run-while-held.ts";
+import { LOST, runWhileHeld } from "./run-while-held.ts";
 
 function failed(message: string): CtlError {
   return new CtlError(ExitCode.error, message);
@@ -16,12 +16,12 @@ function failed(message: string): CtlError {
  * Reports whether the program is terminated on lock loss. Only `lock` has no default --grace; without the
  * flag it leaves the program running, as etcdctl does.
  */
-function endsProgram({ flags }: CommandContext): boolean {
+function terminatesOnLoss({ flags }: CommandContext): boolean {
   return flags.changed("grace") || flags.number("grace") > 0;
 }
 
 /** Runs the program while the lock is held. The command exits with the program's status. */
-async function holdFor(
+async function holdWhileRunning(
   context: CommandContext,
   mutex: QueueLock,
   { lease, interruption }: HeldLease,
@@ -34,8 +34,8 @@ async function holdFor(
     ETCD_LOCK_REV: String(mutex.header?.revision ?? 0),
   };
   const holding = { held: lease.signal, interruption: interruption.signal };
-  const failure = await (endsProgram(context)
-    ? runHeld(flags, holding, program, env)
+  const failure = await (terminatesOnLoss(context)
+    ? runWhileHeld(flags, holding, program, env)
     : runProgram(program, env));
   if (failure === LOST) throw failed("lost the lock; the program was terminated");
   if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
@@ -51,24 +51,24 @@ async function holdUntilSignal(
   const response = await call((options) => client.kv.range({ key: mutex.key }, options));
   if (response.kvs.length === 0) throw failed("lock lost on init");
   await context.print({ kind: "get", response, valueOnly: false });
-  await Promise.race([interruption.happened, lease.done]);
+  await Promise.race([interruption.interrupted, lease.done]);
   if (!interruption.signal.aborted) throw failed("session expired");
 }
 
 /** Acquires a lock and holds it while the program runs, or until interrupted if there is no program. */
 export async function hold(
   context: CommandContext,
-  lockOf: (lease: Session) => QueueLock,
+  createLock: (lease: Session) => QueueLock,
   program: readonly string[],
 ): Promise<void> {
   const { flags, session } = context;
-  const times = endsProgram(context)
-    ? holderTimes(flags, program)
+  const timing = terminatesOnLoss(context)
+    ? leaseTimingFromFlags(flags, program)
     : { ttlSeconds: flags.number("ttl") };
-  await withLease(await session(), times, async (held) => {
-    const mutex = lockOf(held.lease);
+  await withLease(await session(), timing, async (held) => {
+    const mutex = createLock(held.lease);
     await mutex.lock({ signal: held.interruption.signal });
-    if (program.length > 0) await holdFor(context, mutex, held, program);
+    if (program.length > 0) await holdWhileRunning(context, mutex, held, program);
     else await holdUntilSignal(context, mutex, held);
   });
 }

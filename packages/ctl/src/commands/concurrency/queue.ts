@@ -5,7 +5,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import { runUntil } from "../../host/run-until.ts";
-import { withLease, holderTimes } from "./held-lease.ts";
+import { withLease, leaseTimingFromFlags } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 const PRIORITY_MAX = 65_535;
@@ -48,8 +48,8 @@ export const queueAdd: Command = async (context) => {
 
 /** Prints the value of the next item. Resolves to false when there is none. */
 async function printNext(context: CommandContext, queue: Queue, options: WaitOptions) {
-  const isPatient = !context.flags.bool("no-wait");
-  const item = await (isPatient ? queue.take(options) : queue.tryTake(options));
+  const shouldWait = !context.flags.bool("no-wait");
+  const item = await (shouldWait ? queue.take(options) : queue.tryTake(options));
   if (item === undefined) return false;
   const response = RangeResponse.create({ kvs: [item], count: 1 });
   await context.print({ kind: "get", response, valueOnly: true });
@@ -60,7 +60,7 @@ async function printNext(context: CommandContext, queue: Queue, options: WaitOpt
  * Runs the program with the next item's value on stdin. Terminates it if the item may be redelivered to
  * another consumer, or on a signal. Resolves to false if there is no item.
  */
-async function workOff(
+async function processNext(
   { flags, host }: CommandContext,
   queue: Queue,
   options: { readonly signal: AbortSignal },
@@ -68,8 +68,8 @@ async function workOff(
 ): Promise<boolean> {
   const work = async ({ value }: KeyValue, lost: AbortSignal): Promise<void> => {
     const signal = AbortSignal.any([lost, options.signal]);
-    const ending = { signal, graceMs: flags.number("grace") * 1000 };
-    const failure = await runUntil(ending, program, { env: host.env, input: value });
+    const termination = { signal, graceMs: flags.number("grace") * 1000 };
+    const failure = await runUntil(termination, program, { env: host.env, input: value });
     if (lost.aborted) throw new CtlError(ExitCode.error, LOST_TEXT);
     if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
   };
@@ -84,15 +84,15 @@ export const queueTake: Command = async (context) => {
   if (name === undefined || name === "") {
     throw badArguments("queue take takes a queue name and an optional command to execute");
   }
-  const times = holderTimes(flags, program);
-  await withLease(await session(), times, async ({ lease, interruption }) => {
+  const timing = leaseTimingFromFlags(flags, program);
+  await withLease(await session(), timing, async ({ lease, interruption }) => {
     const queue = new Queue(lease, toBytes(name));
     const options = { signal: interruption.signal };
-    const isDone =
+    const hadItem =
       program.length === 0
         ? await printNext(context, queue, options)
-        : await workOff(context, queue, options, program);
-    if (!isDone) throw new CtlError(ExitCode.error, `the queue ${name} is empty`);
+        : await processNext(context, queue, options, program);
+    if (!hadItem) throw new CtlError(ExitCode.error, `the queue ${name} is empty`);
   });
   return undefined;
 };

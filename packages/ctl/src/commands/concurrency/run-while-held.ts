@@ -8,7 +8,7 @@ export const LOST: unique symbol = Symbol("lost");
 /** The exit status that shells report for a process terminated by SIGTERM. */
 const SIGTERM_STATUS = 143;
 
-interface Holding {
+interface HoldSignals {
   /** Aborts when the held resource is lost. */
   readonly held: AbortSignal;
   /** Aborts when this command receives a signal, which also terminates the program. */
@@ -16,19 +16,19 @@ interface Holding {
 }
 
 /** Runs a program until it exits or must be terminated. `--grace` limits how long it may take to exit. */
-export async function runHeld(
+export async function runWhileHeld(
   flags: FlagValues,
-  { held, interruption }: Holding,
+  { held, interruption }: HoldSignals,
   program: readonly string[],
   env: NodeJS.ProcessEnv,
 ): Promise<ProgramFailure | typeof LOST | undefined> {
   const signal = AbortSignal.any([held, interruption]);
-  const ending = { signal, graceMs: flags.number("grace") * 1000 };
-  const failure = await runUntil(ending, program, { env });
-  if (interruption.aborted) return hasObeyed(failure) ? undefined : failure;
+  const termination = { signal, graceMs: flags.number("grace") * 1000 };
+  const failure = await runUntil(termination, program, { env });
+  if (interruption.aborted) return exitedOnSigterm(failure) ? undefined : failure;
   return held.aborted ? LOST : failure;
 }
 
-function hasObeyed(failure: ProgramFailure | undefined): boolean {
+function exitedOnSigterm(failure: ProgramFailure | undefined): boolean {
   return failure?.signal === "SIGTERM" || failure?.exitCode === SIGTERM_STATUS;
 }

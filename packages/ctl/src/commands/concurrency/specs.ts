@@ -58,7 +58,7 @@ export const lock: CommandSpec = {
       unit: "seconds",
       usage:
         "terminate the program within this many seconds if the lock is lost; extends the lease TTL",
-      own: true,
+      extension: true,
     },
   ],
   load: async () => (await import("./lock.ts")).lock,
@@ -71,7 +71,7 @@ const read: CommandSpec = {
   long: `Acquire a shared lock and hold it while the program runs, or until Ctrl-C if there is no program. Readers wait
 for writers, but not for each other.`,
   example: `  kvorumctl rwlock read config -- ./backup.sh`,
-  own: true,
+  extension: true,
   flags: [HOLDER_TTL, HOLDER_GRACE],
   load: async () => (await import("./lock.ts")).rwlockRead,
 };
@@ -83,7 +83,7 @@ const write: CommandSpec = {
   long: `Acquire an exclusive lock and hold it while the program runs, or until Ctrl-C if there is no program. A writer
 waits for both readers and writers.`,
   example: `  kvorumctl rwlock write config -- ./migrate.sh`,
-  own: true,
+  extension: true,
   flags: [HOLDER_TTL, HOLDER_GRACE],
   load: async () => (await import("./lock.ts")).rwlockWrite,
 };
@@ -97,7 +97,7 @@ recipe.RWMutex of the etcd Go client.`,
   example: `  kvorumctl rwlock read config -- ./backup.sh
   kvorumctl rwlock write config -- ./migrate.sh`,
   group,
-  own: true,
+  extension: true,
   commands: [read, write],
 };
 
@@ -112,7 +112,7 @@ The program receives the lock key in $ETCD_LOCK_KEY and the revision of the acqu
   example: `  # Run on at most three hosts at a time
   kvorumctl semaphore downloads 3 -- ./fetch.sh`,
   group,
-  own: true,
+  extension: true,
   flags: [HOLDER_TTL, HOLDER_GRACE],
   load: async () => (await import("./lock.ts")).semaphore,
 };
@@ -124,7 +124,7 @@ const hold: CommandSpec = {
   short: "Close a barrier, so that waiters block",
   long: "Close a barrier, so that waiters block until it is released. The barrier stays closed after this command exits.",
   example: `  kvorumctl barrier hold maintenance`,
-  own: true,
+  extension: true,
   load: async () => (await import("./barrier.ts")).barrierHold,
 };
 
@@ -134,7 +134,7 @@ const release: CommandSpec = {
   completes: ["key"],
   short: "Open a barrier and unblock its waiters",
   example: `  kvorumctl barrier release maintenance`,
-  own: true,
+  extension: true,
   load: async () => (await import("./barrier.ts")).barrierRelease,
 };
 
@@ -145,7 +145,7 @@ const wait: CommandSpec = {
   short: "Wait until a barrier is released",
   long: "Wait until a barrier is released. Returns immediately if the barrier is not held.",
   example: `  kvorumctl barrier wait maintenance && ./start.sh`,
-  own: true,
+  extension: true,
   load: async () => (await import("./barrier.ts")).barrierWait,
 };
 
@@ -158,7 +158,7 @@ Without a program, the command is only a rendezvous. A participant that dies del
 --ttl. A participant that is partitioned from the cluster terminates its program before the others continue.`,
   example: `  # Run on three hosts, which start and finish together
   kvorumctl barrier enter load-test 3 -- ./load.sh`,
-  own: true,
+  extension: true,
   flags: [HOLDER_TTL, HOLDER_GRACE],
   load: async () => (await import("./barrier.ts")).barrierEnter,
 };
@@ -173,7 +173,7 @@ Interoperates with recipe.Barrier and recipe.DoubleBarrier of the etcd Go client
   kvorumctl barrier wait maintenance && ./start.sh
   kvorumctl barrier enter load-test 3 -- ./load.sh`,
   group,
-  own: true,
+  extension: true,
   commands: [hold, release, wait, enter],
 };
 
@@ -186,7 +186,7 @@ const add: CommandSpec = {
 
   # Enqueue the contents of a file with priority 10
   kvorumctl queue add jobs --priority 10 < job.json`,
-  own: true,
+  extension: true,
   flags: [
     {
       name: "priority",
@@ -213,7 +213,7 @@ cluster terminates its program before the item is redelivered.`,
 
   # Process items until the queue is empty
   while kvorumctl queue take jobs --no-wait -- ./work.sh; do :; done`,
-  own: true,
+  extension: true,
   flags: [
     { name: "no-wait", kind: "bool", usage: "fail instead of waiting if the queue is empty" },
     HOLDER_TTL,
@@ -231,7 +231,7 @@ with recipe.Queue and recipe.PriorityQueue of the etcd Go client.`,
   example: `  kvorumctl queue add jobs 'resize cat.png'
   kvorumctl queue take jobs -- ./work.sh`,
   group,
-  own: true,
+  extension: true,
   commands: [add, take],
 };
 
@@ -290,7 +290,7 @@ export const groupMembership: CommandSpec = {
   example: `  kvorumctl group join web/host-a 10.0.0.1:8080 -- ./server
   kvorumctl group members web`,
   group,
-  own: true,
+  extension: true,
   commands: [join, members],
 };
 
@@ -312,7 +312,7 @@ leader key in $ETCD_LEADER_KEY and that key's create revision in $ETCD_LEADER_RE
   # Follow the current leader
   kvorumctl elect --listen scheduler`,
   group,
-  own: true,
+  extension: true,
   flags: [
     HOLDER_TTL,
     HOLDER_GRACE,

@@ -1,13 +1,13 @@
 /** `config list`: shows the cluster-wide settings and where the members' own flags differ. */
 import type { SettingState } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
-import { type Fact, valueOf } from "../../diagnosis/observations.ts";
-import { grouped } from "../../diagnosis/group-by.ts";
+import { type Observation, valueOf } from "../../diagnosis/observations.ts";
+import { groupBy } from "../../diagnosis/group-by.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import { alignedLines } from "../../printers/columns.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { NO_SETTINGS } from "./config.ts";
-import { answerOfKvorum } from "../shared/kvorum-rpc.ts";
+import { SETTINGS_UNSUPPORTED } from "./config.ts";
+import { awaitKvorumRpc } from "../shared/kvorum-rpc.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 
 interface Setting {
@@ -18,14 +18,14 @@ interface Setting {
   readonly flags: readonly { readonly member: string; readonly value: string }[];
 }
 
-interface Answer {
+interface MemberSettings {
   readonly member: string;
-  readonly settings: Fact<readonly SettingState[]>;
+  readonly settings: Observation<readonly SettingState[]>;
 }
 
-function settingOf({ name, cluster }: SettingState, answers: readonly Answer[]): Setting {
-  const flags = answers.flatMap(({ member, settings }) => {
-    const own = valueOf(settings)?.find((one) => one.name === name);
+function settingOf({ name, cluster }: SettingState, responses: readonly MemberSettings[]): Setting {
+  const flags = responses.flatMap(({ member, settings }) => {
+    const own = valueOf(settings)?.find((state) => state.name === name);
     return own === undefined ? [] : [{ member, value: own.own }];
   });
   return { name, cluster: cluster || undefined, flags };
@@ -33,7 +33,7 @@ function settingOf({ name, cluster }: SettingState, answers: readonly Answer[]):
 
 /** "2GiB (m1, m2), 4GiB (m3)". */
 function byValue(flags: Setting["flags"]): string {
-  const groups = [...grouped(flags, ({ value }) => value)];
+  const groups = [...groupBy(flags, ({ value }) => value)];
   const texts = groups.map(
     ([value, own]) => `${value} (${own.map(({ member }) => member).join(", ")})`,
   );
@@ -55,28 +55,28 @@ function cells({ name, cluster, flags }: Setting): readonly [string, string, str
 export const configList: Command = async (context) => {
   if (context.args.length > 0) throw badArguments("config list takes no arguments");
   const open = await context.session();
-  const { header, settings: known } = await answerOfKvorum(
+  const { header, settings: known } = await awaitKvorumRpc(
     open.call((options) => open.client.cluster.settings(options)),
-    NO_SETTINGS,
+    SETTINGS_UNSUPPORTED,
   );
   const { members } = await (await openCollector(await context.session())).collect();
   const prober = new Prober(open);
-  const answers = await Promise.all(
-    members.map(async ({ id, name: member, endpoint, status }): Promise<Answer> => {
+  const responses = await Promise.all(
+    members.map(async ({ id, name: member, endpoint, status }): Promise<MemberSettings> => {
       if (id === header?.memberId) return { member, settings: { value: known } };
       if ("missing" in status) return { member, settings: status };
-      const ask = prober.ask(endpoint, async (client, options) => {
+      const request = prober.probe(endpoint, async (client, options) => {
         return (await client.cluster.settings(options)).settings;
       });
-      return { member, settings: await ask };
+      return { member, settings: await request };
     }),
   );
-  for (const { member, settings } of answers) {
+  for (const { member, settings } of responses) {
     if ("missing" in settings) {
       context.host.err(`Cannot read the flags of ${member}: ${settings.missing}\n`);
     }
   }
-  const settings = known.map((state) => settingOf(state, answers));
+  const settings = known.map((state) => settingOf(state, responses));
   return {
     kind: "listing",
     lines: () => alignedLines(settings.map(cells), () => false),

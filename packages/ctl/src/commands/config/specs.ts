@@ -14,7 +14,7 @@ history-max-bytes, max-txn-ops.`,
 
   # Compact revisions that are older than one hour
   kvorumctl config set auto-compaction-mode periodic auto-compaction-retention 1h`,
-  own: true,
+  extension: true,
   completes: ["setting"],
   load: async () => (await import("./config.ts")).configSet,
 };
@@ -24,7 +24,7 @@ const unset: CommandSpec = {
   use: "unset <name> [<name> ...]",
   short: "Remove cluster-wide settings, so that each member's own flags apply",
   example: `  kvorumctl config unset quota-backend-bytes`,
-  own: true,
+  extension: true,
   completes: ["setting"],
   load: async () => (await import("./config.ts")).configUnset,
 };
@@ -36,7 +36,7 @@ const list: CommandSpec = {
   long: `List the effective value of each setting and its source: the cluster or the members' flags. Members whose
 flags differ are named.`,
   example: `  kvorumctl config list`,
-  own: true,
+  extension: true,
   load: async () => (await import("./list.ts")).configList,
 };
 
@@ -48,6 +48,6 @@ export const config: CommandSpec = {
   example: `  kvorumctl config list
   kvorumctl config set quota-backend-bytes 8GiB`,
   group: "Cluster maintenance commands",
-  own: true,
+  extension: true,
   commands: [set, unset, list],
 };

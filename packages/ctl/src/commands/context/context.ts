@@ -13,7 +13,7 @@ import {
   writeContexts,
 } from "../../contexts/context-file.ts";
 import { chooseContexts } from "../../contexts/choose-context.ts";
-import { keepIdsOf } from "../../contexts/known-ids.ts";
+import { pruneKnownIds } from "../../contexts/known-ids.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { MILLISECOND } from "../../go/duration.ts";
@@ -26,13 +26,13 @@ import type { Report } from "../../report.ts";
 import { withEnvironment } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-const NO_PLACE =
+const NO_CONTEXTS_PATH =
   "cannot locate the contexts file: set HOME, or set KVORUMCTL_CONTEXTS to a file path";
-const FILES: ReadonlySet<string> = new Set(["cacert", "cert", "key"]);
+const FILE_FLAGS: ReadonlySet<string> = new Set(["cacert", "cert", "key"]);
 
 function open({ host }: CommandContext): { path: string; contexts: Contexts } {
   const path = contextsPath(host.env);
-  if (path === undefined) throw new CtlError(ExitCode.badArgs, NO_PLACE);
+  if (path === undefined) throw new CtlError(ExitCode.badArgs, NO_CONTEXTS_PATH);
   return { path, contexts: readContexts(path) ?? { current: undefined, all: new Map() } };
 }
 
@@ -42,10 +42,10 @@ function nameArgument({ args }: CommandContext, command: string): string {
   throw badArguments(`context ${command} takes one name`);
 }
 
-const done = (text: string, facts: Readonly<Record<string, unknown>>): Report => ({
+const done = (text: string, fields: Readonly<Record<string, unknown>>): Report => ({
   kind: "listing",
   lines: () => [text],
-  json: () => facts,
+  json: () => fields,
 });
 
 /** Returns the settings from flags and environment variables. File paths are made absolute. */
@@ -55,7 +55,7 @@ function settings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
     if (!flags.changed(name)) continue;
     if (kind === "bool") found.set(name, flags.bool(name));
     else if (kind === "strings") found.set(name, flags.strings(name));
-    else found.set(name, FILES.has(name) ? resolve(flags.string(name)) : flags.string(name));
+    else found.set(name, FILE_FLAGS.has(name) ? resolve(flags.string(name)) : flags.string(name));
   }
   // Split user:password, because an embedded password would override one passed to a later command.
   const [, user, password] = /^([^:]*):(.*)$/s.exec(String(found.get("user") ?? "")) ?? [];
@@ -67,7 +67,7 @@ function settings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
  * Records the cluster ID that identifies a read-only cluster. If the cluster is down, a later command records
  * it.
  */
-async function learnId({ flags, host }: CommandContext, context: Context): Promise<void> {
+async function recordClusterId({ flags, host }: CommandContext, context: Context): Promise<void> {
   if (!context.isReadOnly) return;
   const { ContextCluster } = await import("../../contexts/context-cluster.ts");
   const cluster = new ContextCluster(context, flags, host);
@@ -75,10 +75,10 @@ async function learnId({ flags, host }: CommandContext, context: Context): Promi
   cluster.close();
 }
 
-function addedText(name: string, earlier: Context | undefined, flags: FlagValues): string {
-  if (earlier === undefined) return `context ${name} added`;
+function addedText(name: string, previous: Context | undefined, flags: FlagValues): string {
+  if (previous === undefined) return `context ${name} added`;
   const replaced = `context ${name} replaced`;
-  if (!earlier.isReadOnly || flags.bool("read-only")) return replaced;
+  if (!previous.isReadOnly || flags.bool("read-only")) return replaced;
   if (flags.changed("read-only")) return `${replaced}; it is no longer read-only`;
   return `${replaced}; it stays read-only, unless you add it with --read-only=false`;
 }
@@ -102,16 +102,16 @@ export const contextAdd: Command = async (command) => {
   checkConnectionFlags(flags);
   await tlsOptions(flags); // Report invalid TLS files now rather than on first use.
   const { path, contexts } = open(command);
-  const earlier = contexts.all.get(name);
-  const isKept = earlier?.isReadOnly === true && !flags.changed("read-only");
-  const isReadOnly = isKept || flags.bool("read-only");
+  const previous = contexts.all.get(name);
+  const staysReadOnly = previous?.isReadOnly === true && !flags.changed("read-only");
+  const isReadOnly = staysReadOnly || flags.bool("read-only");
   const context = { name, flags: settings(flags), isReadOnly };
   const all = new Map(contexts.all).set(name, context);
   await writeContexts(path, { ...contexts, all });
-  keepIdsOf(command.host.env, all.values());
-  await learnId(command, context);
-  const text = addedText(name, earlier, flags);
-  return done(text, { context: name, file: path, ...(isKept && { staysReadOnly: true }) });
+  pruneKnownIds(command.host.env, all.values());
+  await recordClusterId(command, context);
+  const text = addedText(name, previous, flags);
+  return done(text, { context: name, file: path, ...(staysReadOnly && { staysReadOnly: true }) });
 };
 
 export const contextUse: Command = async (command) => {
@@ -121,7 +121,7 @@ export const contextUse: Command = async (command) => {
   const { path, contexts } = open(command);
   const context = current === undefined ? undefined : contextNamed(contexts, current);
   await writeContexts(path, { ...contexts, current });
-  if (context !== undefined) await learnId(command, context);
+  if (context !== undefined) await recordClusterId(command, context);
   const text = current === undefined ? "no context is in use" : `context ${current} is in use`;
   return done(text, { context: current ?? null });
 };
@@ -134,19 +134,19 @@ export const contextRemove: Command = async (command) => {
   all.delete(name);
   const wasInUse = contexts.current === name;
   await writeContexts(path, { current: wasInUse ? undefined : contexts.current, all });
-  keepIdsOf(command.host.env, all.values());
+  pruneKnownIds(command.host.env, all.values());
   const text = `context ${name} removed${wasInUse ? "; no context is in use" : ""}`;
   return done(text, { context: name, wasInUse });
 };
 
 /** Returns the fields of a context with secrets redacted. */
-function openFields({ flags, isReadOnly }: Context): Readonly<Record<string, FlagValue>> {
+function redactedFields({ flags, isReadOnly }: Context): Readonly<Record<string, FlagValue>> {
   const fields = [...flags].map(([name, value]) => [name, SECRETS.has(name) ? "(kept)" : value]);
   return { ...Object.fromEntries(fields), ...(isReadOnly && { "read-only": true }) };
 }
 
 const text = (value: FlagValue | undefined): string => String(value ?? "");
-const placeOf = ({ flags }: Context): string =>
+const endpointsText = ({ flags }: Context): string =>
   text(flags.get("endpoints") ?? flags.get("discovery-srv"));
 
 export const contextList: Command = (command) => {
@@ -156,7 +156,7 @@ export const contextList: Command = (command) => {
   const line = (context: Context): readonly string[] => {
     const { name, flags, isReadOnly } = context;
     const user = flags.has("user") ? `  user ${text(flags.get("user"))}` : "";
-    const about = `${placeOf(context)}${user}${isReadOnly ? "  read-only" : ""}`;
+    const about = `${endpointsText(context)}${user}${isReadOnly ? "  read-only" : ""}`;
     return [`${name === current ? "*" : " "} ${name}`, about];
   };
   return Promise.resolve({
@@ -170,14 +170,14 @@ export const contextList: Command = (command) => {
       rows: contexts.map((context) => [
         context.name === current ? "*" : "",
         context.name,
-        placeOf(context),
+        endpointsText(context),
         text(context.flags.get("user")),
         String(context.isReadOnly),
       ]),
     }),
     json: () => ({
       current: current ?? null,
-      contexts: contexts.map((context) => ({ name: context.name, ...openFields(context) })),
+      contexts: contexts.map((context) => ({ name: context.name, ...redactedFields(context) })),
     }),
   });
 };
@@ -191,7 +191,7 @@ export const contextShow: Command = (command) => {
       ? chooseContexts(flags, host.env).applied
       : contextNamed(open(command).contexts, name);
   if (context === undefined) throw badArguments("no context is in use");
-  const fields = openFields(context);
+  const fields = redactedFields(context);
   return Promise.resolve({
     kind: "listing",
     lines: () => [

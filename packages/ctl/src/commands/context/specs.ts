@@ -13,7 +13,7 @@ A password is saved only if you supply one, in a file that only you can read. Ot
 
   # Require --allow-changes for writes to this cluster
   kvorumctl context add prod --read-only --endpoints=https://10.0.0.1:2379,https://10.0.0.2:2379 --cacert=ca.pem --user=ops`,
-  own: true,
+  extension: true,
   flags: [
     { name: "read-only", kind: "bool", usage: "reject writes unless --allow-changes is passed" },
   ],
@@ -28,7 +28,7 @@ const use: CommandSpec = {
 
   # Unset the current context
   kvorumctl context use --none`,
-  own: true,
+  extension: true,
   completes: ["context"],
   flags: [{ name: "none", kind: "bool", usage: "unset the current context" }],
   load: async () => (await import("./context.ts")).contextUse,
@@ -39,7 +39,7 @@ const list: CommandSpec = {
   use: "list",
   short: "List contexts, marking the current one with *",
   example: `  kvorumctl context list`,
-  own: true,
+  extension: true,
   load: async () => (await import("./context.ts")).contextList,
 };
 
@@ -51,7 +51,7 @@ const show: CommandSpec = {
   kvorumctl context show
 
   kvorumctl context show prod`,
-  own: true,
+  extension: true,
   completes: ["context"],
   load: async () => (await import("./context.ts")).contextShow,
 };
@@ -61,7 +61,7 @@ const remove: CommandSpec = {
   use: "remove <name>",
   short: "Delete a context",
   example: `  kvorumctl context remove test`,
-  own: true,
+  extension: true,
   completes: ["context"],
   load: async () => (await import("./context.ts")).contextRemove,
 };
@@ -87,6 +87,6 @@ Contexts are stored in $KVORUMCTL_CONTEXTS, or in kvorumctl/contexts.json under 
   # Use another context for one command
   kvorumctl get /app/name --context=test`,
   group: "Utility commands",
-  own: true,
+  extension: true,
   commands: [add, use, list, show, remove],
 };

@@ -1,7 +1,7 @@
 /** `diff`: compares keys between two points in time, two clusters or two snapshot files. */
 import { isIP } from "node:net";
 import type { Command, CommandContext } from "../../command.ts";
-import { onlyContext } from "../../contexts/choose-context.ts";
+import { withContextOnly } from "../../contexts/choose-context.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -11,10 +11,10 @@ import { textField } from "../../printers/key-text.ts";
 import { pagesOf, type Store } from "../../keyspace/pages.ts";
 import { withOffline } from "../../offline.ts";
 import { type Difference, differences } from "../../history/range-diff.ts";
-import { openPast } from "../../history/open-history.ts";
-import { UnknownKeys } from "../../history/incomplete-ranges.ts";
+import { openHistory } from "../../history/open-history.ts";
+import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { loadValueDiff, patchOf } from "../../history/value-diff.ts";
-import type { When } from "../../history/time-spec.ts";
+import type { TimeSpec } from "../../history/time-spec.ts";
 import { StoredValue } from "../../printers/plain/stored-value.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import { openClient } from "../../session/session.ts";
@@ -37,7 +37,7 @@ type Kind = "added" | "removed" | "changed";
  * name: a list, a value with a port or a scheme, an IP address, or `localhost`. Any other host needs a port
  * to take precedence over a context with the same name.
  */
-function contextInPlaceOf(
+function contextFromEndpoints(
   endpoints: readonly string[],
   env: NodeJS.ProcessEnv,
 ): Context | undefined {
@@ -67,7 +67,7 @@ function json(difference: Difference): unknown {
  * Prints differences as they are found, and resolves to true if there are any. On a TTY, also prints their
  * counts.
  */
-async function show(
+async function printDifferences(
   { host, print }: CommandContext,
   found: AsyncIterable<Difference> | Iterable<Difference>,
 ): Promise<boolean> {
@@ -83,11 +83,11 @@ async function show(
   }
   const parts = Object.entries(counts).filter(([, count]) => count > 0);
   const text = parts.map(([kind, count]) => `${count} ${kind}`).join(", ");
-  if (host.stderrHasAudience) host.err(`${text === "" ? "no difference" : text}\n`);
+  if (host.stderrIsTTY) host.err(`${text === "" ? "no difference" : text}\n`);
   return parts.length > 0;
 }
 
-async function files(context: CommandContext, before: string, after: string): Promise<boolean> {
+async function diffFiles(context: CommandContext, before: string, after: string): Promise<boolean> {
   await choosePrinter(context.path, context.flags); // Report an unknown format before an invalid file.
   if (before === "-" && after === "-") throw badArguments("only one snapshot can come from stdin");
   const input = { host: context.host, operation: "open" } as const;
@@ -96,32 +96,32 @@ async function files(context: CommandContext, before: string, after: string): Pr
       withOffline((offline) => offline.compareSnapshots(first, second)),
     ),
   );
-  return show(context, found);
+  return printDifferences(context, found);
 }
 
-async function moments(context: CommandContext, prefix: string): Promise<boolean> {
+async function diffRevisions(context: CommandContext, prefix: string): Promise<boolean> {
   const { flags, host, session } = context;
   const [from, to] = [whenFlag("from", flags.string("from")), optionalWhen(flags, "to")];
   const store = await session();
   const range = withPrefix(prefix);
-  const past = await openPast(store, range);
-  const stateAt = async (when: When | undefined) => {
-    const revision = when && (await past.moment(when)).revision;
-    const unknown = new UnknownKeys(revision ?? Infinity);
-    const pages = revision === undefined ? pagesOf(store, range) : past.pages(range, { revision });
-    return { unknown, pages: unknown.noting(pages) };
+  const history = await openHistory(store, range);
+  const stateAt = async (when: TimeSpec | undefined) => {
+    const revision = when && (await history.resolve(when)).revision;
+    const unknown = new IncompleteRanges(revision ?? Infinity);
+    const pages = revision === undefined ? pagesOf(store, range) : history.pages(range, { revision });
+    return { unknown, pages: unknown.track(pages) };
   };
-  const [then, later] = [await stateAt(from), await stateAt(to)];
-  async function* known(): AsyncGenerator<Difference> {
-    for await (const difference of differences(then.pages, later.pages)) {
+  const [earlier, later] = [await stateAt(from), await stateAt(to)];
+  async function* knownDifferences(): AsyncGenerator<Difference> {
+    for await (const difference of differences(earlier.pages, later.pages)) {
       const { key, before, after } = difference;
       const isUnknown =
-        (!before && then.unknown.covers(key)) || (!after && later.unknown.covers(key));
+        (!before && earlier.unknown.covers(key)) || (!after && later.unknown.covers(key));
       if (!isUnknown) yield difference;
     }
   }
-  const differs = await show(context, known());
-  const gap = then.unknown.text ?? later.unknown.text;
+  const differs = await printDifferences(context, knownDifferences());
+  const gap = earlier.unknown.text ?? later.unknown.text;
   if (gap === undefined) return differs;
   if (!differs) throw new CtlError(ExitCode.error, `${gap}; the other keys are identical`);
   host.err(`Warning: ${gap}, so differences may be missing\n`);
@@ -132,11 +132,11 @@ async function moments(context: CommandContext, prefix: string): Promise<boolean
  * Returns the other cluster's flags. A context supplies its own credentials; endpoints reuse the first
  * cluster's.
  */
-function otherFlags(here: FlagValues, env: NodeJS.ProcessEnv): FlagValues {
-  const against = here.strings("against");
-  const context = contextInPlaceOf(against, env);
-  if (context !== undefined) return onlyContext(here, context);
-  return here.with(
+function otherFlags(local: FlagValues, env: NodeJS.ProcessEnv): FlagValues {
+  const against = local.strings("against");
+  const context = contextFromEndpoints(against, env);
+  if (context !== undefined) return withContextOnly(local, context);
+  return local.with(
     new Map<string, string | readonly string[]>([
       ["endpoints", against],
       ["discovery-srv", ""],
@@ -144,58 +144,58 @@ function otherFlags(here: FlagValues, env: NodeJS.ProcessEnv): FlagValues {
   );
 }
 
-async function clusters(context: CommandContext, prefix: string): Promise<boolean> {
+async function diffClusters(context: CommandContext, prefix: string): Promise<boolean> {
   const { flags, host, session } = context;
   if (flags.strings("against").length === 0) {
     throw badArguments("--against is empty; specify a context name or endpoints");
   }
-  const here = await session();
-  const question = "Password of the other cluster: ";
-  const other = await openClient(otherFlags(here.flags, host.env), host, question);
+  const local = await session();
+  const prompt = "Password of the other cluster: ";
+  const other = await openClient(otherFlags(local.flags, host.env), host, prompt);
   try {
-    const there: Store = { client: other, call: here.call };
+    const remote: Store = { client: other, call: local.call };
     const range = withPrefix(prefix);
-    return await show(context, differences(pagesOf(here, range), pagesOf(there, range)));
+    return await printDifferences(context, differences(pagesOf(local, range), pagesOf(remote, range)));
   } finally {
     other.close();
   }
 }
 
-const HOW =
+const USAGE =
   "diff takes a prefix with --from or --against, or two snapshot files: diff /app/ --from '10 min ago'";
 
 function compareStates(context: CommandContext): Promise<boolean> {
   const { args, flags } = context;
   const [first, second] = args;
-  const [isMoments, isClusters] = [flags.string("from") !== "", flags.changed("against")];
-  if (flags.string("to") !== "" && !isMoments) throw badArguments("--to requires --from");
-  if (isMoments && isClusters) throw badArguments("--from and --against are mutually exclusive");
-  if (isMoments || isClusters) {
-    if (first === undefined || args.length > 1) throw badArguments(HOW);
-    return (isMoments ? moments : clusters)(context, first);
+  const [isRevisions, isClusters] = [flags.string("from") !== "", flags.changed("against")];
+  if (flags.string("to") !== "" && !isRevisions) throw badArguments("--to requires --from");
+  if (isRevisions && isClusters) throw badArguments("--from and --against are mutually exclusive");
+  if (isRevisions || isClusters) {
+    if (first === undefined || args.length > 1) throw badArguments(USAGE);
+    return (isRevisions ? diffRevisions : diffClusters)(context, first);
   }
-  if (first === undefined || second === undefined || args.length > 2) throw badArguments(HOW);
-  return files(context, first, second);
+  if (first === undefined || second === undefined || args.length > 2) throw badArguments(USAGE);
+  return diffFiles(context, first, second);
 }
 
-const DIFFERENT = 1;
+const EXIT_DIFFERENT = 1;
 /** The exit status for errors, as in diff(1). */
-const TROUBLE = 2;
+const EXIT_ERROR = 2;
 
 type Comparison = (context: CommandContext) => Promise<boolean>;
 
-function withOtherStatus(error: unknown): unknown {
+function toDiffError(error: unknown): unknown {
   const isKnown = error instanceof CtlError || error instanceof SilentExit;
   if (isKnown && error.exitCode !== ExitCode.error) return error;
-  if (error instanceof SilentExit) return new SilentExit(TROUBLE);
-  return new CtlError(TROUBLE, errorText(error), { cause: error });
+  if (error instanceof SilentExit) return new SilentExit(EXIT_ERROR);
+  return new CtlError(EXIT_ERROR, errorText(error), { cause: error });
 }
 
 /**
  * Runs the comparison and flushes the printer. `-o table` prints only when a command returns normally, which
  * does not happen when it exits with a status.
  */
-async function printedInFull(context: CommandContext, compare: Comparison): Promise<boolean> {
+async function compareAndFlush(context: CommandContext, compare: Comparison): Promise<boolean> {
   const { path, flags, host } = context;
   const printer = await choosePrinter(path, flags);
   if (printer.end === undefined) return compare(context);
@@ -209,10 +209,10 @@ async function printedInFull(context: CommandContext, compare: Comparison): Prom
 
 /** `compare` resolves to true if it found differences. */
 async function withExitCode(context: CommandContext, compare: Comparison): Promise<void> {
-  const isDifferent = await printedInFull(context, compare).catch((error: unknown) => {
-    throw withOtherStatus(error);
+  const isDifferent = await compareAndFlush(context, compare).catch((error: unknown) => {
+    throw toDiffError(error);
   });
-  if (isDifferent) throw new SilentExit(DIFFERENT);
+  if (isDifferent) throw new SilentExit(EXIT_DIFFERENT);
 }
 
 export const diff: Command = async (context) => {

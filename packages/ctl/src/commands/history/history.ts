@@ -2,54 +2,54 @@
 import type { Command, CommandContext } from "../../command.ts";
 import type { Style } from "../../host/style.ts";
 import type { KeyRange } from "../../input/key-range.ts";
-import { ForgottenError, momentText, UntimedError } from "../../history/errors.ts";
+import { HistoryUnavailableError, formatHistoryPoint, NoTimestampsError } from "../../history/errors.ts";
 import { changeJson, changeLine, changePatch } from "../../history/change-text.ts";
-import { refuseFolder } from "../../history/prefix-hint.ts";
-import type { Change, Moment, Past } from "../../history/history.ts";
-import { openPast } from "../../history/open-history.ts";
+import { rejectIfPrefix } from "../../history/prefix-hint.ts";
+import type { Change, HistoryPoint, History } from "../../history/history.ts";
+import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
-import type { When } from "../../history/time-spec.ts";
+import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { pastRange } from "./key-argument.ts";
+import { keyRangeArgument } from "./key-argument.ts";
 import { whenFlag } from "../shared/time-flag.ts";
 
 interface Bounds {
   readonly from: number | undefined;
   readonly to: number | undefined;
   /** True if `--since` predates the start of the retained history. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
 }
 
 /** Returns the first revision that `--since` selects. A revision is inclusive, and a time is exclusive. */
-async function firstSince(past: Past, since: When): Promise<number> {
+async function firstSince(keyHistory: History, since: TimeSpec): Promise<number> {
   try {
-    return (await past.moment(since)).revision + (since.revision === undefined ? 1 : 0);
+    return (await keyHistory.resolve(since)).revision + (since.revision === undefined ? 1 : 0);
   } catch (error) {
-    if (error instanceof ForgottenError || error instanceof UntimedError) return 0;
+    if (error instanceof HistoryUnavailableError || error instanceof NoTimestampsError) return 0;
     throw error;
   }
 }
 
 /** Converts `--since` and `--until` to revisions. */
-async function bounds(past: Past, range: KeyRange, { flags }: CommandContext): Promise<Bounds> {
+async function bounds(keyHistory: History, range: KeyRange, { flags }: CommandContext): Promise<Bounds> {
   const [since, until] = ["since", "until"].map((name) => {
     const text = flags.string(name);
     return text === "" ? undefined : whenFlag(name, text);
   });
-  const to = until && (await past.moment(until)).revision;
-  if (since === undefined) return { from: undefined, to, isCut: false };
-  const [wanted, { revision }] = [await firstSince(past, since), await past.beginning(range)];
-  return { from: Math.max(wanted, revision + 1), to, isCut: revision > 0 && wanted <= revision };
+  const to = until && (await keyHistory.resolve(until)).revision;
+  if (since === undefined) return { from: undefined, to, isTruncated: false };
+  const [requested, { revision }] = [await firstSince(keyHistory, since), await keyHistory.oldest(range)];
+  return { from: Math.max(requested, revision + 1), to, isTruncated: revision > 0 && requested <= revision };
 }
 
 /** Yields the version that a key had at the start of the history. Its previous version is unknown. */
-async function* firstKnown(
-  past: Past,
+async function* oldestKnownVersion(
+  keyHistory: History,
   range: KeyRange,
-  { revision }: Moment,
+  { revision }: HistoryPoint,
 ): AsyncGenerator<Change> {
   if (revision === 0) return;
-  for await (const { kvs } of past.pages(range, { revision })) {
+  for await (const { kvs } of keyHistory.pages(range, { revision })) {
     for (const kv of kvs) {
       yield { revision: kv.modRevision, key: kv.key, before: undefined, after: kv };
     }
@@ -57,70 +57,70 @@ async function* firstKnown(
 }
 
 async function* changesOf(
-  past: Past,
+  keyHistory: History,
   range: KeyRange,
   { from, to }: Bounds,
   limit: number,
 ): AsyncGenerator<Change, void, void> {
   let [count, oldest] = [0, (to ?? Infinity) + 1];
-  for await (const change of past.changes(range, { from, to, limit: limit || undefined })) {
+  for await (const change of keyHistory.changes(range, { from, to, limit: limit || undefined })) {
     yield change;
     count++;
     oldest = change.revision;
   }
   const isOneKey = range.rangeEnd.length === 0;
   if (!isOneKey || from !== undefined || count === limit) return;
-  for await (const change of firstKnown(past, range, await past.beginning(range))) {
+  for await (const change of oldestKnownVersion(keyHistory, range, await keyHistory.oldest(range))) {
     if (change.revision < oldest) yield change;
   }
 }
 
 /** Returns a note on what the server's history lacks, or an empty string if it is complete. */
-async function missing(past: Past, range: KeyRange): Promise<string> {
-  const beginning = await past.beginning(range);
-  if (past.isKept) {
-    return beginning.revision === 0 ? "" : `History starts at ${momentText(beginning)}.`;
+async function coverageNote(keyHistory: History, range: KeyRange): Promise<string> {
+  const start = await keyHistory.oldest(range);
+  if (keyHistory.survivesCompaction) {
+    return start.revision === 0 ? "" : `History starts at ${formatHistoryPoint(start)}.`;
   }
-  return beginning.revision === 0
+  return start.revision === 0
     ? "etcd does not record timestamps or users; Kvorum does."
-    : `Changes before revision ${beginning.revision} are compacted; Kvorum retains them, with timestamps and users.`;
+    : `Changes before revision ${start.revision} are compacted; Kvorum retains them, with timestamps and users.`;
 }
 
 /** The number of changes printed at a time. */
-const BATCH = 200;
+const BATCH_SIZE = 200;
 
 export const history: Command = async (context) => {
   const { args, flags, host, print, session } = context;
-  const range = pastRange("history", context);
+  const range = keyRangeArgument("history", context);
   const limit = flags.number("limit");
   if (limit < 0) throw badArguments("--limit must not be negative");
   const open = await session();
-  const past = await openPast(open, range);
+  const keyHistory = await openHistory(open, range);
   const compare = flags.bool("diff") ? await loadValueDiff() : undefined;
   let width = 0;
   const lines = (change: Change, style: Style): readonly string[] =>
     compare === undefined
       ? [changeLine(change, width, style)]
       : changePatch(change, compare, style);
-  const show = (changes: readonly Change[]): Promise<void> =>
+  const printChanges = (changes: readonly Change[]): Promise<void> =>
     print({
       kind: "listing",
       lines: (style) => changes.flatMap((change) => lines(change, style)),
       json: () => changes.map(changeJson)[0],
     });
-  const batchSize = open.printer.format === "json" ? 1 : BATCH;
+  const batchSize = open.printer.format === "json" ? 1 : BATCH_SIZE;
   let batch: Change[] = [];
-  const wanted = await bounds(past, range, context);
-  for await (const change of changesOf(past, range, wanted, limit)) {
+  const requested = await bounds(keyHistory, range, context);
+  for await (const change of changesOf(keyHistory, range, requested, limit)) {
     width ||= String(change.revision).length;
     batch.push(change);
     if (batch.length < batchSize) continue;
-    await show(batch);
+    await printChanges(batch);
     batch = [];
   }
-  if (batch.length > 0) await show(batch);
-  if (width === 0 && !flags.bool("prefix")) await refuseFolder(open, args[0] ?? "", past);
-  const note = host.stderrHasAudience || wanted.isCut ? await missing(past, range) : "";
+  if (batch.length > 0) await printChanges(batch);
+  if (width === 0 && !flags.bool("prefix")) await rejectIfPrefix(open, args[0] ?? "", keyHistory);
+  const note = host.stderrIsTTY || requested.isTruncated ? await coverageNote(keyHistory, range) : "";
   if (note !== "") host.err(`${note}\n`);
   return undefined;
 };

@@ -3,7 +3,7 @@ import type { CommandContext } from "../../command.ts";
 import { type KeyRange, oneKey, withPrefix } from "../../input/key-range.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-export function pastRange(command: string, { args, flags }: CommandContext): KeyRange {
+export function keyRangeArgument(command: string, { args, flags }: CommandContext): KeyRange {
   const [key] = args;
   if (args.length > 1) throw badArguments(`${command} takes one key, or one prefix with --prefix`);
   if (flags.bool("prefix")) return withPrefix(key ?? "");

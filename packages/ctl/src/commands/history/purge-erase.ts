@@ -1,11 +1,11 @@
 /** Asks the members to erase purged values from their files. */
 import type { Client } from "@kvorum/client";
 import { EtcdError, EtcdErrors, type EraseRequest, GrpcCode } from "@kvorum/proto";
-import { shown } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/key-text.ts";
 
-const NOT_ROOT =
+const ROOT_REQUIRED_MESSAGE =
   "erasing values from the members' files requires the root role; authenticate as a user that has it";
-const TOO_OLD =
+const UNSUPPORTED_MESSAGE =
   "the endpoint runs a release older than 0.3.0, which does not support erasure; upgrade all members";
 
 export interface MemberErasure {
@@ -21,7 +21,7 @@ export interface Erasure {
   /** The reason why the whole operation was rejected or aborted. */
   readonly failure?: string;
   /** True if the responding member does not implement the RPC. */
-  readonly isTooOld?: boolean;
+  readonly isUnsupported?: boolean;
 }
 
 export function isComplete({ members, failure }: Erasure): boolean {
@@ -29,16 +29,16 @@ export function isComplete({ members, failure }: Erasure): boolean {
 }
 
 /** Returns one message for each reason why files may still contain the values. */
-export function obstacles({ members, failure }: Erasure): string[] {
-  const safe = (text: string): string => shown(Buffer.from(text));
+export function erasureErrors({ members, failure }: Erasure): string[] {
+  const sanitize = (text: string): string => formatKey(Buffer.from(text));
   return [
     ...members
       .filter(({ error }) => error !== "")
       .map(({ id, name, error }) => {
-        const member = name === "" ? id : `${safe(name)} (${id})`;
-        return `not erased on member ${member}: ${safe(error)}`;
+        const member = name === "" ? id : `${sanitize(name)} (${id})`;
+        return `not erased on member ${member}: ${sanitize(error)}`;
       }),
-    ...(failure === undefined ? [] : [`not erased: ${safe(failure)}`]),
+    ...(failure === undefined ? [] : [`not erased: ${sanitize(failure)}`]),
   ];
 }
 
@@ -55,7 +55,7 @@ export async function eraseFiles(client: Client, request: EraseRequest): Promise
     return { members };
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
-    if (error.code === GrpcCode.Unimplemented) return { members, failure: TOO_OLD, isTooOld: true };
-    return { members, failure: error.is(EtcdErrors.permissionDenied) ? NOT_ROOT : error.message };
+    if (error.code === GrpcCode.Unimplemented) return { members, failure: UNSUPPORTED_MESSAGE, isUnsupported: true };
+    return { members, failure: error.is(EtcdErrors.permissionDenied) ? ROOT_REQUIRED_MESSAGE : error.message };
   }
 }

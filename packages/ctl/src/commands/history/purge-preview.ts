@@ -1,14 +1,14 @@
 /** `history purge --dry-run`: lists the keys that have historical versions. */
 import { Event_EventType } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
-import { shown, textField } from "../../printers/key-text.ts";
+import { formatKey, textField } from "../../printers/key-text.ts";
 import type { Listing } from "../../report.ts";
 import type { PurgeScope } from "./purge-scope.ts";
 
-export const counted = (count: number, noun: string): string =>
+export const pluralize = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? "" : "s"}`;
 
-const ABOUT_ERASURE =
+const ERASE_NOTE =
   "--erase would compact the store for all keys, unless no purged value is left in it, and rewrite every member's files";
 
 export async function previewPurge(
@@ -16,28 +16,28 @@ export async function previewPurge(
   scope: PurgeScope,
   erase: boolean,
 ): Promise<Listing> {
-  const keys = await oldVersions(client, scope);
+  const keys = await countOldVersions(client, scope);
   const versions = keys.reduce((sum, key) => sum + key.versions, 0);
-  const total = `${counted(versions, "old version")} of ${counted(keys.length, "key")}`;
+  const total = `${pluralize(versions, "old version")} of ${pluralize(keys.length, "key")}`;
   return {
     kind: "listing",
     lines: () => [
-      ...keys.map((one) => `${shown(one.key)}  ${counted(one.versions, "old version")}`),
+      ...keys.map((entry) => `${formatKey(entry.key)}  ${pluralize(entry.versions, "old version")}`),
       `${total} would be removed; nothing was changed`,
-      ...(erase ? [ABOUT_ERASURE] : []),
+      ...(erase ? [ERASE_NOTE] : []),
     ],
     json: () => ({
       dryRun: true,
       exact: scope.isExact,
       erase,
       versions,
-      keys: keys.map((one) => ({ ...textField("key", one.key), versions: one.versions })),
+      keys: keys.map((entry) => ({ ...textField("key", entry.key), versions: entry.versions })),
     }),
   };
 }
 
 /** Counts the historical versions of each key: every change except its current value, including deletions. */
-async function oldVersions(
+async function countOldVersions(
   client: Client,
   { range }: PurgeScope,
 ): Promise<{ readonly key: Uint8Array; readonly versions: number }[]> {

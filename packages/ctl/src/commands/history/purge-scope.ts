@@ -5,7 +5,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { Host } from "../../host/host.ts";
 import { type KeyRange, oneKey, withPrefix } from "../../input/key-range.ts";
-import { shown } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/key-text.ts";
 import type { Session } from "../../session/session.ts";
 
 export interface PurgeScope {
@@ -16,11 +16,11 @@ export interface PurgeScope {
 }
 
 function exactScope(name: string): PurgeScope {
-  return { isExact: true, range: oneKey(name), text: `the key ${shown(toBytes(name))}` };
+  return { isExact: true, range: oneKey(name), text: `the key ${formatKey(toBytes(name))}` };
 }
 
 export function prefixScope(name: string): PurgeScope {
-  const text = name === "" ? "all keys" : `all keys that begin with ${shown(toBytes(name))}`;
+  const text = name === "" ? "all keys" : `all keys that begin with ${formatKey(toBytes(name))}`;
   return { isExact: false, range: withPrefix(name), text };
 }
 

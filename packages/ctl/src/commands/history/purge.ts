@@ -3,17 +3,17 @@ import type { PurgeResponse } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { isAgreed } from "../../host/confirm.ts";
-import { type Erasure, eraseFiles, isComplete, obstacles } from "./purge-erase.ts";
-import { counted, previewPurge } from "./purge-preview.ts";
+import { promptYesNo } from "../../host/confirm.ts";
+import { type Erasure, eraseFiles, isComplete, erasureErrors } from "./purge-erase.ts";
+import { pluralize, previewPurge } from "./purge-preview.ts";
 import { inferScope, knownKeyScope, prefixScope, type PurgeScope } from "./purge-scope.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { answerOfKvorum } from "../shared/kvorum-rpc.ts";
+import { awaitKvorumRpc } from "../shared/kvorum-rpc.ts";
 
-const NOT_HERE =
+const UNSUPPORTED_MESSAGE =
   "etcd cannot purge the history of individual keys, only compact all keys; this command requires Kvorum";
-const REMAINS =
+const RESIDUAL_DATA_NOTE =
   "what remains: the current values, exports, backups made before the compaction, key names (the purged name too), " +
   "and freed disk blocks until the file system reuses them";
 
@@ -28,29 +28,29 @@ interface Outcome {
 
 export const historyPurge: Command = async (context) => {
   const { flags, host, session, print } = context;
-  const scope = await answerOfKvorum(scopeOf(context), NOT_HERE);
+  const scope = await awaitKvorumRpc(scopeOf(context), UNSUPPORTED_MESSAGE);
   const { client, call, checkWritable } = await session();
   const mustErase = flags.bool("erase");
   if (flags.bool("dry-run")) {
-    return answerOfKvorum(previewPurge(client, scope, mustErase), NOT_HERE);
+    return awaitKvorumRpc(previewPurge(client, scope, mustErase), UNSUPPORTED_MESSAGE);
   }
   await checkWritable();
-  if (!flags.bool("yes") && !(await isAgreed(host, questionOf(scope, mustErase)))) {
+  if (!flags.bool("yes") && !(await promptYesNo(host, confirmationPrompt(scope, mustErase)))) {
     throw new CtlError(ExitCode.interrupted, "nothing was removed");
   }
-  const response = await answerOfKvorum(
+  const response = await awaitKvorumRpc(
     call((options) => client.history.purge(scope.range, options)),
-    NOT_HERE,
+    UNSUPPORTED_MESSAGE,
   );
-  const isServed = response.uncompacted > 0;
-  const request = { compactRevision: isServed ? revisionOf(response) : 0, force: mustErase };
-  const erasure = mustErase || !isServed ? await eraseFiles(client, request) : undefined;
+  const isStillReadable = response.uncompacted > 0;
+  const request = { compactRevision: isStillReadable ? revisionOf(response) : 0, force: mustErase };
+  const erasure = mustErase || !isStillReadable ? await eraseFiles(client, request) : undefined;
   const report = reportOf({ scope, response, erasure, mustErase });
   if (!mustErase || isComplete(erasure!)) return report;
   await print(report);
   // Members of older releases do not record that a purged name was an exact key.
-  const how = scope.isExact && !flags.bool("exact") ? ", with --exact," : "";
-  const text = `${obstacles(erasure!).join("; ")}; run this command again${how} once that is resolved`;
+  const exactHint = scope.isExact && !flags.bool("exact") ? ", with --exact," : "";
+  const text = `${erasureErrors(erasure!).join("; ")}; run this command again${exactHint} once that is resolved`;
   throw new CtlError(ExitCode.error, text);
 };
 
@@ -69,10 +69,10 @@ async function scopeOf({ args, flags, host, session }: CommandContext): Promise<
   return isPrefix ? prefixScope(name) : inferScope(name, await session(), host);
 }
 
-function questionOf({ text, isExact }: PurgeScope, mustErase: boolean): string {
+function confirmationPrompt({ text, isExact }: PurgeScope, mustErase: boolean): string {
   const compaction = mustErase ? " It may also compact the store, which affects all keys." : "";
-  const present = `${isExact ? "Its current value is" : "Their current values are"} kept.`;
-  return `This permanently removes the history of ${text}. ${present}${compaction} Continue?`;
+  const currentValueNote = `${isExact ? "Its current value is" : "Their current values are"} kept.`;
+  return `This permanently removes the history of ${text}. ${currentValueNote}${compaction} Continue?`;
 }
 
 const revisionOf = ({ header }: PurgeResponse): number => header?.revision ?? 0;
@@ -83,10 +83,10 @@ function reportOf(outcome: Outcome): Listing {
   return {
     kind: "listing",
     lines: () => [
-      `${counted(removed + hidden, "old version")} removed`,
+      `${pluralize(removed + hidden, "old version")} removed`,
       `scope: ${scope.text}`,
-      ...aboutFiles(outcome),
-      REMAINS,
+      ...erasureLines(outcome),
+      RESIDUAL_DATA_NOTE,
     ],
     json: () => ({
       removed,
@@ -101,12 +101,12 @@ function reportOf(outcome: Outcome): Listing {
   };
 }
 
-function aboutFiles({ response, erasure, mustErase }: Outcome): string[] {
+function erasureLines({ response, erasure, mustErase }: Outcome): string[] {
   const revision = revisionOf(response);
   const compaction = `  kvorumctl compaction ${revision}`;
   if (erasure === undefined) {
     return [
-      `${counted(response.uncompacted, "old value")} can still be read through etcd's API (get --rev, watch) until a compaction:`,
+      `${pluralize(response.uncompacted, "old value")} can still be read through etcd's API (get --rev, watch) until a compaction:`,
       compaction,
       "the members' files hold them even then; --erase compacts, and removes them from the files",
     ];
@@ -121,10 +121,10 @@ function aboutFiles({ response, erasure, mustErase }: Outcome): string[] {
     return [...lines, `the old values are gone from the files of ${members}`];
   }
   if (erased > 0) {
-    lines.push(`the old values are gone from the files of ${counted(erased, "member")}`);
+    lines.push(`the old values are gone from the files of ${pluralize(erased, "member")}`);
   }
   // A 0.2.0 member does not report whether the store still contains purged values.
-  if (erasure.isTooOld === true && revision > response.compactRevision) {
+  if (erasure.isUnsupported === true && revision > response.compactRevision) {
     lines.push(
       "those that no compaction has dropped yet can still be read until the next one:",
       compaction,
@@ -133,7 +133,7 @@ function aboutFiles({ response, erasure, mustErase }: Outcome): string[] {
   if (mustErase) return lines;
   return [
     ...lines,
-    ...obstacles(erasure),
+    ...erasureErrors(erasure),
     "run this command again with --erase when that is resolved",
   ];
 }

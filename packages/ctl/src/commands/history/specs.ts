@@ -3,7 +3,7 @@ import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { ALWAYS_PREFIX, CHANGE_FLAGS } from "../shared/flags.ts";
 
 const group = "Key-value commands";
-const ABOUT_TIMES = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00). A plain number
+const TIME_SYNTAX_HELP = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00). A plain number
 is a revision. etcd servers record no timestamps and keep no history from before the last compaction.`;
 
 const PREFIX: FlagSpec = {
@@ -32,7 +32,7 @@ never modified.`,
 
   # Preview a purge
   kvorumctl history purge --prefix /app/secrets/ --dry-run`,
-  own: true,
+  extension: true,
   flags: [
     { name: "exact", kind: "bool", usage: "treat the argument as a single key" },
     { name: "prefix", kind: "bool", usage: "treat the argument as a prefix" },
@@ -58,7 +58,7 @@ export const history: CommandSpec = {
   short: "Show the change history of a key or prefix",
   long: `Show the changes to a key or prefix, newest first, including deletions.
 
-${ABOUT_TIMES}`,
+${TIME_SYNTAX_HELP}`,
   example: `  # Show who changed a key, and when
   kvorumctl history /app/name
 
@@ -71,7 +71,7 @@ ${ABOUT_TIMES}`,
   # Print one JSON object per change
   kvorumctl history --prefix /app/ -w json`,
   group,
-  own: true,
+  extension: true,
   flags: [
     PREFIX,
     {
@@ -97,7 +97,7 @@ two clusters or two snapshot files. Single-line JSON values are compared field b
 
 With --exit-code, the exit status is 0 for no differences, 1 for differences, and 2 or higher for an error.
 
-${ABOUT_TIMES}`,
+${TIME_SYNTAX_HELP}`,
   example: `  # Show the changes since 08:00 today
   kvorumctl diff /app/ --from 08:00
 
@@ -110,7 +110,7 @@ ${ABOUT_TIMES}`,
   # Compare two backups
   kvorumctl diff monday.db tuesday.db`,
   group,
-  own: true,
+  extension: true,
   flags: [
     { name: "from", kind: "string", usage: "time or revision to compare from" },
     { name: "to", kind: "string", usage: "time or revision to compare to (default: now)" },
@@ -137,7 +137,7 @@ keys deleted since then are recreated, and keys created since then are deleted.
 Keys that are modified concurrently are not overwritten. Up to 128 keys are restored in one transaction;
 more keys take several. If the command is interrupted, rerun it with the same revision.
 
-${ABOUT_TIMES}`,
+${TIME_SYNTAX_HELP}`,
   example: `  # Revert the last update or deletion of a key
   kvorumctl undo /app/name
 
@@ -145,7 +145,7 @@ ${ABOUT_TIMES}`,
   kvorumctl undo --prefix /app/ --to '10 min ago' --dry-run
   kvorumctl undo --prefix /app/ --to '10 min ago'`,
   group,
-  own: true,
+  extension: true,
   flags: [
     PREFIX,
     { name: "to", kind: "string", usage: "time or revision to restore" },

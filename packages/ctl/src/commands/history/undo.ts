@@ -1,29 +1,29 @@
 /** `undo`: reverts a key, or all keys under a prefix, to an earlier state. */
-import { planUndo, type Skipped, type UndoOrder } from "../../bulk/plan-undo.ts";
+import { planUndo, type SkippedKeys, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { checkPreviewFlags, runChange } from "../../bulk/run-change.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 import type { Store } from "../../keyspace/pages.ts";
-import { refuseFolder } from "../../history/prefix-hint.ts";
+import { rejectIfPrefix } from "../../history/prefix-hint.ts";
 import { beforeLastChange } from "../../history/last-change.ts";
-import type { Past } from "../../history/history.ts";
-import { openPast } from "../../history/open-history.ts";
-import type { When } from "../../history/time-spec.ts";
+import type { History } from "../../history/history.ts";
+import { openHistory } from "../../history/open-history.ts";
+import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { pastRange } from "./key-argument.ts";
+import { keyRangeArgument } from "./key-argument.ts";
 import { optionalWhen } from "../shared/time-flag.ts";
 
 /** Rejects a timestamp that `history` prints for two versions of the key, because it is ambiguous. */
-async function refuseTie(
-  past: Past,
+async function rejectAmbiguousTime(
+  history: History,
   range: KeyRange,
   revision: number,
   time: number,
 ): Promise<void> {
   const tied: number[] = [];
-  for await (const change of past.changes(range, { to: revision, limit: 2 })) {
+  for await (const change of history.changes(range, { to: revision, limit: 2 })) {
     if (change.origin?.time === time) tied.push(change.revision);
   }
   if (tied.length < 2) return;
@@ -34,29 +34,29 @@ async function refuseTie(
 
 async function targetOf(
   store: Store,
-  { past, range }: Pick<UndoOrder, "past" | "range">,
-  to: When | undefined,
-): Promise<Pick<UndoOrder, "revision" | "modRevision">> {
-  if (to === undefined) return beforeLastChange(store, past, range);
-  const { revision, time } = await past.moment(to);
+  { history, range }: Pick<UndoRequest, "history" | "range">,
+  to: TimeSpec | undefined,
+): Promise<Pick<UndoRequest, "revision" | "modRevision">> {
+  if (to === undefined) return beforeLastChange(store, history, range);
+  const { revision, time } = await history.resolve(to);
   const isOneKey = range.rangeEnd.length === 0;
   if (isOneKey && time !== undefined && time === to.time) {
-    await refuseTie(past, range, revision, time);
+    await rejectAmbiguousTime(history, range, revision, time);
   }
   return { revision };
 }
 
 /** Returns notes that explain why keys were skipped. */
-function notesOn({ leaseEnded, forgotten, unknown }: Skipped, isOneKey: boolean): string[] {
+function skipNotes({ leaseExpired, noHistory, unknown }: SkippedKeys, isOneKey: boolean): string[] {
   const notes: string[] = [];
-  if (leaseEnded.count > 0) {
+  if (leaseExpired.count > 0) {
     notes.push(
-      `${leaseEnded.text} had a lease that no longer exists, so nothing is restored there; use --without-lease to restore the values without a lease`,
+      `${leaseExpired.text} had a lease that no longer exists, so nothing is restored there; use --without-lease to restore the values without a lease`,
     );
   }
-  if (forgotten.count > 0) {
+  if (noHistory.count > 0) {
     notes.push(
-      `${forgotten.text} had a value that is no longer in the history, so nothing is changed there`,
+      `${noHistory.text} had a value that is no longer in the history, so nothing is changed there`,
     );
   }
   if (unknown.text !== undefined && !(isOneKey && notes.length > 0)) {
@@ -67,7 +67,7 @@ function notesOn({ leaseEnded, forgotten, unknown }: Skipped, isOneKey: boolean)
 
 export const undo: Command = async (context) => {
   const { args, flags, host, session } = context;
-  const range = pastRange("undo", context);
+  const range = keyRangeArgument("undo", context);
   const isOneKey = !flags.bool("prefix");
   // An unset, unquoted shell variable expands to no argument.
   if (args.length === 0)
@@ -76,20 +76,20 @@ export const undo: Command = async (context) => {
   if (!isOneKey && to === undefined) throw badArguments("undo --prefix requires --to");
   checkPreviewFlags(context);
   const open = await session();
-  const past = await openPast(open, range);
-  const target = await targetOf(open, { past, range }, to);
-  const order = { past, range, ...target, withoutLease: flags.bool("without-lease") };
+  const history = await openHistory(open, range);
+  const target = await targetOf(open, { history, range }, to);
+  const request = { history, range, ...target, withoutLease: flags.bool("without-lease") };
   let notes: string[] = [];
   await runChange(context, {
     plan: async (plan, store, bar) => {
-      const skipped = await planUndo(plan, store, order, bar);
-      notes = isOneKey && plan.length > 0 ? [] : notesOn(skipped, isOneKey);
+      const skipped = await planUndo(plan, store, request, bar);
+      notes = isOneKey && plan.length > 0 ? [] : skipNotes(skipped, isOneKey);
       if (plan.length > 0) return;
-      const isUnknown = skipped.forgotten.count > 0 || skipped.unknown.text !== undefined;
+      const isUnknown = skipped.noHistory.count > 0 || skipped.unknown.text !== undefined;
       if (notes.length > 0 && (isOneKey || isUnknown)) {
         throw new CtlError(ExitCode.error, notes.join("; "));
       }
-      if (isOneKey) await refuseFolder(store, args[0]!, past);
+      if (isOneKey) await rejectIfPrefix(store, args[0]!, history);
     },
     remedy: () => `run undo again with --to ${target.revision}`,
   });

@@ -5,8 +5,8 @@ import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { keyCount, shown } from "../../printers/key-text.ts";
-import { refuseFolder } from "../../history/prefix-hint.ts";
+import { keyCount, formatKey } from "../../printers/key-text.ts";
+import { rejectIfPrefix } from "../../history/prefix-hint.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefined> {
@@ -17,29 +17,29 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
   }
   const isPrefix = flags.bool("prefix");
   if (source === destination) throw badArguments("source and destination are the same");
-  const isNameless = !isPrefix && (source === "" || destination === "");
-  if (isNameless) throw badArguments("a key must not be empty");
+  const hasEmptyKey = !isPrefix && (source === "" || destination === "");
+  if (hasEmptyKey) throw badArguments("a key must not be empty");
   checkPreviewFlags(context);
   const isMove = name === "mv";
   // Moving `/app` would also move `/app2/`, and an unset variable as the destination would strip the prefix.
-  const isUneven = isPrefix && source !== "" && source.endsWith("/") !== destination.endsWith("/");
-  if (isMove && isUneven && !flags.bool("yes")) {
+  const hasSlashMismatch = isPrefix && source !== "" && source.endsWith("/") !== destination.endsWith("/");
+  if (isMove && hasSlashMismatch && !flags.bool("yes")) {
     throw badArguments("only one of the two prefixes ends with /; if this is intended, add --yes");
   }
-  const order = { source, destination, isPrefix, isMove, force: flags.bool("force") };
-  let readAt = 0;
+  const request = { source, destination, isPrefix, isMove, force: flags.bool("force") };
+  let readRevision = 0;
   await runChange(context, {
     isMove,
     plan: async (plan, store, bar) => {
-      readAt = await planCopy(plan, store, order, bar);
+      readRevision = await planCopy(plan, store, request, bar);
       if (isPrefix || plan.length + plan.unchanged > 0) return;
-      await refuseFolder(store, source);
-      throw new CtlError(ExitCode.error, `key ${shown(toBytes(source))} not found`);
+      await rejectIfPrefix(store, source);
+      throw new CtlError(ExitCode.error, `key ${formatKey(toBytes(source))} not found`);
     },
     summary: ({ changes, unchanged, revision }) => ({
       kind: "listing",
       lines: () => [`${keyCount(changes + unchanged)} ${isMove ? "moved" : "copied"}`],
-      json: () => ({ revision: Math.max(revision, readAt), keys: changes + unchanged }),
+      json: () => ({ revision: Math.max(revision, readRevision), keys: changes + unchanged }),
     }),
   });
   return undefined;

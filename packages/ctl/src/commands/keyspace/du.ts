@@ -2,21 +2,21 @@
 import type { Command } from "../../command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { openSpinner } from "../../host/progress.ts";
-import { keyCount, shown, textField } from "../../printers/key-text.ts";
-import { despiteCompactions } from "../../keyspace/pages.ts";
-import { readUsage, type Usage, type Usages } from "./usage.ts";
+import { keyCount, formatKey, textField } from "../../printers/key-text.ts";
+import { retryOnCompaction } from "../../keyspace/pages.ts";
+import { readUsage, type Usage, type UsageSummary } from "./usage.ts";
 import { alignedLines } from "../../printers/columns.ts";
 import type { Report } from "../../report.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
 
 function usageJson({ name, isFolder, keys, bytes, modRevision }: Usage): object {
-  const own = isFolder ? { ...textField("folder", name), keys } : textField("key", name);
-  return { ...own, bytes, modRevision };
+  const identity = isFolder ? { ...textField("folder", name), keys } : textField("key", name);
+  return { ...identity, bytes, modRevision };
 }
 
-function report({ revision, total, parts }: Usages): Report {
+function report({ revision, total, parts }: UsageSummary): Report {
   const all = [
-    ...parts.map((usage) => ({ ...usage, title: shown(usage.name) })),
+    ...parts.map((usage) => ({ ...usage, title: formatKey(usage.name) })),
     { ...total, title: "total" },
   ];
   return {
@@ -60,7 +60,7 @@ export const du: Command = async ({ args, flags, host, session }) => {
   const spinner = await openSpinner(host, "reading");
   const onProgress = (keys: number): void => spinner.show(keyCount(keys));
   try {
-    return report(await despiteCompactions(() => readUsage(store, query, onProgress)));
+    return report(await retryOnCompaction(() => readUsage(store, query, onProgress)));
   } finally {
     spinner.end();
   }

@@ -10,11 +10,11 @@ import { keyCount } from "../../printers/key-text.ts";
 import { FORMAT_NAMES, type FormatName, loadFormat } from "../../keyspace/files/formats.ts";
 import { prefixFields, recordFields } from "../../keyspace/files/record.ts";
 import { type Destination, openOutputStream } from "../../host/output-stream.ts";
-import { WholeFile } from "../../host/atomic-file.ts";
-import { despiteCompactions, type Page, pagesOf } from "../../keyspace/pages.ts";
-import { openPast } from "../../history/open-history.ts";
-import { UnknownKeys } from "../../history/incomplete-ranges.ts";
-import { noForm } from "../../printers/printer.ts";
+import { AtomicFile } from "../../host/atomic-file.ts";
+import { retryOnCompaction, type Page, pagesOf } from "../../keyspace/pages.ts";
+import { openHistory } from "../../history/open-history.ts";
+import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
+import { unsupportedFormatError } from "../../printers/printer.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
 import { optionalWhen } from "../shared/time-flag.ts";
 
@@ -26,7 +26,7 @@ function formatName(text: string): FormatName {
 
 const INCOMPLETE = { error: "the export is incomplete" };
 
-interface Written {
+interface ExportStats {
   readonly keys: number;
   readonly revision: number;
 }
@@ -39,10 +39,10 @@ async function* pagesToExport(
   const store = await session();
   const at = optionalWhen(flags, "at");
   if (at === undefined) return yield* pagesOf(store, range);
-  const past = await openPast(store, range);
-  const { revision } = await past.moment(at);
-  const unknown = new UnknownKeys(revision);
-  for await (const page of unknown.noting(past.pages(range, { revision }))) {
+  const history = await openHistory(store, range);
+  const { revision } = await history.resolve(at);
+  const unknown = new IncompleteRanges(revision);
+  for await (const page of unknown.track(history.pages(range, { revision }))) {
     // An incomplete export would still declare its prefix, so `apply --prune` would delete the missing keys.
     if (unknown.text !== undefined) {
       throw new CtlError(ExitCode.error, `${unknown.text}; get --prefix --at shows the other keys`);
@@ -54,8 +54,8 @@ async function* pagesToExport(
 /** Passes the export to `emit` in chunks. */
 async function write(
   context: CommandContext,
-  take: (text: string) => Promise<void>,
-): Promise<Written> {
+  emit: (text: string) => Promise<void>,
+): Promise<ExportStats> {
   const prefix = optionalPrefix("export", context.args);
   const format = await loadFormat(formatName(context.flags.string("format")));
   const written = { keys: 0, revision: 0 };
@@ -63,20 +63,20 @@ async function write(
   try {
     for await (const { kvs, revision } of pagesToExport(context, withPrefix(prefix))) {
       for (const kv of kvs) text += format.write(recordFields(kv));
-      await take(text);
+      await emit(text);
       text = "";
       written.keys += kvs.length;
       written.revision = revision;
     }
   } catch (error) {
     // A pipe's reader cannot see the exit status, so mark the output as incomplete.
-    if (written.revision !== 0) await take(format.write(INCOMPLETE)).catch(() => undefined);
+    if (written.revision !== 0) await emit(format.write(INCOMPLETE)).catch(() => undefined);
     throw error;
   }
   return written;
 }
 
-async function writeStream(context: CommandContext, stream: Destination): Promise<Written> {
+async function writeStream(context: CommandContext, stream: Destination): Promise<ExportStats> {
   try {
     const written = await write(context, (text) => stream.append(text));
     await stream.commit();
@@ -86,15 +86,15 @@ async function writeStream(context: CommandContext, stream: Destination): Promis
   }
 }
 
-const OUTPUTS: ReadonlySet<string> = new Set(["json", "jsonl", "yaml", "table", "raw"]);
+const OUTPUT_FORMATS: ReadonlySet<string> = new Set(["json", "jsonl", "yaml", "table", "raw"]);
 
 /**
  * Returns the output path. Rejects format names: -o selects a format in other commands, but here it would
  * create a file named "yaml".
  */
-function fileOf(flags: FlagValues): string {
+function outputPath(flags: FlagValues): string {
   const path = flags.string("output");
-  if (!OUTPUTS.has(path)) return path;
+  if (!OUTPUT_FORMATS.has(path)) return path;
   const text = `for export, -o is the output file: use --format jsonl or yaml, or -o ./${path} for a file with that name`;
   throw badArguments(text);
 }
@@ -102,12 +102,12 @@ function fileOf(flags: FlagValues): string {
 /** The `export` command, whose name is a reserved word. */
 export const exportKeys: Command = async (context) => {
   const { flags, host, session } = context;
-  const path = fileOf(flags);
+  const path = outputPath(flags);
   formatName(flags.string("format"));
   optionalPrefix("export", context.args);
   optionalWhen(flags, "at");
   const { format } = (await session()).printer;
-  if (format !== "simple" && format !== "json") throw noForm(format);
+  if (format !== "simple" && format !== "json") throw unsupportedFormatError(format);
   if (path === "") {
     await write(context, (text) => {
       host.out(Buffer.from(text));
@@ -117,10 +117,10 @@ export const exportKeys: Command = async (context) => {
   }
   const stream = await openOutputStream(path);
   const writeFile = () =>
-    WholeFile.write(path, (file) => write(context, (text) => file.append(text)));
+    AtomicFile.write(path, (file) => write(context, (text) => file.append(text)));
   const { keys, revision } = await (stream
     ? writeStream(context, stream)
-    : despiteCompactions(writeFile));
+    : retryOnCompaction(writeFile));
   if (stream?.isStdout === true) return undefined;
   return {
     kind: "listing",

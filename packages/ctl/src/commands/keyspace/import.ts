@@ -9,7 +9,7 @@ import { withProgressBar } from "../../host/progress.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import { type KeyFile, readKeyFile } from "../../keyspace/files/key-file.ts";
-import { keyCount, shown } from "../../printers/key-text.ts";
+import { keyCount, formatKey } from "../../printers/key-text.ts";
 import type { Report } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 
@@ -33,8 +33,8 @@ async function withFile(
   }
   // A progress bar would interfere with typed input.
   const isTyped = path === "-" && host.stdinIsTerminal;
-  const audience = { stderrHasAudience: host.stderrHasAudience && !isTyped };
-  const file = await withProgressBar(audience, { title: "Reading", unit: "bytes" }, (bar) =>
+  const terminal = { stderrIsTTY: host.stderrIsTTY && !isTyped };
+  const file = await withProgressBar(terminal, { title: "Reading", unit: "bytes" }, (bar) =>
     readKeyFile(path, host, { format, prefix: prefixFlag(context), onProgress: bar.advance }),
   );
   try {
@@ -46,19 +46,19 @@ async function withFile(
 }
 
 /** Rejects a file with keys outside `--prefix`, because the flag implies that no other keys are written. */
-async function refuseKeysOutside(file: KeyFile, prefix: Uint8Array | undefined): Promise<void> {
+async function rejectKeysOutside(file: KeyFile, prefix: Uint8Array | undefined): Promise<void> {
   if (prefix === undefined) return;
   for await (const records of file.records()) {
     const outside = records.find(({ key }) => !startsWith(key, prefix));
     if (outside === undefined) continue;
-    const problem = `${shown(outside.key)} is not under --prefix ${shown(prefix)}`;
+    const problem = `${formatKey(outside.key)} is not under --prefix ${formatKey(prefix)}`;
     throw badArguments(
       `${file.name}:${outside.line}: ${problem}; this file contains full key names, so omit the flag`,
     );
   }
 }
 
-function imported({ changes: written, unchanged, revision }: Totals): Report {
+function importReport({ changes: written, unchanged, revision }: Totals): Report {
   const text = `${keyCount(written)} imported`;
   return {
     kind: "listing",
@@ -71,15 +71,15 @@ function imported({ changes: written, unchanged, revision }: Totals): Report {
 export const importKeys: Command = (context) =>
   withFile(context, "import", async (file) => {
     const { flags } = context;
-    await refuseKeysOutside(file, prefixFlag(context));
-    const order = {
+    await rejectKeysOutside(file, prefixFlag(context));
+    const request = {
       file,
       ignoresLeases: flags.bool("ignore-leases"),
       overwrites: flags.bool("force"),
     };
     await runChange(context, {
-      plan: (plan, store, bar) => planFile(plan, store, order, bar),
-      summary: imported,
+      plan: (plan, store, bar) => planFile(plan, store, request, bar),
+      summary: importReport,
     });
   });
 
@@ -89,7 +89,7 @@ export const apply: Command = (context) =>
     const prune = flags.bool("prune")
       ? await pruneScope(file, prefixFlag(context), flags.bool("force"))
       : undefined;
-    if (prune === undefined) await refuseKeysOutside(file, prefixFlag(context));
-    const order = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };
-    await runChange(context, { plan: (plan, store, bar) => planFile(plan, store, order, bar) });
+    if (prune === undefined) await rejectKeysOutside(file, prefixFlag(context));
+    const request = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };
+    await runChange(context, { plan: (plan, store, bar) => planFile(plan, store, request, bar) });
   });

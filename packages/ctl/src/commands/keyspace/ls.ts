@@ -1,25 +1,25 @@
 /** `ls`: lists the keys and directories directly under a prefix. */
 import type { Command } from "../../command.ts";
-import { keyCount, shown, textField } from "../../printers/key-text.ts";
+import { keyCount, formatKey, textField } from "../../printers/key-text.ts";
 import { type Entry, readEntries } from "../../keyspace/directories.ts";
-import { despiteCompactions } from "../../keyspace/pages.ts";
+import { retryOnCompaction } from "../../keyspace/pages.ts";
 import { alignedLines } from "../../printers/columns.ts";
 import { optionalPrefix } from "../shared/arguments.ts";
 
-function longLine({ name, isFolder, keys, modRevision, version }: Entry): readonly string[] {
-  const about = isFolder ? keyCount(keys) : `revision ${modRevision}, version ${version}`;
-  return [about, shown(name)];
+function longLine({ name, isDirectory, keys, modRevision, version }: Entry): readonly string[] {
+  const details = isDirectory ? keyCount(keys) : `revision ${modRevision}, version ${version}`;
+  return [details, formatKey(name)];
 }
 
-function row({ name, isFolder, keys, modRevision, version }: Entry): readonly string[] {
-  const own = isFolder ? ["", ""] : [String(modRevision), String(version)];
-  return [shown(name), String(keys), ...own];
+function row({ name, isDirectory, keys, modRevision, version }: Entry): readonly string[] {
+  const versionCells = isDirectory ? ["", ""] : [String(modRevision), String(version)];
+  return [formatKey(name), String(keys), ...versionCells];
 }
 
 /** Returns the JSON form of an entry. */
 export function entryJson(entry: Entry): Readonly<Record<string, unknown>> {
-  const { name, isFolder, keys, modRevision, version } = entry;
-  if (isFolder) return { ...textField("folder", name), keys };
+  const { name, isDirectory, keys, modRevision, version } = entry;
+  if (isDirectory) return { ...textField("folder", name), keys };
   return { ...textField("key", name), modRevision, version };
 }
 
@@ -27,13 +27,13 @@ export const ls: Command = async ({ args, flags, session }) => {
   const prefix = optionalPrefix("ls", args);
   const query = { prefix, separator: flags.string("separator"), depth: 1 };
   const store = await session();
-  const { revision, entries } = await despiteCompactions(() => readEntries(store, query));
+  const { revision, entries } = await retryOnCompaction(() => readEntries(store, query));
   return {
     kind: "listing",
     lines: () =>
       flags.bool("long")
         ? alignedLines(entries.map(longLine), (column) => column === 0)
-        : entries.map(({ name }) => shown(name)),
+        : entries.map(({ name }) => formatKey(name)),
     table: () => ({
       header: ["name", "keys", "revision", "version"],
       rows: entries.map(row),

@@ -5,12 +5,12 @@ import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { ProgressBar } from "../../host/progress.ts";
 import { oneKey, startsWith, withPrefix } from "../../input/key-range.ts";
-import { shown } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/key-text.ts";
 import { pagesOf, type Store } from "../../keyspace/pages.ts";
 import { overwriteError, type Plan, putEdit } from "../../bulk/plan.ts";
 import { isEmpty, readKeysToPlan } from "../../bulk/read-keys.ts";
 
-export interface CopyOrder {
+export interface CopyRequest {
   readonly source: string;
   readonly destination: string;
   /** True if the source and the destination are prefixes, false if they are single keys. */
@@ -24,18 +24,18 @@ export interface CopyOrder {
 export async function planCopy(
   plan: Plan,
   store: Store,
-  order: CopyOrder,
+  request: CopyRequest,
   bar: ProgressBar,
 ): Promise<number> {
-  const rangeOf = order.isPrefix ? withPrefix : oneKey;
-  const isFresh = await isEmpty(store, rangeOf(order.destination));
-  const targetOf = renamer(order);
+  const rangeOf = request.isPrefix ? withPrefix : oneKey;
+  const isDestinationEmpty = await isEmpty(store, rangeOf(request.destination));
+  const targetOf = renamer(request);
   let revision = 0;
-  for await (const page of pagesOf(store, rangeOf(order.source))) {
+  for await (const page of pagesOf(store, rangeOf(request.source))) {
     const targets = page.kvs.map(({ key }) => targetOf(key));
-    const present = isFresh ? [] : await readKeysToPlan(store, targets);
+    const present = isDestinationEmpty ? [] : await readKeysToPlan(store, targets);
     for (const [i, from] of page.kvs.entries()) {
-      await planKey(plan, order, { from, target: targets[i]!, there: present[i] });
+      await planKey(plan, request, { from, target: targets[i]!, existing: present[i] });
     }
     bar.advance(plan.length + plan.unchanged);
     ({ revision } = page);
@@ -43,39 +43,39 @@ export async function planCopy(
   return revision;
 }
 
-function renamer(order: CopyOrder): (key: Uint8Array) => Uint8Array {
-  const [source, destination] = [toBytes(order.source), toBytes(order.destination)];
+function renamer(request: CopyRequest): (key: Uint8Array) => Uint8Array {
+  const [source, destination] = [toBytes(request.source), toBytes(request.destination)];
   return (key) => {
     const target = Buffer.concat([destination, key.subarray(source.length)]);
     if (target.length === 0) {
-      throw new CtlError(ExitCode.badArgs, `${shown(key)} would become an empty key`);
+      throw new CtlError(ExitCode.badArgs, `${formatKey(key)} would become an empty key`);
     }
-    if (!order.isPrefix || !startsWith(target, source)) return target;
-    const text = `${shown(key)} would become ${shown(target)}, which is still under the source prefix`;
+    if (!request.isPrefix || !startsWith(target, source)) return target;
+    const text = `${formatKey(key)} would become ${formatKey(target)}, which is still under the source prefix`;
     throw new CtlError(ExitCode.badArgs, text);
   };
 }
 
-interface Pair {
+interface KeyCopy {
   readonly from: KeyValue;
   readonly target: Uint8Array;
   /** The current version at the destination. */
-  readonly there: KeyValue | undefined;
+  readonly existing: KeyValue | undefined;
 }
 
 async function planKey(
   plan: Plan,
-  { isMove, force }: CopyOrder,
-  { from, target, there }: Pair,
+  { isMove, force }: CopyRequest,
+  { from, target, existing }: KeyCopy,
 ): Promise<void> {
-  const isCopied = there?.lease === from.lease && Buffer.compare(there.value, from.value) === 0;
-  if (there !== undefined && !isCopied && !force) throw overwriteError(target);
+  const isCopied = existing?.lease === from.lease && Buffer.compare(existing.value, from.value) === 0;
+  if (existing !== undefined && !isCopied && !force) throw overwriteError(target);
   if (isCopied && !isMove) return void plan.unchanged++;
   const { key, modRevision, value: previous } = from;
   await plan.add(
     isCopied
-      ? { action: "keep", key: target, modRevision: there.modRevision }
-      : putEdit({ ...from, key: target }, there),
+      ? { action: "keep", key: target, modRevision: existing.modRevision }
+      : putEdit({ ...from, key: target }, existing),
     isMove
       ? { action: "delete", key, modRevision, previous }
       : { action: "keep", key, modRevision },

@@ -13,7 +13,7 @@ import { overwriteError, type Plan, putEdit } from "../../bulk/plan.ts";
 import type { PruneScope } from "./prune-scope.ts";
 import { isEmpty, readKeysToPlan } from "../../bulk/read-keys.ts";
 
-export interface FileOrder {
+export interface FileSyncRequest {
   readonly file: KeyFile;
   /** Compares and writes values only: existing keys keep their leases, and new keys get none. */
   readonly ignoresLeases: boolean;
@@ -25,30 +25,30 @@ export interface FileOrder {
 export async function planFile(
   plan: Plan,
   store: Store,
-  order: FileOrder,
+  request: FileSyncRequest,
   bar: ProgressBar,
 ): Promise<void> {
-  const { file, overwrites, prune } = order;
+  const { file, overwrites, prune } = request;
   // Nested maps and .env files cannot specify a lease, so they do not detach one either.
-  const ignoresLeases = order.ignoresLeases || file.isRelative;
-  if (!ignoresLeases) await refuseLostLeases(store, file.leases);
-  const isFresh =
+  const ignoresLeases = request.ignoresLeases || file.isRelative;
+  if (!ignoresLeases) await checkLeasesExist(store, file.leases);
+  const isPrefixEmpty =
     file.prefix !== undefined && (await isEmpty(store, withPrefix(fromBytes(file.prefix))));
-  const isSame = (wanted: KeyRecord, there: KeyValue): boolean =>
-    Buffer.compare(wanted.value, there.value) === 0 &&
-    (ignoresLeases || wanted.lease === there.lease);
+  const isSame = (desired: KeyRecord, existing: KeyValue): boolean =>
+    Buffer.compare(desired.value, existing.value) === 0 &&
+    (ignoresLeases || desired.lease === existing.lease);
   for await (const records of file.records()) {
     const keys = records.map(({ key }) => key);
-    const present = isFresh ? [] : await readKeysToPlan(store, keys);
-    for (const [i, wanted] of records.entries()) {
-      const there = present[i];
-      if (there !== undefined && isSame(wanted, there)) {
+    const present = isPrefixEmpty ? [] : await readKeysToPlan(store, keys);
+    for (const [i, desired] of records.entries()) {
+      const existing = present[i];
+      if (existing !== undefined && isSame(desired, existing)) {
         plan.unchanged++;
         continue;
       }
-      if (there !== undefined && !overwrites) throw overwriteError(wanted.key);
-      const lease = ignoresLeases ? (there?.lease ?? 0n) : wanted.lease;
-      await plan.add(putEdit({ ...wanted, lease }, there));
+      if (existing !== undefined && !overwrites) throw overwriteError(desired.key);
+      const lease = ignoresLeases ? (existing?.lease ?? 0n) : desired.lease;
+      await plan.add(putEdit({ ...desired, lease }, existing));
     }
     bar.advance(plan.length + plan.unchanged, file.keys);
   }
@@ -72,7 +72,7 @@ async function planPrune(
 }
 
 /** Throws if the file references a lease that has expired or belongs to another cluster. */
-async function refuseLostLeases(
+async function checkLeasesExist(
   { client, call }: Store,
   leases: ReadonlySet<bigint>,
 ): Promise<void> {

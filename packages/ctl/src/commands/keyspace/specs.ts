@@ -4,7 +4,7 @@ import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import { ALWAYS_PREFIX, CHANGE_FLAGS, SEPARATOR } from "../shared/flags.ts";
 
 const group = "Key-value commands";
-const ABOUT_DIRECTORIES = `A directory is a key prefix that ends with the separator. The prefix is matched byte for byte, so end it
+const DIRECTORIES_HELP = `A directory is a key prefix that ends with the separator. The prefix is matched byte for byte, so end it
 with the separator to select the contents of a directory. If your RBAC permissions cover only part of the
 keyspace, pass a prefix within that part.`;
 
@@ -15,7 +15,7 @@ export const ls: CommandSpec = {
   short: "List the keys and directories under a prefix",
   long: `List the keys and directories directly under a prefix, one per line. Values are not read.
 
-${ABOUT_DIRECTORIES}`,
+${DIRECTORIES_HELP}`,
   example: `  # List the top level
   kvorumctl ls
 
@@ -25,7 +25,7 @@ ${ABOUT_DIRECTORIES}`,
   # Print JSON; binary keys are base64-encoded as "keyBase64"
   kvorumctl ls /registry/ -w json`,
   group,
-  own: true,
+  extension: true,
   flags: [
     ALWAYS_PREFIX,
     SEPARATOR,
@@ -46,14 +46,14 @@ export const tree: CommandSpec = {
   short: "Show the keys under a prefix as a tree",
   long: `Show the keys under a prefix as a tree, with a key count for each directory. Values are not read.
 
-${ABOUT_DIRECTORIES}`,
+${DIRECTORIES_HELP}`,
   example: `  # Show all keys of an application
   kvorumctl tree /app/
 
   # Expand two directory levels, and only count deeper keys
   kvorumctl tree --depth 2 /registry/`,
   group,
-  own: true,
+  extension: true,
   flags: [
     ALWAYS_PREFIX,
     SEPARATOR,
@@ -70,7 +70,7 @@ export const count: CommandSpec = {
   long: "Count the keys under a prefix, or all keys. The server does the counting, so no keys are transferred.",
   example: `  kvorumctl count /registry/pods/`,
   group,
-  own: true,
+  extension: true,
   flags: [ALWAYS_PREFIX],
   load: async () => (await import("./count.ts")).count,
 };
@@ -85,13 +85,13 @@ and storage overhead are not included.
 
 Every value is read from the server, but only the totals are held in memory.
 
-${ABOUT_DIRECTORIES}`,
+${DIRECTORIES_HELP}`,
   example: `  kvorumctl du /registry/
 
   # Show the ten largest directories and keys
   kvorumctl du --depth 3 --top 10`,
   group,
-  own: true,
+  extension: true,
   flags: [
     ALWAYS_PREFIX,
     SEPARATOR,
@@ -119,7 +119,7 @@ A trailing newline added by the editor is removed. To end a value with a newline
   example: `  kvorumctl edit /app/config
   EDITOR='code --wait' kvorumctl edit /app/config`,
   group,
-  own: true,
+  extension: true,
   load: async () => (await import("./edit.ts")).edit,
 };
 
@@ -143,7 +143,7 @@ Overwriting a different value requires --force. An interrupted copy is safe to r
   # Copy /staging/db/host to /production/db/host, and so on
   kvorumctl cp --prefix /staging/ /production/`,
   group,
-  own: true,
+  extension: true,
   flags: COPY_FLAGS,
   load: async () => (await import("./copy.ts")).cp,
 };
@@ -164,7 +164,7 @@ Each key moves atomically, so readers always find it under one of the two names.
   kvorumctl mv --prefix /app/ /shop/ --dry-run
   kvorumctl mv --prefix /app/ /shop/`,
   group,
-  own: true,
+  extension: true,
   flags: COPY_FLAGS,
   load: async () => (await import("./copy.ts")).mv,
 };
@@ -188,7 +188,7 @@ recorded by ID. The first entry records the exported prefix.`,
   # Extract a single value
   kvorumctl export /app/ | jq -r 'select(.key == "/app/name").value'`,
   group,
-  own: true,
+  extension: true,
   flags: [
     ALWAYS_PREFIX,
     { name: "at", kind: "string", usage: "export from history at this time or revision" },
@@ -222,7 +222,7 @@ const INPUT_FORMAT: FlagSpec = {
   choices: INPUT_FORMATS,
 };
 
-const ABOUT_FILES = `Accepted inputs are the output of "export", "get -o json", "get -o yaml", "etcdctl get -w json" and
+const INPUT_FILES_HELP = `Accepted inputs are the output of "export", "get -o json", "get -o yaml", "etcdctl get -w json" and
 "consul kv export", and, with --prefix, a nested JSON or YAML map or a .env file. The file may be a pipe, or
 "-" for stdin. The whole input is validated before the first write.`;
 
@@ -232,7 +232,7 @@ export const importKeys: CommandSpec = {
   short: "Import keys from a file",
   long: `Import keys from a file.
 
-${ABOUT_FILES}
+${INPUT_FILES_HELP}
 
 Overwriting a different value requires --force. An interrupted import is safe to rerun.`,
   example: `  # Preview the import, then run it
@@ -245,7 +245,7 @@ Overwriting a different value requires --force. An interrupted import is safe to
   # Copy a prefix to another cluster
   kvorumctl export /app/ | kvorumctl import - --endpoints=10.0.0.9:2379`,
   group,
-  own: true,
+  extension: true,
   flags: [
     ...CHANGE_FLAGS,
     INPUT_FORMAT,
@@ -267,14 +267,14 @@ export const apply: CommandSpec = {
   short: "Sync keys to match a file",
   long: `Sync keys to match a file, and print each change: + created, ~ updated, - deleted.
 
-${ABOUT_FILES}
+${INPUT_FILES_HELP}
 
 With --prune, keys missing from the file are deleted, but only under the prefix that the file records.`,
   example: `  # Preview the changes, then apply them
   kvorumctl apply app.yaml --prune --dry-run --diff
   kvorumctl apply app.yaml --prune`,
   group,
-  own: true,
+  extension: true,
   flags: [
     ...CHANGE_FLAGS,
     INPUT_FORMAT,

@@ -2,9 +2,9 @@
 import type { Command } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { Style } from "../../host/style.ts";
-import { keyCount, shown, textField } from "../../printers/key-text.ts";
+import { keyCount, formatKey, textField } from "../../printers/key-text.ts";
 import { readEntries, type Entry } from "../../keyspace/directories.ts";
-import { despiteCompactions } from "../../keyspace/pages.ts";
+import { retryOnCompaction } from "../../keyspace/pages.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
 import { entryJson } from "./ls.ts";
 
@@ -12,52 +12,52 @@ interface Leaf {
   readonly entry: Entry;
 }
 
-interface Folder {
+interface Directory {
   readonly name: Uint8Array;
   keys: number;
-  readonly children: (Leaf | Folder)[];
+  readonly children: (Leaf | Directory)[];
 }
 
-const isFolder = (node: Leaf | Folder): node is Folder => "children" in node;
+const isFolder = (node: Leaf | Directory): node is Directory => "children" in node;
 
 /** Builds the tree rooted at `prefix`. Directories that were not expanded are leaves. */
-export function keyTree(prefix: Uint8Array, entries: readonly Entry[]): Folder {
-  const root: Folder = { name: prefix, keys: 0, children: [] };
-  let open: Folder[] = [root];
+export function keyTree(prefix: Uint8Array, entries: readonly Entry[]): Directory {
+  const root: Directory = { name: prefix, keys: 0, children: [] };
+  let open: Directory[] = [root];
   for (const entry of entries) {
     const { name, parents, keys } = entry;
-    const stays = open.findLastIndex((folder) => contains(folder, name));
-    open = open.slice(0, Math.max(stays, 0) + 1);
+    const ancestorIndex = open.findLastIndex((directory) => contains(directory, name));
+    open = open.slice(0, Math.max(ancestorIndex, 0) + 1);
     for (const end of parents.slice(open.length - 1)) {
-      const folder: Folder = { name: name.subarray(0, end), keys: 0, children: [] };
-      open.at(-1)?.children.push(folder);
-      open.push(folder);
+      const directory: Directory = { name: name.subarray(0, end), keys: 0, children: [] };
+      open.at(-1)?.children.push(directory);
+      open.push(directory);
     }
-    for (const folder of open) folder.keys += keys;
+    for (const directory of open) directory.keys += keys;
     open.at(-1)?.children.push({ entry });
   }
   return root;
 }
 
-function contains({ name }: Folder, key: Uint8Array): boolean {
+function contains({ name }: Directory, key: Uint8Array): boolean {
   return Buffer.compare(key.subarray(0, name.length), name) === 0;
 }
 
 /** Appends the lines for a directory's contents. */
-function draw(folder: Folder, indent: string, style: Style, lines: string[]): void {
-  const last = folder.children.length - 1;
-  for (const [i, node] of folder.children.entries()) {
-    const [branch, below] = i === last ? ["└── ", "    "] : ["├── ", "│   "];
+function draw(directory: Directory, indent: string, style: Style, lines: string[]): void {
+  const last = directory.children.length - 1;
+  for (const [i, node] of directory.children.entries()) {
+    const [branch, childIndent] = i === last ? ["└── ", "    "] : ["├── ", "│   "];
     const { name, keys } = isFolder(node) ? node : node.entry;
-    const own = shown(name.subarray(folder.name.length));
-    const isClosed = !isFolder(node) && node.entry.isFolder;
-    const about = isFolder(node) || isClosed ? `  ${style.dim(keyCount(keys))}` : "";
-    lines.push(`${indent}${branch}${own}${about}`);
-    if (isFolder(node)) draw(node, indent + below, style, lines);
+    const label = formatKey(name.subarray(directory.name.length));
+    const isCollapsed = !isFolder(node) && node.entry.isDirectory;
+    const countText = isFolder(node) || isCollapsed ? `  ${style.dim(keyCount(keys))}` : "";
+    lines.push(`${indent}${branch}${label}${countText}`);
+    if (isFolder(node)) draw(node, indent + childIndent, style, lines);
   }
 }
 
-function nodeJson(node: Leaf | Folder): unknown {
+function nodeJson(node: Leaf | Directory): unknown {
   if (!isFolder(node)) return entryJson(node.entry);
   const { name, keys, children } = node;
   return { ...textField("folder", name), keys, entries: children.map(nodeJson) };
@@ -69,12 +69,12 @@ export const tree: Command = async ({ args, flags, session }) => {
   if (depth < 0) throw badArguments("--depth must not be negative");
   const query = { prefix, separator: flags.string("separator"), depth: depth || Infinity };
   const store = await session();
-  const { revision, entries } = await despiteCompactions(() => readEntries(store, query));
+  const { revision, entries } = await retryOnCompaction(() => readEntries(store, query));
   const root = keyTree(toBytes(prefix), entries);
   return {
     kind: "listing",
     lines: (style) => {
-      const title = prefix === "" ? "all keys" : shown(root.name);
+      const title = prefix === "" ? "all keys" : formatKey(root.name);
       const lines = [`${title}  ${style.dim(keyCount(root.keys))}`];
       draw(root, "", style, lines);
       return lines;

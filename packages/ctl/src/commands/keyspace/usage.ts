@@ -5,7 +5,7 @@
 import type { KeyValue } from "@kvorum/proto";
 import { toBytes } from "../../go/byte-string.ts";
 import { withPrefix } from "../../input/key-range.ts";
-import { FolderNames } from "../../keyspace/directories.ts";
+import { DirectorySplitter } from "../../keyspace/directories.ts";
 import { pagesOf, type Store } from "../../keyspace/pages.ts";
 
 /** The usage of a single key, or of a directory and all its contents. */
@@ -28,7 +28,7 @@ export interface UsageQuery {
   readonly top: number | undefined;
 }
 
-export interface Usages {
+export interface UsageSummary {
   readonly revision: number;
   readonly total: Usage;
   /** Directories sorted by name or, with `top`, directories and keys sorted by size. */
@@ -38,7 +38,7 @@ export interface Usages {
 const bySize = (a: Usage, b: Usage): number => b.bytes - a.bytes;
 
 /** Retains the N largest entries offered to it. */
-class Largest {
+class TopN {
   readonly #max: number;
   #all: Usage[] = [];
 
@@ -46,7 +46,7 @@ class Largest {
     this.#max = max;
   }
 
-  see(bytes: number, usage: () => Usage): void {
+  offer(bytes: number, usage: () => Usage): void {
     const isFull = this.#all.length >= this.#max;
     if (isFull && bytes <= (this.#all.at(-1)?.bytes ?? Infinity)) return;
     this.#all = [...this.#all, usage()].sort(bySize).slice(0, this.#max);
@@ -57,51 +57,51 @@ class Largest {
   }
 }
 
-class UsageSums {
+class UsageAggregator {
   readonly #query: UsageQuery;
-  readonly #names: FolderNames;
-  readonly #folders: Usage[] = [];
-  readonly #largest: Largest;
+  readonly #names: DirectorySplitter;
+  readonly #directories: Usage[] = [];
+  readonly #largest: TopN;
   /** The stack of directories that contain the current key. The first holds the total. */
-  readonly #open: [Usage, ...Usage[]];
+  readonly #stack: [Usage, ...Usage[]];
 
   constructor(query: UsageQuery) {
     this.#query = query;
-    this.#names = new FolderNames(query.prefix, query.separator);
-    this.#largest = new Largest(query.top ?? 0);
-    this.#open = [folder(toBytes(query.prefix))];
+    this.#names = new DirectorySplitter(query.prefix, query.separator);
+    this.#largest = new TopN(query.top ?? 0);
+    this.#stack = [emptyDirectory(toBytes(query.prefix))];
   }
 
   add({ key, value, modRevision }: KeyValue): void {
     const bytes = key.length + value.length;
-    while (this.#open.length > 1 && !isIn(key, this.#open.at(-1) as Usage)) this.#close();
+    while (this.#stack.length > 1 && !isIn(key, this.#stack.at(-1) as Usage)) this.#pop();
     const ends = this.#names.ends(key, this.#query.depth);
-    for (const end of ends.slice(this.#open.length - 1)) {
-      const opened = folder(Buffer.from(key.subarray(0, end)));
-      this.#open.push(opened);
-      if (this.#query.top === undefined) this.#folders.push(opened);
+    for (const finish of ends.slice(this.#stack.length - 1)) {
+      const opened = emptyDirectory(Buffer.from(key.subarray(0, finish)));
+      this.#stack.push(opened);
+      if (this.#query.top === undefined) this.#directories.push(opened);
     }
-    grow(this.#open.at(-1) as Usage, { keys: 1, bytes, modRevision });
+    accumulate(this.#stack.at(-1) as Usage, { keys: 1, bytes, modRevision });
     if (this.#query.top === undefined) return;
-    const own = { isFolder: false, keys: 1, bytes, modRevision };
-    this.#largest.see(bytes, () => ({ name: Buffer.from(key), ...own }));
+    const keyUsage = { isFolder: false, keys: 1, bytes, modRevision };
+    this.#largest.offer(bytes, () => ({ name: Buffer.from(key), ...keyUsage }));
   }
 
   /** Pops the innermost directory and adds its totals to its parent. */
-  #close(): void {
-    const closed = this.#open.pop() as Usage;
-    grow(this.#open.at(-1) as Usage, closed);
-    if (this.#query.top !== undefined) this.#largest.see(closed.bytes, () => closed);
+  #pop(): void {
+    const closed = this.#stack.pop() as Usage;
+    accumulate(this.#stack.at(-1) as Usage, closed);
+    if (this.#query.top !== undefined) this.#largest.offer(closed.bytes, () => closed);
   }
 
-  end(revision: number): Usages {
-    while (this.#open.length > 1) this.#close();
-    const parts = this.#query.top === undefined ? this.#folders : this.#largest.all;
-    return { revision, total: this.#open[0], parts };
+  finish(revision: number): UsageSummary {
+    while (this.#stack.length > 1) this.#pop();
+    const parts = this.#query.top === undefined ? this.#directories : this.#largest.all;
+    return { revision, total: this.#stack[0], parts };
   }
 }
 
-const folder = (name: Uint8Array): Usage => ({
+const emptyDirectory = (name: Uint8Array): Usage => ({
   name,
   isFolder: true,
   keys: 0,
@@ -113,7 +113,7 @@ function isIn(key: Uint8Array, { name }: Usage): boolean {
   return Buffer.compare(key.subarray(0, name.length), name) === 0;
 }
 
-function grow(usage: Usage, by: Pick<Usage, "keys" | "bytes" | "modRevision">): void {
+function accumulate(usage: Usage, by: Pick<Usage, "keys" | "bytes" | "modRevision">): void {
   usage.keys += by.keys;
   usage.bytes += by.bytes;
   usage.modRevision = Math.max(usage.modRevision, by.modRevision);
@@ -123,14 +123,14 @@ export async function readUsage(
   store: Store,
   query: UsageQuery,
   onProgress: (keys: number) => void,
-): Promise<Usages> {
-  const sums = new UsageSums(query);
+): Promise<UsageSummary> {
+  const aggregator = new UsageAggregator(query);
   let [keys, last] = [0, 0];
   for await (const { kvs, revision } of pagesOf(store, withPrefix(query.prefix))) {
-    for (const kv of kvs) sums.add(kv);
+    for (const kv of kvs) aggregator.add(kv);
     keys += kvs.length;
     last = revision;
     onProgress(keys);
   }
-  return sums.end(last);
+  return aggregator.finish(last);
 }

@@ -4,7 +4,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { parseInt64, toSafeNumber } from "../../go/strconv.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { say } from "../shared/print-result.ts";
+import { printResult } from "../shared/print-result.ts";
 
 export const compaction: Command = async (context) => {
   const { args, flags, session } = context;
@@ -21,6 +21,6 @@ export const compaction: Command = async (context) => {
   });
   await call((options) => client.kv.compact(request, options));
   const { revision: compacted } = request;
-  await say(context, `compacted revision ${revision.value}`, { compactedRevision: compacted });
+  await printResult(context, `compacted revision ${revision.value}`, { compactedRevision: compacted });
   return undefined;
 };

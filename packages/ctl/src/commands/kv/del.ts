@@ -5,10 +5,10 @@ import { quote } from "../../go/quote.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { Host } from "../../host/host.ts";
 import { fromKey, type KeyRange, oneKey, rangeOf, withPrefix } from "../../input/key-range.ts";
-import { badArguments, ONE_ARGUMENT, ONE_OR_OTHER } from "../shared/arguments.ts";
+import { badArguments, TOO_MANY_ARGUMENTS, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
 
 /** Delay before a range is deleted without `--range`, so that the user can interrupt the command. */
-const SECOND_THOUGHTS_MS = 2_000;
+const RANGE_DELETE_DELAY_MS = 2_000;
 
 async function warn(host: Host, from: string, to: string): Promise<void> {
   host.err(
@@ -16,7 +16,7 @@ async function warn(host: Host, from: string, to: string): Promise<void> {
       "Please interrupt the command within next 2 seconds to cancel. " +
       "You can provide `--range` flag to avoid the delay.\n",
   );
-  await pause(SECOND_THOUGHTS_MS);
+  await pause(RANGE_DELETE_DELAY_MS);
 }
 
 function keyRange(args: readonly string[], flags: FlagValues): KeyRange {
@@ -43,9 +43,9 @@ export async function deleteRequest(
     );
   }
   const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
-  if (prefix && from) throw badArguments(ONE_OR_OTHER);
+  if (prefix && from) throw badArguments(PREFIX_FROM_KEY_CONFLICT);
   if (end !== undefined) {
-    if (prefix || from) throw badArguments(ONE_ARGUMENT);
+    if (prefix || from) throw badArguments(TOO_MANY_ARGUMENTS);
     if (!flags.bool("range")) await onRange(host, key, end);
   }
   return DeleteRangeRequest.create({ ...keyRange(args, flags), prevKv: flags.bool("prev-kv") });
@@ -63,13 +63,13 @@ async function dryRun(context: CommandContext, range: KeyRange): Promise<undefin
 export const del: Command = async (context) => {
   const { args, flags, host, session } = context;
   const isDryRun = flags.bool("dry-run");
-  const isSure = isDryRun || flags.bool("yes");
-  const atOnce = (): Promise<void> => Promise.resolve();
+  const isConfirmed = isDryRun || flags.bool("yes");
+  const skipWarning = (): Promise<void> => Promise.resolve();
   if (flags.bool("diff")) (await import("../../bulk/run-change.ts")).checkPreviewFlags(context);
-  const request = await deleteRequest(args, flags, host, isSure ? atOnce : warn);
+  const request = await deleteRequest(args, flags, host, isConfirmed ? skipWarning : warn);
   if (isDryRun) return dryRun(context, request);
   const store = await session();
-  if (request.rangeEnd.length > 0 && host.stdinIsTerminal && !isSure) {
+  if (request.rangeEnd.length > 0 && host.stdinIsTerminal && !isConfirmed) {
     const { deleteIfConfirmed } = await import("./delete-range.ts");
     return { kind: "del", response: await deleteIfConfirmed(host, store, request) };
   }

@@ -5,7 +5,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Host } from "../../host/host.ts";
 import type { KeyRange } from "../../input/key-range.ts";
-import { confirmDeletion, hasPerson, UNASKED_MAX } from "../../host/confirm.ts";
+import { confirmDeletion, isInteractive, CONFIRM_THRESHOLD } from "../../host/confirm.ts";
 import { pagesOf, PinnedReader, type Store } from "../../keyspace/pages.ts";
 import type { Session } from "../../session/session.ts";
 import type { Plan } from "../../bulk/plan.ts";
@@ -43,13 +43,13 @@ export async function deleteIfConfirmed(
   const { client, call } = store;
   const { key, rangeEnd } = request;
   const reader = new PinnedReader(store);
-  const count = hasPerson(host) ? await reader.count({ key, rangeEnd }) : 0;
-  if (count <= UNASKED_MAX) return call((limits) => client.kv.deleteRange(request, limits));
+  const count = isInteractive(host) ? await reader.count({ key, rangeEnd }) : 0;
+  if (count <= CONFIRM_THRESHOLD) return call((limits) => client.kv.deleteRange(request, limits));
   await store.checkWritable();
   await confirmDeletion(host, count);
-  const noneIsNew = { ...compare(key, "createRevision", "<", reader.revision + 1), rangeEnd };
+  const noNewKeys = { ...compare(key, "createRevision", "<", reader.revision + 1), rangeEnd };
   const txn = {
-    compare: [noneIsNew],
+    compare: [noNewKeys],
     success: [RequestOp.create({ requestDeleteRange: request })],
   };
   const { header, responses } = await call((limits) => client.kv.txn(txn, limits));

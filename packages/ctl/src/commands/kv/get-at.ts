@@ -9,9 +9,9 @@ import {
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { openPast } from "../../history/open-history.ts";
+import { openHistory } from "../../history/open-history.ts";
 import { selectKeys } from "./select-keys.ts";
-import { UnknownKeys } from "../../history/incomplete-ranges.ts";
+import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { whenFlag } from "../shared/time-flag.ts";
 
 /**
@@ -24,16 +24,16 @@ export async function readAt(
   read: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
   const store = await session();
-  const past = await openPast(store, request);
-  const { revision } = await past.moment(whenFlag("at", flags.string("at")));
+  const history = await openHistory(store, request);
+  const { revision } = await history.resolve(whenFlag("at", flags.string("at")));
   try {
-    if (await past.isComplete(request, revision)) return await read({ ...request, revision });
+    if (await history.isComplete(request, revision)) return await read({ ...request, revision });
   } catch (error) {
     if (!(error instanceof EtcdError) || !error.is(EtcdErrors.compacted)) throw error;
   }
   const kvs: KeyValue[] = [];
-  const unknown = new UnknownKeys(revision);
-  for await (const page of unknown.noting(past.pages(request, { revision }))) {
+  const unknown = new IncompleteRanges(revision);
+  for await (const page of unknown.track(history.pages(request, { revision }))) {
     for (const kv of page.kvs) kvs.push(kv);
   }
   if (unknown.text !== undefined) {

@@ -10,7 +10,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { fromKey, type KeyRange, oneKey, rangeOf, withPrefix } from "../../input/key-range.ts";
-import { badArguments, isSerializable, ONE_ARGUMENT, ONE_OR_OTHER } from "../shared/arguments.ts";
+import { badArguments, isSerializable, TOO_MANY_ARGUMENTS, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
 
 const ORDERS: Readonly<Record<string, number>> = {
   "": RangeRequest_SortOrder.NONE,
@@ -33,7 +33,7 @@ function badFeature(message: string): CtlError {
 function keyRange(args: readonly string[], flags: FlagValues): KeyRange {
   const [key = "", end] = args;
   const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
-  if (end !== undefined && (prefix || from)) throw badArguments(ONE_ARGUMENT);
+  if (end !== undefined && (prefix || from)) throw badArguments(TOO_MANY_ARGUMENTS);
   if (prefix) return withPrefix(key);
   if (from) return fromKey(key);
   return end === undefined ? oneKey(key) : rangeOf(key, end);
@@ -73,7 +73,7 @@ export function rangeRequest(args: readonly string[], flags: FlagValues): RangeR
       "get command needs one argument as key and an optional argument as range_end",
     );
   }
-  if (flags.bool("prefix") && flags.bool("from-key")) throw badArguments(ONE_OR_OTHER);
+  if (flags.bool("prefix") && flags.bool("from-key")) throw badArguments(PREFIX_FROM_KEY_CONFLICT);
   const [keysOnly, countOnly] = [flags.bool("keys-only"), flags.bool("count-only")];
   if (keysOnly && countOnly) {
     throw badArguments(
@@ -100,13 +100,13 @@ export function rangeRequest(args: readonly string[], flags: FlagValues): RangeR
   });
 }
 
-function heldBy({ countOnly, keysOnly }: RangeRequest): "pairs" | "keys" | "count" {
+function requestedParts({ countOnly, keysOnly }: RangeRequest): "pairs" | "keys" | "count" {
   if (countOnly) return "count";
   return keysOnly ? "keys" : "pairs";
 }
 
 /** Merges the chunks of a stream. The last chunk carries all fields except the pairs. */
-async function whole(chunks: AsyncIterable<RangeResponse>): Promise<RangeResponse> {
+async function mergeChunks(chunks: AsyncIterable<RangeResponse>): Promise<RangeResponse> {
   let last = RangeResponse.create();
   const kvs: KeyValue[] = [];
   for await (const chunk of chunks) {
@@ -119,16 +119,16 @@ async function whole(chunks: AsyncIterable<RangeResponse>): Promise<RangeRespons
 export const get: Command = async (context) => {
   const { args, flags, session } = context;
   const request = rangeRequest(args, flags);
-  const isPast = flags.changed("at");
-  if (isPast && flags.changed("rev")) throw badArguments("--at and --rev are mutually exclusive");
+  const isHistorical = flags.changed("at");
+  if (isHistorical && flags.changed("rev")) throw badArguments("--at and --rev are mutually exclusive");
   const { client, call, printer } = await session();
-  const read = (wanted: RangeRequest): Promise<RangeResponse> =>
+  const read = (query: RangeRequest): Promise<RangeResponse> =>
     call((options) =>
       flags.bool("stream")
-        ? whole(client.kv.rangeStream(wanted, options))
-        : client.kv.range(wanted, options),
+        ? mergeChunks(client.kv.rangeStream(query, options))
+        : client.kv.range(query, options),
     );
-  const response = !isPast
+  const response = !isHistorical
     ? await read(request)
     : await (await import("./get-at.ts")).readAt(context, request, read);
   const isPlain = printer.isPlain === true;
@@ -139,5 +139,5 @@ export const get: Command = async (context) => {
   if (valueOnly && printer.format !== "simple") {
     throw badArguments("print-value-only is only for `--write-out=simple`");
   }
-  return { kind: "get", response, valueOnly, holds: heldBy(request) };
+  return { kind: "get", response, valueOnly, holds: requestedParts(request) };
 };

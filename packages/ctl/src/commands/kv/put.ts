@@ -5,7 +5,7 @@ import { parseInt64 } from "../../go/strconv.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments, parsedOr } from "../shared/arguments.ts";
 
-const NEEDS = "put command needs 1 argument and input from stdin or 2 arguments";
+const USAGE_ERROR = "put command needs 1 argument and input from stdin or 2 arguments";
 
 /**
  * Builds the request for `put`, on the command line or in a transaction. `input` supplies the value if no
@@ -17,7 +17,7 @@ export async function putRequest(
   input: () => Promise<Uint8Array>,
 ): Promise<PutRequest> {
   const [key, argument] = args;
-  if (key === undefined) throw badArguments(NEEDS);
+  if (key === undefined) throw badArguments(USAGE_ERROR);
   const ignoreValue = flags.bool("ignore-value");
   if (ignoreValue && args.length > 1) {
     throw badArguments("put command needs only 1 argument when 'ignore-value' is set");
@@ -25,7 +25,7 @@ export async function putRequest(
   let value = argument;
   if (value === undefined && !ignoreValue) {
     value = fromBytes(await input());
-    if (value === "") throw badArguments(NEEDS);
+    if (value === "") throw badArguments(USAGE_ERROR);
   }
   const lease = parseInt64(flags.string("lease"), 16);
   return PutRequest.create({

@@ -31,20 +31,20 @@ export function selectKeys(kvs: readonly KeyValue[], request: Selection): RangeR
   const { sortTarget, sortOrder, limit, countOnly, keysOnly } = request;
   const count = kvs.length;
   if (countOnly) return RangeResponse.create({ count });
-  const chosen = kvs
+  const selected = kvs
     .filter(({ modRevision, createRevision }) => {
-      const isRecent = isWithin(modRevision, request.minModRevision, request.maxModRevision);
+      const matchesModRevision = isWithin(modRevision, request.minModRevision, request.maxModRevision);
       return (
-        isRecent && isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision)
+        matchesModRevision && isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision)
       );
     })
     .toSorted(comparison(sortTarget));
-  if (sortOrder === RangeRequest_SortOrder.DESCEND) chosen.reverse();
-  const isCut = limit > 0 && chosen.length > limit;
-  const sent = isCut ? chosen.slice(0, limit) : chosen;
+  if (sortOrder === RangeRequest_SortOrder.DESCEND) selected.reverse();
+  const isTruncated = limit > 0 && selected.length > limit;
+  const limited = isTruncated ? selected.slice(0, limit) : selected;
   return RangeResponse.create({
-    kvs: keysOnly ? sent.map((kv) => ({ ...kv, value: new Uint8Array() })) : sent,
-    more: isCut,
+    kvs: keysOnly ? limited.map((kv) => ({ ...kv, value: new Uint8Array() })) : limited,
+    more: isTruncated,
     count,
   });
 }

@@ -65,7 +65,7 @@ export const get: CommandSpec = {
     { name: "rev", kind: "int", usage: "read at this revision (0: latest)" },
     {
       name: "at",
-      own: true,
+      extension: true,
       kind: "string",
       usage: "read from history at this time ('10 min ago') or revision",
     },
@@ -114,7 +114,7 @@ export const del: CommandSpec = {
     },
     ...CHANGE_FLAGS.map((flag) => ({
       ...flag,
-      own: true,
+      extension: true,
     })),
   ],
   load: async () => (await import("./del.ts")).del,

@@ -8,7 +8,7 @@ const key = Buffer.from("k");
 const { EQUAL, GREATER, LESS, NOT_EQUAL } = Compare_CompareResult;
 const { CREATE, MOD, VALUE, VERSION } = Compare_CompareTarget;
 
-const conditions: readonly (readonly [string, Partial<Compare>])[] = [
+const validCases: readonly (readonly [string, Partial<Compare>])[] = [
   ['mod("k") > "0"', { target: MOD, result: GREATER, modRevision: 0 }],
   ['m("k") < "12"', { target: MOD, result: LESS, modRevision: 12 }],
   ['version("k") = "1"', { target: VERSION, result: EQUAL, version: 1 }],
@@ -22,13 +22,13 @@ const conditions: readonly (readonly [string, Partial<Compare>])[] = [
   ['value( "k") > ""', { target: VALUE, result: GREATER, value: Buffer.alloc(0) }],
 ];
 
-for (const [line, expected] of conditions) {
+for (const [line, expected] of validCases) {
   test(`valid comparison: ${line}`, () => {
     assert.deepEqual(parseCompare(line), Compare.create({ key, ...expected }));
   });
 }
 
-const mistakes: readonly (readonly [string, number, string])[] = [
+const invalidCases: readonly (readonly [string, number, string])[] = [
   ["nothing", 3, "malformed comparison: nothing"],
   ['mod(k) > "0"', 3, 'malformed comparison: mod(k) > "0"; got mod("")  ""'],
   ['mod("k") > 0', 3, 'malformed comparison: mod("k") > 0; got mod("k") > ""'],
@@ -39,7 +39,7 @@ const mistakes: readonly (readonly [string, number, string])[] = [
   ['lease("k") = "0"', 2, "bad value"],
 ];
 
-for (const [line, code, message] of mistakes) {
+for (const [line, code, message] of invalidCases) {
   test(`invalid comparison: ${line}`, () => {
     assert.throws(() => parseCompare(line), new CtlError(code, message));
   });

@@ -24,12 +24,12 @@ interface Scanned {
   count: number;
 }
 
-const withoutBlanks = (text: string): string => text.replace(/^[ \t\r\v\f]+/, "");
+const trimLeadingSpace = (text: string): string => text.replace(/^[ \t\r\v\f]+/, "");
 
 /** Reads `"key") operator "operand"` as Go's Sscanf does with the format `%q) %s %q`. */
 function scanComparison(text: string): Scanned {
   const scanned: Scanned = { key: "", operator: "", operand: "", count: 0 };
-  const start = withoutBlanks(text);
+  const start = trimLeadingSpace(text);
   const key = unquotePrefix(start);
   if (key === undefined) return scanned;
   scanned.key = key.value;
@@ -39,7 +39,7 @@ function scanComparison(text: string): Scanned {
   if (operator === null) return scanned;
   scanned.operator = operator[1] ?? "";
   scanned.count = 2;
-  const operand = unquotePrefix(withoutBlanks(rest.slice(operator[0].length)));
+  const operand = unquotePrefix(trimLeadingSpace(rest.slice(operator[0].length)));
   if (operand === undefined) return scanned;
   scanned.operand = operand.value;
   scanned.count = 3;

@@ -23,7 +23,7 @@ function operationsOf({ commands = [] }: CommandSpec): CommandSpec {
     .flatMap((name) => commands.filter((spec) => spec.name === name))
     .map(({ flags = [], ...spec }) => ({
       ...spec,
-      flags: flags.filter(({ own }) => spec.name !== "del" || own !== true),
+      flags: flags.filter(({ extension }) => spec.name !== "del" || extension !== true),
     }));
   return { name: "", use: "", short: "", commands: operations };
 }
@@ -65,8 +65,8 @@ async function parseOperation(
   const { args } = scanned;
   switch (found.path[1]?.name) {
     case "put": {
-      const nothing = (): Promise<Uint8Array> => Promise.resolve(Buffer.alloc(0));
-      return RequestOp.create({ requestPut: await putRequest(args, flags, nothing) });
+      const emptyInput = (): Promise<Uint8Array> => Promise.resolve(Buffer.alloc(0));
+      return RequestOp.create({ requestPut: await putRequest(args, flags, emptyInput) });
     }
     case "get":
       if (flags.changed("at")) throw invalidInput("get in a transaction takes --rev, not --at");

@@ -8,7 +8,7 @@ import { badArguments, leaseIdArgument, parsedOr } from "../shared/arguments.ts"
 import { errorText } from "../../error-text.ts";
 
 /** Returns the only argument. Throws when there is none or more than one. */
-function only(args: readonly string[], message: string): string {
+function singleArgument(args: readonly string[], message: string): string {
   const [argument] = args;
   if (argument === undefined || args.length !== 1) throw badArguments(message);
   return argument;
@@ -28,7 +28,7 @@ async function orFail<T>(promise: Promise<T>, exitCode: number, text = "%s"): Pr
 }
 
 export const leaseGrant: Command = async ({ args, session }) => {
-  const text = only(args, "lease grant command needs TTL argument");
+  const text = singleArgument(args, "lease grant command needs TTL argument");
   const ttl = toSafeNumber(parsedOr(parseInt64(toSeconds(text), 10), "bad TTL (%s)"));
   const { client, call } = await session();
   const granted = call((options) => client.lease.grant({ TTL: ttl }, options));
@@ -37,7 +37,7 @@ export const leaseGrant: Command = async ({ args, session }) => {
 };
 
 export const leaseRevoke: Command = async ({ args, session }) => {
-  const id = leaseIdArgument(only(args, "lease revoke command needs 1 argument"));
+  const id = leaseIdArgument(singleArgument(args, "lease revoke command needs 1 argument"));
   const { client, call } = await session();
   const revoked = call((options) => client.lease.revoke(id, options));
   const response = await orFail(revoked, ExitCode.error, "failed to revoke lease (%s)");
@@ -45,11 +45,11 @@ export const leaseRevoke: Command = async ({ args, session }) => {
 };
 
 export const leaseTimeToLive: Command = async ({ args, flags, session }) => {
-  const text = only(args, "lease timetolive command needs lease ID as argument");
+  const text = singleArgument(args, "lease timetolive command needs lease ID as argument");
   const { client, call } = await session();
   const request = { ID: leaseIdArgument(text), keys: flags.bool("keys") };
-  const asked = call((options) => client.lease.timeToLive(request, options));
-  const response = await orFail(asked, ExitCode.badConnection);
+  const pending = call((options) => client.lease.timeToLive(request, options));
+  const response = await orFail(pending, ExitCode.badConnection);
   return { kind: "leaseTimeToLive", response, keys: request.keys };
 };
 
@@ -63,11 +63,11 @@ export const leaseList: Command = async ({ session }) => {
 };
 
 export const leaseKeepAlive: Command = async ({ args, flags, session, print }) => {
-  const id = leaseIdArgument(only(args, "lease keep-alive command needs lease ID as argument"));
+  const id = leaseIdArgument(singleArgument(args, "lease keep-alive command needs lease ID as argument"));
   const { client, call } = await session();
   if (flags.bool("once")) {
-    const beat = call((options) => client.lease.keepAliveOnce(id, options));
-    const response = await orFail(beat, ExitCode.badConnection);
+    const renewal = call((options) => client.lease.keepAliveOnce(id, options));
+    const response = await orFail(renewal, ExitCode.badConnection);
     return { kind: "leaseKeepAlive", response };
   }
   try {
@@ -75,11 +75,11 @@ export const leaseKeepAlive: Command = async ({ args, flags, session, print }) =
       await print({ kind: "leaseKeepAlive", response });
     }
   } catch (error) {
-    if (!isLost(error)) throw error;
+    if (!isLeaseNotFound(error)) throw error;
   }
   return { kind: "leaseLost", id };
 };
 
-function isLost(error: unknown): boolean {
+function isLeaseNotFound(error: unknown): boolean {
   return (error as EtcdError).message === "etcdserver: requested lease not found";
 }

@@ -18,8 +18,8 @@ export const alarmDisarm: Command = async ({ args, session }) => {
     const disarmed = AlarmResponse.create();
     for (const { memberID, alarm } of raised.alarms) {
       const action = AlarmRequest_AlarmAction.DEACTIVATE;
-      const answer = await client.maintenance.alarm({ action, memberID, alarm }, options);
-      disarmed.alarms.push(...answer.alarms);
+      const result = await client.maintenance.alarm({ action, memberID, alarm }, options);
+      disarmed.alarms.push(...result.alarms);
     }
     return disarmed;
   });

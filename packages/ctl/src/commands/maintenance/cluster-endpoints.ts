@@ -15,10 +15,10 @@ export async function clusterEndpoints({
     const { members } = await call((options) => client.cluster.memberList(options));
     return members.flatMap((member) => member.clientURLs);
   } catch (error) {
-    const why = errorText(error);
+    const reason = errorText(error);
     throw new CtlError(
       ExitCode.error,
-      `failed to fetch endpoints from etcd cluster member list: ${why}`,
+      `failed to fetch endpoints from etcd cluster member list: ${reason}`,
       { cause: error },
     );
   }

@@ -2,7 +2,7 @@ import type { Command } from "../../command.ts";
 import { SilentExit, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { clusterEndpoints } from "./cluster-endpoints.ts";
-import { tookSince, say } from "../shared/print-result.ts";
+import { elapsedSince, printResult } from "../shared/print-result.ts";
 import { errorText } from "../../error-text.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { logLine } from "../../host/log.ts";
@@ -20,7 +20,7 @@ const defragOffline: Command = async ({ flags, host }) => {
       path,
       "size-before": humanizeBytes(bytesBefore),
       size: humanizeBytes(bytesAfter),
-      took: tookSince(start),
+      took: elapsedSince(start),
     });
   } catch (error) {
     const message = `Failed to defragment etcd data[${path}] (${(error as Error).message})`;
@@ -38,14 +38,14 @@ export const defrag: Command = async (context) => {
     const start = process.hrtime.bigint();
     try {
       await open.call((options) => open.client.maintenance.defragment(endpoint, options));
-      const took = tookSince(start);
+      const took = elapsedSince(start);
       const text = `Finished defragmenting etcd member[${endpoint}]. took ${took}`;
-      await say(context, text, { endpoint, took });
+      await printResult(context, text, { endpoint, took });
     } catch (error) {
       failures++;
-      const why = `took ${tookSince(start)}. (${errorText(error)})`;
+      const details = `took ${elapsedSince(start)}. (${errorText(error)})`;
       await explain(error);
-      host.err(`Failed to defragment etcd member[${endpoint}]. ${why}\n`);
+      host.err(`Failed to defragment etcd member[${endpoint}]. ${details}\n`);
     }
   }
   if (failures > 0) throw new SilentExit(ExitCode.error);

@@ -1,7 +1,7 @@
 /** `doctor`: runs all checks that a client can perform. */
 import type { Command } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
-import type { ClusterFacts } from "../../diagnosis/observations.ts";
+import type { ClusterState } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines } from "../../diagnosis/findings-text.ts";
 import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -10,11 +10,11 @@ import { badArguments } from "../shared/arguments.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 
 /** Adds a gap for each unresponsive member: it already has a finding, but no other check could run on it. */
-function withSilent(diagnosis: Diagnosis, { members }: ClusterFacts): Diagnosis {
-  const silent = members.flatMap(({ name, status }) =>
+function addUnresponsiveGaps(diagnosis: Diagnosis, { members }: ClusterState): Diagnosis {
+  const unresponsive = members.flatMap(({ name, status }) =>
     "missing" in status ? [{ where: name, reason: status.missing, check: "everything else" }] : [],
   );
-  return { ...diagnosis, gaps: [...diagnosis.gaps, ...silent] };
+  return { ...diagnosis, gaps: [...diagnosis.gaps, ...unresponsive] };
 }
 
 export const doctor: Command = async (context) => {
@@ -28,20 +28,20 @@ export const doctor: Command = async (context) => {
   }
   const collector = await openCollector(await context.session());
   const spinner = await openSpinner(host, "checking the members");
-  let facts: ClusterFacts;
+  let state: ClusterState;
   try {
-    facts = await collector.examine();
+    state = await collector.collectDeep();
   } finally {
     spinner.end();
   }
   const checks = CHECKS.filter(({ name }) => !skipped.includes(name));
-  const diagnosis = withSilent(diagnose(facts, checks), facts);
+  const diagnosis = addUnresponsiveGaps(diagnose(state, checks), state);
   await context.print({
     kind: "listing",
     lines: (style) => diagnosisLines(diagnosis, style),
     table: () => ({
       header: ["where", "severity", "check", "problem"],
-      rows: diagnosis.findings.map((one) => [one.where, one.severity, one.check, one.problem]),
+      rows: diagnosis.findings.map((finding) => [finding.where, finding.severity, finding.check, finding.problem]),
     }),
     json: () => diagnosisJson(diagnosis),
   });

@@ -1,4 +1,4 @@
-import { type AboutMember, AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { type MemberDetails, AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { errorText } from "../../error-text.ts";
@@ -6,7 +6,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import type { EndpointHealth } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { clusterEndpoints } from "./cluster-endpoints.ts";
-import { tookSince } from "../shared/print-result.ts";
+import { elapsedSince } from "../shared/print-result.ts";
 
 const HEALTH_KEY = Buffer.from("health");
 
@@ -46,7 +46,7 @@ async function healthOf(
     if (!denied) error = errorText(thrown);
     await explain(thrown);
   }
-  const took = tookSince(start);
+  const took = elapsedSince(start);
   if (error === "") error = await activeAlarms(session, endpoint);
   return { endpoint, health: error === "", took, error };
 }
@@ -71,7 +71,7 @@ export const endpointHealth: Command = async ({ explain, session, print }) => {
   return undefined;
 };
 
-interface Answers<T> {
+interface EndpointResults<T> {
   readonly items: readonly { readonly endpoint: string; readonly response: T }[];
   /** The last failure. */
   readonly error: Error | undefined;
@@ -81,19 +81,19 @@ interface Answers<T> {
  * Queries the endpoints sequentially. A failure is passed to `onError` and does not stop the remaining
  * queries.
  */
-async function askAll<T>(
+async function queryEach<T>(
   endpoints: readonly string[],
-  ask: (endpoint: string) => Promise<T>,
-  tell: (endpoint: string, error: Error) => Promise<void>,
-): Promise<Answers<T>> {
+  query: (endpoint: string) => Promise<T>,
+  onError: (endpoint: string, error: Error) => Promise<void>,
+): Promise<EndpointResults<T>> {
   const items: { endpoint: string; response: T }[] = [];
   let error: Error | undefined;
   for (const endpoint of endpoints) {
     try {
-      items.push({ endpoint, response: await ask(endpoint) });
+      items.push({ endpoint, response: await query(endpoint) });
     } catch (thrown) {
       error = thrown as Error;
-      await tell(endpoint, error);
+      await onError(endpoint, error);
     }
   }
   return { items, error };
@@ -101,21 +101,21 @@ async function askAll<T>(
 
 export const endpointStatus: Command = async ({ explain, host, session, print }) => {
   const open = await session();
-  const abouts = new Map<string, AboutMember>();
-  const { items, error } = await askAll(
+  const aboutByEndpoint = new Map<string, MemberDetails>();
+  const { items, error } = await queryEach(
     await clusterEndpoints(open),
     (endpoint) => {
-      const onAbout = (about: AboutMember): void => void abouts.set(endpoint, about);
+      const onAbout = (about: MemberDetails): void => void aboutByEndpoint.set(endpoint, about);
       return open.call((options) =>
         open.client.maintenance.status(endpoint, { ...options, onAbout }),
       );
     },
-    async (endpoint, why) => {
-      await explain(why);
-      host.err(`Failed to get the status of endpoint ${endpoint} (${errorText(why)})\n`);
+    async (endpoint, failure) => {
+      await explain(failure);
+      host.err(`Failed to get the status of endpoint ${endpoint} (${errorText(failure)})\n`);
     },
   );
-  const statuses = items.map((item) => ({ ...item, about: abouts.get(item.endpoint) }));
+  const statuses = items.map((item) => ({ ...item, about: aboutByEndpoint.get(item.endpoint) }));
   await print({ kind: "endpointStatus", items: statuses });
   if (error !== undefined) throw new SilentExit(ExitCode.error);
   return undefined;
@@ -124,13 +124,13 @@ export const endpointStatus: Command = async ({ explain, host, session, print })
 export const endpointHashKv: Command = async ({ explain, flags, host, session, print }) => {
   const open = await session();
   const revision = flags.number("rev");
-  const { items, error } = await askAll(
+  const { items, error } = await queryEach(
     await clusterEndpoints(open),
     (endpoint) =>
       open.call((options) => open.client.maintenance.hashKV(endpoint, revision, options)),
-    async (endpoint, why) => {
-      await explain(why);
-      host.err(`Failed to get the hash of endpoint ${endpoint} (${errorText(why)})\n`);
+    async (endpoint, failure) => {
+      await explain(failure);
+      host.err(`Failed to get the hash of endpoint ${endpoint} (${errorText(failure)})\n`);
     },
   );
   await print({ kind: "endpointHashKv", items });

@@ -19,7 +19,7 @@ The exit status is 0 if the cluster is healthy and 7 if a problem was found.`,
   # Print JSON for scripts
   kvorumctl status -w json`,
   group,
-  own: true,
+  extension: true,
   flags: [{ name: "watch", kind: "bool", usage: "refresh every 2 seconds until you quit" }],
   load: async () => (await import("./status.ts")).status,
 };
@@ -45,7 +45,7 @@ The exit status is 0 if the cluster is healthy and 7 if a problem was found.`,
   # Print JSON for scripts
   kvorumctl doctor -w json | jq -r '.findings[].problem'`,
   group,
-  own: true,
+  extension: true,
   flags: [
     { name: "skip", kind: "strings", usage: "checks to skip, by the names that -w json prints" },
   ],
@@ -88,7 +88,7 @@ export const defrag: CommandSpec = {
   flags: [
     {
       name: "data-dir",
-      own: true,
+      extension: true,
       kind: "string",
       usage: "defragment this data directory offline; its member must be stopped",
     },

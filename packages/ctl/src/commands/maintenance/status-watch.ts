@@ -6,23 +6,23 @@ import { displayWidth } from "../../printers/display-width.ts";
 import { frameOf, textLine } from "../../ui/frame.ts";
 import { isDumbTerminal, Terminal, terminalSize } from "../../ui/terminal/terminal.ts";
 
-const PAUSE_MS = 2_000;
-const QUIT: ReadonlySet<string> = new Set(["q", "Q", "ctrl-c", "ctrl-d", "escape"]);
+const REFRESH_INTERVAL_MS = 2_000;
+const QUIT_KEYS: ReadonlySet<string> = new Set(["q", "Q", "ctrl-c", "ctrl-d", "escape"]);
 
 /** Records when each finding first appeared, because the cluster does not report that. */
-export class Memory {
-  #seen: ReadonlyMap<string, number> | undefined;
+export class FindingTracker {
+  #firstSeen: ReadonlyMap<string, number> | undefined;
 
-  date({ findings, gaps }: Diagnosis, now: number): Diagnosis {
-    const before = this.#seen;
+  addStartTimes({ findings, gaps }: Diagnosis, now: number): Diagnosis {
+    const before = this.#firstSeen;
     const keyOf = ({ check, where }: { check: string; where: string }): string =>
       `${check} ${where}`;
     // The start time of the findings in the first poll is unknown.
     const sinceOf = (key: string): number => (before === undefined ? 0 : (before.get(key) ?? now));
-    this.#seen = new Map(findings.map((one) => [keyOf(one), sinceOf(keyOf(one))]));
-    const dated = findings.map((one) => ({
-      ...one,
-      since: one.since ?? (this.#seen?.get(keyOf(one)) || undefined),
+    this.#firstSeen = new Map(findings.map((finding) => [keyOf(finding), sinceOf(keyOf(finding))]));
+    const dated = findings.map((finding) => ({
+      ...finding,
+      since: finding.since ?? (this.#firstSeen?.get(keyOf(finding)) || undefined),
     }));
     return { findings: dated, gaps };
   }
@@ -34,43 +34,43 @@ export class Memory {
  */
 export async function watchStatus(
   host: Host,
-  look: () => Promise<readonly string[]>,
+  poll: () => Promise<readonly string[]>,
 ): Promise<void> {
   requireTerminal(host, "status --watch", "omit --watch to print the status once");
   const { dim } = await host.styleOf("stdout");
   const isDumb = isDumbTerminal(host.env);
-  let shown: readonly string[] = [];
+  let displayed: readonly string[] = [];
   const draw = (): void => {
     const { columns, rows } = terminalSize();
-    const screen = [...shown.slice(0, rows - 1), dim("q quits")];
-    const below = shown.length === 0 ? screen : ["", ...shown];
+    const screen = [...displayed.slice(0, rows - 1), dim("q quits")];
+    const below = displayed.length === 0 ? screen : ["", ...displayed];
     const lines = (isDumb ? below : screen).map((text) => textLine(text));
     // A dumb terminal wraps long lines, so they are not truncated.
     const width = isDumb ? Math.max(columns, ...below.map(displayWidth)) : columns;
     terminal.draw(frameOf(lines, width));
   };
-  const ended = new AbortController();
+  const stop = new AbortController();
   let failure: Error | undefined;
   const terminal = await Terminal.create({
     isDumb,
-    onKey: (key) => QUIT.has(key) && ended.abort(),
+    onKey: (key) => QUIT_KEYS.has(key) && stop.abort(),
     onInvalidate: draw,
     onError: (error) => {
       failure = error as Error;
-      ended.abort();
+      stop.abort();
     },
   });
   terminal.open();
   try {
-    const over = new Promise<void>((resolve) =>
-      ended.signal.addEventListener("abort", () => resolve()),
+    const stopped = new Promise<void>((resolve) =>
+      stop.signal.addEventListener("abort", () => resolve()),
     );
-    while (!ended.signal.aborted) {
-      const lines = await Promise.race([look(), over]);
+    while (!stop.signal.aborted) {
+      const lines = await Promise.race([poll(), stopped]);
       if (lines === undefined) break;
-      shown = lines;
+      displayed = lines;
       draw();
-      await pause(PAUSE_MS, ended.signal);
+      await sleep(REFRESH_INTERVAL_MS, stop.signal);
     }
   } finally {
     terminal.close();
@@ -79,7 +79,7 @@ export async function watchStatus(
 }
 
 /** Resolves early if the signal is aborted. */
-function pause(ms: number, signal: AbortSignal): Promise<void> {
+function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms);
     signal.addEventListener("abort", () => {

@@ -2,7 +2,7 @@
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { type Collector, openCollector } from "../../diagnosis/collect.ts";
-import type { ClusterFacts } from "../../diagnosis/observations.ts";
+import type { ClusterState } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines } from "../../diagnosis/findings-text.ts";
 import {
   HEADER,
@@ -16,22 +16,22 @@ import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-const QUICK = CHECKS.filter(({ isQuick }) => isQuick === true);
+const QUICK_CHECKS = CHECKS.filter(({ isQuick }) => isQuick === true);
 
-function report(facts: ClusterFacts, diagnosis: Diagnosis): Listing {
-  const rows = memberRows(facts, diagnosis);
+function report(state: ClusterState, diagnosis: Diagnosis): Listing {
+  const rows = memberRows(state, diagnosis);
   return {
     kind: "listing",
     lines: (style) => [
-      ...memberLines(rows, facts.now, style),
+      ...memberLines(rows, state.now, style),
       "",
       ...diagnosisLines(diagnosis, style),
     ],
     table: () => ({
       header: [...HEADER, "needs attention"],
       rows: rows.map((row) => {
-        const own = diagnosis.findings.filter(({ where }) => where === row.member.name);
-        return [...rowCells(row, facts.now), own.map(({ problem }) => problem).join("; ")];
+        const memberFindings = diagnosis.findings.filter(({ where }) => where === row.member.name);
+        return [...rowCells(row, state.now), memberFindings.map(({ problem }) => problem).join("; ")];
       }),
     }),
     json: () => ({ ...diagnosisJson(diagnosis), members: rows.map(memberJson) }),
@@ -39,15 +39,15 @@ function report(facts: ClusterFacts, diagnosis: Diagnosis): Listing {
 }
 
 async function watch(context: CommandContext): Promise<undefined> {
-  const { Memory, watchStatus } = await import("./status-watch.ts");
-  const memory = new Memory();
+  const { FindingTracker, watchStatus } = await import("./status-watch.ts");
+  const tracker = new FindingTracker();
   const style = await context.host.styleOf("stdout");
   let collector: Collector | undefined;
   await watchStatus(context.host, async () => {
     collector ??= await openCollector(await context.session());
-    const facts = await collector.collect();
-    const diagnosis = memory.date(diagnose(facts, QUICK), facts.now);
-    return report(facts, diagnosis).lines(style);
+    const state = await collector.collect();
+    const diagnosis = tracker.addStartTimes(diagnose(state, QUICK_CHECKS), state.now);
+    return report(state, diagnosis).lines(style);
   });
   return undefined;
 }
@@ -56,9 +56,9 @@ export const status: Command = async (context) => {
   const { args, flags, print } = context;
   if (args.length > 0) throw badArguments("status takes no arguments");
   if (flags.bool("watch")) return watch(context);
-  const facts = await (await openCollector(await context.session())).collect();
-  const diagnosis = diagnose(facts, QUICK);
-  await print(report(facts, diagnosis));
+  const state = await (await openCollector(await context.session())).collect();
+  const diagnosis = diagnose(state, QUICK_CHECKS);
+  await print(report(state, diagnosis));
   if (diagnosis.findings.length > 0) throw new SilentExit(ExitCode.attention);
   return undefined;
 };

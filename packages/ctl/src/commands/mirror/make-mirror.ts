@@ -22,13 +22,13 @@ import type { FlagValues } from "../../grammar/flag-values.ts";
 import { withPrefix, startsWith } from "../../input/key-range.ts";
 import { keyCount } from "../../printers/key-text.ts";
 import { GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
-import { despiteCompactions, pagesOf, type Store } from "../../keyspace/pages.ts";
+import { retryOnCompaction, pagesOf, type Store } from "../../keyspace/pages.ts";
 import type { Report } from "../../report.ts";
 import { withDestination } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 const PAGE_KEYS = 1000;
-const TELL_EVERY_MS = 30_000;
+const REPORT_INTERVAL_MS = 30_000;
 const AFTER_KEY: Uint8Array = Buffer.of(0);
 
 const PROBE_TTL_SECONDS = 60;
@@ -38,15 +38,15 @@ interface Clusters {
   readonly destination: Client;
 }
 
-interface Course extends Clusters {
+interface MirrorRoute extends Clusters {
   readonly prefix: Uint8Array;
   readonly destinationPrefix: Uint8Array;
 }
 
 /** Throws if the mirror would endlessly replicate its own writes. */
-async function refuseLoop(course: Course): Promise<void> {
-  if (!startsWith(course.destinationPrefix, course.prefix)) return;
-  if (!(await isSameCluster(course))) return;
+async function rejectLoop(route: MirrorRoute): Promise<void> {
+  if (!startsWith(route.destinationPrefix, route.prefix)) return;
+  if (!(await isSameCluster(route))) return;
   throw badArguments(
     "the destination is the source cluster, so the mirror would replicate its own writes; " +
       "specify a --prefix, and a --dest-prefix that does not start with it",
@@ -59,11 +59,11 @@ async function refuseLoop(course: Course): Promise<void> {
  */
 async function isSameCluster({ source, destination }: Clusters): Promise<boolean> {
   const ID = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());
-  const [here, there] = await Promise.all([
+  const [sourceLease, destinationLease] = await Promise.all([
     source.lease.timeToLive({ ID }),
     destination.lease.timeToLive({ ID }),
   ]);
-  if (here.header?.clusterId !== there.header?.clusterId) return false;
+  if (sourceLease.header?.clusterId !== destinationLease.header?.clusterId) return false;
   await destination.lease.grant({ ID, TTL: PROBE_TTL_SECONDS });
   try {
     return (await source.lease.timeToLive({ ID })).TTL > 0;
@@ -89,20 +89,20 @@ class Mirror {
     this.#clusters = clusters;
     this.#prefix = flags.string("prefix");
     this.#operationsMax = Number(flags.bigint("max-txn-ops"));
-    const given = flags.string("dest-prefix");
+    const destPrefixFlag = flags.string("dest-prefix");
     // As in etcdctl, with `--rev` above 1 the prefix is stripped unless `--dest-prefix` supplies one.
-    const keeps = given === "" && !flags.bool("no-dest-prefix") && flags.number("rev") <= 1;
-    this.#destinationPrefix = toBytes(keeps ? this.#prefix : given);
+    const keepsPrefix = destPrefixFlag === "" && !flags.bool("no-dest-prefix") && flags.number("rev") <= 1;
+    this.#destinationPrefix = toBytes(keepsPrefix ? this.#prefix : destPrefixFlag);
   }
 
-  #keyThere(key: Uint8Array): Uint8Array {
+  #destinationKey(key: Uint8Array): Uint8Array {
     return Buffer.concat([this.#destinationPrefix, key.subarray(toBytes(this.#prefix).length)]);
   }
 
   /** Throws if the mirror would replicate its own writes. */
   async check(): Promise<void> {
     const [prefix, destinationPrefix] = [toBytes(this.#prefix), this.#destinationPrefix];
-    await refuseLoop({ ...this.#clusters, prefix, destinationPrefix });
+    await rejectLoop({ ...this.#clusters, prefix, destinationPrefix });
   }
 
   /** Copies all keys. Returns the revision at which they were read. */
@@ -115,7 +115,7 @@ class Mirror {
       const request = RangeRequest.create({ ...range, revision, limit: PAGE_KEYS });
       const { kvs, more } = await source.kv.range(request);
       for (const { key, value } of kvs) {
-        await destination.kv.put(PutRequest.create({ key: this.#keyThere(key), value }));
+        await destination.kv.put(PutRequest.create({ key: this.#destinationKey(key), value }));
         this.total++;
       }
       const last = kvs.at(-1);
@@ -131,13 +131,13 @@ class Mirror {
     let [keys, revision] = [0, 0];
     for await (const page of pagesOf({ client: source, call }, withPrefix(this.#prefix))) {
       for (const { key, value } of page.kvs) {
-        await writer.add({ guards: [], operations: [putOp(this.#keyThere(key), value)] });
+        await writer.add({ guards: [], operations: [putOp(this.#destinationKey(key), value)] });
         this.total++;
       }
       keys += page.kvs.length;
       ({ revision } = page);
     }
-    await writer.end();
+    await writer.finish();
     const lines = (): readonly string[] => [`${keyCount(keys)} copied`];
     return { kind: "listing", lines, json: () => ({ revision, keys }) };
   }
@@ -145,10 +145,10 @@ class Mirror {
   /** Replicates changes from a revision onward, until an error occurs. */
   async follow(startRevision: number): Promise<void> {
     const watcher = this.#clusters.source.watch({ ...withPrefix(this.#prefix), startRevision });
-    for await (const response of watcher) await this.#repeat(response);
+    for await (const response of watcher) await this.#replay(response);
   }
 
-  async #repeat({ events }: WatchResponse): Promise<void> {
+  async #replay({ events }: WatchResponse): Promise<void> {
     let operations: RequestOp[] = [];
     let revision = 0;
     for (const { type, kv } of events) {
@@ -159,7 +159,7 @@ class Mirror {
         operations = [];
       }
       revision = kv.modRevision;
-      const key = this.#keyThere(kv.key);
+      const key = this.#destinationKey(kv.key);
       const operation =
         type === 0
           ? { requestPut: PutRequest.create({ key, value: kv.value }) }
@@ -202,9 +202,9 @@ async function run(context: CommandContext, destination: Client): Promise<Report
   const mirror = new Mirror({ source, destination }, flags);
   if (flags.bool("once")) {
     if (flags.changed("rev")) throw badArguments("--once and --rev are mutually exclusive");
-    return despiteCompactions(() => mirror.copyOnce(call));
+    return retryOnCompaction(() => mirror.copyOnce(call));
   }
-  const timer = setInterval(() => host.out(`${mirror.total}\n`), TELL_EVERY_MS);
+  const timer = setInterval(() => host.out(`${mirror.total}\n`), REPORT_INTERVAL_MS);
   try {
     await mirror.check();
     const rev = flags.number("rev");
@@ -224,8 +224,8 @@ export const makeMirror: Command = async (context) => {
   if (endpoint === undefined || args.length !== 1) {
     throw badArguments("make-mirror takes one destination argument");
   }
-  const question = "Destination Password: ";
-  return withDestination(destinationFlags(flags, endpoint), host, question, (destination) =>
+  const prompt = "Destination Password: ";
+  return withDestination(destinationFlags(flags, endpoint), host, prompt, (destination) =>
     run(context, destination),
   );
 };

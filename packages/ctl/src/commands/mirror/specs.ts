@@ -15,7 +15,7 @@ export const makeMirror: CommandSpec = {
       kind: "int",
       usage: "replay changes from this revision instead of copying the current keys first",
     },
-    { name: "once", kind: "bool", usage: "copy the current keys and exit", own: true },
+    { name: "once", kind: "bool", usage: "copy the current keys and exit", extension: true },
     {
       name: "max-txn-ops",
       kind: "uint",

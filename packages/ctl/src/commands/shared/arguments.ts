@@ -23,15 +23,15 @@ export function leaseIdArgument(text: string): bigint {
  * Reports whether the read is serializable, so that a member may serve it locally. `displayValue` appears in
  * the error message.
  */
-export function isSerializable(consistency: string, shown: string = consistency): boolean {
+export function isSerializable(consistency: string, displayValue: string = consistency): boolean {
   if (consistency === "s") return true;
   if (consistency === "l") return false;
-  throw new CtlError(ExitCode.badFeature, `unknown consistency flag ${quote(shown)}`);
+  throw new CtlError(ExitCode.badFeature, `unknown consistency flag ${quote(displayValue)}`);
 }
 
-export const ONE_OR_OTHER =
+export const PREFIX_FROM_KEY_CONFLICT =
   "`--prefix` and `--from-key` cannot be set at the same time, choose one";
-export const ONE_ARGUMENT =
+export const TOO_MANY_ARGUMENTS =
   "too many arguments, only accept one argument when `--prefix` or `--from-key` is set";
 
 /** Returns the optional prefix argument, or the empty prefix, which selects all keys. */

@@ -6,9 +6,9 @@ import { CtlError } from "../../ctl-error.ts";
 import { errorText } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { Draft, editorOf, openEditor } from "../../host/editor.ts";
-import { ChangedMeanwhileError, GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
-import { shown, textField } from "../../printers/key-text.ts";
+import { Draft, editorCommand, openEditor } from "../../host/editor.ts";
+import { ConcurrentModificationError, GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
+import { formatKey, textField } from "../../printers/key-text.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";
 import type { Host } from "../../host/host.ts";
@@ -17,13 +17,13 @@ import type { Session } from "../../session/session.ts";
 const NEWLINE = 0x0a;
 /** The shell's exit status for a program that does not exist. */
 const NOT_FOUND = 127;
-const NOTHING: Uint8Array = Buffer.alloc(0);
+const EMPTY_VALUE: Uint8Array = Buffer.alloc(0);
 
 /** Rejects binary values, which an editor would corrupt or fail to display. */
-function refuseBinary(key: Uint8Array, value: Uint8Array): void {
+function rejectBinary(key: Uint8Array, value: Uint8Array): void {
   if (isUtf8(value) && !value.includes(0)) return;
   const text =
-    `the value of ${shown(key)} is not text; export the key, change its valueBase64, ` +
+    `the value of ${formatKey(key)} is not text; export the key, change its valueBase64, ` +
     "and write it back with apply";
   throw new CtlError(ExitCode.badFeature, text);
 }
@@ -39,15 +39,15 @@ async function write(store: Store, key: Uint8Array, value: Uint8Array, before?: 
   const writer = new GuardedWriter<Step>(store);
   const operations = [putOp(key, value, { ignoreLease: before !== undefined })];
   await writer.add({ guards: [{ key, modRevision: before?.modRevision ?? 0 }], operations });
-  await writer.end();
+  await writer.finish();
   return writer.revision;
 }
 
 /** Wraps an error with the path of the draft file that preserves the user's edits. */
-function keptError(error: unknown, key: Uint8Array, path: string): CtlError {
-  const isConflict = error instanceof ChangedMeanwhileError;
+function draftSavedError(error: unknown, key: Uint8Array, path: string): CtlError {
+  const isConflict = error instanceof ConcurrentModificationError;
   const reason = isConflict
-    ? `${shown(key)} has been modified concurrently by another client`
+    ? `${formatKey(key)} has been modified concurrently by another client`
     : errorText(error);
   const text = `${reason}; nothing was written, and your edits are saved in ${path}`;
   return new CtlError(ExitCode.error, text, { cause: error });
@@ -56,7 +56,7 @@ function keptError(error: unknown, key: Uint8Array, path: string): CtlError {
 function report(key: Uint8Array, done: string, revision: number): Listing {
   return {
     kind: "listing",
-    lines: () => [`${shown(key)} ${done}`],
+    lines: () => [`${formatKey(key)} ${done}`],
     json: () => {
       const isChanged = revision > 0;
       return { ...textField("key", key), changed: isChanged, ...(isChanged && { revision }) };
@@ -65,7 +65,7 @@ function report(key: Uint8Array, done: string, revision: number): Listing {
 }
 
 /** Runs the editor. Returns an error if it exits with a nonzero status. */
-async function openedEditor(editor: string, path: string): Promise<Error | undefined> {
+async function runEditor(editor: string, path: string): Promise<Error | undefined> {
   const status = await openEditor(editor, path);
   if (status === 0) return undefined;
   const hint = status === NOT_FOUND ? "; set EDITOR to your editor" : "";
@@ -75,24 +75,24 @@ async function openedEditor(editor: string, path: string): Promise<Error | undef
 export async function editKey(host: Host, store: Session, name: string): Promise<Listing> {
   const key = toBytes(name);
   await store.checkWritable();
-  const editor = editorOf(host);
+  const editor = editorCommand(host);
   const before = await store.call((limits) => store.client.kv.get(key, limits));
-  const value = before?.value ?? NOTHING;
-  refuseBinary(key, value);
+  const value = before?.value ?? EMPTY_VALUE;
+  rejectBinary(key, value);
   const draft = await Draft.create(name, value);
-  let isKept = false;
+  let keepDraft = false;
   try {
-    const failure = await openedEditor(editor, draft.path);
+    const failure = await runEditor(editor, draft.path);
     const text = withoutAddedNewline(await draft.read(), value);
-    isKept = Buffer.compare(text, value) !== 0;
+    keepDraft = Buffer.compare(text, value) !== 0;
     if (failure !== undefined) throw failure;
-    if (!isKept) return report(key, "not changed", 0);
+    if (!keepDraft) return report(key, "not changed", 0);
     const revision = await write(store, key, text, before);
-    isKept = false;
+    keepDraft = false;
     return report(key, before === undefined ? "created" : "changed", revision);
   } catch (error) {
-    throw isKept ? keptError(error, key, draft.path) : error;
+    throw keepDraft ? draftSavedError(error, key, draft.path) : error;
   } finally {
-    if (!isKept) await draft.remove();
+    if (!keepDraft) await draft.remove();
   }
 }

@@ -3,22 +3,22 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 
 /** Maps to exit codes the gRPC codes of rejections whose message is self-explanatory. */
-const EXPLAINED: ReadonlyMap<number, ExitCode> = new Map([
+const EXIT_CODES: ReadonlyMap<number, ExitCode> = new Map([
   [GrpcCode.InvalidArgument, ExitCode.badArgs],
   [GrpcCode.FailedPrecondition, ExitCode.error],
 ]);
 
 /** Awaits the response of a Kvorum-only RPC. If the server does not implement it, throws `unsupportedMessage`. */
-export async function answerOfKvorum<T>(answer: Promise<T>, notHere: string): Promise<T> {
+export async function awaitKvorumRpc<T>(response: Promise<T>, unsupportedMessage: string): Promise<T> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
     if (error.code === GrpcCode.Unimplemented) {
-      throw new CtlError(ExitCode.badFeature, notHere, { cause: error });
+      throw new CtlError(ExitCode.badFeature, unsupportedMessage, { cause: error });
     }
     // Errors of the etcd API keep the form that scripts expect.
-    const exitCode = error.status === undefined ? EXPLAINED.get(error.code) : undefined;
+    const exitCode = error.status === undefined ? EXIT_CODES.get(error.code) : undefined;
     throw exitCode === undefined ? error : new CtlError(exitCode, error.message, { cause: error });
   }
 }

@@ -2,19 +2,19 @@
 import type { CommandContext } from "../../command.ts";
 import { formatDuration } from "../../go/duration.ts";
 
-export function say(
+export function printResult(
   { flags, host, print }: Pick<CommandContext, "flags" | "host" | "print">,
   text: string,
-  facts: Readonly<Record<string, unknown>>,
+  fields: Readonly<Record<string, unknown>>,
 ): Promise<void> {
   if (flags.string("output") !== "") {
-    return print({ kind: "listing", lines: () => [text], json: () => facts });
+    return print({ kind: "listing", lines: () => [text], json: () => fields });
   }
   host.out(`${text}\n`);
   return Promise.resolve();
 }
 
 /** Formats the time elapsed since `start`, a process.hrtime.bigint() value, as a Go duration. */
-export function tookSince(start: bigint): string {
+export function elapsedSince(start: bigint): string {
   return formatDuration(Number(process.hrtime.bigint() - start));
 }

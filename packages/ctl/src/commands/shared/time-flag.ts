@@ -1,10 +1,10 @@
 /** Parses flags whose value is a point in time or a revision. */
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { parseWhen, type When } from "../../history/time-spec.ts";
+import { parseTimeSpec, type TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "./arguments.ts";
 
-export function whenFlag(name: string, text: string): When {
-  const { value, error } = parseWhen(text);
+export function whenFlag(name: string, text: string): TimeSpec {
+  const { value, error } = parseTimeSpec(text);
   if (value === undefined) throw badArguments(`--${name}: ${error}`);
   return value;
 }
@@ -13,6 +13,6 @@ export function whenFlag(name: string, text: string): When {
  * Returns undefined if the flag is not set. An empty value is rejected, because it is usually an unset
  * variable.
  */
-export function optionalWhen(flags: FlagValues, name: string): When | undefined {
+export function optionalWhen(flags: FlagValues, name: string): TimeSpec | undefined {
   return flags.changed(name) ? whenFlag(name, flags.string(name)) : undefined;
 }

@@ -9,11 +9,11 @@ import { LINE_BREAK } from "../../host/escape.ts";
 import type { Host } from "../../host/host.ts";
 import { type Destination, openOutputStream, type OutputStream } from "../../host/output-stream.ts";
 import { openProgress, type Progress } from "../../host/progress.ts";
-import { WholeFile } from "../../host/atomic-file.ts";
+import { AtomicFile } from "../../host/atomic-file.ts";
 import { DigestCheck } from "./digest.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { tookSince, say } from "../shared/print-result.ts";
+import { elapsedSince, printResult } from "../shared/print-result.ts";
 
 interface Download {
   readonly session: Session;
@@ -23,23 +23,23 @@ interface Download {
 }
 
 /** Metadata that the server sent with the snapshot. */
-interface Received {
+interface SnapshotInfo {
   version: string;
   /** The corrupt records omitted from the snapshot; empty if it is complete. */
-  leftOut: string;
+  skipped: string;
 }
 
 /** Copies the server's snapshot to the destination, verifies it and commits it. */
 async function receive(
   { session, endpoint, path, progress }: Download,
   to: Destination,
-): Promise<Received> {
+): Promise<SnapshotInfo> {
   const { client, flags } = session;
   // A large database takes longer than the default timeout, so only an explicit --command-timeout applies.
   const isLimited = flags.changed("command-timeout");
   const timeoutMs = isLimited ? flags.number("command-timeout") / MILLISECOND : 0;
-  const received: Received = { version: "", leftOut: "" };
-  const onSkipped = (names: string): void => void (received.leftOut = names);
+  const received: SnapshotInfo = { version: "", skipped: "" };
+  const onSkipped = (names: string): void => void (received.skipped = names);
   const partial = flags.bool("skip-damaged") ? { onSkipped } : {};
   const start = process.hrtime.bigint();
   const digest = new DigestCheck();
@@ -58,7 +58,7 @@ async function receive(
   progress.log("fetched snapshot", {
     endpoint,
     size: humanizeBytes(digest.size),
-    took: tookSince(start),
+    took: elapsedSince(start),
     "etcd-version": received.version,
   });
   await to.commit();
@@ -66,9 +66,9 @@ async function receive(
   return received;
 }
 
-async function receiveFile(download: Download): Promise<Received> {
+async function receiveFile(download: Download): Promise<SnapshotInfo> {
   const { path, progress } = download;
-  const file = await WholeFile.create(path).catch((error: unknown) => {
+  const file = await AtomicFile.create(path).catch((error: unknown) => {
     throw new Error(`could not open ${path}.part (${errorText(error)})`, { cause: error });
   });
   progress.log("created temporary db file", { path: file.partPath });
@@ -91,29 +91,29 @@ async function save(context: CommandContext, path: string, stream?: OutputStream
     );
   }
   const progress = await openProgress(host, `saving snapshot of ${endpoint}`);
-  let received: Received;
+  let received: SnapshotInfo;
   try {
     const download = { session: open, endpoint, path, progress };
     received = await (stream === undefined ? receiveFile(download) : receive(download, stream));
   } catch (error) {
-    const isDamaged = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
-    const hint = isDamaged
+    const isCorrupt = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
+    const hint = isCorrupt
       ? "; use --skip-damaged to save everything except the corrupt records"
       : "";
     throw new CtlError(ExitCode.interrupted, `${errorText(error)}${hint}`, { cause: error });
   } finally {
     progress.end();
   }
-  const { version, leftOut } = received;
-  const about = version === "" ? "" : `${LINE_BREAK}Server version ${version}`;
+  const { version, skipped } = received;
+  const versionLine = version === "" ? "" : `${LINE_BREAK}Server version ${version}`;
   if (stream?.isStdout !== true) {
-    await say(context, `Snapshot saved at ${path}${about}`, { file: path, version });
+    await printResult(context, `Snapshot saved at ${path}${versionLine}`, { file: path, version });
   }
-  if (leftOut !== "") host.err(`Skipped corrupt records: ${leftOut}\n`);
+  if (skipped !== "") host.err(`Skipped corrupt records: ${skipped}\n`);
 }
 
 /** Returns a host whose output, including the password prompt, cannot end up in the snapshot stream. */
-function hostBeside(host: Host, stream: OutputStream): Host {
+function hostAvoidingStream(host: Host, stream: OutputStream): Host {
   const err = (text: string): void => (stream.isStderr ? undefined : host.err(text));
   const out: Host["out"] = (data) =>
     stream.isStdout ? err(Buffer.from(data).toString()) : host.out(data);
@@ -131,7 +131,7 @@ async function saveToStream(
       "cannot write a snapshot to a terminal; redirect the output or specify a file",
     );
   }
-  const host = hostBeside(context.host, stream);
+  const host = hostAvoidingStream(context.host, stream);
   const session = await openSession(context.path, context.flags, host);
   try {
     await save({ ...context, host, session: () => Promise.resolve(session) }, path, stream);

@@ -10,7 +10,7 @@ const restore: CommandSpec = {
   name: "restore",
   use: "restore <filename> --data-dir {output dir} [options]",
   short: "Create a member's data directory from a snapshot",
-  own: true,
+  extension: true,
   flags: [
     { name: "data-dir", kind: "string", usage: "data directory to create" },
     {
@@ -75,7 +75,7 @@ export const hashKv: CommandSpec = {
   use: "hashkv <filename>",
   short: "Hash the MVCC history in a snapshot file",
   group: "Cluster maintenance commands",
-  own: true,
+  extension: true,
   argumentRule: (args) =>
     args.length === 1 ? undefined : `accepts 1 arg(s), received ${args.length}`,
   flags: [
@@ -97,7 +97,7 @@ export const snapshot: CommandSpec = {
       flags: [
         {
           name: "skip-damaged",
-          own: true,
+          extension: true,
           kind: "bool",
           usage: "omit and report corrupt records instead of failing",
         },
@@ -111,7 +111,7 @@ export const snapshot: CommandSpec = {
       long: `Show the hash, revision, key count and size of a snapshot.
 
 The default output is one comma-separated line. Use -w table to see the column names.`,
-      own: true,
+      extension: true,
       load: async () => (await import("./status.ts")).snapshotStatus,
     },
     restore,

@@ -15,7 +15,7 @@ If your RBAC permissions cover only part of the keyspace, pass a prefix within t
   # Browse one prefix without write access
   kvorumctl ui --read-only /registry/`,
   group: "Utility commands",
-  own: true,
+  extension: true,
   flags: [
     { name: "read-only", kind: "bool", usage: "disable all actions that write" },
     ALWAYS_PREFIX,

@@ -24,10 +24,10 @@ export const help: Command = async ({ args, host, path }) => {
 
 export const options: Command = ({ host, path }) => {
   const flags = (path[0].persistentFlags ?? []).map((flag) => ({ ...flag, hidden: false }));
-  const [etcdctls, own] = [false, true].map((isOwn) =>
-    flagUsages(flags.filter((flag) => (flag.own === true) === isOwn)),
+  const [etcdctlFlags, own] = [false, true].map((isExtension) =>
+    flagUsages(flags.filter((flag) => (flag.extension === true) === isExtension)),
   );
-  const text = `Flags that every command accepts:\n\n${etcdctls}\n${OWN_FLAGS}\n${own}`;
+  const text = `Flags that every command accepts:\n\n${etcdctlFlags}\n${OWN_FLAGS}\n${own}`;
   host.out(multiline(text));
   return Promise.resolve(undefined);
 };

@@ -13,7 +13,7 @@ export interface WatchTarget {
 }
 
 /** Key and range end from ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_RANGE_END; empty when they are unset. */
-export function watchedByEnvironment(env: NodeJS.ProcessEnv): readonly string[] {
+export function keysFromEnvironment(env: NodeJS.ProcessEnv): readonly string[] {
   const key = env["ETCDCTL_WATCH_KEY"] ?? "";
   const end = env["ETCDCTL_WATCH_RANGE_END"] ?? "";
   if (key === "" && end !== "") {
@@ -28,15 +28,15 @@ export function watchTarget(
   dashAt: number | undefined,
   fromEnvironment: readonly string[],
 ): WatchTarget {
-  const given = dashAt === undefined ? args : args.slice(0, dashAt);
+  const keyArgs = dashAt === undefined ? args : args.slice(0, dashAt);
   const command = dashAt === undefined ? [] : args.slice(dashAt);
   if (dashAt !== undefined && command.length === 0) {
     throw badArguments("bad number of arguments (found separator --, but no commands)");
   }
-  if (given.length > 0 && fromEnvironment.length > 0) {
+  if (keyArgs.length > 0 && fromEnvironment.length > 0) {
     throw badArguments("bad number of arguments (found conflicting environment key)");
   }
-  const keys = fromEnvironment.length > 0 ? fromEnvironment : given;
+  const keys = fromEnvironment.length > 0 ? fromEnvironment : keyArgs;
   if (keys.length === 0 && dashAt === undefined) throw badArguments("bad number of arguments");
   return { keys, command };
 }

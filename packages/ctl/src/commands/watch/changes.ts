@@ -15,37 +15,37 @@ export type ResponsePrinter = (response: WatchResponse) => Promise<void>;
 class EventTimes {
   readonly #store: Store;
   #last: { readonly revision: number; readonly time: number | undefined } | undefined;
-  #isKnown = true;
+  #isSupported = true;
   /** The store revision when the watch started. Events after it are live. */
-  #start = 0;
+  #startRevision = 0;
 
   constructor(store: Store) {
     this.#store = store;
   }
 
   /** `revision` is the store revision when the watch started. */
-  begin(revision: number): void {
-    this.#start = revision;
+  setStartRevision(revision: number): void {
+    this.#startRevision = revision;
   }
 
   /** Milliseconds since the Unix epoch. */
   async timeOf(revision: number): Promise<number | undefined> {
     if (this.#last?.revision !== revision) {
-      const arrival = revision > this.#start ? Date.now() : undefined;
-      this.#last = { revision, time: (await this.#ask(revision)) ?? arrival };
+      const arrival = revision > this.#startRevision ? Date.now() : undefined;
+      this.#last = { revision, time: (await this.#queryTime(revision)) ?? arrival };
     }
     return this.#last.time;
   }
 
-  async #ask(revision: number): Promise<number | undefined> {
-    if (!this.#isKnown) return undefined;
+  async #queryTime(revision: number): Promise<number | undefined> {
+    if (!this.#isSupported) return undefined;
     const { client, call } = this.#store;
     try {
       const { time } = await call((options) => client.history.revisionAt({ revision }, options));
       return time === 0 ? undefined : time;
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
-      this.#isKnown = false;
+      this.#isSupported = false;
       return undefined;
     }
   }
@@ -58,15 +58,15 @@ export async function changePrinter(
 ): Promise<ResponsePrinter> {
   const compare = flags.bool("diff") ? await loadValueDiff() : undefined;
   const times = flags.bool("time") ? new EventTimes(store) : undefined;
-  const timed = async (event: Event): Promise<Change> => {
+  const withTime = async (event: Event): Promise<Change> => {
     const change = changeOf(event);
     const time = await times?.timeOf(change.revision);
     return time === undefined ? change : { ...change, origin: Origin.create({ time }) };
   };
   return async (response) => {
-    if (response.created) times?.begin(response.header?.revision ?? 0);
+    if (response.created) times?.setStartRevision(response.header?.revision ?? 0);
     for (const event of response.events) {
-      const change = await timed(event);
+      const change = await withTime(event);
       await print({
         kind: "listing",
         lines: (style) =>

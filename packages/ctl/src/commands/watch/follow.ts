@@ -21,7 +21,7 @@ function environmentOf(host: Host, response: WatchResponse, event: Event): NodeJ
 }
 
 /** Runs the command once per event, sequentially. A failure terminates the watch. */
-async function runAtEvents(
+async function runForEachEvent(
   host: Host,
   command: readonly string[],
   response: WatchResponse,
@@ -48,17 +48,17 @@ function canceledResponse(error: unknown, header: ResponseHeader | undefined): W
   });
 }
 
-export interface Following {
+export interface FollowOptions {
   /** The program to run at each event; empty for none. */
   readonly command: readonly string[];
   /** Default: etcdctl's output. */
   readonly printer?: ResponsePrinter | undefined;
 }
 
-async function show(
+async function handleResponse(
   context: CommandContext,
   response: WatchResponse,
-  { command, printer }: Following,
+  { command, printer }: FollowOptions,
 ): Promise<void> {
   if (printer !== undefined) await printer(response);
   if (response.created) return;
@@ -67,14 +67,14 @@ async function show(
     context.host.out(`progress notify: ${response.header?.revision ?? 0}\n`);
   }
   if (printer === undefined) await context.print({ kind: "watch", response });
-  if (command.length > 0) await runAtEvents(context.host, command, response);
+  if (command.length > 0) await runForEachEvent(context.host, command, response);
 }
 
 /** Prints responses until the watch closes. If the server canceled it, also prints the reason. */
 export async function follow(
   context: CommandContext,
   watcher: Pick<Watcher, typeof Symbol.asyncIterator>,
-  following: Following,
+  options: FollowOptions,
 ): Promise<void> {
   let header: ResponseHeader | undefined;
   const responses = watcher[Symbol.asyncIterator]();
@@ -90,6 +90,6 @@ export async function follow(
     }
     if (next.done === true) return;
     header = next.value.header ?? header;
-    await show(context, next.value, following);
+    await handleResponse(context, next.value, options);
   }
 }

@@ -11,7 +11,7 @@ import { watchOptions, type WatchTarget, watchTarget } from "./arguments.ts";
 import { follow } from "./follow.ts";
 import { commandOf } from "../../grammar/command-spec.ts";
 
-class Interaction {
+class InteractiveWatch {
   readonly #context: CommandContext;
   readonly #fromEnvironment: readonly string[];
   readonly #watchers = new Set<Watcher>();
@@ -31,32 +31,32 @@ class Interaction {
     const words = argify(line);
     switch (words[0]) {
       case undefined:
-        return this.#tell(`Invalid command: ${line} (watch and progress supported)`);
+        return this.#printError(`Invalid command: ${line} (watch and progress supported)`);
       case "watch":
         return this.#watch(words.slice(1), line);
       case "progress":
         for (const watcher of this.#watchers) watcher.requestProgress();
         return undefined;
       default:
-        return this.#tell(`Invalid command ${line} (only support watch)`);
+        return this.#printError(`Invalid command ${line} (only support watch)`);
     }
   }
 
   /** Cancels the watches without printing anything. */
-  end(): void {
+  close(): void {
     for (const watcher of this.#watchers) watcher.cancel();
   }
 
-  #tell(text: string): void {
+  #printError(text: string): void {
     this.#context.host.err(`${text}\n`);
   }
 
   async #watch(words: readonly string[], line: string): Promise<void> {
     if (words.length === 0 && this.#fromEnvironment.length === 0) {
-      this.#tell(`Invalid command ${line} (command type or key is not provided)`);
+      this.#printError(`Invalid command ${line} (command type or key is not provided)`);
       return;
     }
-    const flagSpecs = (commandOf(this.#context.path).flags ?? []).filter(({ own }) => own !== true);
+    const flagSpecs = (commandOf(this.#context.path).flags ?? []).filter(({ extension }) => extension !== true);
     const scanned = scanArguments(flagSpecs, words);
     if (scanned.error !== undefined) throw badArguments(scanned.error);
     const target = watchTarget(scanned.args, scanned.dashAt, this.#fromEnvironment);
@@ -65,7 +65,7 @@ class Interaction {
     try {
       watcher = client.watch(watchOptions(target.keys, scannedFlags(flagSpecs, scanned)));
     } catch (error) {
-      this.#tell(`Invalid command ${line} (${(error as Error).message})`);
+      this.#printError(`Invalid command ${line} (${(error as Error).message})`);
       return;
     }
     this.#follow(watcher, target);
@@ -92,17 +92,17 @@ export async function watchInteractive(
   fromEnvironment: readonly string[],
 ): Promise<never> {
   await context.session();
-  const interaction = new Interaction(context, fromEnvironment);
+  const interactive = new InteractiveWatch(context, fromEnvironment);
   const lines = new StdinLines(context.host.stdin);
   try {
     for (;;) {
-      const line = await Promise.race([lines.next(), interaction.failed]);
+      const line = await Promise.race([lines.next(), interactive.failed]);
       if (line === undefined) {
         throw new CtlError(ExitCode.invalidInput, "error reading watch request line: EOF");
       }
-      await interaction.line(line);
+      await interactive.line(line);
     }
   } finally {
-    interaction.end();
+    interactive.close();
   }
 }

@@ -12,7 +12,7 @@ function ioError(text: string, cause: unknown): CtlError {
 }
 
 /** Identifies a watch. A saved position is invalid for another key range or another cluster. */
-export interface WatchPlace {
+export interface WatchIdentity {
   readonly range: KeyRange;
   readonly clusterId: bigint;
 }
@@ -21,7 +21,7 @@ export class PositionFile {
   readonly #path: string;
   readonly #identity: { readonly cluster: string; readonly key: string; readonly rangeEnd: string };
 
-  constructor(path: string, { range, clusterId }: WatchPlace) {
+  constructor(path: string, { range, clusterId }: WatchIdentity) {
     this.#path = path;
     this.#identity = {
       cluster: clusterId.toString(16),
@@ -40,11 +40,11 @@ export class PositionFile {
       throw ioError(osErrorText("open", error, this.#path), error);
     }
     const stored = parse(text);
-    if (stored === undefined) throw this.#refusal("is not a watch --resume-file");
+    if (stored === undefined) throw this.#invalidFileError("is not a watch --resume-file");
     const { cluster, key, rangeEnd } = this.#identity;
-    if (stored["cluster"] !== cluster) throw this.#refusal("belongs to another cluster");
+    if (stored["cluster"] !== cluster) throw this.#invalidFileError("belongs to another cluster");
     const isSame = stored["key"] === key && stored["rangeEnd"] === rangeEnd;
-    if (!isSame) throw this.#refusal("belongs to a watch on other keys");
+    if (!isSame) throw this.#invalidFileError("belongs to a watch on other keys");
     return Number(stored["revision"]);
   }
 
@@ -59,10 +59,10 @@ export class PositionFile {
     }
   }
 
-  #refusal(why: string): CtlError {
+  #invalidFileError(reason: string): CtlError {
     return new CtlError(
       ExitCode.badArgs,
-      `${this.#path} ${why}: specify another file or remove it`,
+      `${this.#path} ${reason}: specify another file or remove it`,
     );
   }
 }

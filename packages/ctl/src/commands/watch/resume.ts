@@ -7,7 +7,7 @@ import { Event, Event_EventType, KeyValue, ResponseHeader, WatchResponse } from 
 import type { KeyRange } from "../../input/key-range.ts";
 import { pagesOf, type Store } from "../../keyspace/pages.ts";
 import type { Change } from "../../history/history.ts";
-import { openPast } from "../../history/open-history.ts";
+import { openHistory } from "../../history/open-history.ts";
 import { PositionFile } from "./position-file.ts";
 
 export interface ResumedWatchOptions {
@@ -49,12 +49,12 @@ class ResumedWatch {
       } catch (error) {
         const position = this.#position;
         if (!(error instanceof WatchCompactedError) || position === undefined) throw error;
-        await this.#reach(yield* this.#catchUp(position, error.compactRevision));
+        await this.#advanceTo(yield* this.#catchUp(position, error.compactRevision));
       }
     }
   }
 
-  async #reach(revision: number): Promise<void> {
+  async #advanceTo(revision: number): Promise<void> {
     if (revision <= (this.#position ?? 0)) return;
     this.#position = revision;
     await this.#file.write(revision);
@@ -73,7 +73,7 @@ class ResumedWatch {
         const isCurrent = !created || options.startRevision === 0;
         const reached =
           events.at(-1)?.kv?.modRevision ?? (isCurrent ? header?.revision : undefined);
-        await this.#reach(reached ?? 0);
+        await this.#advanceTo(reached ?? 0);
       }
     } finally {
       watcher.cancel();
@@ -82,10 +82,10 @@ class ResumedWatch {
 
   async *#catchUp(position: number, compactRevision: number): CatchUp {
     const { store, watch, warn } = this.#options;
-    const past = await openPast(store, watch);
-    if (past.isKept && (await past.beginning(watch)).revision <= position) {
+    const history = await openHistory(store, watch);
+    if (history.survivesCompaction && (await history.oldest(watch)).revision <= position) {
       const changes: Change[] = [];
-      for await (const change of past.changes(watch, { from: position + 1 })) changes.push(change);
+      for await (const change of history.changes(watch, { from: position + 1 })) changes.push(change);
       const [newest] = changes;
       const revision = Math.max(newest?.revision ?? 0, compactRevision);
       const header = ResponseHeader.create({ revision });

@@ -3,7 +3,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { follow } from "./follow.ts";
-import { watchedByEnvironment, watchOptions, watchTarget } from "./arguments.ts";
+import { keysFromEnvironment, watchOptions, watchTarget } from "./arguments.ts";
 
 export const watch: Command = async (context) => {
   const { args, dashAt, flags, host, session } = context;
@@ -12,7 +12,7 @@ export const watch: Command = async (context) => {
       "watch does not support table output, because it never finishes; use watch --live for a live table",
     );
   }
-  const fromEnvironment = watchedByEnvironment(host.env);
+  const fromEnvironment = keysFromEnvironment(host.env);
   if (flags.bool("interactive")) {
     const { watchInteractive } = await import("./interactive.ts");
     return watchInteractive(context, fromEnvironment);
@@ -24,11 +24,11 @@ export const watch: Command = async (context) => {
   const { keys, command } = watchTarget(args, dashAt, fromEnvironment);
   const options = watchOptions(keys, flags);
   const store = await session();
-  const isOwn = flags.bool("diff") || flags.bool("time");
-  const printer = isOwn
+  const usesChangeFormat = flags.bool("diff") || flags.bool("time");
+  const printer = usesChangeFormat
     ? await (await import("./changes.ts")).changePrinter(context, store)
     : undefined;
-  const watch = { ...options, prevKv: options.prevKv || isOwn };
+  const watch = { ...options, prevKv: options.prevKv || usesChangeFormat };
   const path = flags.string("resume-file");
   const warn = (text: string): void => host.err(`${text}\n`);
   const responses =

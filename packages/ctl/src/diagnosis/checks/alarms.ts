@@ -1,14 +1,14 @@
 /** Detects alarms, which block writes. Each member's status lists the alarms of the whole cluster. */
-import { answering, type ClusterFacts, type MemberFacts } from "../observations.ts";
+import { responsiveMembers, type ClusterState, type MemberState } from "../observations.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
-import { makeRoom } from "./quota.ts";
+import { freeSpaceSteps } from "./quota.ts";
 
 const ALARM = /memberID:(\d+)\s+alarm:(\w+)/;
 
 export const alarms: Check = { name: "alarms", isQuick: true, examine };
 
-function examine(facts: ClusterFacts): readonly Finding[] {
-  const texts = answering(facts).flatMap(([, { errors }]) => errors);
+function examine(state: ClusterState): readonly Finding[] {
+  const texts = responsiveMembers(state).flatMap(([, { errors }]) => errors);
   const raised = new Map(
     texts.flatMap((text) => {
       const [, id, kind] = ALARM.exec(text) ?? [];
@@ -16,23 +16,23 @@ function examine(facts: ClusterFacts): readonly Finding[] {
     }),
   );
   return [...raised.values()].map(({ id, kind }) => {
-    const member = facts.members.find((one) => one.id === BigInt(id));
+    const member = state.members.find((candidate) => candidate.id === BigInt(id));
     const where = member?.name ?? CLUSTER;
-    return { where, severity: "critical", ...about(kind, facts, member) };
+    return { where, severity: "critical", ...describeAlarm(kind, state, member) };
   });
 }
 
-function about(
+function describeAlarm(
   kind: string,
-  facts: ClusterFacts,
-  member: MemberFacts | undefined,
+  state: ClusterState,
+  member: MemberState | undefined,
 ): Pick<Finding, "problem" | "next"> {
   if (kind === "NOSPACE") {
     const problem = "alarm NOSPACE: its database is full, so the cluster rejects writes";
     // etcd and the first Kvorum release, neither of which sends `about`, do not clear the alarm
     // automatically.
     const disarm = member?.about === undefined ? ["kvorumctl alarm disarm"] : [];
-    return { problem, next: [...makeRoom(facts), ...disarm] };
+    return { problem, next: [...freeSpaceSteps(state), ...disarm] };
   }
   if (kind === "CORRUPT") {
     const problem = "alarm CORRUPT: its data differs from the other members' data";

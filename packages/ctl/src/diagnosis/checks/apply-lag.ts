@@ -1,23 +1,23 @@
 /** Detects members that lag in applying the log. */
-import { answering, type ClusterFacts } from "../observations.ts";
+import { responsiveMembers, type ClusterState } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
 
 /** A member that lags this far behind the commit index rejects requests. */
 const ENTRIES_MAX = 5_000;
 
 /** Returns the number of log entries that each responsive member has yet to apply, keyed by member ID. */
-export function entriesBehind(facts: ClusterFacts): ReadonlyMap<bigint, number> {
-  const all = answering(facts);
-  const end = Math.max(0, ...all.map(([, { raftIndex }]) => raftIndex));
-  return new Map(all.map(([{ id }, status]) => [id, Math.max(0, end - status.raftAppliedIndex)]));
+export function applyLagByMember(state: ClusterState): ReadonlyMap<bigint, number> {
+  const all = responsiveMembers(state);
+  const lastIndex = Math.max(0, ...all.map(([, { raftIndex }]) => raftIndex));
+  return new Map(all.map(([{ id }, status]) => [id, Math.max(0, lastIndex - status.raftAppliedIndex)]));
 }
 
-export const behind: Check = {
+export const applyLag: Check = {
   name: "behind",
   isQuick: true,
-  examine: (facts) => {
-    const all = entriesBehind(facts);
-    return facts.members.flatMap(({ id, name }): Finding[] => {
+  examine: (state) => {
+    const all = applyLagByMember(state);
+    return state.members.flatMap(({ id, name }): Finding[] => {
       const entries = all.get(id) ?? 0;
       if (entries <= ENTRIES_MAX) return [];
       return [

@@ -1,26 +1,26 @@
 /** Detects clock skew. Certificates, tokens and history timestamps depend on accurate clocks. */
-import type { ClusterFacts } from "../observations.ts";
-import { type Check, ofEach } from "../finding.ts";
+import type { ClusterState } from "../observations.ts";
+import { type Check, checkEachMember } from "../finding.ts";
 
-const APART_MAX_MS = 2_000;
+const SKEW_MAX_MS = 2_000;
 
 export const clocks: Check = {
   name: "clocks",
-  examine: (facts) => {
-    const middle = medianOf(facts);
-    return ofEach(
-      facts,
+  examine: (state) => {
+    const median = medianOf(state);
+    return checkEachMember(
+      state,
       ({ deep }) => deep.clock,
       ({ aheadMs, errorMs }, { name }) => {
-        const apart = aheadMs - middle;
-        if (Math.abs(apart) - errorMs <= APART_MAX_MS) return [];
-        const seconds = Math.round(Math.abs(apart) / 1000).toLocaleString("en");
-        const way = apart > 0 ? "ahead of" : "behind";
+        const skew = aheadMs - median;
+        if (Math.abs(skew) - errorMs <= SKEW_MAX_MS) return [];
+        const seconds = Math.round(Math.abs(skew) / 1000).toLocaleString("en");
+        const direction = skew > 0 ? "ahead of" : "behind";
         return [
           {
             where: name,
             severity: "warning",
-            problem: `its clock is about ${seconds} s ${way} the other members' clocks`,
+            problem: `its clock is about ${seconds} s ${direction} the other members' clocks`,
             next: ["on its host: timedatectl set-ntp true"],
           },
         ];
@@ -29,7 +29,7 @@ export const clocks: Check = {
   },
 };
 
-function medianOf({ members }: ClusterFacts): number {
+function medianOf({ members }: ClusterState): number {
   const all = members.flatMap(({ deep: { clock } }) =>
     "value" in clock ? [clock.value.aheadMs] : [],
   );

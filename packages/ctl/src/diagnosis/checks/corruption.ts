@@ -1,12 +1,12 @@
 /** Detects records that are corrupt on disk. */
-import { type Check, ofEach, ownMetric } from "../finding.ts";
+import { type Check, checkEachMember, kvorumMetric } from "../finding.ts";
 
-export const damage: Check = {
+export const corruption: Check = {
   name: "damage",
-  examine: (facts) =>
-    ofEach(
-      facts,
-      ({ deep }) => ownMetric(deep.afterHash, "kvorum_damaged_records"),
+  examine: (state) =>
+    checkEachMember(
+      state,
+      ({ deep }) => kvorumMetric(deep.afterHash, "kvorum_damaged_records"),
       (count, { name, endpoint }) => {
         if (count === 0) return [];
         return [

@@ -1,16 +1,16 @@
 /** Detects disks with slow WAL fsyncs, which delay every write. */
-import { type Check, ofEach } from "../finding.ts";
+import { type Check, checkEachMember } from "../finding.ts";
 import { slowSeries } from "../histogram.ts";
-import { startOf } from "../metrics.ts";
+import { processStartTime } from "../metrics.ts";
 
 /** The KvorumSlowDisk alert uses the same threshold. */
 const SYNC_SECONDS = 0.5;
 
-export const disk: Check = {
+export const diskLatency: Check = {
   name: "disk",
-  examine: (facts) =>
-    ofEach(
-      facts,
+  examine: (state) =>
+    checkEachMember(
+      state,
       ({ metrics }) => metrics,
       (metrics, { name }) =>
         slowSeries(metrics, "etcd_disk_wal_fsync_duration_seconds", SYNC_SECONDS).map(
@@ -18,7 +18,7 @@ export const disk: Check = {
             where: name,
             severity: "warning",
             problem: `its disk is slow: ${slow} of ${total} WAL fsyncs took over ${seconds} s`,
-            since: startOf(metrics),
+            since: processStartTime(metrics),
             next: [
               "check for competing I/O: iostat -x 1; move --data-dir to a faster, dedicated disk",
             ],

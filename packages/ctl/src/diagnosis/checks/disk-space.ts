@@ -1,16 +1,16 @@
 /** Detects disks that are nearly full, which Kvorum members report in their status. */
-import { answering } from "../observations.ts";
+import { responsiveMembers } from "../observations.ts";
 import type { Check } from "../finding.ts";
 
-const SHORT = /^disk nearly full: (.*) left$/;
+const LOW_DISK_PATTERN = /^disk nearly full: (.*) left$/;
 
-export const diskRoom: Check = {
+export const diskSpace: Check = {
   name: "disk-room",
   isQuick: true,
-  examine: (facts) =>
-    answering(facts).flatMap(([{ name }, { errors }]) =>
+  examine: (state) =>
+    responsiveMembers(state).flatMap(([{ name }, { errors }]) =>
       errors.flatMap((text) => {
-        const [, left] = SHORT.exec(text) ?? [];
+        const [, left] = LOW_DISK_PATTERN.exec(text) ?? [];
         if (left === undefined) return [];
         return [
           {

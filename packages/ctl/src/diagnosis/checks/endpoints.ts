@@ -4,8 +4,8 @@ import type { Check } from "../finding.ts";
 export const endpoints: Check = {
   name: "endpoints",
   isQuick: true,
-  examine: ({ strangers }) =>
-    strangers.map(({ endpoint, problem }) => ({
+  examine: ({ unknownEndpoints }) =>
+    unknownEndpoints.map(({ endpoint, problem }) => ({
       where: endpoint,
       severity: "warning",
       problem: `not a member of this cluster: ${problem}`,

@@ -1,24 +1,24 @@
 /** Detects a low or nearly exhausted file descriptor limit. Every client uses one descriptor. */
-import type { Fact, MemberFacts } from "../observations.ts";
-import { type Check, type Finding, ofEach } from "../finding.ts";
+import type { Observation, MemberState } from "../observations.ts";
+import { type Check, type Finding, checkEachMember } from "../finding.ts";
 
-const SHARE_MAX = 0.8;
+const USAGE_MAX = 0.8;
 const FILES_MIN = 1_024;
 
-interface Files {
+interface FileDescriptors {
   readonly open: number;
-  readonly most: number;
+  readonly limit: number;
 }
 
-export const files: Check = {
+export const fileLimit: Check = {
   name: "files",
-  examine: (facts) =>
-    ofEach(facts, filesOf, ({ open, most }, { name }): Finding[] => {
-      const isFull = open / most > SHARE_MAX;
-      if (!isFull && most >= FILES_MIN) return [];
+  examine: (state) =>
+    checkEachMember(state, fileDescriptorsOf, ({ open, limit }, { name }): Finding[] => {
+      const isFull = open / limit > USAGE_MAX;
+      if (!isFull && limit >= FILES_MIN) return [];
       const problem = isFull
-        ? `${open} of ${most} file descriptors are in use; new connections will soon fail`
-        : `its file descriptor limit is only ${most}, and each client uses one`;
+        ? `${open} of ${limit} file descriptors are in use; new connections will soon fail`
+        : `its file descriptor limit is only ${limit}, and each client uses one`;
       return [
         {
           where: name,
@@ -32,10 +32,10 @@ export const files: Check = {
     }),
 };
 
-function filesOf({ metrics }: MemberFacts): Fact<Files> {
+function fileDescriptorsOf({ metrics }: MemberState): Observation<FileDescriptors> {
   if ("missing" in metrics) return metrics;
   const open = metrics.value.value("process_open_fds");
-  const most = metrics.value.value("process_max_fds");
-  const isKnown = open !== undefined && most !== undefined;
-  return isKnown ? { value: { open, most } } : { missing: "not reported on its platform" };
+  const limit = metrics.value.value("process_max_fds");
+  const isKnown = open !== undefined && limit !== undefined;
+  return isKnown ? { value: { open, limit } } : { missing: "not reported on its platform" };
 }

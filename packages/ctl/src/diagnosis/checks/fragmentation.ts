@@ -1,8 +1,8 @@
 /** Detects databases in which free space consumes much of the quota. */
 import { humanizeBytes } from "../../go/humanize.ts";
 import { valueOf } from "../observations.ts";
-import { type Check, type Finding, ofEach } from "../finding.ts";
-import { spaceOf } from "./quota.ts";
+import { type Check, type Finding, checkEachMember } from "../finding.ts";
+import { quotaUsage } from "./quota.ts";
 
 /** The minimum free fraction of the database for a finding. */
 const FREE_MIN = 0.5;
@@ -14,8 +14,8 @@ const SIZE_MIN = 0.5;
 
 export const fragmentation: Check = {
   name: "fragmentation",
-  examine: (facts) =>
-    ofEach(facts, spaceOf, ({ size, quota }, { name, endpoint, status }): Finding[] => {
+  examine: (state) =>
+    checkEachMember(state, quotaUsage, ({ size, quota }, { name, endpoint, status }): Finding[] => {
       const free = size - (valueOf(status)?.dbSizeInUse ?? size);
       if (size < SIZE_MIN * quota || free < FREE_MIN * size) return [];
       return [

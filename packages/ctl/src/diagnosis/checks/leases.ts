@@ -1,31 +1,31 @@
 /** Detects leases that clients grant but never use, and a single lease that holds most keys. */
 import { leaseId } from "../../printers/rows.ts";
-import type { LeaseFacts } from "../observations.ts";
+import type { LeaseSample } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 
 const LEASES_MIN = 1_000;
-const EMPTY_MIN = 0.9;
+const MIN_EMPTY_RATIO = 0.9;
 const KEYS_MIN = 10_000;
-const HELD_MIN = 0.5;
+const MIN_KEY_RATIO = 0.5;
 
 export const leases: Check = {
   name: "leases",
   examine: ({ leases: fact }) => {
     if ("missing" in fact) return [{ where: CLUSTER, reason: fact.missing }];
-    return [...unseen(fact.value), ...orphans(fact.value), ...giants(fact.value)];
+    return [...coverageGaps(fact.value), ...unusedLeases(fact.value), ...oversizedLeases(fact.value)];
   },
 };
 
-function unseen({ count, keys }: LeaseFacts): readonly Gap[] {
+function coverageGaps({ count, keys }: LeaseSample): readonly Gap[] {
   const reason = `only ${keys.length} of ${count.toLocaleString("en")} leases were inspected`;
   // Allow for leases that expire during the scan.
   return keys.length < 0.9 * count ? [{ where: CLUSTER, reason }] : [];
 }
 
-function orphans({ count, keys }: LeaseFacts): readonly Finding[] {
+function unusedLeases({ count, keys }: LeaseSample): readonly Finding[] {
   const empty = keys.filter((lease) => lease.keys === 0);
-  const isUsual = count < LEASES_MIN || empty.length < EMPTY_MIN * keys.length;
-  if (isUsual || empty[0] === undefined) return [];
+  const isNormal = count < LEASES_MIN || empty.length < MIN_EMPTY_RATIO * keys.length;
+  if (isNormal || empty[0] === undefined) return [];
   return [
     {
       where: CLUSTER,
@@ -39,10 +39,10 @@ function orphans({ count, keys }: LeaseFacts): readonly Finding[] {
   ];
 }
 
-function giants({ keys }: LeaseFacts): readonly Finding[] {
+function oversizedLeases({ keys }: LeaseSample): readonly Finding[] {
   const all = keys.reduce((sum, lease) => sum + lease.keys, 0);
   return keys
-    .filter((lease) => lease.keys >= KEYS_MIN && lease.keys > HELD_MIN * all)
+    .filter((lease) => lease.keys >= KEYS_MIN && lease.keys > MIN_KEY_RATIO * all)
     .map((lease) => ({
       where: CLUSTER,
       severity: "warning",

@@ -1,20 +1,20 @@
 /** Detects unresponsive members, and reports how many more failures the cluster can tolerate. */
 import { quorumOf } from "@kvorum/proto";
-import { shellWord } from "../../host/shell-word.ts";
+import { shellQuote } from "../../host/shell-word.ts";
 import { hexId } from "../../printers/rows.ts";
-import type { ClusterFacts, MemberFacts } from "../observations.ts";
+import type { ClusterState, MemberState } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
-import { refusalOf } from "./rejected-members.ts";
+import { findRejection } from "./rejected-members.ts";
 
 export const membersDown: Check = {
   name: "down",
   isQuick: true,
-  examine: (facts) => facts.members.flatMap((member) => examine(member, facts)),
+  examine: (state) => state.members.flatMap((member) => examine(member, state)),
 };
 
-function examine(member: MemberFacts, facts: ClusterFacts): Finding[] {
+function examine(member: MemberState, state: ClusterState): Finding[] {
   const { id, name, status, hasStarted } = member;
-  if ("value" in status || refusalOf(member, facts) !== undefined) return [];
+  if ("value" in status || findRejection(member, state) !== undefined) return [];
   const finding = { where: name, severity: "critical" } as const;
   if (!hasStarted) {
     const next = [
@@ -32,23 +32,23 @@ function examine(member: MemberFacts, facts: ClusterFacts): Finding[] {
     const next = ["start the member at that address, or correct --endpoints"];
     return [{ ...finding, problem: `is not responding: ${missing}`, next }];
   }
-  const spare = spareOf(facts);
-  const problem = `down: ${missing}${spare === 0 ? "; if one more fails, writes stop" : ""}`;
-  const restart = `on its machine: systemctl restart ${program(facts)}`;
-  const replace = `if its data is lost: kvorumctl member replace ${shellWord(name)}`;
+  const tolerance = failureTolerance(state);
+  const problem = `down: ${missing}${tolerance === 0 ? "; if one more fails, writes stop" : ""}`;
+  const restart = `on its machine: systemctl restart ${serviceName(state)}`;
+  const replace = `if its data is lost: kvorumctl member replace ${shellQuote(name)}`;
   // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
-  return [{ ...finding, problem, next: spare < 0 ? [restart] : [restart, replace] }];
+  return [{ ...finding, problem, next: tolerance < 0 ? [restart] : [restart, replace] }];
 }
 
 /** Returns how many more voters can fail before quorum is lost. Negative if it is already lost. */
-function spareOf({ members }: ClusterFacts): number {
+function failureTolerance({ members }: ClusterState): number {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const up = voters.filter(({ status }) => "value" in status).length;
   return up - quorumOf(voters.length);
 }
 
 /** Returns the service name, inferred from the members that respond. */
-export function program({ members }: ClusterFacts): string {
+export function serviceName({ members }: ClusterState): string {
   const up = members.filter(({ status }) => "value" in status);
   const isEtcd = up.length > 0 && up.every(({ about }) => about === undefined);
   return isEtcd ? "etcd" : "kvorum";

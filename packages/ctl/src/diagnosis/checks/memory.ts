@@ -1,21 +1,21 @@
 /** Detects members that use nearly all available memory and risk being OOM-killed. */
-import { type Check, ofEach, ownMetric } from "../finding.ts";
+import { type Check, checkEachMember, kvorumMetric } from "../finding.ts";
 
-const SHARE_MAX = 0.85;
+const MAX_USED_RATIO = 0.85;
 
 export const memory: Check = {
   name: "memory",
-  examine: (facts) =>
-    ofEach(
-      facts,
-      ({ metrics }) => ownMetric(metrics, "kvorum_memory_used_ratio"),
-      (share, { name }) => {
-        if (share < SHARE_MAX) return [];
+  examine: (state) =>
+    checkEachMember(
+      state,
+      ({ metrics }) => kvorumMetric(metrics, "kvorum_memory_used_ratio"),
+      (ratio, { name }) => {
+        if (ratio < MAX_USED_RATIO) return [];
         return [
           {
             where: name,
             severity: "warning",
-            problem: `uses ${Math.floor(share * 100)}% of the memory of its machine or container`,
+            problem: `uses ${Math.floor(ratio * 100)}% of the memory of its machine or container`,
             next: ["give it more memory, or remove keys and old versions: kvorumctl du --top 10"],
           },
         ];

@@ -1,27 +1,27 @@
 /** Detects high latency between members, from the round-trip times that they report. */
 import { hexId } from "../../printers/rows.ts";
-import type { ClusterFacts, MemberFacts } from "../observations.ts";
-import { type Check, type Finding, ofEach } from "../finding.ts";
+import type { ClusterState, MemberState } from "../observations.ts";
+import { type Check, type Finding, checkEachMember } from "../finding.ts";
 import { slowSeries } from "../histogram.ts";
-import { type Metrics, startOf } from "../metrics.ts";
+import { type Metrics, processStartTime } from "../metrics.ts";
 
 /** Matches the threshold of the KvorumSlowPeer alert. */
 const ROUND_TRIP_SECONDS = 0.15;
 
 export const peers: Check = {
   name: "peers",
-  examine: (facts) =>
-    ofEach(
-      facts,
+  examine: (state) =>
+    checkEachMember(
+      state,
       ({ metrics }) => metrics,
-      (metrics, member) => slowPeers(metrics, member, facts),
+      (metrics, member) => slowPeers(metrics, member, state),
     ),
 };
 
 function slowPeers(
   metrics: Metrics,
-  { name }: MemberFacts,
-  { members }: ClusterFacts,
+  { name }: MemberState,
+  { members }: ClusterState,
 ): readonly Finding[] {
   const series = "etcd_network_peer_round_trip_time_seconds";
   return slowSeries(metrics, series, ROUND_TRIP_SECONDS).flatMap(
@@ -34,7 +34,7 @@ function slowPeers(
           where: name,
           severity: "warning",
           problem: `${slow} of ${total} round trips to ${peer.name} took over ${seconds} s`,
-          since: startOf(metrics),
+          since: processStartTime(metrics),
           next: [`check the network between ${name} and ${peer.name}, and the load of both`],
         },
       ];

@@ -1,31 +1,31 @@
 /** Detects databases that are close to their quota, at which the cluster rejects writes. */
 import { humanizeBytes } from "../../go/humanize.ts";
 import {
-  answering,
-  type ClusterFacts,
-  type Fact,
-  type MemberFacts,
+  responsiveMembers,
+  type ClusterState,
+  type Observation,
+  type MemberState,
   valueOf,
 } from "../observations.ts";
-import { type Check, ofEach } from "../finding.ts";
+import { type Check, checkEachMember } from "../finding.ts";
 
 /** Members log warnings at the same thresholds. */
-const WARNING_SHARE = 0.75;
-const CRITICAL_SHARE = 0.9;
+const WARNING_RATIO = 0.75;
+const CRITICAL_RATIO = 0.9;
 
-export interface Space {
+export interface QuotaUsage {
   /** The bytes that count towards the quota. */
   readonly size: number;
   readonly quota: number;
 }
 
 /** False for etcd and for Kvorum before 0.3, whose free space counts towards the quota until a defragmentation. */
-function reclaimsSpace({ about }: Pick<MemberFacts, "about">): boolean {
+function reclaimsSpace({ about }: Pick<MemberState, "about">): boolean {
   return about !== undefined && !/^0\.[12]\./.test(about.version);
 }
 
 /** Members older than etcd 3.6 report their quota only in their metrics. */
-export function spaceOf({ about, status, metrics }: MemberFacts): Fact<Space> {
+export function quotaUsage({ about, status, metrics }: MemberState): Observation<QuotaUsage> {
   if ("missing" in status) return status;
   const { dbSize, dbSizeInUse, dbSizeQuota } = status.value;
   const size = reclaimsSpace({ about }) ? dbSizeInUse : dbSize;
@@ -35,27 +35,27 @@ export function spaceOf({ about, status, metrics }: MemberFacts): Fact<Space> {
 }
 
 /** Returns the commands that compact all history and reclaim its space. */
-export function makeRoom(facts: ClusterFacts): readonly string[] {
-  const revisions = answering(facts).map(([, { header }]) => header?.revision ?? 0);
-  const then = answering(facts).every(([member]) => reclaimsSpace(member))
+export function freeSpaceSteps(state: ClusterState): readonly string[] {
+  const revisions = responsiveMembers(state).map(([, { header }]) => header?.revision ?? 0);
+  const nextStep = responsiveMembers(state).every(([member]) => reclaimsSpace(member))
     ? "if that frees too little, delete keys and compact again, or: kvorumctl config set quota-backend-bytes SIZE"
     : "kvorumctl defrag --cluster";
-  return [`kvorumctl compaction ${Math.max(...revisions)}`, then];
+  return [`kvorumctl compaction ${Math.max(...revisions)}`, nextStep];
 }
 
 export const space: Check = {
   name: "space",
   isQuick: true,
-  examine: (facts) =>
-    ofEach(facts, spaceOf, ({ size, quota }, { name }) => {
-      if (size / quota < WARNING_SHARE) return [];
-      const share = Math.floor((size / quota) * 100);
+  examine: (state) =>
+    checkEachMember(state, quotaUsage, ({ size, quota }, { name }) => {
+      if (size / quota < WARNING_RATIO) return [];
+      const percent = Math.floor((size / quota) * 100);
       return [
         {
           where: name,
-          severity: size / quota < CRITICAL_SHARE ? "warning" : "critical",
-          problem: `database at ${share}% of its quota of ${humanizeBytes(quota)}; at 100%, writes are rejected`,
-          next: makeRoom(facts),
+          severity: size / quota < CRITICAL_RATIO ? "warning" : "critical",
+          problem: `database at ${percent}% of its quota of ${humanizeBytes(quota)}; at 100%, writes are rejected`,
+          next: freeSpaceSteps(state),
         },
       ];
     }),

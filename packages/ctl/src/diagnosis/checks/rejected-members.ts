@@ -1,17 +1,17 @@
 /** Detects members that their peers reject because their release would skip part of the log. */
-import type { RefusedMember } from "@kvorum/proto";
+import type { RejectedMember } from "@kvorum/proto";
 import { hexId } from "../../printers/rows.ts";
-import { answering, type ClusterFacts, type MemberFacts } from "../observations.ts";
+import { responsiveMembers, type ClusterState, type MemberState } from "../observations.ts";
 import type { Check } from "../finding.ts";
 
-export const refused: Check = {
+export const rejectedMembers: Check = {
   name: "refused",
   isQuick: true,
-  examine: (facts) =>
-    facts.members.flatMap((member) => {
-      const refusal = refusalOf(member, facts);
-      if (refusal === undefined) return [];
-      const { release, needed } = refusal;
+  examine: (state) =>
+    state.members.flatMap((member) => {
+      const rejection = findRejection(member, state);
+      if (rejection === undefined) return [];
+      const { release, needed } = rejection;
       return [
         {
           where: member.name,
@@ -24,8 +24,8 @@ export const refused: Check = {
 };
 
 /** Returns undefined if no peer rejects this member. */
-export function refusalOf({ id }: MemberFacts, facts: ClusterFacts): RefusedMember | undefined {
-  return answering(facts)
+export function findRejection({ id }: MemberState, state: ClusterState): RejectedMember | undefined {
+  return responsiveMembers(state)
     .flatMap(([{ about }]) => about?.refused ?? [])
     .find((one) => one.id === hexId(id));
 }

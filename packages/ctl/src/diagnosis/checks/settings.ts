@@ -1,9 +1,9 @@
 /** Detects differences in settings that must be the same on all members. */
 import { CLUSTER_SETTINGS, COMPARED_SETTINGS } from "@kvorum/proto";
-import { type ClusterFacts, type MemberFacts, valueOf } from "../observations.ts";
-import { type Check, CLUSTER, type Finding, ofEach } from "../finding.ts";
-import { grouped } from "../group-by.ts";
-import { spaceOf } from "./quota.ts";
+import { type ClusterState, type MemberState, valueOf } from "../observations.ts";
+import { type Check, CLUSTER, type Finding, checkEachMember } from "../finding.ts";
+import { groupBy } from "../group-by.ts";
+import { quotaUsage } from "./quota.ts";
 
 const QUOTA = "quota-backend-bytes";
 /** This setting can only be changed cluster-wide together with the retention. */
@@ -11,13 +11,13 @@ const MODE = "auto-compaction-mode";
 
 export const settings: Check = {
   name: "settings",
-  examine: (facts) => [
-    ...ofEach(
-      facts,
+  examine: (state) => [
+    ...checkEachMember(
+      state,
       ({ deep }) => deep.settings,
       () => [],
     ),
-    ...COMPARED_SETTINGS.flatMap((name) => differences(facts, name)),
+    ...COMPARED_SETTINGS.flatMap((name) => differences(state, name)),
   ],
 };
 
@@ -25,18 +25,18 @@ export const settings: Check = {
  * Returns undefined if the value is unknown. It may be a default or come from an environment variable, so it
  * is not compared.
  */
-function valueIn(member: MemberFacts, name: string): string | undefined {
+function settingValue(member: MemberState, name: string): string | undefined {
   // Members report their quota even if their settings are unknown.
-  const quota = name === QUOTA ? valueOf(spaceOf(member))?.quota : undefined;
+  const quota = name === QUOTA ? valueOf(quotaUsage(member))?.quota : undefined;
   return quota === undefined ? valueOf(member.deep.settings)?.get(name) : String(quota);
 }
 
-function differences({ members }: ClusterFacts, name: string): readonly Finding[] {
+function differences({ members }: ClusterState, name: string): readonly Finding[] {
   const known = members.flatMap((member) => {
-    const value = valueIn(member, name);
+    const value = settingValue(member, name);
     return value === undefined ? [] : [{ value, who: member.name }];
   });
-  const byValue = grouped(known, ({ value }) => value);
+  const byValue = groupBy(known, ({ value }) => value);
   if (byValue.size < 2) return [];
   const [[mostCommon] = [""]] = [...byValue].toSorted(([, a], [, b]) => b.length - a.length);
   const texts = [...byValue].map(
@@ -57,7 +57,7 @@ function differences({ members }: ClusterFacts, name: string): readonly Finding[
 }
 
 /** True if the setting can be changed cluster-wide. etcd and Kvorum 0.1.0 members only support flags. */
-export function canSet(members: readonly MemberFacts[], name: string): boolean {
+export function canSet(members: readonly MemberState[], name: string): boolean {
   const isSetting = (CLUSTER_SETTINGS as readonly string[]).includes(name) && name !== MODE;
   return isSetting && members.every(({ about }) => about !== undefined);
 }
@@ -66,7 +66,7 @@ export function canSet(members: readonly MemberFacts[], name: string): boolean {
  * Reports whether auto-compaction is enabled. Undefined if unknown, because it may be set by an environment
  * variable.
  */
-export function compactsItself({ deep }: MemberFacts): boolean | undefined {
+export function hasAutoCompaction({ deep }: MemberState): boolean | undefined {
   const retention = valueOf(deep.settings)?.get("auto-compaction-retention");
   return retention === undefined ? undefined : !/^(?:0[a-z]*)?$/.test(retention);
 }

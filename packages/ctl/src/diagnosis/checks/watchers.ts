@@ -1,11 +1,11 @@
 /** Detects watchers that are persistently lagging. */
-import { type Check, ofEach } from "../finding.ts";
+import { type Check, checkEachMember } from "../finding.ts";
 
 export const watchers: Check = {
   name: "watchers",
-  examine: (facts) =>
-    ofEach(
-      facts,
+  examine: (state) =>
+    checkEachMember(
+      state,
       ({ deep }) => deep.lagging,
       (count, { name }) => {
         if (count === 0) return [];

@@ -1,12 +1,12 @@
 /** Test fixtures: observations of a healthy three-member cluster, with overrides. */
 import { ResponseHeader, StatusResponse } from "@kvorum/proto";
-import type { ClusterFacts, DeepFacts, Fact, MemberFacts } from "../observations.ts";
+import type { ClusterState, DeepObservations, Observation, MemberState } from "../observations.ts";
 import { Metrics } from "../metrics.ts";
 
 export const NOW: number = Date.parse("2026-12-21T12:00:00Z");
 const [MIB, GIB] = [1 << 20, 2 ** 30];
 
-export function statusOf(id: number, more: Partial<StatusResponse> = {}): StatusResponse {
+export function statusOf(id: number, overrides: Partial<StatusResponse> = {}): StatusResponse {
   return StatusResponse.create({
     header: ResponseHeader.create({ memberId: BigInt(id), revision: 1000 }),
     version: "3.7.1",
@@ -17,12 +17,12 @@ export function statusOf(id: number, more: Partial<StatusResponse> = {}): Status
     raftTerm: 2,
     raftIndex: 1100,
     raftAppliedIndex: 1100,
-    ...more,
+    ...overrides,
   });
 }
 
 /** Returns the metrics of a healthy member that started two hours ago, with overrides. */
-export function metrics(more: Readonly<Record<string, number | undefined>> = {}): Fact<Metrics> {
+export function metrics(overrides: Readonly<Record<string, number | undefined>> = {}): Observation<Metrics> {
   const all = {
     process_start_time_seconds: NOW / 1000 - 7200,
     process_open_fds: 50,
@@ -30,7 +30,7 @@ export function metrics(more: Readonly<Record<string, number | undefined>> = {})
     kvorum_damaged_records: 0,
     kvorum_db_hourly_growth_in_bytes: 0,
     kvorum_memory_used_ratio: 0.1,
-    ...more,
+    ...overrides,
   };
   const lines = Object.entries(all).flatMap(([name, value]) =>
     value === undefined ? [] : [`${name} ${value}`],
@@ -38,19 +38,19 @@ export function metrics(more: Readonly<Record<string, number | undefined>> = {})
   return { value: new Metrics(lines.join("\n")) };
 }
 
-export function deep(more: Partial<DeepFacts> = {}): DeepFacts {
+export function deep(overrides: Partial<DeepObservations> = {}): DeepObservations {
   return {
     settings: { value: new Map([["auto-compaction-retention", "0"]]) },
     hash: { value: { hash: 7, compactRevision: 900 } },
     afterHash: metrics(),
     lagging: { value: 0 },
     clock: { value: { aheadMs: 0, errorMs: 500 } },
-    ...more,
+    ...overrides,
   };
 }
 
 /** Members are named m1, m2 and so on. */
-export function member(id: number, more: Partial<MemberFacts> = {}): MemberFacts {
+export function member(id: number, overrides: Partial<MemberState> = {}): MemberState {
   return {
     id: BigInt(id),
     name: `m${id}`,
@@ -61,26 +61,26 @@ export function member(id: number, more: Partial<MemberFacts> = {}): MemberFacts
     status: { value: statusOf(id) },
     about: { version: "0.2.0", clusterVersion: "0.2.0", certificates: [] },
     metrics: metrics(),
-    certificateEnd: undefined,
+    certificateExpiry: undefined,
     deep: deep(),
-    ...more,
+    ...overrides,
   };
 }
 
-export const down = (id: number, missing = "connection refused"): MemberFacts =>
+export const down = (id: number, missing = "connection refused"): MemberState =>
   member(id, { status: { missing }, metrics: { missing }, about: undefined });
 
 export function cluster(
-  members: readonly MemberFacts[] = [member(1), member(2), member(3)],
-  more: Partial<ClusterFacts> = {},
-): ClusterFacts {
+  members: readonly MemberState[] = [member(1), member(2), member(3)],
+  overrides: Partial<ClusterState> = {},
+): ClusterState {
   return {
     now: NOW,
     members,
-    strangers: [],
-    hasUsers: { value: false },
+    unknownEndpoints: [],
+    isAuthEnabled: { value: false },
     keys: { value: 100 },
     leases: { value: { count: 0, keys: [] } },
-    ...more,
+    ...overrides,
   };
 }

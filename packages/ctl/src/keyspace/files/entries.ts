@@ -6,7 +6,7 @@ import { chooseShape, type ReadOptions } from "./shapes/choose-shape.ts";
 import { relativeRecord, requirePrefix } from "./shapes/relative-keys.ts";
 import type { Shape } from "./shapes/shape.ts";
 import { ASSIGNMENT, variablesOf } from "./syntax/env.ts";
-import { jsonPieces } from "./syntax/json-chunks.ts";
+import { jsonFragments } from "./syntax/json-chunks.ts";
 
 export interface EntryOptions extends ReadOptions {
   /** True if the file name ends with ".env", so that a malformed first line is not mistaken for YAML. */
@@ -63,7 +63,7 @@ async function* envEntries(
   for await (const { name, value, line } of variablesOf(chunks)) {
     if (prefix === undefined) {
       prefix = requirePrefix(options.prefix, "a .env file");
-      yield { line, prefix, startsDocument: false, isGiven: true };
+      yield { line, prefix, startsDocument: false, isFromFlag: true };
     }
     yield relativeRecord(prefix, name, value, line);
   }
@@ -75,11 +75,11 @@ export async function* entriesOf(
 ): AsyncGenerator<FileEntry> {
   const { syntax, chunks } = await sniff(text, options);
   if (syntax === "env") return yield* envEntries(chunks, options);
-  const piecesOf = syntax === "json" ? jsonPieces : (await loadYaml()).yamlPieces;
+  const parseChunks = syntax === "json" ? jsonFragments : (await loadYaml()).yamlFragments;
   let shape: Shape | undefined;
-  for await (const piece of piecesOf(chunks, options.format !== "map")) {
-    shape ??= chooseShape(piece, options);
-    for (const entry of shape.read(piece)) yield entry;
+  for await (const fragment of parseChunks(chunks, options.format !== "map")) {
+    shape ??= chooseShape(fragment, options);
+    for (const entry of shape.read(fragment)) yield entry;
   }
   shape?.end?.();
 }

@@ -1,9 +1,9 @@
 /** Validates the constraints that span entries, and collects file-level metadata. */
-import { shown } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/key-text.ts";
 import { InputError } from "./input-error.ts";
 import { KeyIndex } from "./key-index.ts";
 import { countText, KEY_NAME_BYTES_MAX, KEYS_MAX, LEASES_MAX, sizeText } from "./limits.ts";
-import type { PlacedRecord, PrefixEntry } from "./record.ts";
+import type { LocatedRecord, PrefixEntry } from "./record.ts";
 
 export class FileSummary {
   readonly index: KeyIndex = new KeyIndex();
@@ -14,8 +14,8 @@ export class FileSummary {
   /** The prefix of the document that is being read. */
   #current: Uint8Array | undefined;
 
-  addPrefix({ line, prefix, startsDocument, isGiven }: PrefixEntry): void {
-    this.isRelative = isGiven === true;
+  addPrefix({ line, prefix, startsDocument, isFromFlag }: PrefixEntry): void {
+    this.isRelative = isFromFlag === true;
     const isFirst = this.index.size === 0 && this.#current === undefined;
     if (!isFirst && !startsDocument) throw new InputError(line, "prefix must come first");
     this.#current = prefix;
@@ -26,13 +26,13 @@ export class FileSummary {
     this.isPartial = true;
   }
 
-  addRecord({ line, key, lease }: PlacedRecord): void {
+  addRecord({ line, key, lease }: LocatedRecord): void {
     const prefix = this.#current;
     if (key.length === 0) throw new InputError(line, "key must not be empty");
     if (prefix !== undefined && Buffer.compare(key.subarray(0, prefix.length), prefix) !== 0) {
-      throw new InputError(line, `${shown(key)} is outside the file's prefix ${shown(prefix)}`);
+      throw new InputError(line, `${formatKey(key)} is outside the file's prefix ${formatKey(prefix)}`);
     }
-    if (!this.index.add(key)) throw new InputError(line, `duplicate key ${shown(key)}`);
+    if (!this.index.add(key)) throw new InputError(line, `duplicate key ${formatKey(key)}`);
     if (lease !== 0n) this.leases.add(lease);
     const exceeded = this.#exceededLimit();
     if (exceeded !== undefined) throw new InputError(line, `more than ${exceeded}; split the file`);

@@ -8,7 +8,7 @@ import { gzipSync } from "node:zlib";
 import { ExitCode } from "../../exit-codes.ts";
 import { MemoryHost } from "../../testing/memory-host.ts";
 import { readKeyFile } from "./key-file.ts";
-import { assertKeys, assertRefused, readInput, recordsOf } from "./testing/read-input.ts";
+import { assertKeys, assertRejected, readInput, recordsOf } from "./testing/read-input.ts";
 
 const entry = (key: string): string => `{"key":"${key}","value":""}\n`;
 
@@ -38,7 +38,7 @@ test("an error includes its line number", async () => {
     ["- key: a\n  value: b\n- kex: c\n", /:3: unknown field "kex"$/],
     ["/a\nsecret\n", /:1: expected a list of entries/],
   ];
-  for (const [text, message] of cases) await assertRefused(text, message);
+  for (const [text, message] of cases) await assertRejected(text, message);
 });
 
 test("entries may be spread over lines, in a sequence or in an array", async () => {
@@ -83,12 +83,12 @@ test("UTF-16 and gzip are decoded, and other binary input is identified", async 
   ]) {
     await assertKeys(bytes, { é: "😀\n" }, { chunkBytes: 1 });
   }
-  await assertRefused(gzipSync(text).subarray(0, -4), /^standard input: the gzip data is damaged/);
-  await assertRefused(
+  await assertRejected(gzipSync(text).subarray(0, -4), /^standard input: the gzip data is damaged/);
+  await assertRejected(
     Buffer.concat([Buffer.alloc(16), Buffer.from("edda0ced", "hex")]),
     /snapshot restore$/,
   );
-  await assertRefused(Buffer.alloc(100), /^standard input: this is binary data/);
+  await assertRejected(Buffer.alloc(100), /^standard input: this is binary data/);
 });
 
 test("a named pipe is read to its end, and its records can be read again", {

@@ -7,7 +7,7 @@ import { textOf, countLines } from "./decode.ts";
 import { entriesOf, type EntryOptions } from "./entries.ts";
 import { FileSummary } from "./file-summary.ts";
 import { InputError } from "./input-error.ts";
-import type { PlacedRecord } from "./record.ts";
+import type { LocatedRecord } from "./record.ts";
 import type { ReadOptions } from "./shapes/choose-shape.ts";
 import { bytesOf, inputName, type OnProgress } from "./source.ts";
 import { countText, ENTRY_BYTES_MAX, ENTRY_LINES_MAX, sizeText } from "./limits.ts";
@@ -56,7 +56,7 @@ export interface KeyFile {
    * Yields batches in file order. A record keeps its whole batch in memory, so copy records that are
    * retained.
    */
-  records(): AsyncGenerator<readonly PlacedRecord[], void, void>;
+  records(): AsyncGenerator<readonly LocatedRecord[], void, void>;
   close(): Promise<void>;
 }
 
@@ -69,7 +69,7 @@ export interface KeyFileOptions extends ReadOptions {
 const HEADER = { lease: 0, line: 8, keyLength: 14, bytes: 18 } as const;
 const LINE_BYTES = HEADER.keyLength - HEADER.line;
 
-function decodeRecord(bytes: Buffer): PlacedRecord {
+function decodeRecord(bytes: Buffer): LocatedRecord {
   const keyEnd = HEADER.bytes + bytes.readUInt32BE(HEADER.keyLength);
   return {
     key: bytes.subarray(HEADER.bytes, keyEnd),
@@ -134,7 +134,7 @@ export async function readKeyFile(
     await text.return(undefined);
     await spool.close();
     if (!(error instanceof InputError)) throw error;
-    const place = error.line === undefined ? name : `${name}:${error.line}`;
-    throw new CtlError(ExitCode.invalidInput, `${place}: ${error.message}`);
+    const location = error.line === undefined ? name : `${name}:${error.line}`;
+    throw new CtlError(ExitCode.invalidInput, `${location}: ${error.message}`);
   }
 }

@@ -43,7 +43,7 @@ export class KeyIndex {
     const log = this.#log;
     if (this.#table !== undefined || (log.length > 0 && Buffer.compare(key, log.last) <= 0)) {
       if (this.has(key)) return false;
-      insert(this.#tableWithRoom(), hashOf(key), log.length);
+      insert(this.#ensureCapacity(), hashOf(key), log.length);
     }
     log.add(key);
     return true;
@@ -51,7 +51,7 @@ export class KeyIndex {
 
   has(key: Uint8Array): boolean {
     const table = this.#table;
-    if (table === undefined) return this.#bisect(key);
+    if (table === undefined) return this.#binarySearch(key);
     const hash = hashOf(key);
     const mask = table.length - 1;
     for (let at = (hash << 1) & mask; table[at + 1] !== 0; at = (at + 2) & mask) {
@@ -60,7 +60,7 @@ export class KeyIndex {
     return false;
   }
 
-  #bisect(key: Uint8Array): boolean {
+  #binarySearch(key: Uint8Array): boolean {
     // Steps that are powers of two mostly land on the start of a group, which is cheapest to decode.
     let found = 0;
     for (let step = 2 ** (31 - Math.clz32(this.size)); step >= 1; step /= 2) {
@@ -70,7 +70,7 @@ export class KeyIndex {
     return this.size > 0 && this.#log.at(found).equals(key);
   }
 
-  #tableWithRoom(): Uint32Array {
+  #ensureCapacity(): Uint32Array {
     const old = this.#table;
     if (old !== undefined && this.size < (old.length / 2) * LOAD_MAX) return old;
     const table = tableFor(this.size);

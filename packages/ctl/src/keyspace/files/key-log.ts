@@ -17,7 +17,7 @@ export class KeyLog {
   readonly #pageLengths: number[] = [];
   readonly #groupPages: number[] = [];
   readonly #groupOffsets: number[] = [];
-  #lastSpace: Buffer = Buffer.alloc(0);
+  #lastBuffer: Buffer = Buffer.alloc(0);
   /** Decode buffer, large enough for the longest key. */
   #decoded: Buffer = Buffer.alloc(0);
 
@@ -27,7 +27,7 @@ export class KeyLog {
     let shared = 0;
     while (shared < sharedMax && key[shared] === this.last[shared]) shared++;
     const rest = key.subarray(shared);
-    const index = this.#pageWithRoom(HEADER_BYTES_MAX + rest.length);
+    const index = this.#ensureCapacity(HEADER_BYTES_MAX + rest.length);
     const page = this.#pages[index]!;
     const start = this.#pageLengths[index]!;
     if (startsGroup) {
@@ -38,12 +38,12 @@ export class KeyLog {
     page.set(rest, at);
     this.#pageLengths[index] = at + rest.length;
     this.length++;
-    if (key.length > this.#lastSpace.length) {
-      this.#lastSpace = Buffer.alloc(2 * key.length);
+    if (key.length > this.#lastBuffer.length) {
+      this.#lastBuffer = Buffer.alloc(2 * key.length);
       this.#decoded = Buffer.alloc(2 * key.length);
     }
-    this.#lastSpace.set(key);
-    this.last = this.#lastSpace.subarray(0, key.length);
+    this.#lastBuffer.set(key);
+    this.last = this.#lastBuffer.subarray(0, key.length);
   }
 
   /** The key at a position. Its bytes are overwritten by the next call. */
@@ -66,7 +66,7 @@ export class KeyLog {
     return this.#decoded.subarray(0, length);
   }
 
-  #pageWithRoom(bytes: number): number {
+  #ensureCapacity(bytes: number): number {
     const index = this.#pages.length - 1;
     if (index >= 0 && this.#pageLengths[index]! + bytes <= this.#pages[index]!.length) return index;
     const page = Buffer.allocUnsafeSlow(Math.max(PAGE_BYTES, bytes));

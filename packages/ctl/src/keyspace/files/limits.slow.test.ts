@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assertRefused, readInput } from "./testing/read-input.ts";
+import { assertRejected, readInput } from "./testing/read-input.ts";
 
 function* endless(start: string, repeated: string): Generator<Buffer> {
   yield Buffer.from(start);
@@ -11,18 +11,18 @@ function* endless(start: string, repeated: string): Generator<Buffer> {
 test("endless input is rejected", async () => {
   const tooLong = /no entry ends within 32 MiB/;
   const line = `${"y".repeat(99)}\n`;
-  await assertRefused(endless("", line), tooLong);
-  await assertRefused(endless('{"key":"a","value":"', "y"), tooLong);
-  await assertRefused(endless("A='", "y\n"), tooLong);
-  await assertRefused(endless("", "---\n"), /10,000 empty documents/);
-  await assertRefused(endless("", "["), /100 levels deep/);
-  await assertRefused(endless('{"a":[', "1,"), /250,000 elements/);
-  await assertRefused(endless("", "\0"), /binary data/);
+  await assertRejected(endless("", line), tooLong);
+  await assertRejected(endless('{"key":"a","value":"', "y"), tooLong);
+  await assertRejected(endless("A='", "y\n"), tooLong);
+  await assertRejected(endless("", "---\n"), /10,000 empty documents/);
+  await assertRejected(endless("", "["), /100 levels deep/);
+  await assertRejected(endless('{"a":[', "1,"), /250,000 elements/);
+  await assertRejected(endless("", "\0"), /binary data/);
 });
 
 test("YAML that is parsed in one unit is limited in size", async () => {
-  await assertRefused(`a: ${"[".repeat(10_000)}`, /100 levels deep/);
-  await assertRefused(`a: [${"1,".repeat(60_000)}]`, /50,000 elements/);
+  await assertRejected(`a: ${"[".repeat(10_000)}`, /100 levels deep/);
+  await assertRejected(`a: [${"1,".repeat(60_000)}]`, /50,000 elements/);
 });
 
 test("lists may exceed the limit for one parsed unit", async () => {

@@ -15,7 +15,7 @@ export interface KeyRecord {
 }
 
 /** A record with the line on which its entry starts. */
-export type PlacedRecord = KeyRecord & { readonly line: number };
+export type LocatedRecord = KeyRecord & { readonly line: number };
 
 export interface PrefixEntry {
   readonly line: number;
@@ -23,17 +23,17 @@ export interface PrefixEntry {
   /** True at the start of a YAML document, where another export may begin. */
   readonly startsDocument: boolean;
   /** True if it comes from `--prefix`, not from the file. */
-  readonly isGiven?: true;
+  readonly isFromFlag?: true;
 }
 
 /** The output of all format readers. `isPartial` means that the file omits keys of the range that it lists. */
-export type FileEntry = PlacedRecord | PrefixEntry | { readonly isPartial: true };
+export type FileEntry = LocatedRecord | PrefixEntry | { readonly isPartial: true };
 
 export function prefixFields(prefix: Uint8Array): Fields {
   return textField("prefix", prefix);
 }
 
 export function recordFields({ key, value, lease }: KeyRecord): Fields {
-  const held = lease === 0n ? {} : { lease: hexId(lease) };
-  return { ...textField("key", key), ...textField("value", value), ...held };
+  const leaseField = lease === 0n ? {} : { lease: hexId(lease) };
+  return { ...textField("key", key), ...textField("value", value), ...leaseField };
 }

@@ -17,7 +17,7 @@ export class MemoryStore {
   limitMax = Infinity;
   readonly requests: Partial<RangeRequest>[] = [];
   /** Called after each response. */
-  afterwards: (requests: number) => void = () => undefined;
+  onResponse: (requests: number) => void = () => undefined;
 
   constructor(keys: Iterable<string>) {
     this.keys = [...keys].toSorted();
@@ -42,14 +42,14 @@ export class MemoryStore {
       .map((text) => Buffer.from(text))
       .filter((one) => Buffer.compare(one, key) >= 0)
       .filter((one) => isOpen || Buffer.compare(one, rangeEnd) < 0);
-    const kept = input.countOnly === true ? [] : found.slice(0, limit === 0 ? undefined : limit);
+    const returned = input.countOnly === true ? [] : found.slice(0, limit === 0 ? undefined : limit);
     const response = RangeResponse.create({
       header: ResponseHeader.create({ revision: this.revision }),
-      kvs: kept.map((one) => ({ ...EMPTY, key: one })),
-      more: kept.length < found.length,
+      kvs: returned.map((one) => ({ ...EMPTY, key: one })),
+      more: returned.length < found.length,
       count: found.length,
     });
-    this.afterwards(this.requests.length);
+    this.onResponse(this.requests.length);
     return Promise.resolve(response);
   }
 }

@@ -34,23 +34,23 @@ function valueFields(name: string, value: StoredValue): Fields {
  * Converts to JSON-compatible data: text and JSON as is, binary data as base64 in a separate field, and IDs
  * in hexadecimal.
  */
-export function readable(value: unknown): unknown {
+export function toJsonData(value: unknown): unknown {
   if (typeof value === "bigint") return idText(value);
   if (typeof value === "number") return Number.isSafeInteger(value) ? value : String(value);
-  if (Array.isArray(value)) return value.map(readable);
+  if (Array.isArray(value)) return value.map(toJsonData);
   if (typeof value !== "object" || value === null) return value;
   if (Object.getPrototypeOf(value) !== Object.prototype) return value;
   const members = Object.entries(value).flatMap(([name, member]) => {
     if (member instanceof StoredValue) return Object.entries(valueFields(name, member));
     if (member instanceof Uint8Array) return Object.entries(textField(name, member));
-    return [[name, readable(member)] as const];
+    return [[name, toJsonData(member)] as const];
   });
   return Object.fromEntries(members);
 }
 
 /** Formats a field inline: a list of scalars is comma-separated, and other nested values are JSON. */
 export function inlineText(value: unknown): string {
-  const plain = readable(value);
+  const plain = toJsonData(value);
   if (plain === undefined || plain === null) return "";
   if (typeof plain === "string") return plain;
   if (plain instanceof JsonText || !Array.isArray(plain)) return jsonText(plain, false);

@@ -17,7 +17,7 @@ import {
   watchDocuments,
 } from "./key-documents.ts";
 
-const whole = (fields: Fields): Document => ({ fields });
+const toDocument = (fields: Fields): Document => ({ fields });
 
 const PERMISSION_NAMES: ReadonlyMap<number, string> = new Map(
   Object.entries(Permission_Type).map(([name, value]) => [value, name.toLowerCase()]),
@@ -49,15 +49,15 @@ const DOCUMENTS: Documents = {
   del: ({ response }) => delDocument(response),
   txn: ({ response }) => txnDocument(response),
   watch: ({ response }) => watchDocuments(response),
-  leaseGrant: ({ response: { ID, TTL } }) => whole({ id: ID, ttl: TTL }),
-  leaseRevoke: ({ id, response }) => whole({ id, revision: response.header?.revision }),
-  leaseKeepAlive: ({ response: { ID, TTL } }) => whole({ id: ID, ttl: TTL }),
+  leaseGrant: ({ response: { ID, TTL } }) => toDocument({ id: ID, ttl: TTL }),
+  leaseRevoke: ({ id, response }) => toDocument({ id, revision: response.header?.revision }),
+  leaseKeepAlive: ({ response: { ID, TTL } }) => toDocument({ id: ID, ttl: TTL }),
   leaseTimeToLive: ({ keys, response: { ID, TTL, grantedTTL, keys: attached } }) => {
     // A TTL of -1 means that the lease does not exist.
     const fields = { id: ID, exists: TTL >= 0, ttl: TTL, grantedTtl: grantedTTL };
-    return whole({ ...fields, keys: keys ? attached.map((key) => ({ key })) : undefined });
+    return toDocument({ ...fields, keys: keys ? attached.map((key) => ({ key })) : undefined });
   },
-  leaseLost: ({ id }) => whole({ id, exists: false }),
+  leaseLost: ({ id }) => toDocument({ id, exists: false }),
   leaseList: ({ response }) => {
     return { fields: { leases: response.leases.map(({ ID }) => ({ id: ID })) }, each: "leases" };
   },
@@ -69,28 +69,28 @@ const DOCUMENTS: Documents = {
   endpointHealth: healthDocument,
   endpointStatus: statusDocument,
   endpointHashKv: endpointHashDocument,
-  moveLeader: ({ from, to }) => whole({ from, to }),
+  moveLeader: ({ from, to }) => toDocument({ from, to }),
   alarm: alarmDocument,
-  downgrade: ({ action, response }) => whole({ action, version: response.version }),
-  authChange: ({ text, response }) => whole({ done: text, revision: response.header?.revision }),
-  authStatus: ({ response: { enabled, authRevision } }) => whole({ enabled, authRevision }),
+  downgrade: ({ action, response }) => toDocument({ action, version: response.version }),
+  authChange: ({ text, response }) => toDocument({ done: text, revision: response.header?.revision }),
+  authStatus: ({ response: { enabled, authRevision } }) => toDocument({ enabled, authRevision }),
   roleGet: ({ role, response }) => {
     return { fields: { role, permissions: response.perm.map(permission) }, each: "permissions" };
   },
   roleList: ({ response }) => {
     return { fields: { roles: response.roles.map((name) => ({ name })) }, each: "roles" };
   },
-  userGet: ({ name, response }) => whole({ name, roles: response.roles }),
+  userGet: ({ name, response }) => toDocument({ name, roles: response.roles }),
   userList: ({ response }) => {
     return { fields: { users: response.users.map((name) => ({ name })) }, each: "users" };
   },
-  snapshotStatus: ({ status }) => whole({ ...status }),
-  hashKv: ({ hash }) => whole({ ...hash }),
+  snapshotStatus: ({ status }) => toDocument({ ...status }),
+  hashKv: ({ hash }) => toDocument({ ...hash }),
 };
 
 /** Returns one document per response, or one per event for a watch. */
 export function documentsOf(report: Report): readonly Document[] {
-  const make = DOCUMENTS[report.kind] as (report: Report) => Document | readonly Document[];
-  const made = make(report);
-  return Array.isArray(made) ? (made as readonly Document[]) : [made as Document];
+  const convert = DOCUMENTS[report.kind] as (report: Report) => Document | readonly Document[];
+  const result = convert(report);
+  return Array.isArray(result) ? (result as readonly Document[]) : [result as Document];
 }

@@ -1,5 +1,5 @@
 /** JSON that is kept as text. It is never rebuilt from JavaScript numbers, which would round long ones. */
-import { CONTROLS, escapedControl } from "../../plain-json.ts";
+import { CONTROL_CHARACTERS, escapeControl } from "../../plain-json.ts";
 
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}:,]|[^\s"[\]{}:,]+/g;
 const INDENT = "  ";
@@ -55,7 +55,7 @@ function indented(json: string): string {
 }
 
 /** Serializes to single-line or indented JSON. Both are safe to print on a terminal. */
-export function jsonText(value: unknown, isForPeople: boolean): string {
+export function jsonText(value: unknown, isPretty: boolean): string {
   const line = compact(value);
-  return (isForPeople ? indented(line) : line).replaceAll(CONTROLS, escapedControl);
+  return (isPretty ? indented(line) : line).replaceAll(CONTROL_CHARACTERS, escapeControl);
 }

@@ -5,7 +5,7 @@ import { quote } from "../../go/quote.ts";
 import type { Report } from "../../report.ts";
 import type { Output } from "../output.ts";
 import type { Printer } from "../printer.ts";
-import { readable } from "./document.ts";
+import { toJsonData } from "./document.ts";
 import { documentsOf } from "./documents.ts";
 import { jsonText } from "./json-text.ts";
 
@@ -20,7 +20,7 @@ function plainPrinter(
 function jsonPrinter(): Printer {
   return plainPrinter((report, output) => {
     for (const { fields } of documentsOf(report)) {
-      output.block(`${jsonText(readable(fields), output.columns !== undefined)}\n`);
+      output.block(`${jsonText(toJsonData(fields), output.columns !== undefined)}\n`);
     }
   });
 }
@@ -32,7 +32,7 @@ async function yamlPrinter(): Promise<Printer> {
     for (const { fields } of documentsOf(report)) {
       if (!isFirst) output.line("---");
       isFirst = false;
-      output.block(yamlText(readable(fields)));
+      output.block(yamlText(toJsonData(fields)));
     }
   });
 }
@@ -41,7 +41,7 @@ async function templatePrinter(text: string): Promise<Printer> {
   const { parseTemplate } = await import("./template.ts");
   const template = parseTemplate(text);
   return plainPrinter((report, output) => {
-    for (const document of documentsOf(report)) template.fill(document, output);
+    for (const document of documentsOf(report)) template.render(document, output);
   });
 }
 

@@ -37,5 +37,5 @@ export function writeValues(report: Report, output: Output): void {
     const text = "-o raw prints key values, but this command returns none; use -o json";
     throw new CtlError(ExitCode.badFeature, text);
   }
-  for (const { value } of pairs) output.exact(value);
+  for (const { value } of pairs) output.writeRaw(value);
 }

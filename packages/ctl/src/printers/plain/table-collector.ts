@@ -2,7 +2,7 @@
  * `--output=table`: collects all results of a command into one table, even if `--write-out` has no table for
  * it.
  */
-import { shown } from "../key-text.ts";
+import { formatKey } from "../key-text.ts";
 import type { Report } from "../../report.ts";
 import { truncate } from "../display-width.ts";
 import type { Output } from "../output.ts";
@@ -24,13 +24,13 @@ function valueCell({ bytes, text }: StoredValue): string {
     return `${kind} ${path} (${apiVersion}, ${bytes.length} bytes)`;
   }
   if (text === undefined) return `${bytes.length} bytes`;
-  return truncate(shown(bytes), VALUE_MAX);
+  return truncate(formatKey(bytes), VALUE_MAX);
 }
 
 function cell(value: unknown): string {
   if (value instanceof StoredValue) return valueCell(value);
-  if (value instanceof Uint8Array) return shown(value);
-  return shown(Buffer.from(inlineText(value)));
+  if (value instanceof Uint8Array) return formatKey(value);
+  return formatKey(Buffer.from(inlineText(value)));
 }
 
 const isNested = (value: unknown): boolean =>

@@ -15,14 +15,14 @@ const PATH = /^\.[\w-]+(?:\.[\w-]+)*$/;
 const ESCAPES: Readonly<Record<string, string>> = { "\\n": "\n", "\\t": "\t", "\\\\": "\\" };
 const BASE64 = "Base64";
 
-type Piece = string | { readonly path: readonly string[] };
+type Segment = string | { readonly path: readonly string[] };
 
-function bad(text: string): CtlError {
+function templateError(text: string): CtlError {
   return new CtlError(ExitCode.badFeature, text);
 }
 
-function plainText(text: string): string {
-  if (text.includes("{{")) throw bad(`unterminated field in template: ${quote(text)}`);
+function literalText(text: string): string {
+  if (text.includes("{{")) throw templateError(`unterminated field in template: ${quote(text)}`);
   return text.replaceAll(/\\[nt\\]/g, (escape) => ESCAPES[escape] ?? escape);
 }
 
@@ -34,7 +34,7 @@ function bytesOf(value: unknown): Uint8Array | undefined {
       : undefined;
 }
 
-function below(value: unknown, names: readonly string[]): unknown {
+function lookupPath(value: unknown, names: readonly string[]): unknown {
   const start = value instanceof StoredValue ? value.json?.parsed() : value;
   return names.reduce<unknown>((inner, name) => {
     const isObject = typeof inner === "object" && inner !== null && Object.hasOwn(inner, name);
@@ -52,20 +52,20 @@ function isValue(entry: Fields, [name = "", ...rest]: readonly string[]): boolea
 }
 
 export class Template {
-  readonly #pieces: readonly Piece[];
+  readonly #segments: readonly Segment[];
 
-  constructor(pieces: readonly Piece[]) {
-    this.#pieces = pieces;
+  constructor(segments: readonly Segment[]) {
+    this.#segments = segments;
   }
 
-  fill(document: Document, output: Output): void {
+  render(document: Document, output: Output): void {
     const entries = entriesOf(document);
     const known = new Set(entries.flatMap((entry) => Object.keys(entry)));
     for (const entry of entries) {
-      for (const piece of this.#pieces) {
-        if (typeof piece === "string") output.exact(piece);
-        else if (isValue(entry, piece.path)) output.exact(this.#field(entry, piece.path, known));
-        else output.write(this.#field(entry, piece.path, known));
+      for (const segment of this.#segments) {
+        if (typeof segment === "string") output.writeRaw(segment);
+        else if (isValue(entry, segment.path)) output.writeRaw(this.#field(entry, segment.path, known));
+        else output.write(this.#field(entry, segment.path, known));
       }
       output.line();
     }
@@ -75,24 +75,24 @@ export class Template {
   #field(entry: Fields, [name = "", ...rest]: readonly string[], known: ReadonlySet<string>): Part {
     const encoded = entry[name + BASE64];
     if (typeof encoded === "string") return Buffer.from(encoded, "base64");
-    if (known.has(name)) return asText(rest.length === 0 ? entry[name] : below(entry[name], rest));
+    if (known.has(name)) return asText(rest.length === 0 ? entry[name] : lookupPath(entry[name], rest));
     if (known.has(name + BASE64)) return "";
-    throw bad(`unknown field .${name}; available fields: .${[...known].join(", .")}`);
+    throw templateError(`unknown field .${name}; available fields: .${[...known].join(", .")}`);
   }
 }
 
 /** Throws CtlError if anything in braces is not a field reference. */
 export function parseTemplate(text: string): Template {
-  const pieces: Piece[] = [];
+  const segments: Segment[] = [];
   let end = 0;
   for (const found of text.matchAll(FIELD)) {
     const [whole, path = ""] = found;
     if (!PATH.test(path)) {
-      throw bad(`${quote(whole)} is not a field; use fields such as {{.key}} and {{.value.name}}`);
+      throw templateError(`${quote(whole)} is not a field; use fields such as {{.key}} and {{.value.name}}`);
     }
-    pieces.push(plainText(text.slice(end, found.index)), { path: path.slice(1).split(".") });
+    segments.push(literalText(text.slice(end, found.index)), { path: path.slice(1).split(".") });
     end = found.index + whole.length;
   }
-  pieces.push(plainText(text.slice(end)));
-  return new Template(pieces);
+  segments.push(literalText(text.slice(end)));
+  return new Template(segments);
 }

@@ -1,6 +1,6 @@
 /** The cluster page: members, health findings and the request rate. */
-import { type ClusterFacts, valueOf } from "../../diagnosis/observations.ts";
-import { diagnosisLines, plain } from "../../diagnosis/findings-text.ts";
+import { type ClusterState, valueOf } from "../../diagnosis/observations.ts";
+import { diagnosisLines, sanitize } from "../../diagnosis/findings-text.ts";
 import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
 import { CHECKS, type Diagnosis, diagnose } from "../../diagnosis/run-checks.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
@@ -33,7 +33,7 @@ interface Column extends Omit<Cell, "text"> {
 }
 
 const COLUMNS: readonly Column[] = [
-  { title: "MEMBER", textOf: ({ member }) => plain(member.name) },
+  { title: "MEMBER", textOf: ({ member }) => sanitize(member.name) },
   { title: "ROLE", width: 8, textOf: ({ role }) => role },
   { title: "HEALTH", width: 9, textOf: ({ health }) => health },
   { title: "VERSION", width: 12, isOptional: true, textOf: ({ release }) => release },
@@ -73,11 +73,11 @@ export class ClusterPage implements Page {
   readonly name = "cluster";
   readonly hints: readonly Hint[] = [];
   readonly #rate = new RequestRate();
-  #facts: ClusterFacts | undefined;
+  #facts: ClusterState | undefined;
   filter = "";
 
   /** Called with each poll result, even while another page is visible. */
-  update(facts: ClusterFacts): void {
+  update(facts: ClusterState): void {
     this.#facts = facts;
     this.#rate.add(facts);
   }

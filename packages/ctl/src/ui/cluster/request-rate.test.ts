@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MemberFacts } from "../../diagnosis/observations.ts";
+import type { MemberState } from "../../diagnosis/observations.ts";
 import { Metrics } from "../../diagnosis/metrics.ts";
 import { cluster, member, NOW, statusOf } from "../../diagnosis/testing/observations.ts";
 import { RequestRate } from "./request-rate.ts";
@@ -8,7 +8,7 @@ import { RequestRate } from "./request-rate.ts";
 const SECOND = 1000;
 
 /** A member that has handled this many requests, not counting the UI's own polling. */
-function handled(id: number, requests: number): MemberFacts {
+function handled(id: number, requests: number): MemberState {
   const text = [
     `grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_method="Range"} ${requests - 1}`,
     `grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_method="Put"} 1`,
@@ -28,7 +28,7 @@ test("the rate is the sum over all members, except those that restarted", () => 
 
 test("without metrics, the write rate comes from the applied index", () => {
   const rate = new RequestRate();
-  const at = (raftAppliedIndex: number): MemberFacts =>
+  const at = (raftAppliedIndex: number): MemberState =>
     member(1, { status: { value: statusOf(1, { raftAppliedIndex }) } });
   rate.add(cluster([at(1000)]));
   rate.add(cluster([at(1050)], { now: NOW + SECOND }));

@@ -1,8 +1,8 @@
 /** Tracks the cluster's request rate over the last few minutes. */
 import {
-  answering,
-  type ClusterFacts,
-  type MemberFacts,
+  responsiveMembers,
+  type ClusterState,
+  type MemberState,
   valueOf,
 } from "../../diagnosis/observations.ts";
 
@@ -15,7 +15,7 @@ const HANDLED = "grpc_server_handled_total";
 const POLLED_SERVICES = /^etcdserverpb\.(?:Maintenance|Cluster)$/;
 
 /** Returns the number of requests that a member has handled since it started; undefined without metrics. */
-function handledRequests({ metrics }: MemberFacts): number | undefined {
+function handledRequests({ metrics }: MemberState): number | undefined {
   const samples = valueOf(metrics)?.samples(HANDLED) ?? [];
   if (samples.length === 0) return undefined;
   return samples
@@ -23,11 +23,11 @@ function handledRequests({ metrics }: MemberFacts): number | undefined {
     .reduce((sum, { value }) => sum + value, 0);
 }
 
-const appliedIndex = (facts: ClusterFacts): number =>
-  Math.max(0, ...answering(facts).map(([, { raftAppliedIndex }]) => raftAppliedIndex));
+const appliedIndex = (facts: ClusterState): number =>
+  Math.max(0, ...responsiveMembers(facts).map(([, { raftAppliedIndex }]) => raftAppliedIndex));
 
 export class RequestRate {
-  #last: ClusterFacts | undefined;
+  #last: ClusterState | undefined;
   #kind: RateKind = "requests";
   /** One sample per poll, oldest first. */
   #history: readonly number[] = [];
@@ -42,11 +42,11 @@ export class RequestRate {
   }
 
   /** Returns a member's requests per second; undefined without metrics. */
-  of({ id }: MemberFacts): number | undefined {
+  of({ id }: MemberState): number | undefined {
     return this.#byMember.get(id);
   }
 
-  add(facts: ClusterFacts): void {
+  add(facts: ClusterState): void {
     const last = this.#last;
     this.#last = facts;
     if (last === undefined || facts.now <= last.now) return;
@@ -64,8 +64,8 @@ export class RequestRate {
 }
 
 function ratesBetween(
-  last: ClusterFacts,
-  facts: ClusterFacts,
+  last: ClusterState,
+  facts: ClusterState,
   seconds: number,
 ): ReadonlyMap<bigint, number> {
   const before = new Map(last.members.map((member) => [member.id, handledRequests(member)]));

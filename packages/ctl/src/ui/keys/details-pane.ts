@@ -2,7 +2,7 @@
  * The right pane of the keys page: the selected key's value, its history, or the diff of one change. Enter moves the
  * focus here, and Escape returns it to the list.
  */
-import { shown } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/key-text.ts";
 import { authorOf, kindOf } from "../../history/change-text.ts";
 import { timestampText } from "../../printers/wall-time.ts";
 import { leaseId } from "../../printers/rows.ts";
@@ -82,7 +82,7 @@ export class DetailsPane {
   lines({ columns, rows }: Size): readonly Line[] {
     const details = this.#details;
     if (details === undefined) return [];
-    const header = [textLine(shown(details.name), "strong"), ...metadataLines(details), EMPTY_LINE];
+    const header = [textLine(formatKey(details.name), "strong"), ...metadataLines(details), EMPTY_LINE];
     return [...header, ...this.#body(details, { columns, rows: rows - header.length })];
   }
 

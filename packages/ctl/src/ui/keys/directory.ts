@@ -5,10 +5,10 @@
 import type { KeyValue, RangeResponse } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
 import { prefixEnd, withPrefix } from "../../input/key-range.ts";
-import { FolderNames } from "../../keyspace/directories.ts";
-import { after, type Store } from "../../keyspace/pages.ts";
+import { DirectorySplitter } from "../../keyspace/directories.ts";
+import { nextKey, type Store } from "../../keyspace/pages.ts";
 import { seekNearEnd } from "./seek-near-end.ts";
-import { problemText } from "../../session/problem-text.ts";
+import { errorSummary } from "../../session/problem-text.ts";
 
 export interface Item {
   /** The full key. A directory's name ends with the separator. */
@@ -37,7 +37,7 @@ export class Directory {
   errorMessage: string | undefined;
   readonly #store: Store;
   readonly #separator: string;
-  readonly #names: FolderNames;
+  readonly #names: DirectorySplitter;
   readonly #end: Uint8Array;
   #start: Uint8Array;
   #next: Uint8Array | undefined;
@@ -51,7 +51,7 @@ export class Directory {
     this.prefix = prefix;
     this.#store = store;
     this.#separator = separator;
-    this.#names = new FolderNames(text, separator);
+    this.#names = new DirectorySplitter(text, separator);
     this.#start = key;
     this.#next = key;
     this.#end = rangeEnd;
@@ -87,7 +87,7 @@ export class Directory {
       this.#limit = Math.min(this.#limit * 2, PAGE_SIZE_MAX);
       this.errorMessage = undefined;
     } catch (error) {
-      this.errorMessage = problemText(error);
+      this.errorMessage = errorSummary(error);
     }
   }
 
@@ -116,7 +116,7 @@ export class Directory {
     if (this.isComplete) return;
     const position = await seekNearEnd(this.prefix, {
       count: (from) => this.#countFrom(from, this.#end),
-      next: async (name) => (await this.#readKeys(after(name), 1, this.#end)).kvs[0]?.key,
+      next: async (name) => (await this.#readKeys(nextKey(name), 1, this.#end)).kvs[0]?.key,
     });
     const [end] = this.#names.ends(position, 1);
     this.startAt(position.subarray(0, end));
@@ -217,7 +217,7 @@ export class Directory {
     for (const kv of kvs) this.#add(items, kv);
     const [last, lastKey] = [items.at(-1), kvs.at(-1)?.key];
     if (!more || last === undefined || lastKey === undefined) return { items, next: undefined };
-    const next = last.isDirectory ? prefixEnd(last.name) : after(lastKey);
+    const next = last.isDirectory ? prefixEnd(last.name) : nextKey(lastKey);
     const isEnd = Buffer.compare(next, end) === 0;
     return { items, next: isEnd ? undefined : next };
   }

@@ -4,9 +4,9 @@ import { oneKey } from "../../input/key-range.ts";
 import { fromBytes } from "../../go/byte-string.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { type Change } from "../../history/history.ts";
-import { openPast } from "../../history/open-history.ts";
+import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
-import { problemText } from "../../session/problem-text.ts";
+import { errorSummary } from "../../session/problem-text.ts";
 import { normalizeWidth, valueLines } from "./value-lines.ts";
 import { wrapLine } from "../wrap.ts";
 
@@ -61,24 +61,24 @@ export class KeyDetails {
       this.#rows = undefined;
       if (this.history !== undefined) await this.readHistory();
     } catch (error) {
-      this.errorMessage = problemText(error);
+      this.errorMessage = errorSummary(error);
     }
   }
 
   async readHistory(): Promise<void> {
     const range = oneKey(fromBytes(this.name));
     try {
-      const [past, compare] = [await openPast(this.#store, range), await loadValueDiff()];
+      const [past, compare] = [await openHistory(this.#store, range), await loadValueDiff()];
       const found: HistoryEntry[] = [];
       for await (const change of past.changes(range, { limit: CHANGES_MAX })) {
         const diff = compare(change.before?.value, change.after?.value).map(normalizeWidth);
         found.push({ change, diff });
       }
       this.history = found;
-      this.discardsHistory = !past.isKept;
+      this.discardsHistory = !past.survivesCompaction;
     } catch (error) {
       this.history = [];
-      this.errorMessage = problemText(error);
+      this.errorMessage = errorSummary(error);
     }
   }
 }

@@ -1,8 +1,8 @@
 /** Scans key names for a substring, page by page, and lists the matches found so far. */
-import { shown } from "../../printers/key-text.ts";
-import { despiteCompactions, pagesOf, type Store } from "../../keyspace/pages.ts";
+import { formatKey } from "../../printers/key-text.ts";
+import { retryOnCompaction, pagesOf, type Store } from "../../keyspace/pages.ts";
 import { withPrefix } from "../../input/key-range.ts";
-import { problemText } from "../../session/problem-text.ts";
+import { errorSummary } from "../../session/problem-text.ts";
 import { type Line, listLine, type Size, textLine } from "../frame.ts";
 import { ListCursor } from "../list-cursor.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
@@ -43,7 +43,7 @@ export class KeySearch implements KeyList {
     const { top, index } = this.#cursor;
     const matches = this.#matches
       .slice(top, top + rows - 1)
-      .map((name, i) => listLine([{ text: normalizeWidth(shown(name)) }], top + i === index));
+      .map((name, i) => listLine([{ text: normalizeWidth(formatKey(name)) }], top + i === index));
     return [textLine(this.#errorMessage ?? this.#progressText(), "dim"), ...matches];
   }
 
@@ -64,9 +64,9 @@ export class KeySearch implements KeyList {
 
   async run(onProgress: () => void): Promise<void> {
     try {
-      await despiteCompactions(() => this.#read(onProgress));
+      await retryOnCompaction(() => this.#read(onProgress));
     } catch (error) {
-      this.#errorMessage = problemText(error);
+      this.#errorMessage = errorSummary(error);
     }
     this.#isDone = true;
     onProgress();

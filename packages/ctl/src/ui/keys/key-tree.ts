@@ -1,7 +1,7 @@
 /** The keys as a tree of expandable directories. Only visible rows are loaded. */
 import { toBytes } from "../../go/byte-string.ts";
 import { startsWith, withPrefix } from "../../input/key-range.ts";
-import { shown } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/key-text.ts";
 import type { UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";
@@ -171,7 +171,7 @@ function lineOf({ kind, directory, item, depth }: Row, isSelected: boolean, colu
     return listLine([{ text: `${indent}  ${text}`, style: "dim" }], isSelected);
   }
   const own = item.name.subarray(directory.prefix.length);
-  const name = own.length === 0 ? NAMELESS : normalizeWidth(shown(own));
+  const name = own.length === 0 ? NAMELESS : normalizeWidth(formatKey(own));
   const sign = item.isDirectory ? (item.open === undefined ? "▸ " : "▾ ") : "  ";
   const cells = [{ text: `${indent}${sign}${name}` }];
   if (!item.isDirectory) return listLine(cells, isSelected);

@@ -3,19 +3,19 @@ import { deleteOp, putOp } from "@kvorum/client";
 import type { RequestOp } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
 import { oneKey, withPrefix } from "../../input/key-range.ts";
-import { keyCount, shown } from "../../printers/key-text.ts";
+import { keyCount, formatKey } from "../../printers/key-text.ts";
 import {
-  ChangedMeanwhileError,
+  ConcurrentModificationError,
   type Guard,
   GuardedWriter,
   type Step,
 } from "../../bulk/guarded-writer.ts";
 import { Plan } from "../../bulk/plan.ts";
-import { planUndo, type UndoOrder } from "../../bulk/plan-undo.ts";
+import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { writePlan } from "../../bulk/write-plan.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { beforeLastChange } from "../../history/last-change.ts";
-import { openPast } from "../../history/open-history.ts";
+import { openHistory } from "../../history/open-history.ts";
 import { summary } from "../../history/value-text.ts";
 import type { SuspendFor } from "../context.ts";
 import type { SelectedKey } from "./key-list.ts";
@@ -57,15 +57,15 @@ export class KeyWriter {
   async prepareUndo({ name, isDirectory }: SelectedKey): Promise<PendingWrite> {
     if (isDirectory) throw new Error("select a key; for a directory, use kvorumctl undo --prefix");
     const range = oneKey(fromBytes(name));
-    const past = await openPast(this.#store, range);
+    const past = await openHistory(this.#store, range);
     const target = await beforeLastChange(this.#store, past, range);
-    const { plan, skipped } = await this.#planUndo({ past, range, ...target });
+    const { plan, skipped } = await this.#planUndo({ history: past, range, ...target });
     const [edit] = plan.largest?.change ?? [];
-    if (skipped.leaseEnded.count > 0) {
+    if (skipped.leaseExpired.count > 0) {
       throw new Error("the previous version's lease no longer exists");
     }
     if (edit === undefined) {
-      const isUnknown = skipped.forgotten.count > 0 || skipped.unknown.text !== undefined;
+      const isUnknown = skipped.noHistory.count > 0 || skipped.unknown.text !== undefined;
       throw new Error(
         `the previous version ${isUnknown ? "is no longer available" : "is identical"}`,
       );
@@ -73,13 +73,13 @@ export class KeyWriter {
     const value = edit.action === "delete" ? undefined : edit.value;
     const effect =
       value === undefined
-        ? `undo the creation: delete ${shown(name)}`
-        : `revert ${shown(name)} to ${summary(value)}`;
+        ? `undo the creation: delete ${formatKey(name)}`
+        : `revert ${formatKey(name)} to ${summary(value)}`;
     return {
       question: `${effect}?`,
       run: async () => {
         await this.#write(plan);
-        return `${shown(name)} reverted`;
+        return `${formatKey(name)} reverted`;
       },
     };
   }
@@ -91,14 +91,14 @@ export class KeyWriter {
   async prepareRestore({ target, revision, count }: Deletion): Promise<PendingWrite> {
     const { name, isDirectory } = target;
     const range = (isDirectory ? withPrefix : oneKey)(fromBytes(name));
-    const past = await openPast(this.#store, range);
-    const order = { past, range, revision: revision - 1, onlyDeleted: true };
+    const past = await openHistory(this.#store, range);
+    const order = { history: past, range, revision: revision - 1, onlyDeleted: true };
     const { plan, skipped } = await this.#planUndo(order);
     const { length } = plan;
     const reason =
-      skipped.leaseEnded.count > 0 ? "lease expired or key rewritten" : "rewritten since";
-    if (length === 0) throw new Error(`nothing to restore (${reason}): ${shown(name)}`);
-    const what = isDirectory ? `${keyCount(length)} in ${shown(name)}` : shown(name);
+      skipped.leaseExpired.count > 0 ? "lease expired or key rewritten" : "rewritten since";
+    if (length === 0) throw new Error(`nothing to restore (${reason}): ${formatKey(name)}`);
+    const what = isDirectory ? `${keyCount(length)} in ${formatKey(name)}` : formatKey(name);
     const skippedNote = length < count ? `, skipping ${count - length} (${reason})` : "";
     return {
       question: `undo the deletion: restore ${what}${skippedNote}?`,
@@ -106,7 +106,7 @@ export class KeyWriter {
         try {
           await this.#write(plan);
         } catch (error) {
-          if (!(error instanceof ChangedMeanwhileError)) throw error;
+          if (!(error instanceof ConcurrentModificationError)) throw error;
           throw new Error("a concurrent write interfered; press u to restore the remaining keys", {
             cause: error,
           });
@@ -122,7 +122,7 @@ export class KeyWriter {
       await this.#writeIfUnchanged({ key: name, modRevision: 0 }, putOp(name, value));
       return true;
     } catch (error) {
-      if (error instanceof ChangedMeanwhileError) return false;
+      if (error instanceof ConcurrentModificationError) return false;
       throw error;
     }
   }
@@ -139,20 +139,20 @@ export class KeyWriter {
         client.kv.range({ ...range, countOnly: true }, limits),
       );
       return {
-        question: `delete the ${keyCount(count)} in ${shown(name)}?`,
+        question: `delete the ${keyCount(count)} in ${formatKey(name)}?`,
         run: async () => {
           const { deleted, header } = await call((limits) => client.kv.deleteRange(range, limits));
           // If nothing was deleted, the header's revision belongs to another client's write.
-          if (deleted === 0) throw new Error(`${shown(name)} is already deleted`);
+          if (deleted === 0) throw new Error(`${formatKey(name)} is already deleted`);
           return { target, revision: header?.revision ?? 0, count: deleted };
         },
       };
     }
     const [kv] = (await call((limits) => client.kv.range({ key: name, keysOnly: true }, limits)))
       .kvs;
-    if (kv === undefined) throw new Error(`${shown(name)} is already deleted`);
+    if (kv === undefined) throw new Error(`${formatKey(name)} is already deleted`);
     return {
-      question: `delete ${shown(name)}?`,
+      question: `delete ${formatKey(name)}?`,
       run: async () => {
         const guard = { key: name, modRevision: kv.modRevision };
         return { target, revision: await this.#writeIfUnchanged(guard, deleteOp(name)), count: 1 };
@@ -160,7 +160,7 @@ export class KeyWriter {
     };
   }
 
-  async #planUndo(order: Omit<UndoOrder, "withoutLease">) {
+  async #planUndo(order: Omit<UndoRequest, "withoutLease">) {
     await this.#plan?.close();
     const plan = new Plan();
     this.#plan = plan;
@@ -177,7 +177,7 @@ export class KeyWriter {
   async #writeIfUnchanged(guard: Guard, operation: RequestOp): Promise<number> {
     const writer = new GuardedWriter<Step>(this.#store);
     await writer.add({ guards: [guard], operations: [operation] });
-    await writer.end();
+    await writer.finish();
     return writer.revision;
   }
 }

@@ -2,7 +2,7 @@
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { keyCount } from "../../printers/key-text.ts";
-import { shown } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/key-text.ts";
 import { type Hint, type Page, READ_ONLY, type UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
@@ -85,14 +85,14 @@ export class KeysPage implements Page {
   async goTo(name: string): Promise<void> {
     const { prefix } = this.#context;
     if (!name.startsWith(prefix)) {
-      return this.#context.notify(`this view is limited to keys under ${shown(toBytes(prefix))}`);
+      return this.#context.notify(`this view is limited to keys under ${formatKey(toBytes(prefix))}`);
     }
     this.#deletions = [];
     this.#setSearch("");
     await this.#tree.reveal(toBytes(name));
     const { selected } = this.#tree;
     const exists = selected !== undefined && startsWith(selected.name, toBytes(name));
-    if (!exists) this.#context.notify(`${shown(toBytes(name))} not found`);
+    if (!exists) this.#context.notify(`${formatKey(toBytes(name))} not found`);
   }
 
   onKey(key: Key): boolean {
@@ -165,7 +165,7 @@ export class KeysPage implements Page {
         () => undefined,
       );
       const { count } = await deleting;
-      const what = selected.isDirectory ? keyCount(count) : shown(selected.name);
+      const what = selected.isDirectory ? keyCount(count) : formatKey(selected.name);
       this.#context.notify(`${what} deleted; u restores ${count === 1 ? "it" : "them"}`);
       await this.refresh();
     });
@@ -198,7 +198,7 @@ export class KeysPage implements Page {
     context.prompt("new key: ", this.#currentDirectory(), (text) => {
       if (text === "") return;
       const name = toBytes(text);
-      context.prompt(`value of ${shown(name)}: `, "", (value) =>
+      context.prompt(`value of ${formatKey(name)}: `, "", (value) =>
         this.#write((writer) => this.#create(writer, name, toBytes(value))),
       );
     });
@@ -216,7 +216,7 @@ export class KeysPage implements Page {
     const prefix = toBytes(this.#context.prefix);
     if (!startsWith(name, prefix)) {
       return this.#context.notify(
-        `not created: this view is limited to keys under ${shown(prefix)}`,
+        `not created: this view is limited to keys under ${formatKey(prefix)}`,
       );
     }
     const isCreated = await writer.create(name, value);
@@ -224,8 +224,8 @@ export class KeysPage implements Page {
     await this.#reveal(name);
     this.#context.notify(
       isCreated
-        ? `${shown(name)} created`
-        : `not created: ${shown(name)} already exists; e edits it`,
+        ? `${formatKey(name)} created`
+        : `not created: ${formatKey(name)} already exists; e edits it`,
     );
   }
 
@@ -244,6 +244,6 @@ export class KeysPage implements Page {
 }
 
 const directoryLines = ({ name }: SelectedKey): readonly Line[] => [
-  textLine(shown(name), "strong"),
+  textLine(formatKey(name), "strong"),
   textLine("directory; Enter opens it", "dim"),
 ];

@@ -3,13 +3,13 @@ import type { Watcher } from "@kvorum/client";
 import type { Event } from "@kvorum/proto";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { withPrefix } from "../../input/key-range.ts";
-import { shown } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/key-text.ts";
 import { ageText } from "../../printers/age-text.ts";
 import { SelectList } from "../select-list.ts";
 import type { Hint, Page, UiContext } from "../context.ts";
 import { normalizeWidth } from "../keys/value-lines.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
-import { problemText } from "../../session/problem-text.ts";
+import { errorSummary } from "../../session/problem-text.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
 
 const [AGE_WIDTH, REVISION_WIDTH, KEY_FRACTION] = [6, 9, 0.45];
@@ -63,7 +63,7 @@ export class LivePage implements Page {
   #errorMessage = "";
   #keyWidth = 0;
   readonly #rows = new SelectList<RecentChange>({
-    nameOf: ({ key }) => shown(key),
+    nameOf: ({ key }) => formatKey(key),
     pinFirst: true,
     cells: (change) => this.#cells(change),
   });
@@ -110,7 +110,7 @@ export class LivePage implements Page {
 
   #header(): Line {
     if (this.#errorMessage !== "") return textLine(this.#errorMessage, "bad");
-    const where = this.#prefix === "" ? "all keys" : shown(toBytes(this.#prefix));
+    const where = this.#prefix === "" ? "all keys" : formatKey(toBytes(this.#prefix));
     const { count } = this.#changes;
     const state =
       count === 0
@@ -120,9 +120,9 @@ export class LivePage implements Page {
   }
 
   #cells({ key, value, revision, time }: RecentChange): Line["cells"] {
-    const text = value === undefined ? "deleted" : normalizeWidth(shown(value));
+    const text = value === undefined ? "deleted" : normalizeWidth(formatKey(value));
     return [
-      { text: normalizeWidth(shown(key)), width: this.#keyWidth },
+      { text: normalizeWidth(formatKey(key)), width: this.#keyWidth },
       { text, ...(value === undefined && { style: "bad" as const }) },
       { text: String(revision), width: REVISION_WIDTH, alignRight: true },
       { text: ageText(time, performance.now()), width: AGE_WIDTH, alignRight: true },
@@ -141,7 +141,7 @@ export class LivePage implements Page {
       }
     } catch (error) {
       if (this.#watcher !== watcher) return;
-      this.#errorMessage = problemText(error);
+      this.#errorMessage = errorSummary(error);
       this.#watcher = undefined;
     }
   }

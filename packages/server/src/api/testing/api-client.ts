@@ -7,7 +7,7 @@ import {
   Metadata,
   type ServiceError,
 } from "@grpc/grpc-js";
-import type { AboutMember, MethodDefinition } from "@kvorum/proto";
+import type { MemberDetails, MethodDefinition } from "@kvorum/proto";
 import type { Clock, Log } from "../../env/env.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import type { InvariantError } from "../../lib/assert.ts";
@@ -52,7 +52,7 @@ export const EMPTY_JOIN_CONFIG: JoinConfig = {
   files: () => Promise.resolve([]),
 };
 
-export const ABOUT: AboutMember = {
+export const ABOUT: MemberDetails = {
   version: "1.2.3",
   clusterVersion: "1.2.0",
   certificates: [{ side: "client", use: "server", daysLeft: 5 }],

@@ -2,11 +2,11 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
 import type { Member, StatusResponse } from "@kvorum/proto";
-import { type Fact, valueOf } from "../../../diagnosis/observations.ts";
+import { type Observation, valueOf } from "../../../diagnosis/observations.ts";
 import { Prober } from "../../../diagnosis/prober.ts";
 import type { Session } from "../../../session/session.ts";
 
-export interface MemberState {
+export interface MemberInfo {
   readonly id: bigint;
   /** Empty until the member first starts. */
   readonly name: string;
@@ -18,13 +18,13 @@ export interface MemberState {
   readonly isLeader: boolean;
 }
 
-interface Answer {
+interface ProbeResult {
   readonly endpoint: string;
   readonly status: StatusResponse;
 }
 
 /** The delay before a failed probe is retried. A busy member that is mistaken for dead could be removed. */
-const SECOND_CHANCE_MS = 500;
+const RETRY_DELAY_MS = 500;
 
 export class ClusterView {
   /** Uses all responsive voters as endpoints, so that losing one does not abort the replacement. */
@@ -32,71 +32,71 @@ export class ClusterView {
   readonly #session: Session;
   readonly #prober: Prober;
   #isKvorum = false;
-  #answers: ReadonlyMap<bigint, Answer> = new Map();
+  #responses: ReadonlyMap<bigint, ProbeResult> = new Map();
 
   constructor(session: Session) {
     this.#session = session;
     this.#prober = new Prober(session);
-    this.client = session.another({ onWait: undefined });
+    this.client = session.createExtraClient({ onWait: undefined });
   }
 
   /** The name of the server binary that the members run. */
-  get program(): "kvorum" | "etcd" {
+  get binary(): "kvorum" | "etcd" {
     return this.#isKvorum ? "kvorum" : "etcd";
   }
 
   endpointOf(id: bigint): string | undefined {
-    return this.#answers.get(id)?.endpoint;
+    return this.#responses.get(id)?.endpoint;
   }
 
   /** Reads the member list linearizably and probes each member. */
-  async read(): Promise<readonly MemberState[]> {
+  async read(): Promise<readonly MemberInfo[]> {
     const { endpoints, call } = this.#session;
     const { header, members } = await call((options) => this.client.cluster.memberList(options));
     const urls = new Set([...endpoints, ...members.flatMap(({ clientURLs }) => clientURLs)]);
-    const answers = await Promise.all([...urls].map((endpoint) => this.#ask(endpoint)));
+    const responses = await Promise.all([...urls].map((endpoint) => this.#probe(endpoint)));
     // An advertised URL such as http://localhost:2379 may reach a different cluster from this host.
-    const own = answers.flatMap((answer) =>
-      answer !== undefined && answer.status.header?.clusterId === header?.clusterId ? [answer] : [],
+    const sameCluster = responses.flatMap((response) =>
+      response !== undefined && response.status.header?.clusterId === header?.clusterId ? [response] : [],
     );
-    this.#answers = new Map(own.map((answer) => [answer.status.header?.memberId ?? 0n, answer]));
-    const voting = own.filter(({ status }) => !status.isLearner).map(({ endpoint }) => endpoint);
+    this.#responses = new Map(sameCluster.map((response) => [response.status.header?.memberId ?? 0n, response]));
+    const voting = sameCluster.filter(({ status }) => !status.isLearner).map(({ endpoint }) => endpoint);
     if (voting.length > 0) this.client.setEndpoints(voting);
-    const leader = leaderIn(own);
+    const leader = findLeader(sameCluster);
     return members.map((member) => this.#stateOf(member, leader));
   }
 
-  #stateOf({ ID, name, peerURLs, clientURLs, isLearner }: Member, leader: bigint): MemberState {
+  #stateOf({ ID, name, peerURLs, clientURLs, isLearner }: Member, leader: bigint): MemberInfo {
     return {
       id: ID,
       name,
       peerUrls: peerURLs,
       clientUrls: clientURLs,
       isLearner,
-      isRunning: this.#answers.has(ID),
+      isRunning: this.#responses.has(ID),
       isLeader: ID === leader,
     };
   }
 
-  async #ask(endpoint: string): Promise<Answer | undefined> {
-    let status = valueOf(await this.#askOnce(endpoint));
+  async #probe(endpoint: string): Promise<ProbeResult | undefined> {
+    let status = valueOf(await this.#probeOnce(endpoint));
     if (status === undefined) {
-      await pause(SECOND_CHANCE_MS);
-      status = valueOf(await this.#askOnce(endpoint));
+      await pause(RETRY_DELAY_MS);
+      status = valueOf(await this.#probeOnce(endpoint));
     }
     return status && { endpoint, status };
   }
 
-  #askOnce(endpoint: string): Promise<Fact<StatusResponse>> {
+  #probeOnce(endpoint: string): Promise<Observation<StatusResponse>> {
     const onAbout = (): void => void (this.#isKvorum = true);
-    return this.#prober.ask(endpoint, (client, options) =>
+    return this.#prober.probe(endpoint, (client, options) =>
       client.maintenance.status(endpoint, { ...options, onAbout }),
     );
   }
 }
 
 /** Returns the leader of the highest term. */
-function leaderIn(answers: readonly Answer[]): bigint {
-  const terms = answers.map(({ status }) => status.raftTerm);
-  return answers[terms.indexOf(Math.max(...terms))]?.status.leader ?? 0n;
+function findLeader(responses: readonly ProbeResult[]): bigint {
+  const terms = responses.map(({ status }) => status.raftTerm);
+  return responses[terms.indexOf(Math.max(...terms))]?.status.leader ?? 0n;
 }

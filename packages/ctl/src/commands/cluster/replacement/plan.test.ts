@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { beginReplacement } from "../member-replace.ts";
-import type { MemberState } from "./cluster-view.ts";
+import { resolveReplacement } from "../member-replace.ts";
+import type { MemberInfo } from "./cluster-view.ts";
 import { nextStep, type Replacement } from "./next-step.ts";
 import { membersAfter, planReplacement } from "./plan.ts";
 import { startLines } from "./start-command.ts";
 
 const urlOf = (n: number, port = 2380): string => `http://10.0.0.${n}:${port}`;
 
-function voter(n: number, more: Partial<MemberState> = {}): MemberState {
+function voter(n: number, more: Partial<MemberInfo> = {}): MemberInfo {
   return {
     id: BigInt(n),
     name: `m${n}`,
@@ -30,15 +30,15 @@ const typed = (old: string, name = "", ...peerUrls: string[]): Replacement => ({
 });
 
 /** Returns each step's kind, with the resulting voter count, quorum and running count. */
-function steps(members: readonly MemberState[], wish: Replacement): string[] {
-  const plan = planReplacement(members, beginReplacement(members, wish));
+function steps(members: readonly MemberInfo[], requested: Replacement): string[] {
+  const plan = planReplacement(members, resolveReplacement(members, requested));
   return plan.steps.map(({ step, voters, quorum, running }) =>
     [step.kind, voters, quorum, running].join(" "),
   );
 }
 
-const refused = (members: readonly MemberState[], wish: Replacement, why: RegExp): void =>
-  assert.throws(() => steps(members, wish), { message: why });
+const assertRejected = (members: readonly MemberInfo[], requested: Replacement, why: RegExp): void =>
+  assert.throws(() => steps(members, requested), { message: why });
 
 test("a member that is down is removed before the new one is added", () => {
   const expected = ["remove 2 2 2", "add 2 2 2", "start 2 2 2", "promote 3 2 3"];
@@ -59,18 +59,18 @@ test("a running member remains a voter until the new one is promoted", () => {
 test("rerunning the command resumes after an interruption at any step", () => {
   for (const size of [1, 2, 3, 4, 5]) {
     for (const isDown of [3, 5].includes(size) ? [false, true] : [false]) {
-      const wish = typed("m1", "new", urlOf(9));
-      let members: readonly MemberState[] = Array.from({ length: size }, (_, i) =>
+      const requested = typed("m1", "new", urlOf(9));
+      let members: readonly MemberInfo[] = Array.from({ length: size }, (_, i) =>
         voter(i + 1, { isRunning: i > 0 || !isDown }),
       );
-      let left = steps(members, wish);
+      let left = steps(members, requested);
       assert.equal(left.length, 4);
       while (left.length > 0) {
-        const replacement = beginReplacement(members, wish);
+        const replacement = resolveReplacement(members, requested);
         const step = nextStep(members, replacement);
         assert.ok(step);
         members = membersAfter(members, step, replacement);
-        const rest = steps(members, wish);
+        const rest = steps(members, requested);
         assert.deepEqual(rest, left.slice(1), `after ${step.kind} in a cluster of ${size}`);
         left = rest;
       }
@@ -80,19 +80,19 @@ test("rerunning the command resumes after an interruption at any step", () => {
 });
 
 test("the new member of an in-progress replacement is found without --peer-urls", () => {
-  const begun = voter(9, { ...learner, ...down, name: "", peerUrls: [urlOf(3)], clientUrls: [] });
-  assert.deepEqual(steps([voter(1), voter(2), begun], typed("m3")), [
+  const inProgress = voter(9, { ...learner, ...down, name: "", peerUrls: [urlOf(3)], clientUrls: [] });
+  assert.deepEqual(steps([voter(1), voter(2), inProgress], typed("m3")), [
     "start 2 2 2",
     "promote 3 2 3",
   ]);
   const started = voter(3, learner);
   assert.deepEqual(steps([voter(1), voter(2), started], typed("m3")), ["promote 3 2 3"]);
   assert.deepEqual(steps([voter(1), voter(2), voter(3)], typed("m3")), []);
-  refused([voter(1), voter(2)], typed("m3"), /^m3: no member .* go on .* add --peer-urls/);
+  assertRejected([voter(1), voter(2)], typed("m3"), /^m3: no member .* go on .* add --peer-urls/);
 });
 
 test("a step that could cause quorum loss is rejected", () => {
-  refused(
+  assertRejected(
     [voter(1), voter(2, down)],
     typed("m1", "m3", urlOf(3)),
     /could stop the cluster, because m2/,
@@ -101,7 +101,7 @@ test("a step that could cause quorum loss is rejected", () => {
 
 test("a second concurrent replacement is rejected", () => {
   const other = voter(9, { ...learner, name: "" });
-  refused(
+  assertRejected(
     [voter(1), voter(2, down), other],
     typed("m2"),
     /^another new member is on its way, http/,
@@ -110,22 +110,22 @@ test("a second concurrent replacement is rejected", () => {
 
 test("invalid arguments produce a descriptive error", () => {
   const members = [voter(1), voter(2), voter(3, down)];
-  refused(
+  assertRejected(
     members,
     typed("m33", "m4", urlOf(4)),
     /^m33: no member has this name; there are m1, m2, m3$/,
   );
-  refused(members, typed("m3", "m4", urlOf(2)), /^http:\/\/10\.0\.0\.2:2380 is the address of m2/);
-  refused(members, typed("m3", "m2", urlOf(4)), /^m2 is another member: .* --name/);
-  refused(members, typed("m2", "", urlOf(4)), /^m2 still runs: .* --name/);
-  const twins = [voter(1), voter(2, { name: "m1" }), voter(3)];
-  refused(twins, typed("m1"), /^several members are named m1/);
+  assertRejected(members, typed("m3", "m4", urlOf(2)), /^http:\/\/10\.0\.0\.2:2380 is the address of m2/);
+  assertRejected(members, typed("m3", "m2", urlOf(4)), /^m2 is another member: .* --name/);
+  assertRejected(members, typed("m2", "", urlOf(4)), /^m2 still runs: .* --name/);
+  const duplicates = [voter(1), voter(2, { name: "m1" }), voter(3)];
+  assertRejected(duplicates, typed("m1"), /^several members are named m1/);
 });
 
 test("the start command for the new host uses the same ports as the other members", () => {
-  const lines = (members: readonly MemberState[], url: string): string =>
+  const lines = (members: readonly MemberInfo[], url: string): string =>
     startLines("kvorum", members, typed("m3", "m4", url)).join("\n");
-  const added = (url: string): MemberState => voter(4, { ...learner, name: "", peerUrls: [url] });
+  const added = (url: string): MemberInfo => voter(4, { ...learner, name: "", peerUrls: [url] });
   assert.equal(
     lines([voter(1), added(urlOf(4))], urlOf(4)),
     [

@@ -1,30 +1,30 @@
 /** The remaining steps of a replacement, each with the resulting quorum. */
 import { quorumOf } from "@kvorum/proto";
 import type { Style } from "../../../host/style.ts";
-import { plain } from "../../../diagnosis/findings-text.ts";
+import { sanitize } from "../../../diagnosis/findings-text.ts";
 import { alignedLines } from "../../../printers/columns.ts";
 import { hexId } from "../../../printers/rows.ts";
 import type { Listing } from "../../../report.ts";
-import type { MemberState } from "./cluster-view.ts";
-import { nameOf, nextStep, refusal, type Replacement, type Step } from "./next-step.ts";
+import type { MemberInfo } from "./cluster-view.ts";
+import { nameOf, nextStep, replacementError, type Replacement, type Step } from "./next-step.ts";
 
-export interface Votes {
+export interface VoterCounts {
   readonly voters: number;
   /** The number of voters that must be running. */
   readonly quorum: number;
   readonly running: number;
 }
 
-export interface PlannedStep extends Votes {
+export interface PlannedStep extends VoterCounts {
   readonly step: Step;
 }
 
 export interface Plan {
-  readonly before: Votes;
+  readonly before: VoterCounts;
   readonly steps: readonly PlannedStep[];
 }
 
-export function votesOf(members: readonly MemberState[]): Votes {
+export function countVoters(members: readonly MemberInfo[]): VoterCounts {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const running = voters.filter(({ isRunning }) => isRunning).length;
   return { voters: voters.length, quorum: quorumOf(voters.length), running };
@@ -32,15 +32,15 @@ export function votesOf(members: readonly MemberState[]): Votes {
 
 /** Returns the membership after a step. */
 export function membersAfter(
-  members: readonly MemberState[],
+  members: readonly MemberInfo[],
   step: Step,
   { name, peerUrls }: Replacement,
-): readonly MemberState[] {
+): readonly MemberInfo[] {
   switch (step.kind) {
     case "remove":
       return members.filter((member) => member !== step.member);
     case "add":
-      return [...members, { ...NEW, peerUrls }];
+      return [...members, { ...NEW_LEARNER, peerUrls }];
     case "start":
       return members.map((member) =>
         member === step.member ? { ...member, name, isRunning: true } : member,
@@ -52,7 +52,7 @@ export function membersAfter(
   }
 }
 
-const NEW: MemberState = {
+const NEW_LEARNER: MemberInfo = {
   id: 0n,
   name: "",
   peerUrls: [],
@@ -63,33 +63,33 @@ const NEW: MemberState = {
 };
 
 /** Throws if a step would leave fewer running members than the quorum needs. */
-export function planReplacement(members: readonly MemberState[], replacement: Replacement): Plan {
-  const before = votesOf(members);
+export function planReplacement(members: readonly MemberInfo[], replacement: Replacement): Plan {
+  const before = countVoters(members);
   const steps: PlannedStep[] = [];
-  let now = members;
-  for (let step = nextStep(now, replacement); step !== undefined; ) {
-    const problem = quorumProblem(now, step, replacement);
-    if (problem !== undefined) throw refusal(problem);
-    now = membersAfter(now, step, replacement);
-    steps.push({ step, ...votesOf(now) });
-    step = nextStep(now, replacement);
+  let current = members;
+  for (let step = nextStep(current, replacement); step !== undefined; ) {
+    const problem = quorumProblem(current, step, replacement);
+    if (problem !== undefined) throw replacementError(problem);
+    current = membersAfter(current, step, replacement);
+    steps.push({ step, ...countVoters(current) });
+    step = nextStep(current, replacement);
   }
   return { before, steps };
 }
 
 /** Returns the reason why a step must wait if it would leave fewer running voters than a quorum. */
 export function quorumProblem(
-  members: readonly MemberState[],
+  members: readonly MemberInfo[],
   step: Step,
   replacement: Replacement,
 ): string | undefined {
   if (step.kind === "add" || step.kind === "start") return undefined;
   const after = membersAfter(members, step, replacement);
-  const { quorum, running } = votesOf(after);
+  const { quorum, running } = countVoters(after);
   if (running >= quorum) return undefined;
   const down = after.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(nameOf);
-  const what = stepText(step, replacement);
-  return `"${what}" could cause quorum loss, because ${down.join(" and ")} cannot be reached from this host`;
+  const description = stepText(step, replacement);
+  return `"${description}" could cause quorum loss, because ${down.join(" and ")} cannot be reached from this host`;
 }
 
 export function stepText(step: Step, { name, peerUrls }: Replacement): string {
@@ -97,18 +97,18 @@ export function stepText(step: Step, { name, peerUrls }: Replacement): string {
     case "remove":
       return `remove ${nameOf(step.member)} (${hexId(step.member.id)})`;
     case "add":
-      return `add ${plain(name)} at ${plain(peerUrls.join(","))} as a learner`;
+      return `add ${sanitize(name)} at ${sanitize(peerUrls.join(","))} as a learner`;
     case "start":
-      return `start ${plain(name)} on its host`;
+      return `start ${sanitize(name)} on its host`;
     case "promote":
-      return `promote ${plain(name)} once it has caught up`;
+      return `promote ${sanitize(name)} once it has caught up`;
   }
 }
 
 const HEADER = ["step", "voters", "quorum", "running"] as const;
 
 function rowsOf({ before, steps }: Plan, replacement: Replacement): string[][] {
-  const cells = ({ voters, quorum, running }: Votes): string[] =>
+  const cells = ({ voters, quorum, running }: VoterCounts): string[] =>
     [voters, quorum, running].map(String);
   return [
     ["now", ...cells(before)],

@@ -7,8 +7,8 @@ import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode, type InvitationCreateResponse } from "@kvorum/proto";
 import { hexId } from "../../../printers/rows.ts";
 import type { Session } from "../../../session/session.ts";
-import { problemText } from "../../../session/problem-text.ts";
-import type { ClusterView, MemberState } from "./cluster-view.ts";
+import { errorSummary } from "../../../session/problem-text.ts";
+import type { ClusterView, MemberInfo } from "./cluster-view.ts";
 import { nameOf, nextStep, type Replacement, type Step } from "./next-step.ts";
 import { quorumProblem } from "./plan.ts";
 import { joinLines, startLines } from "./start-command.ts";
@@ -17,7 +17,7 @@ export interface ReplacerOptions {
   readonly view: ClusterView;
   readonly call: Session["call"];
   /** Reports progress and instructions to the user. */
-  readonly tell: (...lines: readonly string[]) => void;
+  readonly report: (...lines: readonly string[]) => void;
   /** Reports why the replacement is waiting. */
   readonly explainWait: (reason: string) => void;
 }
@@ -28,7 +28,7 @@ const POLL_MS = 1000;
  * Codes of errors that a retry cannot fix. All others, such as those during an election, are treated as
  * transient.
  */
-const LASTING: ReadonlySet<number> = new Set([
+const PERMANENT_ERROR_CODES: ReadonlySet<number> = new Set([
   GrpcCode.InvalidArgument,
   GrpcCode.PermissionDenied,
   GrpcCode.Unauthenticated,
@@ -38,7 +38,7 @@ const LASTING: ReadonlySet<number> = new Set([
 export class Replacer {
   readonly #options: ReplacerOptions;
   #replacement: Replacement;
-  #lastWait = "";
+  #lastWaitReason = "";
   /** The waiting steps that have already been announced to the user. */
   readonly #announced = new Set<Step["kind"]>();
 
@@ -50,14 +50,14 @@ export class Replacer {
   /** Resolves when the old member is removed and the new one is a voter. */
   async run(): Promise<void> {
     for (;;) {
-      let members: readonly MemberState[] = [];
+      let members: readonly MemberInfo[] = [];
       try {
         members = await this.#options.view.read();
         const step = nextStep(members, this.#replacement);
         if (step === undefined) return;
-        if (await this.#take(step, members)) continue;
+        if (await this.#execute(step, members)) continue;
       } catch (error) {
-        if (!(error instanceof EtcdError) || LASTING.has(error.code)) throw error;
+        if (!(error instanceof EtcdError) || PERMANENT_ERROR_CODES.has(error.code)) throw error;
         this.#explainWait(reasonOf(error, members));
       }
       await pause(POLL_MS);
@@ -65,7 +65,7 @@ export class Replacer {
   }
 
   /** Resolves to false if the step has to wait. */
-  async #take(step: Step, members: readonly MemberState[]): Promise<boolean> {
+  async #execute(step: Step, members: readonly MemberInfo[]): Promise<boolean> {
     const problem = quorumProblem(members, step, this.#replacement);
     if (problem !== undefined) {
       this.#explainWait(problem);
@@ -79,7 +79,7 @@ export class Replacer {
         await this.#add();
         return true;
       case "start":
-        await this.#askForStart(step.member, members);
+        await this.#printStartInstructions(step.member, members);
         return false;
       case "promote":
         await this.#promote(step.member);
@@ -87,47 +87,47 @@ export class Replacer {
     }
   }
 
-  async #remove(member: MemberState, members: readonly MemberState[]): Promise<void> {
-    const { view, call, tell } = this.#options;
-    if (member.isLeader) await this.#handOver(member, members);
+  async #remove(member: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
+    const { view, call, report } = this.#options;
+    if (member.isLeader) await this.#transferLeadership(member, members);
     await call((options) => view.client.cluster.memberRemove(member.id, options));
-    tell(`Removed ${nameOf(member)} (${hexId(member.id)}).`);
+    report(`Removed ${nameOf(member)} (${hexId(member.id)}).`);
   }
 
   /** Transfers leadership before the leader is removed, to avoid waiting for an election timeout. */
-  async #handOver({ id }: MemberState, members: readonly MemberState[]): Promise<void> {
+  async #transferLeadership({ id }: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
     const { view, call } = this.#options;
     const endpoint = view.endpointOf(id);
-    const next = members.find((each) => each.id !== id && each.isRunning && !each.isLearner);
-    if (endpoint === undefined || next === undefined) return;
-    await call((options) => view.client.maintenance.moveLeader(endpoint, next.id, options));
+    const transferee = members.find((each) => each.id !== id && each.isRunning && !each.isLearner);
+    if (endpoint === undefined || transferee === undefined) return;
+    await call((options) => view.client.maintenance.moveLeader(endpoint, transferee.id, options));
   }
 
   async #add(): Promise<void> {
-    const { view, call, tell } = this.#options;
+    const { view, call, report } = this.#options;
     const request = { peerURLs: [...this.#replacement.peerUrls], isLearner: true };
     const { member } = await call((options) => view.client.cluster.memberAdd(request, options));
     const id = member?.ID ?? 0n;
     this.#replacement = { ...this.#replacement, newId: id };
-    tell(`Added ${this.#replacement.name} (${hexId(id)}) as a learner.`);
+    report(`Added ${this.#replacement.name} (${hexId(id)}) as a learner.`);
   }
 
-  async #askForStart({ id }: MemberState, members: readonly MemberState[]): Promise<void> {
+  async #printStartInstructions({ id }: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
     this.#replacement = { ...this.#replacement, newId: id };
     if (this.#announced.has("start")) return;
     const lines = await this.#startLines(members);
     this.#announced.add("start");
-    const how = "Now start it on its host with an empty data directory:";
-    this.#options.tell(how, "", ...lines, "");
+    const instruction = "Now start it on its host with an empty data directory:";
+    this.#options.report(instruction, "", ...lines, "");
     this.#explainWait(
       "the new member has not started yet; if interrupted, rerun the same command to resume",
     );
   }
 
-  async #startLines(members: readonly MemberState[]): Promise<readonly string[]> {
+  async #startLines(members: readonly MemberInfo[]): Promise<readonly string[]> {
     const { view, call } = this.#options;
     const { name } = this.#replacement;
-    if (view.program === "kvorum") {
+    if (view.binary === "kvorum") {
       try {
         const invite = (options: CallOptions): Promise<InvitationCreateResponse> =>
           view.client.cluster.memberInvite({ name }, options);
@@ -137,13 +137,13 @@ export class Replacer {
         if (!(error instanceof EtcdError)) throw error;
       }
     }
-    return startLines(view.program, members, this.#replacement);
+    return startLines(view.binary, members, this.#replacement);
   }
 
-  async #promote(member: MemberState): Promise<void> {
-    const { view, call, tell } = this.#options;
+  async #promote(member: MemberInfo): Promise<void> {
+    const { view, call, report } = this.#options;
     this.#replacement = { ...this.#replacement, newId: member.id };
-    if (!this.#announced.has("promote")) tell(`${nameOf(member)} has started and is catching up.`);
+    if (!this.#announced.has("promote")) report(`${nameOf(member)} has started and is catching up.`);
     this.#announced.add("promote");
     try {
       await call((options) => view.client.cluster.memberPromote(member.id, options));
@@ -151,18 +151,18 @@ export class Replacer {
       // The cluster automatically promotes a member that joined by invitation, and may already have done so.
       if (!(error instanceof EtcdError && error.is(EtcdErrors.memberNotLearner))) throw error;
     }
-    tell(`Promoted ${nameOf(member)} to voter.`);
+    report(`Promoted ${nameOf(member)} to voter.`);
   }
 
   /** Reports a reason only when it differs from the previous one. */
   #explainWait(reason: string): void {
-    if (reason !== this.#lastWait) this.#options.explainWait(reason);
-    this.#lastWait = reason;
+    if (reason !== this.#lastWaitReason) this.#options.explainWait(reason);
+    this.#lastWaitReason = reason;
   }
 }
 
-function reasonOf(error: EtcdError, members: readonly MemberState[]): string {
-  if (!error.is(EtcdErrors.unhealthy)) return problemText(error);
+function reasonOf(error: EtcdError, members: readonly MemberInfo[]): string {
+  if (!error.is(EtcdErrors.unhealthy)) return errorSummary(error);
   const down = members.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(nameOf);
   return down.length === 0
     ? "the other members must stay connected for a few seconds first"

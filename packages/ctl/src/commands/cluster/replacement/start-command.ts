@@ -1,7 +1,7 @@
 /** Builds the command that starts a new member on its host. */
 import type { InvitationCreateResponse } from "@kvorum/proto";
-import { shellWord } from "../../../host/shell-word.ts";
-import type { MemberState } from "./cluster-view.ts";
+import { shellQuote } from "../../../host/shell-word.ts";
+import type { MemberInfo } from "./cluster-view.ts";
 import type { Replacement } from "./next-step.ts";
 
 /** With an invitation, the member fetches all configuration except its own address from the cluster. */
@@ -10,7 +10,7 @@ export function joinLines(
   { peerUrls }: Replacement,
 ): readonly string[] {
   const files = neededFlags.map((flag) => ` --${flag}=FILE`).join("");
-  const address = shellWord(peerUrls.join(","));
+  const address = shellQuote(peerUrls.join(","));
   const command = `kvorum --join ${token} --initial-advertise-peer-urls ${address}${files}`;
   return files === ""
     ? [command]
@@ -19,26 +19,26 @@ export function joinLines(
 
 /** Builds the start command from flags that etcd also supports. */
 export function startLines(
-  program: string,
-  members: readonly MemberState[],
+  binary: string,
+  members: readonly MemberInfo[],
   { name, peerUrls }: Replacement,
 ): readonly string[] {
-  const isNew = (member: MemberState): boolean =>
+  const isNew = (member: MemberInfo): boolean =>
     member.peerUrls.some((url) => peerUrls.includes(url));
   const cluster = members.flatMap((member) =>
     member.peerUrls.map((url) => `${isNew(member) ? name : member.name}=${url}`),
   );
   const others = members.filter((member) => !isNew(member));
-  const clientUrls = peerUrls.map((url) => clientUrlBeside(url, others));
+  const clientUrls = peerUrls.map((url) => deriveClientUrl(url, others));
   const flags = (all: Readonly<Record<string, string>>): string =>
     Object.entries(all)
-      .map(([flag, value]) => `--${flag} ${shellWord(value)}`)
+      .map(([flag, value]) => `--${flag} ${shellQuote(value)}`)
       .join(" ");
   return [
-    `${program} ${flags({ name, "initial-cluster-state": "existing" })} \\`,
+    `${binary} ${flags({ name, "initial-cluster-state": "existing" })} \\`,
     `  ${flags({ "initial-cluster": cluster.join(",") })} \\`,
-    `  ${flags({ "initial-advertise-peer-urls": peerUrls.join(","), "listen-peer-urls": listening(peerUrls) })} \\`,
-    `  ${flags({ "advertise-client-urls": clientUrls.join(","), "listen-client-urls": listening(clientUrls) })}`,
+    `  ${flags({ "initial-advertise-peer-urls": peerUrls.join(","), "listen-peer-urls": listenUrls(peerUrls) })} \\`,
+    `  ${flags({ "advertise-client-urls": clientUrls.join(","), "listen-client-urls": listenUrls(clientUrls) })}`,
   ];
 }
 
@@ -46,7 +46,7 @@ export function startLines(
  * Uses the other members' client port, or the peer port minus one if their ports differ or one shares the
  * host.
  */
-function clientUrlBeside(peerUrl: string, others: readonly MemberState[]): string {
+function deriveClientUrl(peerUrl: string, others: readonly MemberInfo[]): string {
   const url = new URL(peerUrl);
   const known = others.flatMap(({ clientUrls }) => clientUrls).map((text) => new URL(text));
   const [first] = known;
@@ -58,7 +58,7 @@ function clientUrlBeside(peerUrl: string, others: readonly MemberState[]): strin
 }
 
 /** Converts advertised URLs to listen URLs, which require an IP address rather than a host name. */
-function listening(urls: readonly string[]): string {
+function listenUrls(urls: readonly string[]): string {
   const all = urls.map((text) => {
     const { protocol, hostname, port } = new URL(text);
     const isAddress = /^(?:[\d.]+|\[.*\]|localhost)$/.test(hostname);

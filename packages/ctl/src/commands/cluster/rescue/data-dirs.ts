@@ -2,19 +2,19 @@
 import type { RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
-import { plain } from "../../../diagnosis/findings-text.ts";
+import { sanitize } from "../../../diagnosis/findings-text.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { hasPerson, isAgreed } from "../../../host/confirm.ts";
+import { isInteractive, promptYesNo } from "../../../host/confirm.ts";
 import { withOffline } from "../../../offline.ts";
 import { hexId } from "../../../printers/rows.ts";
 import { choosePrinter } from "../../../session/choose-printer.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
-import { type LeftMember, remainsReport } from "./report.ts";
-import { nextLines, verdictLines } from "./verdict.ts";
+import { type SurvivingMember, rescueReport } from "./report.ts";
+import { nextStepLines, verdictLines } from "./verdict.ts";
 
 const nameOf = ({ name, id }: Survivor["own"]): string => name || hexId(id);
 
-function leftMember({ own, last, dataDir, ...rest }: Survivor): LeftMember {
+function toSurvivingMember({ own, last, dataDir, ...rest }: Survivor): SurvivingMember {
   const { appliedIndex, revision, writtenMs } = rest;
   return {
     name: nameOf(own),
@@ -29,8 +29,8 @@ function leftMember({ own, last, dataDir, ...rest }: Survivor): LeftMember {
 
 /** Reports whether an earlier recovery has already completed. */
 function isDone({ survivors: [newest, ...others] }: RecoverableData): boolean {
-  const isAlone = newest.members.length === 1 && newest.leftBehind === undefined;
-  return isAlone && others.every(({ leftBehind }) => leftBehind !== undefined);
+  const isSingleMember = newest.members.length === 1 && newest.leftBehind === undefined;
+  return isSingleMember && others.every(({ leftBehind }) => leftBehind !== undefined);
 }
 
 function verdict({
@@ -40,7 +40,7 @@ function verdict({
   isQuorum,
 }: RecoverableData): readonly string[] {
   const name = nameOf(newest.own);
-  if (newest.members.length === 1) return [`${plain(name)} is already a single-member cluster.`];
+  if (newest.members.length === 1) return [`${sanitize(name)} is already a single-member cluster.`];
   const { revision } = newest;
   const lines = verdictLines({
     newest: { name, revision },
@@ -52,41 +52,41 @@ function verdict({
   return isQuorum ? [...lines, advice] : lines;
 }
 
-function remarks(remains: RecoverableData): readonly string[] {
-  const { own, leftBehind } = remains.survivors[0];
-  const lines = [...verdict(remains)];
+function remarks(recoverable: RecoverableData): readonly string[] {
+  const { own, leftBehind } = recoverable.survivors[0];
+  const lines = [...verdict(recoverable)];
   if (leftBehind !== undefined) {
     const since = "Writes made since then are missing.";
     lines.push(
-      `An earlier recovery excluded ${plain(nameOf(own))}: ${plain(leftBehind)}. ${since}`,
+      `An earlier recovery excluded ${sanitize(nameOf(own))}: ${sanitize(leftBehind)}. ${since}`,
     );
   }
-  for (const { dataDir, reason } of remains.damaged) {
-    lines.push(`${plain(dataDir)} is corrupt and is left untouched: ${plain(reason)}`);
+  for (const { dataDir, reason } of recoverable.damaged) {
+    lines.push(`${sanitize(dataDir)} is corrupt and is left untouched: ${sanitize(reason)}`);
   }
   return lines;
 }
 
-function nextSteps(remains: RecoverableData): readonly string[] {
-  const { own, dataDir } = remains.survivors[0];
-  return nextLines({ name: nameOf(own), dataDir, clientUrls: own.clientURLs });
+function nextSteps(recoverable: RecoverableData): readonly string[] {
+  const { own, dataDir } = recoverable.survivors[0];
+  return nextStepLines({ name: nameOf(own), dataDir, clientUrls: own.clientURLs });
 }
 
-async function agree({ flags, host }: CommandContext, remains: RecoverableData): Promise<void> {
+async function confirmRecovery({ flags, host }: CommandContext, recoverable: RecoverableData): Promise<void> {
   if (flags.bool("yes")) return;
-  if (!hasPerson(host)) {
+  if (!isInteractive(host)) {
     throw new CtlError(
       ExitCode.badArgs,
       "nothing was changed: pass --yes to continue without a prompt",
     );
   }
-  const name = plain(nameOf(remains.survivors[0].own));
-  if (await isAgreed(host, `Continue with ${name} as the only member? All others must rejoin.`))
+  const name = sanitize(nameOf(recoverable.survivors[0].own));
+  if (await promptYesNo(host, `Continue with ${name} as the only member? All others must rejoin.`))
     return;
   throw new CtlError(ExitCode.interrupted, "nothing was changed");
 }
 
-export interface Places {
+export interface RescuePaths {
   readonly directories: readonly string[];
   /** The WAL directory, if a single data directory is given. If empty, the WAL is inside the data directory. */
   readonly walDir: string;
@@ -94,42 +94,42 @@ export interface Places {
 
 export async function rescueDirectories(
   context: CommandContext,
-  { directories, walDir }: Places,
+  { directories, walDir }: RescuePaths,
 ): Promise<undefined> {
   const { flags, path, print } = context;
-  const isForPeople = (await choosePrinter(path, flags)).format === "simple";
-  const places = directories.map((dataDir) => ({
+  const isText = (await choosePrinter(path, flags)).format === "simple";
+  const paths = directories.map((dataDir) => ({
     dataDir,
     walDir: walDir || `${dataDir}/member/wal`,
   }));
   const tls = await tlsOptions(flags);
-  const { remains, execute }: Rescue = await withOffline((offline) =>
-    offline.openRescue(places, tls),
+  const { remains: recoverable, execute }: Rescue = await withOffline((offline) =>
+    offline.openRescue(paths, tls),
   );
   const isDryRun = flags.bool("dry-run");
   const show = (rescued: boolean): Promise<void> =>
     print(
-      remainsReport(
+      rescueReport(
         {
-          left: remains.survivors.map(leftMember),
-          lost: remains.lost.map(nameOf).sort(),
-          remarks: remarks(remains),
-          facts: { mayLackWrites: remains.mayLackWrites, damaged: remains.damaged, rescued },
+          survivors: recoverable.survivors.map(toSurvivingMember),
+          lost: recoverable.lost.map(nameOf).sort(),
+          remarks: remarks(recoverable),
+          details: { mayLackWrites: recoverable.mayLackWrites, damaged: recoverable.damaged, rescued },
         },
         Date.now(),
       ),
     );
-  if (isForPeople || isDryRun) await show(false);
+  if (isText || isDryRun) await show(false);
   if (isDryRun) return undefined;
-  if (!isDone(remains)) {
-    await agree(context, remains);
+  if (!isDone(recoverable)) {
+    await confirmRecovery(context, recoverable);
     await withOffline(() => execute());
   }
-  if (!isForPeople) await show(true);
+  if (!isText) await show(true);
   else
     await print({
       kind: "listing",
-      lines: () => ["", ...nextSteps(remains)],
+      lines: () => ["", ...nextSteps(recoverable)],
       json: () => undefined,
     });
   return undefined;

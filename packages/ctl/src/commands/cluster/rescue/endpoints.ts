@@ -7,21 +7,21 @@ import { quorumOf } from "@kvorum/proto";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError, SilentExit } from "../../../ctl-error.ts";
 import { Collector } from "../../../diagnosis/collect.ts";
-import { answering, type ClusterFacts } from "../../../diagnosis/observations.ts";
-import { plain } from "../../../diagnosis/findings-text.ts";
+import { responsiveMembers, type ClusterState } from "../../../diagnosis/observations.ts";
+import { sanitize } from "../../../diagnosis/findings-text.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { shellWord } from "../../../host/shell-word.ts";
+import { shellQuote } from "../../../host/shell-word.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import type { Session } from "../../../session/session.ts";
-import { type LeftMember, remainsReport } from "./report.ts";
-import { listed, verdictLines } from "./verdict.ts";
+import { type SurvivingMember, rescueReport } from "./report.ts";
+import { joinNames, verdictLines } from "./verdict.ts";
 
 /** Returns the session with the given endpoints instead of `--endpoints`. */
-function sessionAt(session: Session, endpoints: readonly string[]): Session {
+function withEndpoints(session: Session, endpoints: readonly string[]): Session {
   return {
     ...session,
     endpoints,
-    another: (more) => session.another({ endpoints, ...more }),
+    createExtraClient: (more) => session.createExtraClient({ endpoints, ...more }),
   };
 }
 
@@ -29,8 +29,8 @@ function sessionAt(session: Session, endpoints: readonly string[]): Session {
  * Returns the most up-to-date member first, by Raft's rule. Older releases do not report their last log
  * entry.
  */
-function runningMembers(facts: ClusterFacts): readonly LeftMember[] {
-  return answering(facts)
+function runningMembers(state: ClusterState): readonly SurvivingMember[] {
+  return responsiveMembers(state)
     .map(([member, status]) => ({
       name: member.name,
       term: member.about?.lastLogTerm,
@@ -44,56 +44,56 @@ function runningMembers(facts: ClusterFacts): readonly LeftMember[] {
     .toSorted((a, b) => (b.term ?? 0) - (a.term ?? 0) || (b.lastIndex ?? 0) - (a.lastIndex ?? 0));
 }
 
-function refuseWorking(facts: ClusterFacts, running: readonly LeftMember[]): void {
+function checkRecoveryApplies(state: ClusterState, running: readonly SurvivingMember[]): void {
   if (running.length === 0) throw new CtlError(ExitCode.badConnection, "no member is responding");
-  const [, follower] = answering(facts).find(([, { leader }]) => leader !== 0n) ?? [];
+  const [, follower] = responsiveMembers(state).find(([, { leader }]) => leader !== 0n) ?? [];
   if (follower !== undefined) {
-    const leader = facts.members.find(({ id }) => id === follower.leader);
+    const leader = state.members.find(({ id }) => id === follower.leader);
     throw new CtlError(
       ExitCode.error,
-      `the cluster still has a quorum, led by ${plain(leader?.name ?? "another member")}: see "kvorumctl status"`,
+      `the cluster still has a quorum, led by ${sanitize(leader?.name ?? "another member")}: see "kvorumctl status"`,
     );
   }
-  const silent = running.find(({ term }) => term === undefined);
-  if (silent === undefined) return;
+  const unsupported = running.find(({ term }) => term === undefined);
+  if (unsupported === undefined) return;
   throw new CtlError(
     ExitCode.badFeature,
-    `${plain(silent.name)} does not report its last log entry: stop all members and pass their data directories; ` +
+    `${sanitize(unsupported.name)} does not report its last log entry: stop all members and pass their data directories; ` +
       "for etcd members, use --force-new-cluster instead",
   );
 }
 
-function steps([newest, ...others]: readonly LeftMember[]): readonly string[] {
+function steps([newest, ...others]: readonly SurvivingMember[]): readonly string[] {
   if (newest === undefined) return [];
   const names = [newest, ...others].map(({ name }) => name);
   return [
     "",
     "Nothing was changed, because running members cannot be recovered remotely.",
-    `1. Stop ${listed(names)}.`,
-    `2. On the host of ${plain(newest.name)}:`,
-    `     kvorumctl cluster rescue ${shellWord(newest.dataDir ?? "DATA_DIRECTORY")}`,
+    `1. Stop ${joinNames(names)}.`,
+    `2. On the host of ${sanitize(newest.name)}:`,
+    `     kvorumctl cluster rescue ${shellQuote(newest.dataDir ?? "DATA_DIRECTORY")}`,
   ];
 }
 
-export async function rescueHosts(
+export async function rescueEndpoints(
   context: CommandContext,
   endpoints: readonly string[],
 ): Promise<undefined> {
-  const session = sessionAt(await context.session(), endpoints);
-  const facts = await new Collector(session, await tlsOptions(session.flags)).collect();
-  const running = runningMembers(facts);
-  refuseWorking(facts, running);
+  const session = withEndpoints(await context.session(), endpoints);
+  const state = await new Collector(session, await tlsOptions(session.flags)).collect();
+  const running = runningMembers(state);
+  checkRecoveryApplies(state, running);
   const [newest] = running;
-  const voters = facts.members.filter(({ isLearner }) => !isLearner);
+  const voters = state.members.filter(({ isLearner }) => !isLearner);
   const lost = voters.filter(({ status }) => "missing" in status).map(({ name }) => name);
   const mayLackWrites = lost.length >= quorumOf(voters.length);
   const verdict = newest && verdictLines({ newest, lost, mayLackWrites });
   const report = {
-    left: running,
+    survivors: running,
     lost,
     remarks: [...(verdict ?? []), ...steps(running)],
-    facts: { mayLackWrites, rescued: false },
+    details: { mayLackWrites, rescued: false },
   };
-  await context.print(remainsReport(report, Date.now()));
+  await context.print(rescueReport(report, Date.now()));
   throw new SilentExit(ExitCode.attention);
 }

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unstyled } from "../../../host/style.ts";
-import { type LeftMember, remainsReport } from "./report.ts";
-import { nextLines, verdictLines } from "./verdict.ts";
+import { type SurvivingMember, rescueReport } from "./report.ts";
+import { nextStepLines, verdictLines } from "./verdict.ts";
 
 const NOW = Date.UTC(2026, 0, 31, 12);
-const left: readonly LeftMember[] = [
+const survivors: readonly SurvivingMember[] = [
   {
     name: "m1",
     term: 4,
@@ -27,9 +27,9 @@ const left: readonly LeftMember[] = [
 ];
 
 test("surviving members are listed in a table, followed by the possible data loss", () => {
-  const verdict = { newest: left[0]!, lost: ["m3", "m4", "m5"], mayLackWrites: true };
-  const report = remainsReport(
-    { left, lost: verdict.lost, remarks: verdictLines(verdict), facts: { rescued: false } },
+  const verdict = { newest: survivors[0]!, lost: ["m3", "m4", "m5"], mayLackWrites: true };
+  const report = rescueReport(
+    { survivors, lost: verdict.lost, remarks: verdictLines(verdict), details: { rescued: false } },
     NOW,
   );
   assert.equal(
@@ -56,7 +56,7 @@ Writes after revision 981 may be missing: those that only lost members had confi
 });
 
 test("no write is missing when the lost members are fewer than a quorum", () => {
-  const [newest] = left;
+  const [newest] = survivors;
   const lines = verdictLines({ newest: newest!, lost: ["m2"], mayLackWrites: false });
   assert.deepEqual(lines, [
     "m1 has the newest data. Lost: m2.",
@@ -65,7 +65,7 @@ test("no write is missing when the lost members are fewer than a quorum", () => 
 });
 
 test("the follow-up commands can be pasted into a shell", () => {
-  const lines = nextLines({
+  const lines = nextStepLines({
     name: "m1",
     dataDir: "/var/lib/my data",
     clientUrls: ["http://10.0.0.1:2379"],

@@ -1,12 +1,12 @@
 /** Reports the surviving members of a cluster, as text and as machine-readable data. */
-import { plain } from "../../../diagnosis/findings-text.ts";
+import { sanitize } from "../../../diagnosis/findings-text.ts";
 import type { Style } from "../../../host/style.ts";
 import { alignedLines } from "../../../printers/columns.ts";
 import type { Listing } from "../../../report.ts";
 import { ageText } from "../../../printers/age-text.ts";
 
 /** A surviving member. Unknown values are undefined. */
-export interface LeftMember {
+export interface SurvivingMember {
   readonly name: string;
   /** The term and the index of the last entry in its log. */
   readonly term: number | undefined;
@@ -21,50 +21,50 @@ export interface LeftMember {
   readonly dataDir: string | undefined;
 }
 
-export interface RemainsReport {
+export interface RescueReport {
   /** The most up-to-date member comes first. */
-  readonly left: readonly LeftMember[];
+  readonly survivors: readonly SurvivingMember[];
   /** The names of the members whose data is unavailable. */
   readonly lost: readonly string[];
   /** Lines printed below the table in text output. */
   readonly remarks: readonly string[];
   /** Additional fields for machine-readable output. */
-  readonly facts: Readonly<Record<string, unknown>>;
+  readonly details: Readonly<Record<string, unknown>>;
 }
 
 const HEADER = ["member", "term", "last", "applied", "revision", "written", "place"];
-const TEXTS = new Set([0, HEADER.length - 1]);
+const TEXT_COLUMNS = new Set([0, HEADER.length - 1]);
 
-function cells(member: LeftMember, now: number): readonly string[] {
+function cells(member: SurvivingMember, now: number): readonly string[] {
   const { name, term, lastIndex, appliedIndex, revision, writtenMs } = member;
   return [
-    plain(name),
+    sanitize(name),
     String(term ?? "-"),
     String(lastIndex ?? "-"),
     String(appliedIndex),
     String(revision),
     writtenMs === undefined ? "-" : ageText(writtenMs, now),
-    plain(member.endpoint ?? member.dataDir ?? "-"),
+    sanitize(member.endpoint ?? member.dataDir ?? "-"),
   ];
 }
 
 function tableLines(rows: readonly (readonly string[])[], { strong }: Style): readonly string[] {
   const all = [HEADER.map((name) => name.toUpperCase()), ...rows];
-  const lines = alignedLines(all, (column) => !TEXTS.has(column));
+  const lines = alignedLines(all, (column) => !TEXT_COLUMNS.has(column));
   return lines.map((line, i) => (i <= 1 ? strong(line) : line));
 }
 
-function memberJson({ writtenMs, ...member }: LeftMember): Readonly<Record<string, unknown>> {
+function memberJson({ writtenMs, ...member }: SurvivingMember): Readonly<Record<string, unknown>> {
   const written = writtenMs === undefined ? undefined : new Date(writtenMs).toISOString();
   return { ...member, written };
 }
 
-export function remainsReport({ left, lost, remarks, facts }: RemainsReport, now: number): Listing {
-  const rows = left.map((member) => cells(member, now));
+export function rescueReport({ survivors, lost, remarks, details }: RescueReport, now: number): Listing {
+  const rows = survivors.map((member) => cells(member, now));
   return {
     kind: "listing",
     lines: (style) => [...tableLines(rows, style), "", ...remarks],
     table: () => ({ header: HEADER, rows }),
-    json: () => ({ members: left.map(memberJson), lost, ...facts }),
+    json: () => ({ members: survivors.map(memberJson), lost, ...details }),
   };
 }

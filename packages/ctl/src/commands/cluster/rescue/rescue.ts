@@ -29,14 +29,14 @@ function directoriesOf(args: readonly string[]): readonly string[] | undefined {
 }
 
 /** Throws unless run as the directory's owner or root, because the member could not read another user's files. */
-function refuseOtherUser(directory: string): void {
-  const own = process.getuid?.();
+function checkOwner(directory: string): void {
+  const currentUid = process.getuid?.();
   const ownerOf = (path: string): number | undefined =>
     statSync(join(directory, path), { throwIfNoEntry: false })?.uid;
-  const uid = ownerOf("member") ?? own;
-  if (own === undefined || own === 0 || own === uid) return;
+  const uid = ownerOf("member") ?? currentUid;
+  if (currentUid === undefined || currentUid === 0 || currentUid === uid) return;
   // A member may use another user's directory through its group. STORE belongs to the user who last ran it.
-  if (existsSync(join(directory, "member/STORE")) && ownerOf("member/STORE") === own) return;
+  if (existsSync(join(directory, "member/STORE")) && ownerOf("member/STORE") === currentUid) return;
   throw new CtlError(
     ExitCode.error,
     `${directory} is owned by user ${uid}: run this command as that user or as root`,
@@ -55,8 +55,8 @@ export const clusterRescue: Command = async (context) => {
   if (walDir !== "" && directories?.length !== 1) {
     throw badArguments("--wal-dir requires a single data directory");
   }
-  if (directories === undefined) return (await import("./endpoints.ts")).rescueHosts(context, args);
-  for (const directory of directories) refuseOtherUser(directory);
-  const places = { directories, walDir: walDir && resolve(walDir) };
-  return (await import("./data-dirs.ts")).rescueDirectories(context, places);
+  if (directories === undefined) return (await import("./endpoints.ts")).rescueEndpoints(context, args);
+  for (const directory of directories) checkOwner(directory);
+  const paths = { directories, walDir: walDir && resolve(walDir) };
+  return (await import("./data-dirs.ts")).rescueDirectories(context, paths);
 };

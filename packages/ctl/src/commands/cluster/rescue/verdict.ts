@@ -1,10 +1,10 @@
 /** Describes which member is most up to date, which writes may be missing, and what to do next. */
-import { plain } from "../../../diagnosis/findings-text.ts";
-import { shellWord } from "../../../host/shell-word.ts";
+import { sanitize } from "../../../diagnosis/findings-text.ts";
+import { shellQuote } from "../../../host/shell-word.ts";
 
 /** "m1", "m1 and m2", "m1, m2 and m3". */
-export function listed(names: readonly string[]): string {
-  const all = names.map(plain);
+export function joinNames(names: readonly string[]): string {
+  const all = names.map(sanitize);
   const last = all.pop() ?? "";
   return all.length === 0 ? last : `${all.join(", ")} and ${last}`;
 }
@@ -18,29 +18,29 @@ export interface Verdict {
 }
 
 export function verdictLines({ newest, lost, mayLackWrites }: Verdict): readonly string[] {
-  const name = plain(newest.name);
+  const name = sanitize(newest.name);
   if (lost.length === 0) return [`${name} is the most up to date, and no member is lost.`];
   return [
-    `${name} is the most up to date. Lost: ${listed(lost)}.`,
+    `${name} is the most up to date. Lost: ${joinNames(lost)}.`,
     mayLackWrites
       ? `Writes after revision ${newest.revision} may be missing if only the lost members had acknowledged them.`
       : "No committed write is missing.",
   ];
 }
 
-export interface Start {
+export interface RecoveredMember {
   readonly name: string;
   readonly dataDir: string;
   readonly clientUrls: readonly string[];
 }
 
 /** Returns the commands to run after a recovery. */
-export function nextLines({ name, dataDir, clientUrls }: Start): readonly string[] {
+export function nextStepLines({ name, dataDir, clientUrls }: RecoveredMember): readonly string[] {
   const endpoints =
-    clientUrls.length === 0 ? "" : ` --endpoints=${shellWord(clientUrls.join(","))}`;
+    clientUrls.length === 0 ? "" : ` --endpoints=${shellQuote(clientUrls.join(","))}`;
   return [
-    `Start ${plain(name)} with its usual flags or service:`,
-    `  kvorum --name ${shellWord(name)} --data-dir ${shellWord(dataDir)} …`,
+    `Start ${sanitize(name)} with its usual flags or service:`,
+    `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)} …`,
     "Then add new members one at a time. This prints the command that starts a member on its host:",
     `  kvorumctl${endpoints} member invite`,
   ];

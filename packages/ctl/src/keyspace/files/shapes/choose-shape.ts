@@ -5,7 +5,7 @@
  */
 import type { InputFormat } from "../formats.ts";
 import { InputError } from "../input-error.ts";
-import { memberOf, PAIRS, type Piece } from "../syntax/tree.ts";
+import { memberOf, PAIRS, type Fragment } from "../syntax/tree.ts";
 import { consulShape } from "./consul.ts";
 import { exportedShape } from "./exported.ts";
 import { dialectOf, LISTING_FIELDS, ListingShape } from "./listing.ts";
@@ -25,9 +25,9 @@ export interface ReadOptions {
 
 const ENTRY_FIELDS = /^(?:(?:key|value|prefix)(?:Base64)?|lease)$/i;
 /** Top-level fields of error messages, of other commands' output, and of etcd v2 API responses. */
-const ANSWER_FIELDS = /^(?:error|errorCode|header|action)$/i;
+const RESPONSE_FIELDS = /^(?:error|errorCode|header|action)$/i;
 
-function detect({ kind, node }: Piece): "exported" | "listing" | "consul" | "map" {
+function detect({ kind, node }: Fragment): "exported" | "listing" | "consul" | "map" {
   if (kind === "pair" || dialectOf(node) !== undefined) return "listing";
   if (node.kind !== "map") {
     if (kind === "item") return "exported";
@@ -39,17 +39,17 @@ function detect({ kind, node }: Piece): "exported" | "listing" | "consul" | "map
   if (names.includes("flags") && names.includes("key")) return "consul";
   const isEntry = names.some((name) => ENTRY_FIELDS.test(name));
   if (kind === "item" || names.length === 0 || isEntry) return "exported";
-  const isAnswer = names.includes("header") || names.includes("revision");
-  if (isAnswer && names.every((name) => LISTING_FIELDS.has(name))) return "listing";
+  const isResponse = names.includes("header") || names.includes("revision");
+  if (isResponse && names.every((name) => LISTING_FIELDS.has(name))) return "listing";
   if (memberOf(node.members, PAIRS)?.kind === "list") return "listing";
-  if (!names.some((name) => ANSWER_FIELDS.test(name)) && names[0] !== "revision") return "map";
+  if (!names.some((name) => RESPONSE_FIELDS.test(name)) && names[0] !== "revision") return "map";
   throw new InputError(
     node.line,
     `this looks like an error or the output of another command${MAP_ADVICE}`,
   );
 }
 
-export function chooseShape(first: Piece, { format, prefix }: ReadOptions): Shape {
+export function chooseShape(first: Fragment, { format, prefix }: ReadOptions): Shape {
   const isOnlySyntax = format === undefined || ["jsonl", "json", "yaml"].includes(format);
   switch (isOnlySyntax ? detect(first) : format) {
     case "exported":

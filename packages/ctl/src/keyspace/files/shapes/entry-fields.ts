@@ -4,7 +4,7 @@ import { plainJson } from "../../../plain-json.ts";
 import { InputError } from "../input-error.ts";
 import { isScalar, type Member, memberOf, type Node } from "../syntax/tree.ts";
 
-const SHOWN_NAME_LENGTH = 40;
+const MAX_DISPLAYED_NAME_LENGTH = 40;
 
 /** Returns undefined if the text has a lone surrogate, which UTF-8 cannot encode. */
 export function utf8Of(text: string): Buffer | undefined {
@@ -14,17 +14,17 @@ export function utf8Of(text: string): Buffer | undefined {
 export class EntryFields {
   readonly line: number;
   readonly #members: readonly Member[];
-  readonly #takesNumbers: boolean;
+  readonly #acceptsNumbers: boolean;
 
   /** With `acceptsNumbers`, a JSON number or boolean is read as its text, as in YAML. */
-  constructor(node: Node, takesNumbers = false) {
+  constructor(node: Node, acceptsNumbers = false) {
     this.line = node.line;
-    if (node.kind !== "map") throw this.mistake('expected an object with "key" and "value"');
+    if (node.kind !== "map") throw this.error('expected an object with "key" and "value"');
     this.#members = node.members;
-    this.#takesNumbers = takesNumbers;
+    this.#acceptsNumbers = acceptsNumbers;
   }
 
-  mistake(text: string): InputError {
+  error(text: string): InputError {
     return new InputError(this.line, text);
   }
 
@@ -40,10 +40,10 @@ export class EntryFields {
   allowOnly(known: ReadonlySet<string>, advice = ""): void {
     for (const { name, value } of this.#members) {
       if (!known.has(name)) {
-        throw this.mistake(`unknown field ${plainJson(name.slice(0, SHOWN_NAME_LENGTH))}${advice}`);
+        throw this.error(`unknown field ${plainJson(name.slice(0, MAX_DISPLAYED_NAME_LENGTH))}${advice}`);
       }
       if (this.get(name) !== value) {
-        throw this.mistake(`duplicate field "${name}"; remove one`);
+        throw this.error(`duplicate field "${name}"; remove one`);
       }
     }
   }
@@ -51,14 +51,14 @@ export class EntryFields {
   /** `label` is the field's name in messages. */
   text(name: string, label: string = name): string {
     const node = this.get(name);
-    if (node === undefined) throw this.mistake(`${label} is missing`);
+    if (node === undefined) throw this.error(`${label} is missing`);
     if (
       isScalar(node) &&
-      (node.kind !== "literal" || (this.#takesNumbers && node.text !== "null"))
+      (node.kind !== "literal" || (this.#acceptsNumbers && node.text !== "null"))
     ) {
       return node.text;
     }
-    throw this.mistake(`${label} must be a quoted string`);
+    throw this.error(`${label} must be a quoted string`);
   }
 
   base64(name: string, label: string = name): Buffer {
@@ -66,29 +66,29 @@ export class EntryFields {
     const bytes = Buffer.from(text, "base64");
     const canonical = bytes.toString("base64");
     if (canonical === text || canonical === text.replaceAll(/\s/g, "")) return bytes;
-    throw this.mistake(`${name} is not valid base64`);
+    throw this.error(`${name} is not valid base64`);
   }
 
   /** Reads the bytes of `name` or of its base64 variant. Exactly one of the two must be present. */
   bytes(name: string): Buffer {
     const encoded = `${name}Base64`;
     if (this.has(encoded)) {
-      if (this.has(name)) throw this.mistake(`${name} and ${encoded} are mutually exclusive`);
+      if (this.has(name)) throw this.error(`${name} and ${encoded} are mutually exclusive`);
       return this.base64(encoded, name);
     }
     const bytes = utf8Of(this.text(name));
     if (bytes !== undefined) return bytes;
-    throw this.mistake(`${name} is not valid text; specify it in base64 as ${encoded}`);
+    throw this.error(`${name} is not valid text; specify it in base64 as ${encoded}`);
   }
 
   /** Accepts negative IDs in the unsigned form in which they are printed. */
   hexLease(): bigint {
     const node = this.get("lease");
     if (node === undefined) return 0n;
-    const text = isScalar(node) && (node.kind !== "literal" || this.#takesNumbers) ? node.text : "";
+    const text = isScalar(node) && (node.kind !== "literal" || this.#acceptsNumbers) ? node.text : "";
     const id = parseInt64(text, 16).value ?? parseUint64(text, 16).value;
     if (id !== undefined) return BigInt.asIntN(64, id);
-    throw this.mistake('lease must be a hexadecimal ID, such as "694d71ddacfda227"');
+    throw this.error('lease must be a hexadecimal ID, such as "694d71ddacfda227"');
   }
 
   /** Reads a 64-bit integer, quoted or not. Returns 0 if the field is absent. */
@@ -97,6 +97,6 @@ export class EntryFields {
     if (node === undefined) return 0n;
     const { value } = parseInt64(isScalar(node) ? node.text : "", 10);
     if (value !== undefined) return value;
-    throw this.mistake(`${name} must be an integer written out in full`);
+    throw this.error(`${name} must be an integer written out in full`);
   }
 }

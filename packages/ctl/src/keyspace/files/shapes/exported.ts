@@ -9,17 +9,17 @@ const KNOWN = { key: new Set(KEY_FIELDS), prefix: new Set(PREFIX_FIELDS) };
 export function exportedShape(): Shape {
   let isFirst = true;
   return {
-    read(piece) {
-      const fields = new EntryFields(piece.node, piece.kind === "item");
+    read(fragment) {
+      const fields = new EntryFields(fragment.node, fragment.kind === "item");
       const { line } = fields;
-      if (piece.kind === "pair") throw fields.mistake('unknown field "kvs"');
+      if (fragment.kind === "pair") throw fields.error('unknown field "kvs"');
       const mayBeMap =
-        isFirst && piece.kind === "document" && !(fields.has("key") && fields.has("value"));
+        isFirst && fragment.kind === "document" && !(fields.has("key") && fields.has("value"));
       isFirst = false;
       const isPrefix = PREFIX_FIELDS.some((name) => fields.has(name));
       fields.allowOnly(isPrefix ? KNOWN.prefix : KNOWN.key, mayBeMap ? MAP_ADVICE : "");
       if (isPrefix) {
-        const startsDocument = piece.kind === "item" && piece.startsDocument;
+        const startsDocument = fragment.kind === "item" && fragment.startsDocument;
         return [{ line, prefix: fields.bytes("prefix"), startsDocument }];
       }
       return [

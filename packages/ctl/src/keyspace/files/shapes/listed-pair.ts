@@ -1,6 +1,6 @@
 /** Parses one key-value pair as printed by `etcdctl get -w json` or `kvorumctl get -o json|yaml`. */
 import { isDeepStrictEqual } from "node:util";
-import type { PlacedRecord } from "../record.ts";
+import type { LocatedRecord } from "../record.ts";
 import { compactJson, isScalar, type Node } from "../syntax/tree.ts";
 import type { EntryFields } from "./entry-fields.ts";
 
@@ -15,7 +15,7 @@ const GET_FIELDS: ReadonlySet<string> = new Set([
 ]);
 
 /** Keys and values are base64, even with `--hex`. An empty value is omitted. */
-export function etcdctlPair(fields: EntryFields): PlacedRecord {
+export function etcdctlPair(fields: EntryFields): LocatedRecord {
   fields.allowOnly(ETCDCTL_FIELDS);
   const value = fields.has("value") ? fields.base64("value") : Buffer.alloc(0);
   return { line: fields.line, key: fields.base64("key"), value, lease: fields.integer("lease") };
@@ -40,14 +40,14 @@ function embeddedValue(fields: EntryFields, value: Node): Buffer {
   const compact = compactJson(value);
   if (!fields.has("valueText")) return Buffer.from(compact);
   if (isSameJson(compact, fields.text("valueText"))) return fields.bytes("valueText");
-  throw fields.mistake("value and valueText differ; remove the one that is out of date");
+  throw fields.error("value and valueText differ; remove the one that is out of date");
 }
 
 function valueOf(fields: EntryFields): Buffer {
   const value = fields.get("value");
   const forms = ["value", "valueBase64", "valueText"].filter((name) => fields.has(name));
   if (forms.length === 0) {
-    throw fields.mistake(
+    throw fields.error(
       "value is missing, as with get --keys-only; list the keys with their values",
     );
   }
@@ -56,12 +56,12 @@ function valueOf(fields: EntryFields): Buffer {
     return embeddedValue(fields, value);
   }
   if (forms.includes("valueText")) {
-    throw fields.mistake(`${forms[0]} and valueText are mutually exclusive`);
+    throw fields.error(`${forms[0]} and valueText are mutually exclusive`);
   }
   return fields.bytes("value");
 }
 
-export function getPair(fields: EntryFields): PlacedRecord {
+export function getPair(fields: EntryFields): LocatedRecord {
   fields.allowOnly(GET_FIELDS);
   return {
     line: fields.line,

@@ -4,7 +4,7 @@
  */
 import type { InputFormat } from "../formats.ts";
 import { InputError } from "../input-error.ts";
-import type { FileEntry, PlacedRecord } from "../record.ts";
+import type { FileEntry, LocatedRecord } from "../record.ts";
 import {
   compactJson,
   type MapNode,
@@ -12,7 +12,7 @@ import {
   memberOf,
   type Node,
   PAIRS,
-  type Piece,
+  type Fragment,
 } from "../syntax/tree.ts";
 import { EntryFields } from "./entry-fields.ts";
 import { etcdctlPair, getPair } from "./listed-pair.ts";
@@ -48,12 +48,12 @@ export class ListingShape implements Shape {
     this.#format = format;
   }
 
-  *read(piece: Piece): Generator<FileEntry> {
-    const { node } = piece;
-    if (piece.kind === "pair") yield this.#pair(node, piece.head);
-    else if (piece.kind === "item" || node.kind !== "map" || memberOf(node.members, "key")) {
+  *read(fragment: Fragment): Generator<FileEntry> {
+    const { node } = fragment;
+    if (fragment.kind === "pair") yield this.#pair(node, fragment.head);
+    else if (fragment.kind === "item" || node.kind !== "map" || memberOf(node.members, "key")) {
       yield this.#pair(node, []);
-    } else yield* this.#answer(node);
+    } else yield* this.#response(node);
   }
 
   end(): void {
@@ -73,7 +73,7 @@ export class ListingShape implements Shape {
     throw new InputError(node.line, text);
   }
 
-  #pair(node: Node, head: readonly Member[]): PlacedRecord {
+  #pair(node: Node, head: readonly Member[]): LocatedRecord {
     this.#dialect ??= this.#chooseDialect(node, head);
     const fields = new EntryFields(node);
     this.#pairs++;
@@ -82,14 +82,14 @@ export class ListingShape implements Shape {
     return this.#dialect === "get" ? getPair(fields) : etcdctlPair(fields);
   }
 
-  *#answer(node: MapNode): Generator<FileEntry> {
+  *#response(node: MapNode): Generator<FileEntry> {
     const fields = new EntryFields(node);
     fields.allowOnly(LISTING_FIELDS, MAP_ADVICE);
     const list = fields.get(PAIRS);
     const count = Number(fields.integer("count"));
     // etcdctl omits an empty list.
     if (list === undefined ? count > 0 || !fields.has("header") : list.kind !== "list") {
-      throw fields.mistake(
+      throw fields.error(
         `this output lists no keys, as with get --count-only; list the keys with their values${MAP_ADVICE}`,
       );
     }

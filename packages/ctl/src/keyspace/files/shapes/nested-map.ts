@@ -1,8 +1,8 @@
 /** Flattens nested maps: the path to a value, joined with "/", is its key. */
-import { shown } from "../../../printers/key-text.ts";
+import { formatKey } from "../../../printers/key-text.ts";
 import { InputError } from "../input-error.ts";
 import { ENTRY_BYTES_MAX, sizeText } from "../limits.ts";
-import type { PlacedRecord } from "../record.ts";
+import type { LocatedRecord } from "../record.ts";
 import { compactJson, isNull, isScalar, type MapNode, type Node } from "../syntax/tree.ts";
 import { relativeRecord } from "./relative-keys.ts";
 import type { Shape } from "./shape.ts";
@@ -21,15 +21,15 @@ function valueText(node: Node, line: number): string {
   throw new InputError(line, `a list is larger than ${sizeText(ENTRY_BYTES_MAX)}; split it`);
 }
 
-function* flatten(prefix: Buffer, path: string, { members }: MapNode): Generator<PlacedRecord> {
+function* flatten(prefix: Buffer, path: string, { members }: MapNode): Generator<LocatedRecord> {
   const names = new Set<string>();
   for (const { name, line, value } of members) {
-    const mistake = (text: string): InputError =>
-      new InputError(line, `${shown(Buffer.concat([prefix, Buffer.from(path + name)]))} ${text}`);
-    if (names.has(name)) throw mistake("is a duplicate key");
+    const invalid = (text: string): InputError =>
+      new InputError(line, `${formatKey(Buffer.concat([prefix, Buffer.from(path + name)]))} ${text}`);
+    if (names.has(name)) throw invalid("is a duplicate key");
     names.add(name);
     if (isNull(value)) {
-      throw mistake('is null, which cannot be stored; use "" or "null", or remove it');
+      throw invalid('is null, which cannot be stored; use "" or "null", or remove it');
     }
     if (value.kind === "map" && value.members.length > 0) {
       yield* flatten(prefix, `${path}${name}/`, value);
@@ -50,7 +50,7 @@ export function nestedMapShape(prefix: Buffer): Shape {
       // Like an empty file, an empty map covers no prefix, because it is often the output of a failed
       // program.
       if (node.members.length === 0) return;
-      if (isFirst) yield { line: node.line, prefix, startsDocument: false, isGiven: true };
+      if (isFirst) yield { line: node.line, prefix, startsDocument: false, isFromFlag: true };
       isFirst = false;
       yield* flatten(prefix, "", node);
     },

@@ -1,24 +1,24 @@
 /** Nested maps and .env files name their keys relative to `--prefix`. */
-import { shown } from "../../../printers/key-text.ts";
+import { formatKey } from "../../../printers/key-text.ts";
 import { InputError } from "../input-error.ts";
-import type { PlacedRecord } from "../record.ts";
+import type { LocatedRecord } from "../record.ts";
 import { utf8Of } from "./entry-fields.ts";
 
 /** `fileKind` describes the kind of file for error messages. */
-export function requirePrefix(prefix: Uint8Array | undefined, what: string): Buffer {
+export function requirePrefix(prefix: Uint8Array | undefined, fileKind: string): Buffer {
   if (prefix === undefined) {
     throw new InputError(
       undefined,
-      `${what} requires --prefix for its keys, such as --prefix /app/`,
+      `${fileKind} requires --prefix for its keys, such as --prefix /app/`,
     );
   }
   const bytes = Buffer.from(prefix);
   // "/app" would produce "/appname", and --prune would also match "/apple".
   if (!/[\p{L}\p{N}]$/u.test(bytes.toString())) return bytes;
-  const suggested = shown(Buffer.concat([bytes, Buffer.from("/")]));
+  const suggested = formatKey(Buffer.concat([bytes, Buffer.from("/")]));
   throw new InputError(
     undefined,
-    `the prefix of ${what} must end with a separator: --prefix ${suggested}`,
+    `the prefix of ${fileKind} must end with a separator: --prefix ${suggested}`,
   );
 }
 
@@ -27,7 +27,7 @@ export function relativeRecord(
   name: string,
   text: string,
   line: number,
-): PlacedRecord {
+): LocatedRecord {
   if (name.startsWith("/") && prefix.at(-1) === "/".charCodeAt(0)) {
     const problem = `a name that starts with "/" would produce a key with "//"; if the names are full keys, use --prefix ""`;
     throw new InputError(line, problem);

@@ -1,9 +1,9 @@
 /** A shape interprets the fragments of a JSON or YAML file. Each instance reads one file. */
 import type { FileEntry } from "../record.ts";
-import type { Piece } from "../syntax/tree.ts";
+import type { Fragment } from "../syntax/tree.ts";
 
 export interface Shape {
-  read(piece: Piece): Iterable<FileEntry>;
+  read(fragment: Fragment): Iterable<FileEntry>;
   /** Runs the checks that require the whole file. */
   end?(): void;
 }

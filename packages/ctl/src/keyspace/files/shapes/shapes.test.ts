@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assertKeys, assertRefused, readInput } from "../testing/read-input.ts";
+import { assertKeys, assertRejected, readInput } from "../testing/read-input.ts";
 
 const HEADER = '"header":{"cluster_id":14841639068965178418,"revision":4}';
 const FULL = '{"key":"YQ==","mod_revision":2,"value":"eA==","lease":7587899820116905989}';
@@ -26,22 +26,22 @@ test("a listing that omits keys is partial", async () => {
 
 test("a listing without values does not clear any value", async () => {
   const keysOnly = `{${HEADER},"kvs":[${EMPTY}],"count":1}`;
-  await assertRefused(keysOnly, /--keys-only.*--format etcdctl-keys$/);
-  await assertRefused(keysOnly, /--keys-only/, { format: "etcdctl" });
-  await assertRefused(`[${EMPTY}]`, /--keys-only/);
+  await assertRejected(keysOnly, /--keys-only.*--format etcdctl-keys$/);
+  await assertRejected(keysOnly, /--keys-only/, { format: "etcdctl" });
+  await assertRejected(`[${EMPTY}]`, /--keys-only/);
   await assertKeys(keysOnly, { b: "" }, { format: "etcdctl-keys" });
-  await assertRefused(listed(""), /--keys-only/);
+  await assertRejected(listed(""), /--keys-only/);
   for (const countOnly of [
     `{${HEADER},"count":2}`,
     '{"revision":6,"count":5}',
     "revision: 6\ncount: 0\n",
   ]) {
-    await assertRefused(countOnly, /--count-only/, { prefix: "/p/" });
+    await assertRejected(countOnly, /--count-only/, { prefix: "/p/" });
   }
 });
 
 test("a truncated YAML listing is rejected", async () => {
-  await assertRefused(
+  await assertRejected(
     "revision: 2\ncount: 1\nmore: false\nkvs:\n  - key: a\n    value: sec",
     /:5: .*truncated/,
   );
@@ -50,14 +50,14 @@ test("a truncated YAML listing is rejected", async () => {
 test("an embedded JSON value yields its exact bytes or is rejected", async () => {
   await assertKeys(listed('"value":{"b": 1},'), { a: '{"b":1}' });
   await assertKeys(listed('"value":[1],"valueText":"[ 1.0 ]",'), { a: "[ 1.0 ]" });
-  await assertRefused(listed('"value":[2],"valueText":"[ 1 ]",'), /value and valueText differ/);
+  await assertRejected(listed('"value":[2],"valueText":"[ 1 ]",'), /value and valueText differ/);
   const yaml = 'revision: 2\nkvs:\n  - key: a\n    value:\n      b: [1, "1", x, null]\n';
   await assertKeys(yaml, { a: '{"b":[1,"1","x",null]}' });
 });
 
 test("pairs that may be text or base64 need --format", async () => {
   const text = '{"kvs":[{"key":"YQ==","value":"eA=="}]}';
-  await assertRefused(text, /--format etcdctl .* --format get/);
+  await assertRejected(text, /--format etcdctl .* --format get/);
   await assertKeys(text, { a: "x" }, { format: "etcdctl" });
   await assertKeys(text, { "YQ==": "eA==" }, { format: "get" });
 });
@@ -67,7 +67,7 @@ test("a Consul export is distinguished from export entries by its flags", async 
   await assertKeys(text, { "app/": "", "app/a": "x" });
   await assertKeys('[{"key":"a","value":"eA=="}]', { a: "eA==" });
   const flagged = '[{"key":"a","flags":42,"value":"eA=="}]';
-  await assertRefused(flagged, /--format consul/);
+  await assertRejected(flagged, /--format consul/);
   await assertKeys(flagged, { a: "x" }, { format: "consul" });
 });
 
@@ -96,9 +96,9 @@ test("a nested map never drops data silently", async () => {
     ["/a: 1\n", /--prefix ""$/],
     ["a: 1\n---\n- b\n", /:3: expected a map/],
   ];
-  for (const [text, message] of cases) await assertRefused(text, message, { prefix: "/p/" });
-  await assertRefused("a: b\n", /a nested map needs --prefix/);
-  await assertRefused("a: b\n", /--prefix \/app\/$/, { prefix: "/app" });
+  for (const [text, message] of cases) await assertRejected(text, message, { prefix: "/p/" });
+  await assertRejected("a: b\n", /a nested map needs --prefix/);
+  await assertRejected("a: b\n", /--prefix \/app\/$/, { prefix: "/app" });
 });
 
 test("input that resembles another format is read as a nested map only with --format", async () => {
@@ -108,7 +108,7 @@ test("input that resembles another format is read as a nested map only with --fo
     "kvs:\n- a\n",
     '{"revision":8,"deleted":1}',
   ]) {
-    await assertRefused(text, /--format map/, { prefix: "/p/" });
+    await assertRejected(text, /--format map/, { prefix: "/p/" });
     assert.ok((await readInput(text, { prefix: "/p/", format: "map" })).keys > 0);
   }
 });

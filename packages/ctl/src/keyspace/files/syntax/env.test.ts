@@ -1,5 +1,5 @@
 import { test } from "node:test";
-import { assertKeys, assertRefused } from "../testing/read-input.ts";
+import { assertKeys, assertRejected } from "../testing/read-input.ts";
 
 test("a .env file is read under the prefix", async () => {
   const lines = [
@@ -41,7 +41,7 @@ test("no line of a .env file is skipped or truncated", async () => {
     ["A=secret", /:2: \/p\/A is there twice/],
   ];
   for (const [line, message] of cases) {
-    await assertRefused(`A=1\n${line}\n`, message, { prefix: "/p/" });
+    await assertRejected(`A=1\n${line}\n`, message, { prefix: "/p/" });
   }
-  await assertRefused("A=1\n", /a .env file needs --prefix/);
+  await assertRejected("A=1\n", /a .env file needs --prefix/);
 });

@@ -1,7 +1,7 @@
 /** Reads a sequence of JSON values incrementally, regardless of line breaks. */
 import { ENTRY_BYTES_MAX } from "../limits.ts";
 import { INCOMPLETE, JsonParser } from "./json-parser.ts";
-import { emptiedPairs, type Member, type Node, PAIRS, type Piece } from "./tree.ts";
+import { pairsPlaceholder, type Member, type Node, PAIRS, type Fragment } from "./tree.ts";
 
 /** Concatenated files have byte order marks between their values. */
 const SEPARATORS: ReadonlySet<string> = new Set(["\ufeff", "\f", "\v"]);
@@ -32,8 +32,8 @@ class JsonStream {
   /** Doubles the window, which keeps the repeated work linear. */
   async #extend(rest: string): Promise<void> {
     const parts = [rest];
-    const wanted = Math.max(1, Math.min(rest.length, ENTRY_BYTES_MAX - rest.length));
-    for (let added = 0; added < wanted && !this.#parser.isLast; ) {
+    const minLength = Math.max(1, Math.min(rest.length, ENTRY_BYTES_MAX - rest.length));
+    for (let added = 0; added < minLength && !this.#parser.isLast; ) {
       const next = await this.#chunks.next();
       if (next.done === true) this.#parser.isLast = true;
       else added += parts[parts.push(next.value) - 1]!.length;
@@ -62,18 +62,18 @@ function nextStart(parser: JsonParser, splitsPairs: boolean): Start {
   if (parser.peek() === "") return { kind: "end" };
   parser.startEntry();
   const { line } = parser;
-  if (parser.take("[")) return { kind: "list" };
-  if (!parser.take("{")) return { kind: "document", node: parser.value(0) };
+  if (parser.consume("[")) return { kind: "list" };
+  if (!parser.consume("{")) return { kind: "document", node: parser.value(0) };
   const members: Member[] = [];
   const isSplit = parser.members(members, 0, splitsPairs ? PAIRS : undefined);
   if (isSplit) return { kind: "pairs", line, head: members };
   return { kind: "document", node: { kind: "map", line, members } };
 }
 
-export async function* jsonPieces(
+export async function* jsonFragments(
   chunks: AsyncIterator<string>,
   splitsPairs: boolean,
-): AsyncGenerator<Piece> {
+): AsyncGenerator<Fragment> {
   const stream = new JsonStream(chunks);
   for (;;) {
     const start = await stream.read((parser) => nextStart(parser, splitsPairs));
@@ -89,8 +89,8 @@ export async function* jsonPieces(
       else yield { kind: "item", node, startsDocument: false };
     }
     if (start.kind !== "pairs") continue;
-    yield await stream.read((parser): Piece => {
-      const members = [...start.head, emptiedPairs(start.line)];
+    yield await stream.read((parser): Fragment => {
+      const members = [...start.head, pairsPlaceholder(start.line)];
       parser.members(members, 0);
       return { kind: "document", node: { kind: "map", line: start.line, members } };
     });

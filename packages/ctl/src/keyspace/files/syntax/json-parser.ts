@@ -49,7 +49,7 @@ export class JsonParser {
     throw INCOMPLETE;
   }
 
-  take(character: string): boolean {
+  consume(character: string): boolean {
     if (this.peek() !== character) return false;
     this.at++;
     return true;
@@ -57,8 +57,8 @@ export class JsonParser {
 
   /** True if another element follows in a list or map that `end` closes. */
   hasNext(end: string, isFirst: boolean): boolean {
-    if (this.take(end)) return false;
-    if (isFirst || this.take(",")) return true;
+    if (this.consume(end)) return false;
+    if (isFirst || this.consume(",")) return true;
     throw this.invalid();
   }
 
@@ -68,12 +68,12 @@ export class JsonParser {
     if (depth > DEPTH_MAX) throw tooDeep(line);
     if (++this.#values > JSON_VALUES_MAX) throw tooManyElements(line, JSON_VALUES_MAX);
     if (first === '"') return { kind: "string", line, text: this.#string() };
-    if (this.take("{")) {
+    if (this.consume("{")) {
       const members: Member[] = [];
       this.members(members, depth);
       return { kind: "map", line, members };
     }
-    if (!this.take("[")) return { kind: "literal", line, text: this.#literal() };
+    if (!this.consume("[")) return { kind: "literal", line, text: this.#literal() };
     const items: Node[] = [];
     while (this.hasNext("]", items.length === 0)) items.push(this.value(depth + 1));
     return { kind: "list", line, items };
@@ -85,8 +85,8 @@ export class JsonParser {
       if (this.peek() !== '"') throw this.invalid();
       const { line } = this;
       const name = this.#string();
-      if (!this.take(":")) throw this.invalid();
-      if (name === stopAt && this.take("[")) return true;
+      if (!this.consume(":")) throw this.invalid();
+      if (name === stopAt && this.consume("[")) return true;
       members.push({ name, line, value: this.value(depth + 1) });
     }
     return false;

@@ -2,12 +2,12 @@
 import { InputError } from "../input-error.ts";
 
 /** A comment that is spaced as linters require (" # text") is assumed not to be part of the value. */
-const SET_OFF = /^(?:[ \t]{2,}|\t)#[ \t]/;
+const SPACED_COMMENT = /^(?:[ \t]{2,}|\t)#[ \t]/;
 const NUMBER_OR_BOOLEAN = /^(?:true|false|-?\d+(?:\.\d+)?)$/;
 
 /** `rest` is the text after the value, including the whitespace before the "#". */
 export function checkTrailingComment(value: string, rest: string, line: number): void {
-  if (SET_OFF.test(rest) || (/^ #[ \t]/.test(rest) && NUMBER_OR_BOOLEAN.test(value))) return;
+  if (SPACED_COMMENT.test(rest) || (/^ #[ \t]/.test(rest) && NUMBER_OR_BOOLEAN.test(value))) return;
   const text =
     '" #" would truncate an unquoted value; quote the value, or start a comment with two spaces and "# "';
   throw new InputError(line, text);

@@ -39,7 +39,7 @@ export const PAIRS = "kvs";
  * A part of the input that is parsed as a unit. The two lists that grow with the number of keys are streamed
  * item by item.
  */
-export type Piece =
+export type Fragment =
   /** An item of a top-level list. */
   | { readonly kind: "item"; readonly node: Node; readonly startsDocument: boolean }
   /** An item of the list `kvs` in a top-level map, with the members that precede the list. */
@@ -48,7 +48,7 @@ export type Piece =
   | { readonly kind: "document"; readonly node: Node };
 
 /** A placeholder for the list whose items were yielded as separate fragments. */
-export const emptiedPairs = (line: number): Member => ({
+export const pairsPlaceholder = (line: number): Member => ({
   name: PAIRS,
   line,
   value: { kind: "list", line, items: [] },
@@ -56,8 +56,8 @@ export const emptiedPairs = (line: number): Member => ({
 
 export const isScalar = (node: Node): node is ScalarNode => "text" in node;
 
-export const memberOf = (members: readonly Member[], wanted: string): Node | undefined =>
-  members.find(({ name }) => name === wanted)?.value;
+export const memberOf = (members: readonly Member[], memberName: string): Node | undefined =>
+  members.find(({ name }) => name === memberName)?.value;
 
 export function isNull(node: Node): boolean {
   return isScalar(node) && node.kind !== "string" && /^(?:null|Null|NULL|~)$/.test(node.text);

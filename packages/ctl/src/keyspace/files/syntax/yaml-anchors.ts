@@ -31,7 +31,7 @@ export class Anchors {
       const text = `more than ${sizeText(ENTRY_BYTES_MAX)} of entries with anchors; inline the values`;
       throw new InputError(node.line, text);
     }
-    refuseUnused(this.#anchors.get(name));
+    rejectIfUnused(this.#anchors.get(name));
     this.#anchors.set(name, { node, isIntended: !isValue || !isScalar(node) });
   }
 
@@ -49,7 +49,7 @@ export class Anchors {
   }
 
   endDocument(): void {
-    for (const anchor of this.#anchors.values()) refuseUnused(anchor);
+    for (const anchor of this.#anchors.values()) rejectIfUnused(anchor);
     this.#anchors.clear();
     this.#source = "";
     this.#retainedLength = 0;
@@ -72,7 +72,7 @@ export class Anchors {
   }
 }
 
-function refuseUnused(anchor: Anchor | undefined): void {
+function rejectIfUnused(anchor: Anchor | undefined): void {
   if (anchor === undefined || anchor.isIntended) return;
   const text =
     'YAML would drop the word that starts with "&" as an anchor; put the value in quotes';

@@ -1,7 +1,7 @@
 /** Reads YAML documents incrementally. */
 import { InputError } from "../input-error.ts";
 import { countText, EMPTY_DOCUMENTS_MAX } from "../limits.ts";
-import { emptiedPairs, type MapNode, type Node, type Piece } from "./tree.ts";
+import { pairsPlaceholder, type MapNode, type Node, type Fragment } from "./tree.ts";
 import { Anchors } from "./yaml-anchors.ts";
 import { parseYaml } from "./yaml-parser.ts";
 import { type Section, yamlSections } from "./yaml-sections.ts";
@@ -27,10 +27,10 @@ export function isYaml(text: string): boolean {
   }
 }
 
-export async function* yamlPieces(
+export async function* yamlFragments(
   chunks: AsyncIterable<string>,
   splitsPairs: boolean,
-): AsyncGenerator<Piece> {
+): AsyncGenerator<Fragment> {
   const anchors = new Anchors();
   /** The map whose pairs are being read. */
   let outer: MapNode | undefined;
@@ -46,7 +46,7 @@ export async function* yamlPieces(
     }
     if (section.kind === "head") {
       const { line, members } = asMap(node, section);
-      outer = { kind: "map", line, members: [...members.slice(0, -1), emptiedPairs(line)] };
+      outer = { kind: "map", line, members: [...members.slice(0, -1), pairsPlaceholder(line)] };
     } else if (section.kind === "tail" && outer !== undefined) {
       outer = { ...outer, members: outer.members.concat(asMap(node, section).members) };
     } else if (node?.kind === "list") {

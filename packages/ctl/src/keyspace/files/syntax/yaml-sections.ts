@@ -17,7 +17,7 @@ export interface Section {
   readonly endsDocument: boolean;
 }
 
-type Cut = Pick<Section, "kind" | "endsDocument">;
+type Boundary = Pick<Section, "kind" | "endsDocument">;
 
 /** Small enough for the parser's garbage to die young. */
 const SECTION_LENGTH = 8 * 1024;
@@ -45,7 +45,7 @@ class Splitter {
   }
 
   /** Reports whether the current section, which has `length` characters so far, ends before the line at `at`. */
-  cutBefore(text: string, at: number, length: number): Cut | undefined {
+  boundaryBefore(text: string, at: number, length: number): Boundary | undefined {
     let indent = 0;
     while (text[at + indent] === " ") indent++;
     const isInList = this.kind === "items" || this.kind === "pairs";
@@ -59,25 +59,25 @@ class Splitter {
       this.#listIndent = indent;
     }
     if (this.kind === "whole") return this.#inWhole(text, at, isItem ? indent : undefined);
-    const cut = { kind: this.kind, endsDocument: false };
+    const boundary = { kind: this.kind, endsDocument: false };
     if (!isInList) return undefined;
-    if (isItem) return indent === this.#listIndent && length >= SECTION_LENGTH ? cut : undefined;
+    if (isItem) return indent === this.#listIndent && length >= SECTION_LENGTH ? boundary : undefined;
     if (this.kind === "items" || indent > 0) return undefined;
     this.kind = "tail";
-    return cut;
+    return boundary;
   }
 
-  #atMarker(text: string, at: number): Cut | undefined {
+  #atMarker(text: string, at: number): Boundary | undefined {
     const isStarted = this.kind !== undefined || this.#hasMarker;
-    const cut = { kind: this.kind ?? "whole", endsDocument: true };
+    const boundary = { kind: this.kind ?? "whole", endsDocument: true };
     this.kind = matches(NO_CONTENT, text, at + 3) ? undefined : "whole";
     // Directives may follow an end marker, and belong to the start marker after them.
     this.#hasMarker = text[at] === "-";
     this.#followsPairsLine = false;
-    return isStarted ? cut : undefined;
+    return isStarted ? boundary : undefined;
   }
 
-  #inWhole(text: string, at: number, itemIndent: number | undefined): Cut | undefined {
+  #inWhole(text: string, at: number, itemIndent: number | undefined): Boundary | undefined {
     const followsPairsLine = this.#followsPairsLine;
     this.#followsPairsLine = this.#splitsPairs && matches(PAIRS_LINE, text, at);
     if (!followsPairsLine || itemIndent === undefined) return undefined;
@@ -92,18 +92,18 @@ export async function* yamlSections(
   splitsPairs: boolean,
 ): AsyncGenerator<Section> {
   const splitter = new Splitter(splitsPairs);
-  let held = "";
+  let pending = "";
   let firstLine = 1;
   let line = 1;
   for await (const text of wholeLines(chunks)) {
     let from = 0;
     for (let at = 0; at < text.length; at = text.indexOf("\n", at) + 1 || text.length, line++) {
-      const cut = splitter.cutBefore(text, at, held.length + at - from);
-      if (cut === undefined) continue;
-      yield { ...cut, text: held + text.slice(from, at), line: firstLine };
-      [held, from, firstLine] = ["", at, line];
+      const boundary = splitter.boundaryBefore(text, at, pending.length + at - from);
+      if (boundary === undefined) continue;
+      yield { ...boundary, text: pending + text.slice(from, at), line: firstLine };
+      [pending, from, firstLine] = ["", at, line];
     }
-    held += text.slice(from);
+    pending += text.slice(from);
   }
-  yield { kind: splitter.kind ?? "whole", text: held, line: firstLine, endsDocument: true };
+  yield { kind: splitter.kind ?? "whole", text: pending, line: firstLine, endsDocument: true };
 }

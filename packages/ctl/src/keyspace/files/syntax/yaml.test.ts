@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assertKeys, assertRefused, readInput, recordsOf } from "../testing/read-input.ts";
+import { assertKeys, assertRejected, readInput, recordsOf } from "../testing/read-input.ts";
 
 const withValue = (value: string): string => `- key: a\n  value: ${value}\n`;
 /** Enough entries to span several sections. */
@@ -37,9 +37,9 @@ test("syntax that would drop part of a value is rejected", async () => {
     ["b\n# c\r- key: c\r  value: secret", /:3: a line ends with CR alone/],
     ["b\nsecret", /:3: not valid YAML/],
   ];
-  for (const [value, message] of cases) await assertRefused(withValue(value), message);
-  await assertRefused("- {key: a, value: b,secret}", /:1: a name lacks its ":"/);
-  await assertRefused("a:\n  - #secret\n", /:2: " #" would cut off/, { prefix: "" });
+  for (const [value, message] of cases) await assertRejected(withValue(value), message);
+  await assertRejected("- {key: a, value: b,secret}", /:1: a name lacks its ":"/);
+  await assertRejected("a:\n  - #secret\n", /:2: " #" would cut off/, { prefix: "" });
 });
 
 test("syntax that drops nothing is accepted", async () => {
@@ -66,7 +66,7 @@ test("aliases and line numbers work across sections", async () => {
   const text = `${withValue("&shared b")}${filler()}- key: z\n  value: *shared\n`;
   const last = (await recordsOf(await readInput(text))).at(-1);
   assert.deepEqual([last?.value.toString(), last?.line], ["b", 1203]);
-  await assertRefused(`${filler("  ")}- key: z\n  value: b\n`, /:1201: not valid YAML/);
+  await assertRejected(`${filler("  ")}- key: z\n  value: b\n`, /:1201: not valid YAML/);
 });
 
 test("fields may follow the kvs list of a listing", async () => {
@@ -96,7 +96,7 @@ test("merges keep the map's own members", async () => {
     { "base/a": "1", "base/b": "2", "test/b": "3", "test/a": "1" },
     { prefix: "" },
   );
-  await assertRefused("<<: secret\n", /:1: "<<" merges maps/, { prefix: "" });
+  await assertRejected("<<: secret\n", /:1: "<<" merges maps/, { prefix: "" });
 });
 
 test("alias bombs and cycles are rejected", async () => {
@@ -104,8 +104,8 @@ test("alias bombs and cycles are rejected", async () => {
     { length: 12 },
     (_, i) => `l${i + 1}: &l${i + 1} [${`*l${i},`.repeat(9)}]\n`,
   );
-  await assertRefused(`l0: &l0 [x]\n${levels.join("")}`, /aliases expand to more than/, {
+  await assertRejected(`l0: &l0 [x]\n${levels.join("")}`, /aliases expand to more than/, {
     prefix: "",
   });
-  await assertRefused("a: &a\n  b: *a\n", /:2: .* names no anchor/, { prefix: "" });
+  await assertRejected("a: &a\n  b: *a\n", /:2: .* names no anchor/, { prefix: "" });
 });

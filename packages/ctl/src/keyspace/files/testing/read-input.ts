@@ -6,7 +6,7 @@ import { ExitCode } from "../../../exit-codes.ts";
 import { MemoryHost } from "../../../testing/memory-host.ts";
 import type { InputFormat } from "../formats.ts";
 import { type KeyFile, readKeyFile } from "../key-file.ts";
-import type { PlacedRecord } from "../record.ts";
+import type { LocatedRecord } from "../record.ts";
 
 export type Input = string | Buffer | Generator<Buffer>;
 
@@ -36,8 +36,8 @@ export function readInput(
   });
 }
 
-export async function recordsOf(file: KeyFile): Promise<PlacedRecord[]> {
-  const records: PlacedRecord[] = [];
+export async function recordsOf(file: KeyFile): Promise<LocatedRecord[]> {
+  const records: LocatedRecord[] = [];
   for await (const batch of file.records()) records.push(...batch);
   return records;
 }
@@ -53,7 +53,7 @@ export async function assertKeys(
 }
 
 /** Also checks that the message is a single line and does not contain "secret", which tests use as a value. */
-export async function assertRefused(input: Input, message: RegExp, flags?: Flags): Promise<void> {
+export async function assertRejected(input: Input, message: RegExp, flags?: Flags): Promise<void> {
   const isExpected = (error: unknown): boolean => {
     assert.ok(error instanceof CtlError, String(error));
     assert.match(error.message, message);
