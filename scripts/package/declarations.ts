@@ -16,12 +16,20 @@ export function copyDeclarations(packages: string, entry: string, target: string
   const seen = new Set(pending);
   for (let file = pending.pop(); file !== undefined; file = pending.pop()) {
     const destination = destinationOf(file);
-    const rewriteImport = (whole: string, before: string, specifier: string, after: string): string => {
+    const rewriteImport = (
+      whole: string,
+      before: string,
+      specifier: string,
+      after: string,
+    ): string => {
       const imported = declarationOf(packages, file!, specifier);
       if (imported === undefined) return whole;
       if (!seen.has(imported)) pending.push(imported);
       seen.add(imported);
-      const path = relativeSpecifier(dirname(destination), destinationOf(imported)).replace(/\.d\.ts$/, ".js");
+      const path = relativeSpecifier(dirname(destination), destinationOf(imported)).replace(
+        /\.d\.ts$/,
+        ".js",
+      );
       return `${before}${path.startsWith(".") ? path : `./${path}`}${after}`;
     };
     const text = readFileSync(file, "utf8").replace(SPECIFIER, rewriteImport);

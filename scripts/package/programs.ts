@@ -44,7 +44,9 @@ export async function buildDaemon(root: string, target: string): Promise<string[
   const libraries = await bundle({
     ...options,
     stdin: {
-      contents: LAZY_LIBRARIES.map((name) => `exports["${name}"] = () => require("${name}");`).join("\n"),
+      contents: LAZY_LIBRARIES.map((name) => `exports["${name}"] = () => require("${name}");`).join(
+        "\n",
+      ),
       resolveDir: join(root, "packages/server"),
     },
     nodePaths: [join(root, "packages/client/node_modules")],

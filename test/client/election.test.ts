@@ -4,7 +4,7 @@ import { type EtcdError, EtcdErrors, type EtcdStatus, type KeyValue } from "@kvo
 import { type Client, Election, prefixRange, Session } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, sharedCluster, startCluster, text } from "./connect.ts";
-import { retryUnavailable } from "./until-known.ts";
+import { retryUnavailable } from "./retry-unavailable.ts";
 
 const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
 

@@ -112,7 +112,10 @@ describe("groups", () => {
     await client.lease.revoke(before?.leaseId ?? 0n);
     await waitFor(() => observed.length === 2, "the member to join again");
     const [now] = await group.members();
-    assert.deepEqual([observed, member.name, now?.name], [[false, true], before?.name, before?.name]);
+    assert.deepEqual(
+      [observed, member.name, now?.name],
+      [[false, true], before?.name, before?.name],
+    );
     assert.notEqual(now?.leaseId, before?.leaseId);
     assert.equal(toText(now?.value), "2");
     await member.leave();

@@ -5,7 +5,7 @@ import { type Client, Mutex, prefixRange, putOp, type Session } from "@kvorum/cl
 import type { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, sharedCluster, startCluster, text } from "./connect.ts";
-import { retryUnavailable } from "./until-known.ts";
+import { retryUnavailable } from "./retry-unavailable.ts";
 
 const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
 

@@ -68,7 +68,9 @@ describe("a queue", () => {
 
   test("delivers each item to exactly one of many waiting consumers", async () => {
     const consumers = await Promise.all([1, 2, 3, 4].map(() => open("shared")));
-    const taken = consumers.flatMap((queue) => [1, 2, 3, 4, 5].map(() => queue.take().then(valueOf)));
+    const taken = consumers.flatMap((queue) =>
+      [1, 2, 3, 4, 5].map(() => queue.take().then(valueOf)),
+    );
     const adding = await Promise.all([1, 2].map(() => open("shared")));
     const values = Array.from({ length: 20 }, (_, i) => String(i));
     await Promise.all(values.map((value, i) => adding[i % 2]?.add(value)));

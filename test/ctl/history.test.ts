@@ -111,7 +111,12 @@ test("undo does not revert a change made while it was looking up the latest one"
   const target = await beforeLastChange(store, past, range);
   assert.equal(target.revision, revision);
   await put("race/a", "theirs");
-  const planned = planUndo(new Plan(), store, { history: past, range, ...target, withoutLease: false });
+  const planned = planUndo(new Plan(), store, {
+    history: past,
+    range,
+    ...target,
+    withoutLease: false,
+  });
   await assert.rejects(planned, ConcurrentModificationError);
 });
 

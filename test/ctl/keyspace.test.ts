@@ -74,7 +74,10 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await client.kv.put({ key: "/g/2", value: "theirs" });
       const writer = new GuardedWriter<Step>(store);
       for (const key of ["/g/1", "/g/2", "/g/3"]) await writer.add(create(key));
-      await assert.rejects(writer.finish(), /^ConcurrentModificationError: \/g\/2 has been changed/);
+      await assert.rejects(
+        writer.finish(),
+        /^ConcurrentModificationError: \/g\/2 has been changed/,
+      );
       const { kvs } = await client.kv.range(prefixRange("/g/"));
       assert.deepEqual(
         kvs.map(({ value }) => toText(value)),

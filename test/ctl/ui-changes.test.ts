@@ -9,7 +9,10 @@ const ui = await UiCluster.start();
 after(() => ui.dispose());
 
 async function ctl(...args: string[]): Promise<string> {
-  const result = await runInProcess({ args: [`--endpoints=${ui.cluster.endpoints}`, ...args], env: {} });
+  const result = await runInProcess({
+    args: [`--endpoints=${ui.cluster.endpoints}`, ...args],
+    env: {},
+  });
   assert.equal(result.exit, 0, result.stderr.toString());
   return result.stdout.toString();
 }

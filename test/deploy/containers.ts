@@ -212,8 +212,9 @@ export class Container {
   #initPid(): Promise<number> {
     const { child } = this.#parts;
     return waitFor(async () => {
-      if (child.exitCode !== null)
+      if (child.exitCode !== null) {
         throw new PermanentError(`${this.name} has exited:\n${this.log()}`);
+      }
       return onlyChildOf(await onlyChildOf(child.pid!));
     }, `container ${this.name} to start`);
   }

@@ -93,8 +93,9 @@ export async function buildImage(root: string, context: string): Promise<void> {
       const [from = "", to = ""] = text.split(/\s+/);
       steps.push(`mkdir -p "$ROOT"${quote(to)}`);
       steps.push(`cp -a --no-preserve=ownership "$CONTEXT"/${quote(from)}/. "$ROOT"${quote(to)}/`);
-    } else if (!METADATA_INSTRUCTIONS.has(name))
+    } else if (!METADATA_INSTRUCTIONS.has(name)) {
       throw new Error(`unsupported Dockerfile instruction: ${name} ${text}`);
+    }
   }
   const namespaces = ["--mount", "--pid", "--fork", "--kill-child"];
   await mustRun("unshare", [...namespaces, "bash", "-c", BUILD + steps.join("\n")], {

@@ -129,22 +129,22 @@ function isSplitCatchUp({ path, results }: MismatchContext): boolean {
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
-    name: "keys that sort equal",
+    name: "order of ties in sorted ranges",
     reason:
-      "A range sorted by version, revision or value may return keys for which that field is equal in any order. Kvorum returns them in key order; etcd's sort is unstable.",
+      "When a range is sorted by version, revision or value, the order of keys with an equal sort field is unspecified. Kvorum returns them in key order; etcd's sort is unstable.",
     matches: isSortTie,
   },
   {
-    name: "watches that compaction ended",
+    name: "watches canceled by compaction",
     reason:
-      "A watch is over when it is canceled because its next revision is compacted: its id is free, and a request to cancel it is ignored. etcd keeps the watch until the client cancels it too, and until then answers no progress request on its stream.",
+      "When a watch is canceled because its next revision is compacted, Kvorum frees its ID and ignores a later cancel request. etcd retains the watch until the client also cancels it, and does not respond to progress requests on that stream until then.",
     matches: ({ step, left, right }) =>
       step.do === "send" && step.cleansUp === true && right === undefined && isCancel(left),
   },
   {
-    name: "watch ids beyond 2^53",
+    name: "watch IDs above 2^53",
     reason:
-      "A watch id that the client chooses must be an integer that a double can hold; Kvorum refuses others. etcd takes all 64 bits.",
+      "A client-chosen watch ID must be an integer that a double can represent; Kvorum rejects other IDs. etcd accepts all 64 bits.",
     matches: ({ step, path, left, right }) =>
       step.do === "send" &&
       (/, watch -?\d+n$/.test(path)
@@ -154,29 +154,29 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     name: "downgrades",
     reason:
-      "`downgrade` prepares a cluster for an older minor release of etcd. All releases of Kvorum speak 3.7, so [going back](operations.md#going-back) needs no preparation, and a downgrade that etcd would accept ends with Unimplemented. Invalid requests get etcd's errors, and cancelling always works.",
+      "`downgrade` prepares a cluster for an older minor release of etcd. All Kvorum releases implement the 3.7 API, so a [rollback](operations.md#rollback) needs no preparation, and a downgrade that etcd would accept fails with Unimplemented. Invalid requests get etcd's errors, and canceling a downgrade always succeeds.",
     matches: (context) =>
       isCallTo(context, /Maintenance\/Downgrade$/) &&
       codes(context)[0] === 0 &&
       codes(context)[1] === UNIMPLEMENTED,
   },
   {
-    name: "how history is cut into responses",
+    name: "batching of watch catch-up responses",
     reason:
-      "A late watcher gets history in responses of about 1 MiB, or of about 500 changes if they are read from disk, and always in whole revisions. etcd cuts history every 1000 revisions whatever their size, so a response may be larger than clients accept. A watcher whose stream is full gets the events that follow as history, too. The events and their order are the same.",
+      "An unsynced watcher receives past events in whole revisions, in responses of about 1 MiB, or about 500 changes if they are read from disk. etcd batches 1000 revisions regardless of size, so a response may exceed the client's receive limit. A watcher whose stream is blocked also receives subsequent events in such batches. The events and their order are the same.",
     matches: isSplitCatchUp,
   },
   {
-    name: "requests that end etcd",
+    name: "requests that crash etcd",
     reason:
-      "Two requests end the etcd process, and end it again whenever it restarts from its log: a put with ignore_value or ignore_lease for a key that the same transaction deletes, and an alarm request with an unknown action. Kvorum carries out the put, with an empty value or without a lease, and refuses the alarm request.",
+      "Two requests crash etcd, and crash it again whenever it replays its log: a put with ignore_value or ignore_lease on a key that the same transaction deletes, and an alarm request with an unknown action. Kvorum applies the put, with an empty value or without a lease, and rejects the alarm request.",
     matches: (context) =>
       isCallTo(context, /\/(Txn|Alarm)$/) && codes(context)[0] === CONNECTION_LOST,
   },
   {
-    name: "text of unreadable messages",
+    name: "error text for malformed messages",
     reason:
-      "The error text for bytes that are not a valid message comes from the protobuf library, so the two differ. The status code is the same.",
+      "The error text for a message that cannot be decoded comes from the protobuf library, so it differs. The status code is the same.",
     matches: (context) =>
       UNMARSHAL_ERRORS.some((text) =>
         [context.left, context.right].every((one) => startsWith(one, text)),

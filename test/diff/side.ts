@@ -256,8 +256,9 @@ export class Side {
     });
     this.#streams.set(name, { call, path });
     void call.finished.then(({ code, text }) => {
-      if (this.#streams.get(name)?.call === call)
+      if (this.#streams.get(name)?.call === call) {
         this.#record(`${name}, end`, comparableStatus({ code, text }));
+      }
     });
   }
 

@@ -35,8 +35,9 @@ class Program {
     const progressed = (scenario: string): boolean =>
       (this.#rounds.get(scenario) ?? 0) >= (before.get(scenario) ?? 0) + ROUNDS;
     const done = (): boolean => {
-      if (this.#child.exitCode !== null)
+      if (this.#child.exitCode !== null) {
         throw new PermanentError(`it ended early: ${this.#stderr}`);
+      }
       return SCENARIOS.every(progressed);
     };
     await waitFor(done, `all scenarios to make progress while ${phase}`, {

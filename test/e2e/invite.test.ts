@@ -6,7 +6,12 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { serverKind } from "../harness/server-kind.ts";
-import { listMembers, waitForPromotion, removeMember, memberFromCommand } from "./invitation-helpers.ts";
+import {
+  listMembers,
+  waitForPromotion,
+  removeMember,
+  memberFromCommand,
+} from "./invitation-helpers.ts";
 import { SteadyPuts } from "./steady-puts.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd knows no invitations";

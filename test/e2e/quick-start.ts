@@ -83,8 +83,9 @@ for (const output of [daemon.stdout, daemon.stderr]) {
   output.on("data", (chunk: Buffer) => (serverOutput += chunk.toString()));
 }
 const isReady = (): boolean => {
-  if (daemon.exitCode !== null)
+  if (daemon.exitCode !== null) {
     throw new PermanentError(`the server exited with ${daemon.exitCode}:\n${serverOutput}`);
+  }
   return serverOutput.includes("ready to serve client requests");
 };
 await waitFor(isReady, "the server to be ready", { timeoutMs: TIMEOUT_MS });

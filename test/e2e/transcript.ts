@@ -39,8 +39,9 @@ export class Transcript {
 
   /** Replaces `value` with `name` in all later output. */
   name(value: string, name: string): void {
-    if (value.length < 4)
+    if (value.length < 4) {
       throw new Error(`"${value}" is too short to be distinguished from other text`);
+    }
     this.#names.push([value, name]);
     this.#names.sort(([a], [b]) => b.length - a.length);
   }

@@ -20,8 +20,13 @@ const OTHERS: readonly Combination[] = [
 ];
 
 /** Returns the combinations to run, with the reference first. */
-function combinationsOf({ members, kvorumctlOnly }: Scenario): readonly [Combination, ...Combination[]] {
-  if (kvorumctlOnly === true) return [{ ctl: "kvorumctl", server: "etcd", inProcess: true }, ...OTHERS.slice(2)];
+function combinationsOf({
+  members,
+  kvorumctlOnly,
+}: Scenario): readonly [Combination, ...Combination[]] {
+  if (kvorumctlOnly === true) {
+    return [{ ctl: "kvorumctl", server: "etcd", inProcess: true }, ...OTHERS.slice(2)];
+  }
   // A scenario without a server has one combination per CLI.
   return [REFERENCE, ...(members === 0 ? OTHERS.slice(2) : OTHERS)];
 }

@@ -30,7 +30,12 @@ export interface Invocation {
 
 /** Starts a background command or interacts with one. */
 export type Action =
-  | { readonly begin: string; readonly run: string; readonly pty?: true; readonly same?: Replacements }
+  | {
+      readonly begin: string;
+      readonly run: string;
+      readonly pty?: true;
+      readonly same?: Replacements;
+    }
   | { readonly type: string; readonly text: string }
   | { readonly until: string; readonly shows: RegExp }
   /** Stops the command with a signal or by closing its stdin, and records its output. */

@@ -7,8 +7,8 @@ import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
 import { helpStructure } from "../harness/help-structure.ts";
-import { Placeholders } from "./known.ts";
-import { normalize } from "./normalise.ts";
+import { Placeholders } from "./placeholders.ts";
+import { normalize } from "./normalize.ts";
 import { type Outcome, runInProcess, RunningProcess, runProcess } from "./programs.ts";
 import { protoText } from "./proto-text.ts";
 import { type CommandLine, type Invocation, parseCommandLine } from "./scenario.ts";
@@ -63,7 +63,10 @@ class Session {
   readonly #program: readonly string[];
   readonly #placeholders = new Placeholders();
   readonly #directory = makeTempDir("golden");
-  readonly #running = new Map<string, { running: RunningProcess; run: string; same: Replacements }>();
+  readonly #running = new Map<
+    string,
+    { running: RunningProcess; run: string; same: Replacements }
+  >();
 
   constructor(scenario: Scenario, combination: Combination, program: readonly string[]) {
     this.#scenario = scenario;
@@ -107,8 +110,10 @@ class Session {
   async #invoke(invocation: Invocation): Promise<void> {
     const { run, pty, same } = invocation;
     const command = this.#commandLine(run);
-    const input = invocation.input === undefined ? undefined : this.#placeholders.expand(invocation.input);
-    const isInProcess = this.#combination.inProcess === true && pty !== true && invocation.process !== true;
+    const input =
+      invocation.input === undefined ? undefined : this.#placeholders.expand(invocation.input);
+    const isInProcess =
+      this.#combination.inProcess === true && pty !== true && invocation.process !== true;
     const outcome = isInProcess
       ? await runInProcess(command, input)
       : await runProcess(this.#program, command, { input, pty, cwd: this.#directory });
@@ -206,7 +211,10 @@ async function programOf(scenario: Scenario, { ctl }: Combination): Promise<read
 }
 
 /** Runs a scenario. Resolves to its recorded invocations. */
-export async function runScenario(scenario: Scenario, combination: Combination): Promise<readonly Entry[]> {
+export async function runScenario(
+  scenario: Scenario,
+  combination: Combination,
+): Promise<readonly Entry[]> {
   const session = new Session(scenario, combination, await programOf(scenario, combination));
   const cluster =
     scenario.members === 0 ? undefined : await startCluster(combination.server, scenario.members);

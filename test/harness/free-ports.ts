@@ -82,7 +82,8 @@ export async function freePorts(count: number): Promise<number[]> {
     const port = next++;
     if (tryClaim(port) && (await canBind(port))) ports.push(port);
   }
-  if (ports.length < count)
+  if (ports.length < count) {
     throw new Error(`cannot find ${count} free ports starting at ${FIRST_PORT}`);
+  }
   return ports;
 }

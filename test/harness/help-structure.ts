@@ -8,7 +8,9 @@ import type { CommandSpec } from "../../packages/ctl/src/grammar/command-spec.ts
 const descendants = (command: CommandSpec): CommandSpec[] =>
   (command.commands ?? []).flatMap((each) => [each, ...descendants(each)]);
 const OWN_COMMANDS = new Set(
-  descendants(ROOT).flatMap(({ extension, name, short }) => (extension === true ? `${name} ${short}` : [])),
+  descendants(ROOT).flatMap(({ extension, name, short }) =>
+    extension === true ? `${name} ${short}` : [],
+  ),
 );
 
 /** Only help output has a description and ends with the reference to `options`. */

@@ -85,8 +85,9 @@ export class KubeApiserver {
     let logTail = "";
     child.stderr.on("data", (chunk) => (logTail = `${logTail}${chunk}`.slice(-4000)));
     const isReady = async (): Promise<boolean> => {
-      if (child.exitCode !== null)
+      if (child.exitCode !== null) {
         throw new PermanentError(`kube-apiserver has exited:\n${logTail}`);
+      }
       return (await this.#call("GET", "/api/v1/namespaces/default")).status === 200;
     };
     await waitFor(isReady, "kube-apiserver", LONG_WAIT);

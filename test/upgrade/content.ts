@@ -103,8 +103,9 @@ export async function extensionsOf(client: Client): Promise<unknown> {
   const { settings } = await client.cluster.settings();
   assert.equal(settings.find(({ name }) => name === "max-txn-ops")?.cluster, "333");
   const changes = [];
-  for await (const part of client.history.changes(prefixRange("past/")))
+  for await (const part of client.history.changes(prefixRange("past/"))) {
     changes.push(...part.changes);
+  }
   const versions = changes.flatMap(({ event }) => event?.kv ?? []);
   assert.deepEqual(
     versions.map(({ key, value }) => `${toText(key)}=${toText(value)}`),

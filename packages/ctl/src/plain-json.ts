@@ -4,7 +4,8 @@
  */
 
 /** Characters that JSON allows in strings, but that control a terminal or hide text from a reader. */
-export const CONTROL_CHARACTERS: RegExp = /[\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
+export const CONTROL_CHARACTERS: RegExp =
+  /[\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
 export const escapeControl = (character: string): string =>
   `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;

@@ -1,5 +1,5 @@
 /** The etcd v3 API: messages, services and errors, request builders, and helpers that the other packages share. */
-export * from "./about-member.ts";
+export * from "./member-details.ts";
 export * from "./cluster-settings.ts";
 export * from "./error-codes.ts";
 export * from "./etcd-error.ts";

@@ -162,8 +162,9 @@ export class Side {
       if (INDEX_FIELDS.has(name)) return this.#nameOf(tree);
       return name === "ttl" ? Math.ceil(tree / TTL_SECONDS) * TTL_SECONDS : tree;
     }
-    if (name === "expiration")
+    if (name === "expiration") {
       return expiresOnTime(String(tree), parent) ? "<after the ttl>" : tree;
+    }
     if (name !== "key" && name !== "cause") return tree;
     const below = String(tree).replaceAll(this.#dir, "").replaceAll(IN_ORDER, this.#inOrder);
     return name === "cause" ? below.replaceAll(/(?<=\[|!= )\d+(?=\]| !=)/g, this.#inCause) : below;

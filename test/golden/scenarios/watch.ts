@@ -34,7 +34,10 @@ export const watch: Scenario = {
     ...watchUntil("watch foo --rev=1", /DELETE\nfoo\n\n/),
     ...watchUntil("watch foo --prefix --rev=2 --prev-kv", /foo\/a\n3\n/),
     ...watchUntil("watch foo --rev=2 -w json", /\n/),
-    ...watchUntil("watch foo --rev=2 -w fields --prev-kv", /"Type" : DELETE[\s\S]*Lease[\s\S]*Lease/),
+    ...watchUntil(
+      "watch foo --rev=2 -w fields --prev-kv",
+      /"Type" : DELETE[\s\S]*Lease[\s\S]*Lease/,
+    ),
     ...watchUntil("watch --prefix foo --rev=2 --hex", /\\x33/),
     ...watchUntil("watch '' --prefix --rev=2", /foo\/a\r\n3\r\n/, true),
     ...watchUntil("watch foo --rev=2 -w protobuf", /foo/),

@@ -21,7 +21,8 @@ const COLORS = { create: "good", change: "strong", delete: "bad" } as const;
 const ACTIONS = ["create", "change", "delete"] as const;
 
 const isVisible = (edit: Edit): edit is VisibleEdit => edit.action !== "keep";
-const beforeOf = ({ action, previous }: VisibleEdit) => (action === "create" ? undefined : previous);
+const beforeOf = ({ action, previous }: VisibleEdit) =>
+  action === "create" ? undefined : previous;
 const afterOf = ({ action, value }: VisibleEdit) => (action === "delete" ? undefined : value);
 
 function linesOf(edit: VisibleEdit, compare: ValueDiff | undefined, style: Style): string[] {
@@ -46,7 +47,10 @@ function fieldsOf(edit: VisibleEdit, hasValues: boolean): Fields {
 }
 
 function rowOf({ action = "", key, keyBase64 = "" }: Fields): string[] {
-  return [action, formatKey(key === undefined ? Buffer.from(keyBase64, "base64") : Buffer.from(key))];
+  return [
+    action,
+    formatKey(key === undefined ? Buffer.from(keyBase64, "base64") : Buffer.from(key)),
+  ];
 }
 
 /** "1 created, 2 deleted, 997 unchanged", or "1 to create, 2 to delete, 997 unchanged". */
@@ -83,7 +87,10 @@ export function planReport(
   };
 }
 
-async function* editsOf(plan: Plan, applied: Uint8Array | undefined): AsyncGenerator<VisibleEdit[]> {
+async function* editsOf(
+  plan: Plan,
+  applied: Uint8Array | undefined,
+): AsyncGenerator<VisibleEdit[]> {
   let index = 0;
   for await (const changes of plan.changes()) {
     yield changes

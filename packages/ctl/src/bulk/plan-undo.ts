@@ -77,7 +77,10 @@ export async function planUndo(
   const leases = new LeaseCache(store);
   const unknown = new IncompleteRanges(revision);
   const skipped = { leaseExpired: new KeySample(), noHistory: new KeySample(), unknown };
-  const [currentPages, historicalPages] = [pagesOf(store, range), unknown.track(history.pages(range, { revision }))];
+  const [currentPages, historicalPages] = [
+    pagesOf(store, range),
+    unknown.track(history.pages(range, { revision })),
+  ];
   for await (const difference of differences(currentPages, historicalPages, isSame)) {
     const { key, before: present, after: target } = difference;
     if (modRevision !== undefined && modRevision !== (present?.modRevision ?? 0)) {

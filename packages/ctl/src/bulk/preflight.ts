@@ -57,7 +57,9 @@ async function canDelete(
   success: readonly RequestOp[],
 ): Promise<boolean> {
   try {
-    await call((limits) => client.kv.txn({ compare: [alwaysFalse(key)], success: [...success] }, limits));
+    await call((limits) =>
+      client.kv.txn({ compare: [alwaysFalse(key)], success: [...success] }, limits),
+    );
     return true;
   } catch (error) {
     if (isPermissionDenied(error)) return false;

@@ -64,7 +64,10 @@ export async function runChange(context: CommandContext, change: BulkChange): Pr
     );
     if (isDryRun) {
       // The probe cannot write, so it is exempt from the guard of a read-only context.
-      await checkSize({ ...session, client: session.createExtraClient({ guard: undefined }) }, plan);
+      await checkSize(
+        { ...session, client: session.createExtraClient({ guard: undefined }) },
+        plan,
+      );
       return await printPlan(context, plan);
     }
     if (plan.length > 0) await session.checkWritable();

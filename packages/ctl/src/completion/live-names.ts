@@ -37,7 +37,11 @@ async function keys(store: Session, text: string): Promise<readonly string[]> {
 }
 
 /** Returns the rest of the range after `key`, skipping the key's directory if it is in one. */
-function rangeAfter(range: KeyRange, key: Uint8Array, folders: DirectorySplitter): KeyRange | undefined {
+function rangeAfter(
+  range: KeyRange,
+  key: Uint8Array,
+  folders: DirectorySplitter,
+): KeyRange | undefined {
   const [end] = folders.ends(key, 1);
   if (end === undefined) return { ...range, key: nextKey(key) };
   const next = prefixEnd(key.subarray(0, end));

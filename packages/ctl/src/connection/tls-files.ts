@@ -29,7 +29,8 @@ async function read(path: string): Promise<TlsFile | undefined> {
 
 const containsCertificate = ({ content }: TlsFile): boolean =>
   /BEGIN [\w ]*CERTIFICATE-/.test(pem(content));
-const containsKey = ({ content }: TlsFile): boolean => /BEGIN [\w ]*PRIVATE KEY-/.test(pem(content));
+const containsKey = ({ content }: TlsFile): boolean =>
+  /BEGIN [\w ]*PRIVATE KEY-/.test(pem(content));
 const pem = (content: Buffer): string => content.toString("latin1");
 
 function parseCertificate({ content }: TlsFile): X509Certificate | undefined {

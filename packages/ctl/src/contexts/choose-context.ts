@@ -21,7 +21,11 @@ const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The flags that locate a cluster. */
-export const ENDPOINT_FLAGS: readonly string[] = ["endpoints", "discovery-srv", "discovery-srv-name"];
+export const ENDPOINT_FLAGS: readonly string[] = [
+  "endpoints",
+  "discovery-srv",
+  "discovery-srv-name",
+];
 
 export interface ContextSelection {
   readonly all?: readonly Context[];
@@ -76,7 +80,11 @@ export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): Conte
   };
 }
 
-function overrideFlags(flags: FlagValues, context: Context, specs: readonly FlagSpec[]): FlagValues {
+function overrideFlags(
+  flags: FlagValues,
+  context: Context,
+  specs: readonly FlagSpec[],
+): FlagValues {
   const values = specs.map(
     (flag) => [flag.name, context.flags.get(flag.name) ?? defaultOf(flag)] as const,
   );

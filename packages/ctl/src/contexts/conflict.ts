@@ -33,14 +33,20 @@ export interface Conflict {
 /** Returns the context's endpoints and the client URLs of its cluster's members. */
 async function addressesOf(conflict: Conflict, host: Host): Promise<readonly string[]> {
   const { context, flags, options } = conflict;
-  const contextOptions = await clientOptions(withContextEndpoints(flags, context), host, options.authToken);
+  const contextOptions = await clientOptions(
+    withContextEndpoints(flags, context),
+    host,
+    options.authToken,
+  );
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
   const probes = contextOptions.endpoints.map((endpoint) => new Probe(contextOptions, endpoint));
   try {
     const members = await Promise.any(probes.map((probe) => probe.members(timeoutMs)));
     const urls = members.flatMap(({ clientURLs }) => clientURLs);
     // The "localhost" of a cluster behind a tunnel or on another host is not this host.
-    const isOnThisHost = contextOptions.endpoints.some((address) => isLocal(address) && hasAddress(urls, address));
+    const isOnThisHost = contextOptions.endpoints.some(
+      (address) => isLocal(address) && hasAddress(urls, address),
+    );
     return [...contextOptions.endpoints, ...urls.filter((url) => isOnThisHost || !isLocal(url))];
   } finally {
     for (const probe of probes) probe.close();
@@ -87,7 +93,9 @@ async function checkClusterId(conflict: Conflict, host: Host): Promise<void> {
   const expected = (await clusterIdAt(contextOptions, timeoutMs)) ?? knownId(host.env, context);
   if (expected === undefined) return;
   const ids = await Promise.all(
-    options.endpoints.map((address) => clusterIdAt({ ...options, endpoints: [address] }, timeoutMs)),
+    options.endpoints.map((address) =>
+      clusterIdAt({ ...options, endpoints: [address] }, timeoutMs),
+    ),
   );
   const mismatch = options.endpoints.find((_, i) => (ids[i] ?? expected) !== expected);
   if (mismatch !== undefined) throw conflictError(conflict, host, noMemberAt(mismatch));

@@ -71,8 +71,9 @@ class ContextsParser {
   read(text: string): Contexts {
     const root = this.#parse(text);
     const { current, contexts = {} } = isObject(root) ? root : {};
-    if (!isObject(root) || !isObject(contexts))
+    if (!isObject(root) || !isObject(contexts)) {
       throw this.#invalid('expected a JSON object with a "contexts" object');
+    }
     const all = Object.entries(contexts).map(([name, fields]) => this.#context(name, fields));
     if (current !== undefined && !all.some(({ name }) => name === current)) {
       throw this.#invalid(`"current" refers to the unknown context ${JSON.stringify(current)}`);
@@ -95,8 +96,9 @@ class ContextsParser {
     if (typeof isReadOnly !== "boolean") throw this.#wrongKind(name, READ_ONLY, "bool");
     const flags = Object.entries(rest).map(([field, value]) => {
       const flag = CONTEXT_FLAGS.find((known) => known.name === field);
-      if (flag === undefined)
+      if (flag === undefined) {
         throw this.#invalid(`context ${name} has an unknown field "${field}"`);
+      }
       if (!hasKind(value, flag.kind)) throw this.#wrongKind(name, field, flag.kind);
       return [field, value] as const;
     });
@@ -132,7 +134,8 @@ export function readContexts(path: string): Contexts | undefined {
   }
   const contexts = new ContextsParser(path).read(text);
   // Windows controls access with ACLs, and reports every file as readable by all.
-  const isAccessibleToOthers = process.platform !== "win32" && (statSync(path).mode & GROUP_OTHER_BITS) !== 0;
+  const isAccessibleToOthers =
+    process.platform !== "win32" && (statSync(path).mode & GROUP_OTHER_BITS) !== 0;
   if (isAccessibleToOthers && [...contexts.all.values()].some(hasSecret)) {
     const reason =
       "the file contains a password and is accessible to other users; restrict its permissions";

@@ -48,12 +48,24 @@ export class Collector {
     const known = valueOf(list)?.members;
     const now = Date.now();
     if (known === undefined) {
-      const members = configured.map((probe) => this.#observeMember(placeholderMember(probe), probe));
-      return { now, members: await Promise.all(members), unknownEndpoints: [], ...NO_CLUSTER_OBSERVATIONS };
+      const members = configured.map((probe) =>
+        this.#observeMember(placeholderMember(probe), probe),
+      );
+      return {
+        now,
+        members: await Promise.all(members),
+        unknownEndpoints: [],
+        ...NO_CLUSTER_OBSERVATIONS,
+      };
     }
     const sorted = known.toSorted((a, b) => (a.name < b.name ? -1 : 1));
     const members = await Promise.all(sorted.map((member) => this.#member(member, configured)));
-    return { now, members, unknownEndpoints: findUnknownEndpoints(configured, known), ...NO_CLUSTER_OBSERVATIONS };
+    return {
+      now,
+      members,
+      unknownEndpoints: findUnknownEndpoints(configured, known),
+      ...NO_CLUSTER_OBSERVATIONS,
+    };
   }
 
   /** Returns the observations of `collect` plus the more expensive ones. */

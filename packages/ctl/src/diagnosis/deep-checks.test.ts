@@ -21,12 +21,15 @@ function findingsWith(overrides: Partial<MemberState>): readonly string[] {
   return findingsOf(cluster([member(1), member(2), member(3, overrides)]));
 }
 
-const withDeep = (overrides: Partial<DeepObservations>): readonly string[] => findingsWith({ deep: deep(overrides) });
+const withDeep = (overrides: Partial<DeepObservations>): readonly string[] =>
+  findingsWith({ deep: deep(overrides) });
 
 const withMetrics = (overrides: Parameters<typeof metrics>[0]): readonly string[] =>
   findingsWith({ metrics: metrics(overrides) });
 
-const settings = (all: Readonly<Record<string, string>>): Observation<ReadonlyMap<string, string>> => ({
+const settings = (
+  all: Readonly<Record<string, string>>,
+): Observation<ReadonlyMap<string, string>> => ({
   value: new Map(Object.entries(all)),
 });
 
@@ -55,7 +58,10 @@ test("reports a growing database, unless it is months from full", () => {
 
 test("reports a quota that is mostly consumed by free space", () => {
   const status = { value: statusOf(3, { dbSize: 1.4 * GIB, dbSizeInUse: GIB / 10 }) };
-  assert.match(findingsWith({ status }).join(), /^m3, fragmentation: 1\.4 GB of its 1\.5 GB are free/);
+  assert.match(
+    findingsWith({ status }).join(),
+    /^m3, fragmentation: 1\.4 GB of its 1\.5 GB are free/,
+  );
 });
 
 test("reports uncompacted history, unless a compaction may still happen", () => {
@@ -142,7 +148,10 @@ test("reports mismatched settings and releases", () => {
     /--history-max-bytes differs between members: 5 \(m1\), 6 \(m2\)/,
   );
   const status = { value: statusOf(3, { dbSizeQuota: 4 * GIB }) };
-  assert.match(findingsWith({ status }).join(), /--quota-backend-bytes differs .* 4294967296 \(m3\)/);
+  assert.match(
+    findingsWith({ status }).join(),
+    /--quota-backend-bytes differs .* 4294967296 \(m3\)/,
+  );
   assert.match(
     findingsWith({ about: undefined }).join(),
     /^cluster, versions: .* kvorum 0\.1\.0 \(m3\), kvorum 0\.2\.0 \(m1, m2\)$/,
@@ -195,7 +204,11 @@ test("reports watchers that lag for several seconds", () => {
 
 test("reports ports exposed to all networks without TLS or without authentication", () => {
   const at = (url: string, overrides = {}, hasUsers = false): readonly string[] => {
-    const own = settings({ "auto-compaction-retention": "0", "listen-client-urls": url, ...overrides });
+    const own = settings({
+      "auto-compaction-retention": "0",
+      "listen-client-urls": url,
+      ...overrides,
+    });
     const one = member(1, { deep: deep({ settings: own }) });
     return findingsOf(cluster([one], { isAuthEnabled: { value: hasUsers } }));
   };

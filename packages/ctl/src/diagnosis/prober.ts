@@ -9,7 +9,7 @@ import {
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { connectionAdvice } from "../session/causes.ts";
 import type { Session } from "../session/session.ts";
-import { errorSummary } from "../session/problem-text.ts";
+import { errorSummary } from "../session/error-summary.ts";
 import type { Observation, Missing } from "./observations.ts";
 
 interface PendingProbe {

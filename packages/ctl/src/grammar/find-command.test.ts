@@ -35,7 +35,9 @@ for (const [line, path, args] of found) {
 }
 
 test("an abbreviation that etcdctl understands means the same here", () => {
-  const known = (ROOT.commands ?? []).filter(({ extension }) => extension !== true).map(({ name }) => name);
+  const known = (ROOT.commands ?? [])
+    .filter(({ extension }) => extension !== true)
+    .map(({ name }) => name);
   for (const name of known) {
     for (let length = 1; length <= name.length; length++) {
       const short = name.slice(0, length);

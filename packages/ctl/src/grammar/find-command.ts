@@ -66,7 +66,9 @@ function suggestions(root: CommandSpec, name: string): string[] {
   const typed = name.toLowerCase();
   const commands = (root.commands ?? []).filter((command) => command.name !== "help");
   const [own, etcdctl] = [true, false].map((isExtension) =>
-    commands.filter((command) => (command.extension === true) === isExtension).map((command) => command.name),
+    commands
+      .filter((command) => (command.extension === true) === isExtension)
+      .map((command) => command.name),
   );
   const similar = etcdctl?.filter(
     (known) => distance(typed, known) <= SUGGESTION_DISTANCE_MAX || known.startsWith(typed),

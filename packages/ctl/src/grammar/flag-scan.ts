@@ -56,7 +56,8 @@ function checkSeparateValue(grammar: Grammar, flag: FlagSpec, next: string): str
   const isFlag =
     grammar.isExtensionCommand || flag.extension === true
       ? looksLikeFlag(next)
-      : DRY_RUN.test(next) || grammar.flags.some((one) => one.extension === true && one.name === name);
+      : DRY_RUN.test(next) ||
+        grammar.flags.some((one) => one.extension === true && one.name === name);
   if (!isFlag) return undefined;
   // The message omits the argument, which may be a password.
   return (

@@ -87,7 +87,8 @@ export function tokenize(grammar: Grammar, words: readonly string[]): Tokens {
     const { flag, head, value = flag.kind === "bool" ? "true" : undefined } = found;
     if (value === undefined) return word;
     // `--prefix` takes a value in some commands and none in others, so Kvorum's accept `--prefix=/app/` in both.
-    const isPrefixSwitch = grammar.isExtensionCommand && head === "--prefix" && flag.kind === "bool";
+    const isPrefixSwitch =
+      grammar.isExtensionCommand && head === "--prefix" && flag.kind === "bool";
     if (!isPrefixSwitch || parseBool(value).error === undefined || (dash >= 0 && index > dash)) {
       return standIn(`${head}=${tag}=${value}`, word);
     }

@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ROOT } from "../commands/root.ts";
-import { allFlags, commandOf, type CommandPath, isExtensionCommand, pathName } from "./command-spec.ts";
+import {
+  allFlags,
+  commandOf,
+  type CommandPath,
+  isExtensionCommand,
+  pathName,
+} from "./command-spec.ts";
 import { findCommand } from "./find-command.ts";
 import type { ScannedArguments } from "./flag-scan.ts";
 import { scanCommand } from "./scan-command.ts";

@@ -16,7 +16,10 @@ export class HistoryUnavailableError extends CtlError {
 
   /** `requested` describes the requested time or revision. */
   constructor(requested: string, oldest: HistoryPoint) {
-    super(ExitCode.error, `${requested} is too old: history starts at ${formatHistoryPoint(oldest)}`);
+    super(
+      ExitCode.error,
+      `${requested} is too old: history starts at ${formatHistoryPoint(oldest)}`,
+    );
   }
 }
 

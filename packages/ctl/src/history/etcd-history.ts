@@ -8,7 +8,13 @@ import { Spool } from "../input/spool.ts";
 import { type Page, type PageOptions, pagesOf, type Store } from "../keyspace/pages.ts";
 import { HistoryUnavailableError } from "./errors.ts";
 import { eventsBetween } from "./events-between.ts";
-import { type Change, changeOf, type ChangeQuery, type HistoryPoint, type History } from "./history.ts";
+import {
+  type Change,
+  changeOf,
+  type ChangeQuery,
+  type HistoryPoint,
+  type History,
+} from "./history.ts";
 import type { TimeSpec } from "./time-spec.ts";
 
 const NO_TIMESTAMPS_MESSAGE =
@@ -80,7 +86,9 @@ export class EtcdHistory implements History {
       // Resuming after a compaction that overtook the watch would leave a gap.
       if (!(error instanceof WatchCompactedError) || hasAny) throw error;
       const [requested, revision] = [from ?? to, error.compactRevision];
-      if (requested < revision) throw new HistoryUnavailableError(`revision ${requested}`, { revision });
+      if (requested < revision) {
+        throw new HistoryUnavailableError(`revision ${requested}`, { revision });
+      }
       await addEvents(revision);
     }
   }

@@ -19,7 +19,9 @@ export async function* eventsBetween(
   const watcher = store.client.watch({ ...range, startRevision: from, prevKv: true });
   const progress = { revision: from - 1, isDone: false };
   const isProgressUnreliable = await hasPrematureProgress(store);
-  const idleCancellation = isProgressUnreliable ? cancelWhenIdle({ store, range, to, watcher, progress }) : undefined;
+  const idleCancellation = isProgressUnreliable
+    ? cancelWhenIdle({ store, range, to, watcher, progress })
+    : undefined;
   idleCancellation?.catch(() => undefined); // It is awaited below, unless the watch fails first.
   const requestProgress = (): void => void (isProgressUnreliable || watcher.requestProgress());
   requestProgress();

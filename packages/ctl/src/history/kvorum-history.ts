@@ -54,7 +54,9 @@ export class KvorumHistory implements History {
 
   async *changes(range: KeyRange, query: ChangeQuery = {}): AsyncGenerator<Change, void, void> {
     const { from = 0, to = 0, limit = 0 } = query;
-    if (from !== 0 && from < this.#oldest.revision) throw this.#unavailableError({ revision: from });
+    if (from !== 0 && from < this.#oldest.revision) {
+      throw this.#unavailableError({ revision: from });
+    }
     const parts = this.#store.client.history.changes(
       {
         ...range,

@@ -15,7 +15,11 @@ export interface UndoTarget {
 }
 
 /** Returns the revision just before the last change of a key. */
-export async function beforeLastChange(store: Store, history: History, range: KeyRange): Promise<UndoTarget> {
+export async function beforeLastChange(
+  store: Store,
+  history: History,
+  range: KeyRange,
+): Promise<UndoTarget> {
   const { key } = range;
   const { kvs } = await store.call((limits) =>
     store.client.kv.range({ key, keysOnly: true }, limits),

@@ -74,7 +74,8 @@ export async function cancelWhenIdle(watch: BoundedWatch): Promise<void> {
     for (let [idleRounds, last] = [0, 0]; !progress.isDone; last = progress.revision) {
       await waitForSyncRound(store, range);
       idleRounds = progress.revision === last ? idleRounds + 1 : 0;
-      const isEnd = progress.revision >= to || (idleRounds >= IDLE_ROUNDS && !(await hasMore(watch)));
+      const isEnd =
+        progress.revision >= to || (idleRounds >= IDLE_ROUNDS && !(await hasMore(watch)));
       if (isEnd) return;
     }
   } finally {

@@ -1,5 +1,10 @@
 import { terminateGroup, startWatchdog, HAS_PROCESS_GROUPS } from "./process-group.ts";
-import { waitForExit, type ProgramFailure, startProgram, type StartOptions } from "./run-program.ts";
+import {
+  waitForExit,
+  type ProgramFailure,
+  startProgram,
+  type StartOptions,
+} from "./run-program.ts";
 
 /** The signal that terminates a child process, and the grace period before it is killed. */
 export interface TerminationOptions {

@@ -67,7 +67,8 @@ export class PinnedReader {
   /** Reads the next page of the range. */
   async page(range: KeyRange, keysOnly: boolean): Promise<Page> {
     const start = performance.now();
-    const request = (): Promise<RangeResult> => this.#range({ ...range, keysOnly, limit: this.#size.keys });
+    const request = (): Promise<RangeResult> =>
+      this.#range({ ...range, keysOnly, limit: this.#size.keys });
     const { kvs, more } = await request().catch((error: unknown) => {
       const isTimeout = error instanceof EtcdError && error.is(EtcdErrors.deadlineExceeded);
       if (isTimeout && this.#size.shrink()) return request();

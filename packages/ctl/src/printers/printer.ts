@@ -37,7 +37,9 @@ export function createPrinter(format: Format, formatters: Formatters): Printer {
   return {
     format,
     print(report, output) {
-      const formatter = formatters[report.kind] as ((report: Report, output: Output) => void) | undefined;
+      const formatter = formatters[report.kind] as
+        | ((report: Report, output: Output) => void)
+        | undefined;
       if (formatter === undefined) {
         if (SIMPLE_ONLY.has(report.kind)) return;
         throw unsupportedFormatError(format);

@@ -3,7 +3,11 @@
  * are validated in the same order as in etcdctl.
  */
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
-import { chooseContexts, withContextDefaults, targetsOtherCluster } from "../contexts/choose-context.ts";
+import {
+  chooseContexts,
+  withContextDefaults,
+  targetsOtherCluster,
+} from "../contexts/choose-context.ts";
 import { CtlError, SilentExit } from "../ctl-error.ts";
 import { errorText } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";

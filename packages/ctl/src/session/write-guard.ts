@@ -31,7 +31,7 @@ export async function guardExplicitEndpoints(
   const readOnly = [...new Set([named, current, ...others])].filter(isReadOnly);
   if (readOnly.length === 0 || flags.bool("allow-changes")) return UNGUARDED;
   const permitted = named?.isReadOnly === false ? named : undefined;
-  const { ClusterWriteGuard } = await import("../contexts/protection.ts");
+  const { ClusterWriteGuard } = await import("../contexts/cluster-write-guard.ts");
   return new ClusterWriteGuard({ readOnly, permitted }, options, flags, host);
 }
 

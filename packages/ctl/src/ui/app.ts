@@ -1,6 +1,6 @@
 /** The state of `kvorumctl ui`, independent of the terminal. Dispatches keys and composes frames from the pages. */
 import type { ClusterState } from "../diagnosis/observations.ts";
-import { isConnectionProblem, errorSummary } from "../session/problem-text.ts";
+import { isConnectionProblem, errorSummary } from "../session/error-summary.ts";
 import type { Session } from "../session/session.ts";
 import { ClusterPage } from "./cluster/cluster-page.ts";
 import type { Hint, Page, SuspendFor, UiContext } from "./context.ts";

@@ -7,7 +7,7 @@ import { SelectList } from "./select-list.ts";
 import type { Hint, Page, UiContext } from "./context.ts";
 import { LatestTaskRunner } from "./latest-task-runner.ts";
 import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
-import { errorSummary } from "../session/problem-text.ts";
+import { errorSummary } from "../session/error-summary.ts";
 import { splitView } from "./split-view.ts";
 import type { Key } from "./terminal/ink-renderer.tsx";
 

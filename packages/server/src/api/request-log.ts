@@ -33,8 +33,9 @@ export function requestLog({ clock, log, slowMs }: RequestLogOptions): Intercept
       if (call.isStream) return;
       const isSlow = tookMs > slowMs;
       const nowMs = clock.wallMs();
-      if (!log.enabled("debug") && !(isSlow && log.enabled("warn") && sampler.sample(nowMs)))
+      if (!log.enabled("debug") && !(isSlow && log.enabled("warn") && sampler.sample(nowMs))) {
         return;
+      }
       const fields = {
         "start time": formatTimestamp(nowMs - tookMs),
         "time spent": formatGoDuration(tookMs),

@@ -87,8 +87,9 @@ export class Daemon {
     const overload = this.#overload;
     const http1 = { fs, protocols: ["http/1.1"] };
     const peerAddresses = listenAddresses(config.listenPeerUrls, { ...http1, secure: peers });
-    for (const address of peerAddresses)
+    for (const address of peerAddresses) {
       await this.#peers.listen(overload.withLimit("peer", address));
+    }
     await this.#clients.listen({ fs, secure: clients });
     const metricsAddresses = listenAddresses(config.listenMetricsUrls, {
       ...http1,

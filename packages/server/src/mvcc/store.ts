@@ -351,8 +351,9 @@ export class Store {
    */
   async saveImage(): Promise<void> {
     const { images, clock } = this.#options;
-    if (images === undefined || this.incrementalWrite !== undefined || this.#isImageUncompacted)
+    if (images === undefined || this.incrementalWrite !== undefined || this.#isImageUncompacted) {
       return;
+    }
     await this.#images?.written;
     if (this.#images?.isCurrent !== true) await saveImage(this.#state, images, clock);
   }

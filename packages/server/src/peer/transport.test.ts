@@ -199,8 +199,9 @@ test("a stream that is idle for too long is closed", async () => {
   }
   assert.notEqual(patient.transport.activeSince(2n), undefined);
   await patient.transport.close();
-  for (const { answer: response } of [patient, other])
+  for (const { answer: response } of [patient, other]) {
     assert.match(await response, /^HTTP\/1\.1 101 /);
+  }
 });
 
 test("metrics report each peer's traffic and round-trip time", async () => {

@@ -245,8 +245,9 @@ test("the first bytes of a plaintext connection are buffered for its receiver", 
   closeAfterTest(() => client.destroy());
   client.write("hello");
   const socket = await promise;
-  for (let iteration = 0; iteration < 10; iteration++)
+  for (let iteration = 0; iteration < 10; iteration++) {
     await new Promise((next) => setImmediate(next));
+  }
   const [bytes] = (await once(socket, "data")) as [Buffer];
   assert.equal(bytes.toString(), "hello");
 });
@@ -296,8 +297,9 @@ test("concurrent handshakes start in separate event-loop iterations, with other 
   const responses = clients.map((client) => once(client, "data"));
   // A handshake is not queued until its ClientHello is complete.
   for (const client of clients) client.write(hello.subarray(0, 100));
-  for (const since = iteration; iteration < since + 10; )
+  for (const since = iteration; iteration < since + 10; ) {
     await new Promise((next) => setImmediate(next));
+  }
   assert.equal(started.length, 0);
   for (const client of clients) client.write(hello.subarray(100));
   await Promise.all(responses);

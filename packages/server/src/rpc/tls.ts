@@ -140,8 +140,9 @@ export class TlsAcceptor {
       socket.off("close", onClose);
       socket.setTimeout(0, onTimeout);
       socket.unshift(received);
-      if (received[0] === HANDSHAKE_RECORD || onPlain === undefined)
+      if (received[0] === HANDSHAKE_RECORD || onPlain === undefined) {
         return this.#enqueueHandshake(socket);
+      }
       this.#removePending(socket);
       onPlain(socket);
     };

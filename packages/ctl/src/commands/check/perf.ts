@@ -53,11 +53,18 @@ function printResults(context: CommandContext, stats: LoadStats, perSecond: numb
   const failed = printErrors(context, errors);
   const rate = `${Math.trunc(writesPerSecond) + 1} writes/s`;
   const throughputPassed = writesPerSecond / perSecond > THROUGHPUT_MIN;
-  host.out(throughputPassed ? `PASS: Throughput is ${rate}\n` : `FAIL: Throughput too low: ${rate}\n`);
-  const [slowestText, stddevText] = [`${slowest.toFixed(DECIMALS)}s`, `${stddev.toFixed(DECIMALS)}s`];
+  host.out(
+    throughputPassed ? `PASS: Throughput is ${rate}\n` : `FAIL: Throughput too low: ${rate}\n`,
+  );
+  const [slowestText, stddevText] = [
+    `${slowest.toFixed(DECIMALS)}s`,
+    `${stddev.toFixed(DECIMALS)}s`,
+  ];
   const latencyPassed = slowest <= SLOWEST_MAX;
   host.out(
-    latencyPassed ? `PASS: Slowest request took ${slowestText}\n` : `Slowest request took too long: ${slowestText}\n`,
+    latencyPassed
+      ? `PASS: Slowest request took ${slowestText}\n`
+      : `Slowest request took too long: ${slowestText}\n`,
   );
   const stddevPassed = !(stddev > STDDEV_MAX);
   host.out(stddevPassed ? `PASS: Stddev is ${stddevText}\n` : `Stddev too high: ${stddevText}\n`);

@@ -40,7 +40,11 @@ export async function changeMember<T>(
 }
 
 /** `invalidIdText` stays the last line of the error, because scripts may match it. */
-async function resolveMemberName(session: Session, name: string, invalidIdText: string): Promise<bigint> {
+async function resolveMemberName(
+  session: Session,
+  name: string,
+  invalidIdText: string,
+): Promise<bigint> {
   const lookupError = (reason: string): CtlError =>
     new CtlError(ExitCode.badArgs, invalidIdText, { cause: new Explanation(reason) });
   const list = await listMembers(session);
@@ -48,7 +52,9 @@ async function resolveMemberName(session: Session, name: string, invalidIdText: 
   const [member, ...others] = list.value.filter((each) => each.name === name);
   if (member === undefined) {
     const names = list.value.map((each) => sanitize(each.name) || hexId(each.ID)).toSorted();
-    throw lookupError(`${sanitize(name)}: no member has this name; the members are ${names.join(", ")}`);
+    throw lookupError(
+      `${sanitize(name)}: no member has this name; the members are ${names.join(", ")}`,
+    );
   }
   if (others.length === 0) return member.ID;
   const ids = [member, ...others].map(({ ID }) => hexId(ID)).join(" or ");

@@ -4,11 +4,16 @@ import { CtlError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/findings-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { LINE_BREAK } from "../../host/escape.ts";
-import { shellQuote } from "../../host/shell-word.ts";
+import { shellQuote } from "../../host/shell-quote.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
 import { promptYesNo } from "../../host/confirm.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
-import { type Replacement, findMembers, nameOf, replacementError } from "./replacement/next-step.ts";
+import {
+  type Replacement,
+  findMembers,
+  nameOf,
+  replacementError,
+} from "./replacement/next-step.ts";
 import { planReplacement, planReport } from "./replacement/plan.ts";
 import { Replacer } from "./replacement/replacer.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -21,8 +26,12 @@ export function resolveReplacement(
   const [oldMember, duplicate] = findMembers(members, old);
   const newName = name || oldMember?.name || old;
   if (peerUrls.length > 0) {
-    const isUrlInUse = members.some((member) => member.peerUrls.some((url) => peerUrls.includes(url)));
-    if (oldMember === undefined && !isUrlInUse && !mayBeMissingVoter(members)) throw unknownMemberError(members, old);
+    const isUrlInUse = members.some((member) =>
+      member.peerUrls.some((url) => peerUrls.includes(url)),
+    );
+    if (oldMember === undefined && !isUrlInUse && !mayBeMissingVoter(members)) {
+      throw unknownMemberError(members, old);
+    }
     return { old, name: newName, peerUrls };
   }
   if (duplicate !== undefined) {
@@ -49,7 +58,9 @@ function unknownMemberError(members: readonly MemberInfo[], old: string): Error 
   const hint = mayBeMissingVoter(members)
     ? "; to resume an interrupted replacement, pass the new member's address with --peer-urls"
     : "";
-  return replacementError(`${sanitize(old)}: no member has this name; the members are ${names}${hint}`);
+  return replacementError(
+    `${sanitize(old)}: no member has this name; the members are ${names}${hint}`,
+  );
 }
 
 /** Parses the arguments. Omitted values are filled in later from the cluster's membership. */

@@ -55,17 +55,26 @@ export const barrierEnter: Command = async ({ args, flags, host, session }) => {
       "barrier enter takes a barrier name, a participant count and an optional command to execute",
     );
   }
-  await withLease(await session(), leaseTimingFromFlags(flags, program), async ({ lease, interruption }) => {
-    const { signal } = interruption;
-    const barrier = new DoubleBarrier(lease, toBytes(name), count);
-    await barrier.enter({ signal });
-    const failure =
-      program.length === 0
-        ? undefined
-        : await runWhileHeld(flags, { held: lease.signal, interruption: signal }, program, host.env);
-    if (failure === LOST) throw new CtlError(ExitCode.error, LOST_TEXT);
-    await barrier.leave({ signal });
-    if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
-  });
+  await withLease(
+    await session(),
+    leaseTimingFromFlags(flags, program),
+    async ({ lease, interruption }) => {
+      const { signal } = interruption;
+      const barrier = new DoubleBarrier(lease, toBytes(name), count);
+      await barrier.enter({ signal });
+      const failure =
+        program.length === 0
+          ? undefined
+          : await runWhileHeld(
+              flags,
+              { held: lease.signal, interruption: signal },
+              program,
+              host.env,
+            );
+      if (failure === LOST) throw new CtlError(ExitCode.error, LOST_TEXT);
+      await barrier.leave({ signal });
+      if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
+    },
+  );
   return undefined;
 };

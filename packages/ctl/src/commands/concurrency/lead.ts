@@ -51,12 +51,16 @@ export const lead: Command = async (context) => {
   const interruption = onInterruption();
   const { signal } = interruption;
   try {
-    const outcome = await client.withLeadership(toBytes(name), leaderTask(context, program, signal), {
-      value: toBytes(flags.changed("value") ? flags.string("value") : hostname()),
-      ...timing,
-      requeue: again,
-      signal,
-    });
+    const outcome = await client.withLeadership(
+      toBytes(name),
+      leaderTask(context, program, signal),
+      {
+        value: toBytes(flags.changed("value") ? flags.string("value") : hostname()),
+        ...timing,
+        requeue: again,
+        signal,
+      },
+    );
     if (outcome === LOST) throw new CtlError(ExitCode.error, LOST_TEXT);
     if (outcome !== undefined) throw new CtlError(outcome.exitCode, outcome.text);
     return undefined;

@@ -18,8 +18,9 @@ async function valueOf({ args, host }: CommandContext): Promise<Uint8Array> {
   if (argument !== undefined) return toBytes(argument);
   const { readAll } = await import("../../host/stdin-lines.ts");
   const input = await readAll(host.stdin);
-  if (input.length === 0)
+  if (input.length === 0) {
     throw badArguments("queue add requires a value as an argument or on stdin");
+  }
   return input;
 }
 

@@ -108,7 +108,8 @@ async function diffRevisions(context: CommandContext, prefix: string): Promise<b
   const stateAt = async (when: TimeSpec | undefined) => {
     const revision = when && (await history.resolve(when)).revision;
     const unknown = new IncompleteRanges(revision ?? Infinity);
-    const pages = revision === undefined ? pagesOf(store, range) : history.pages(range, { revision });
+    const pages =
+      revision === undefined ? pagesOf(store, range) : history.pages(range, { revision });
     return { unknown, pages: unknown.track(pages) };
   };
   const [earlier, later] = [await stateAt(from), await stateAt(to)];
@@ -155,7 +156,10 @@ async function diffClusters(context: CommandContext, prefix: string): Promise<bo
   try {
     const remote: Store = { client: other, call: local.call };
     const range = withPrefix(prefix);
-    return await printDifferences(context, differences(pagesOf(local, range), pagesOf(remote, range)));
+    return await printDifferences(
+      context,
+      differences(pagesOf(local, range), pagesOf(remote, range)),
+    );
   } finally {
     other.close();
   }

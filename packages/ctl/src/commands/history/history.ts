@@ -2,7 +2,11 @@
 import type { Command, CommandContext } from "../../command.ts";
 import type { Style } from "../../host/style.ts";
 import type { KeyRange } from "../../input/key-range.ts";
-import { HistoryUnavailableError, formatHistoryPoint, NoTimestampsError } from "../../history/errors.ts";
+import {
+  HistoryUnavailableError,
+  formatHistoryPoint,
+  NoTimestampsError,
+} from "../../history/errors.ts";
 import { changeJson, changeLine, changePatch } from "../../history/change-text.ts";
 import { rejectIfPrefix } from "../../history/prefix-hint.ts";
 import type { Change, HistoryPoint, History } from "../../history/history.ts";
@@ -31,15 +35,26 @@ async function firstSince(keyHistory: History, since: TimeSpec): Promise<number>
 }
 
 /** Converts `--since` and `--until` to revisions. */
-async function bounds(keyHistory: History, range: KeyRange, { flags }: CommandContext): Promise<Bounds> {
+async function bounds(
+  keyHistory: History,
+  range: KeyRange,
+  { flags }: CommandContext,
+): Promise<Bounds> {
   const [since, until] = ["since", "until"].map((name) => {
     const text = flags.string(name);
     return text === "" ? undefined : whenFlag(name, text);
   });
   const to = until && (await keyHistory.resolve(until)).revision;
   if (since === undefined) return { from: undefined, to, isTruncated: false };
-  const [requested, { revision }] = [await firstSince(keyHistory, since), await keyHistory.oldest(range)];
-  return { from: Math.max(requested, revision + 1), to, isTruncated: revision > 0 && requested <= revision };
+  const [requested, { revision }] = [
+    await firstSince(keyHistory, since),
+    await keyHistory.oldest(range),
+  ];
+  return {
+    from: Math.max(requested, revision + 1),
+    to,
+    isTruncated: revision > 0 && requested <= revision,
+  };
 }
 
 /** Yields the version that a key had at the start of the history. Its previous version is unknown. */
@@ -70,7 +85,11 @@ async function* changesOf(
   }
   const isOneKey = range.rangeEnd.length === 0;
   if (!isOneKey || from !== undefined || count === limit) return;
-  for await (const change of oldestKnownVersion(keyHistory, range, await keyHistory.oldest(range))) {
+  for await (const change of oldestKnownVersion(
+    keyHistory,
+    range,
+    await keyHistory.oldest(range),
+  )) {
     if (change.revision < oldest) yield change;
   }
 }
@@ -120,7 +139,8 @@ export const history: Command = async (context) => {
   }
   if (batch.length > 0) await printChanges(batch);
   if (width === 0 && !flags.bool("prefix")) await rejectIfPrefix(open, args[0] ?? "", keyHistory);
-  const note = host.stderrIsTTY || requested.isTruncated ? await coverageNote(keyHistory, range) : "";
+  const note =
+    host.stderrIsTTY || requested.isTruncated ? await coverageNote(keyHistory, range) : "";
   if (note !== "") host.err(`${note}\n`);
   return undefined;
 };

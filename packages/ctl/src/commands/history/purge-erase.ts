@@ -55,7 +55,12 @@ export async function eraseFiles(client: Client, request: EraseRequest): Promise
     return { members };
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
-    if (error.code === GrpcCode.Unimplemented) return { members, failure: UNSUPPORTED_MESSAGE, isUnsupported: true };
-    return { members, failure: error.is(EtcdErrors.permissionDenied) ? ROOT_REQUIRED_MESSAGE : error.message };
+    if (error.code === GrpcCode.Unimplemented) {
+      return { members, failure: UNSUPPORTED_MESSAGE, isUnsupported: true };
+    }
+    return {
+      members,
+      failure: error.is(EtcdErrors.permissionDenied) ? ROOT_REQUIRED_MESSAGE : error.message,
+    };
   }
 }

@@ -22,7 +22,9 @@ export async function previewPurge(
   return {
     kind: "listing",
     lines: () => [
-      ...keys.map((entry) => `${formatKey(entry.key)}  ${pluralize(entry.versions, "old version")}`),
+      ...keys.map(
+        (entry) => `${formatKey(entry.key)}  ${pluralize(entry.versions, "old version")}`,
+      ),
       `${total} would be removed; nothing was changed`,
       ...(erase ? [ERASE_NOTE] : []),
     ],

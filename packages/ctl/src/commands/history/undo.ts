@@ -70,8 +70,9 @@ export const undo: Command = async (context) => {
   const range = keyRangeArgument("undo", context);
   const isOneKey = !flags.bool("prefix");
   // An unset, unquoted shell variable expands to no argument.
-  if (args.length === 0)
+  if (args.length === 0) {
     throw badArguments("undo --prefix requires a prefix; for all keys, pass ''");
+  }
   const to = optionalWhen(flags, "to");
   if (!isOneKey && to === undefined) throw badArguments("undo --prefix requires --to");
   checkPreviewFlags(context);

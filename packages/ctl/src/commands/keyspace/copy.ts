@@ -22,7 +22,8 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
   checkPreviewFlags(context);
   const isMove = name === "mv";
   // Moving `/app` would also move `/app2/`, and an unset variable as the destination would strip the prefix.
-  const hasSlashMismatch = isPrefix && source !== "" && source.endsWith("/") !== destination.endsWith("/");
+  const hasSlashMismatch =
+    isPrefix && source !== "" && source.endsWith("/") !== destination.endsWith("/");
   if (isMove && hasSlashMismatch && !flags.bool("yes")) {
     throw badArguments("only one of the two prefixes ends with /; if this is intended, add --yes");
   }

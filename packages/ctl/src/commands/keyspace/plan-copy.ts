@@ -68,7 +68,8 @@ async function planKey(
   { isMove, force }: CopyRequest,
   { from, target, existing }: KeyCopy,
 ): Promise<void> {
-  const isCopied = existing?.lease === from.lease && Buffer.compare(existing.value, from.value) === 0;
+  const isCopied =
+    existing?.lease === from.lease && Buffer.compare(existing.value, from.value) === 0;
   if (existing !== undefined && !isCopied && !force) throw overwriteError(target);
   if (isCopied && !isMove) return void plan.unchanged++;
   const { key, modRevision, value: previous } = from;

@@ -20,7 +20,8 @@ export interface PruneScope {
 const SLASH = 0x2f;
 
 const pruneError = (text: string): CtlError => new CtlError(ExitCode.badArgs, text);
-const formatPrefix = (prefix: Uint8Array): string => (prefix.length === 0 ? '""' : formatKey(prefix));
+const formatPrefix = (prefix: Uint8Array): string =>
+  prefix.length === 0 ? '""' : formatKey(prefix);
 const FORCE_HINT = "if this is intended, add --force";
 
 /** `prefixFlag` is the value of `--prefix`. With `force`, it is trusted even if the file declares no prefix. */
@@ -38,7 +39,9 @@ export async function pruneScope(
   }
   const prefix = prefixFlag ?? file.prefix;
   if (prefix === undefined) {
-    throw pruneError("the file declares no prefix, so --prune requires one, such as --prefix /app/");
+    throw pruneError(
+      "the file declares no prefix, so --prune requires one, such as --prefix /app/",
+    );
   }
   if (file.prefix !== undefined && !startsWith(prefix, file.prefix)) {
     throw pruneError(
@@ -48,7 +51,9 @@ export async function pruneScope(
   const isDeclared = file.prefix !== undefined && !file.isRelative;
   if (isDeclared || force) return { prefix, check: () => undefined };
   if (prefix.length === 0 || (prefix.length === 1 && prefix[0] === SLASH)) {
-    throw pruneError(`--prune with --prefix ${formatPrefix(prefix)} would cover all keys; ${FORCE_HINT}`);
+    throw pruneError(
+      `--prune with --prefix ${formatPrefix(prefix)} would cover all keys; ${FORCE_HINT}`,
+    );
   }
   return {
     prefix,

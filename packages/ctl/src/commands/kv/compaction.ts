@@ -21,6 +21,8 @@ export const compaction: Command = async (context) => {
   });
   await call((options) => client.kv.compact(request, options));
   const { revision: compacted } = request;
-  await printResult(context, `compacted revision ${revision.value}`, { compactedRevision: compacted });
+  await printResult(context, `compacted revision ${revision.value}`, {
+    compactedRevision: compacted,
+  });
   return undefined;
 };

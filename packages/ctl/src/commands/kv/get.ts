@@ -10,7 +10,12 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { fromKey, type KeyRange, oneKey, rangeOf, withPrefix } from "../../input/key-range.ts";
-import { badArguments, isSerializable, TOO_MANY_ARGUMENTS, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
+import {
+  badArguments,
+  isSerializable,
+  TOO_MANY_ARGUMENTS,
+  PREFIX_FROM_KEY_CONFLICT,
+} from "../shared/arguments.ts";
 
 const ORDERS: Readonly<Record<string, number>> = {
   "": RangeRequest_SortOrder.NONE,
@@ -120,7 +125,9 @@ export const get: Command = async (context) => {
   const { args, flags, session } = context;
   const request = rangeRequest(args, flags);
   const isHistorical = flags.changed("at");
-  if (isHistorical && flags.changed("rev")) throw badArguments("--at and --rev are mutually exclusive");
+  if (isHistorical && flags.changed("rev")) {
+    throw badArguments("--at and --rev are mutually exclusive");
+  }
   const { client, call, printer } = await session();
   const read = (query: RangeRequest): Promise<RangeResponse> =>
     call((options) =>

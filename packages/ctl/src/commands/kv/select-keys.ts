@@ -33,9 +33,14 @@ export function selectKeys(kvs: readonly KeyValue[], request: Selection): RangeR
   if (countOnly) return RangeResponse.create({ count });
   const selected = kvs
     .filter(({ modRevision, createRevision }) => {
-      const matchesModRevision = isWithin(modRevision, request.minModRevision, request.maxModRevision);
+      const matchesModRevision = isWithin(
+        modRevision,
+        request.minModRevision,
+        request.maxModRevision,
+      );
       return (
-        matchesModRevision && isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision)
+        matchesModRevision &&
+        isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision)
       );
     })
     .toSorted(comparison(sortTarget));

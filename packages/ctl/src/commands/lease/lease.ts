@@ -63,7 +63,9 @@ export const leaseList: Command = async ({ session }) => {
 };
 
 export const leaseKeepAlive: Command = async ({ args, flags, session, print }) => {
-  const id = leaseIdArgument(singleArgument(args, "lease keep-alive command needs lease ID as argument"));
+  const id = leaseIdArgument(
+    singleArgument(args, "lease keep-alive command needs lease ID as argument"),
+  );
   const { client, call } = await session();
   if (flags.bool("once")) {
     const renewal = call((options) => client.lease.keepAliveOnce(id, options));

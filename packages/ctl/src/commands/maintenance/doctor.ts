@@ -41,7 +41,12 @@ export const doctor: Command = async (context) => {
     lines: (style) => diagnosisLines(diagnosis, style),
     table: () => ({
       header: ["where", "severity", "check", "problem"],
-      rows: diagnosis.findings.map((finding) => [finding.where, finding.severity, finding.check, finding.problem]),
+      rows: diagnosis.findings.map((finding) => [
+        finding.where,
+        finding.severity,
+        finding.check,
+        finding.problem,
+      ]),
     }),
     json: () => diagnosisJson(diagnosis),
   });

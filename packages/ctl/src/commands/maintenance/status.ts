@@ -31,7 +31,10 @@ function report(state: ClusterState, diagnosis: Diagnosis): Listing {
       header: [...HEADER, "needs attention"],
       rows: rows.map((row) => {
         const memberFindings = diagnosis.findings.filter(({ where }) => where === row.member.name);
-        return [...rowCells(row, state.now), memberFindings.map(({ problem }) => problem).join("; ")];
+        return [
+          ...rowCells(row, state.now),
+          memberFindings.map(({ problem }) => problem).join("; "),
+        ];
       }),
     }),
     json: () => ({ ...diagnosisJson(diagnosis), members: rows.map(memberJson) }),

@@ -91,7 +91,8 @@ class Mirror {
     this.#operationsMax = Number(flags.bigint("max-txn-ops"));
     const destPrefixFlag = flags.string("dest-prefix");
     // As in etcdctl, with `--rev` above 1 the prefix is stripped unless `--dest-prefix` supplies one.
-    const keepsPrefix = destPrefixFlag === "" && !flags.bool("no-dest-prefix") && flags.number("rev") <= 1;
+    const keepsPrefix =
+      destPrefixFlag === "" && !flags.bool("no-dest-prefix") && flags.number("rev") <= 1;
     this.#destinationPrefix = toBytes(keepsPrefix ? this.#prefix : destPrefixFlag);
   }
 

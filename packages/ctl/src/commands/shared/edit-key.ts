@@ -7,7 +7,11 @@ import { errorText } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import { Draft, editorCommand, openEditor } from "../../host/editor.ts";
-import { ConcurrentModificationError, GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
+import {
+  ConcurrentModificationError,
+  GuardedWriter,
+  type Step,
+} from "../../bulk/guarded-writer.ts";
 import { formatKey, textField } from "../../printers/key-text.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";

@@ -56,7 +56,9 @@ class InteractiveWatch {
       this.#printError(`Invalid command ${line} (command type or key is not provided)`);
       return;
     }
-    const flagSpecs = (commandOf(this.#context.path).flags ?? []).filter(({ extension }) => extension !== true);
+    const flagSpecs = (commandOf(this.#context.path).flags ?? []).filter(
+      ({ extension }) => extension !== true,
+    );
     const scanned = scanArguments(flagSpecs, words);
     if (scanned.error !== undefined) throw badArguments(scanned.error);
     const target = watchTarget(scanned.args, scanned.dashAt, this.#fromEnvironment);

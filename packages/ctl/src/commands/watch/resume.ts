@@ -85,7 +85,9 @@ class ResumedWatch {
     const history = await openHistory(store, watch);
     if (history.survivesCompaction && (await history.oldest(watch)).revision <= position) {
       const changes: Change[] = [];
-      for await (const change of history.changes(watch, { from: position + 1 })) changes.push(change);
+      for await (const change of history.changes(watch, { from: position + 1 })) {
+        changes.push(change);
+      }
       const [newest] = changes;
       const revision = Math.max(newest?.revision ?? 0, compactRevision);
       const header = ResponseHeader.create({ revision });

@@ -45,7 +45,9 @@ function examine(state: ClusterState): readonly (Finding | Gap)[] {
   );
   const exposed = members.filter((member) => exposedUrls(member).length > 0);
   if (exposed.length === 0) return unknown;
-  if ("missing" in isAuthEnabled) return [...unknown, { where: CLUSTER, reason: isAuthEnabled.missing }];
+  if ("missing" in isAuthEnabled) {
+    return [...unknown, { where: CLUSTER, reason: isAuthEnabled.missing }];
+  }
   return [...unknown, ...exposed.flatMap((member) => finding(member, isAuthEnabled.value))];
 }
 

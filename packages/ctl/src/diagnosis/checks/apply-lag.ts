@@ -9,7 +9,9 @@ const ENTRIES_MAX = 5_000;
 export function applyLagByMember(state: ClusterState): ReadonlyMap<bigint, number> {
   const all = responsiveMembers(state);
   const lastIndex = Math.max(0, ...all.map(([, { raftIndex }]) => raftIndex));
-  return new Map(all.map(([{ id }, status]) => [id, Math.max(0, lastIndex - status.raftAppliedIndex)]));
+  return new Map(
+    all.map(([{ id }, status]) => [id, Math.max(0, lastIndex - status.raftAppliedIndex)]),
+  );
 }
 
 export const applyLag: Check = {

@@ -1,5 +1,10 @@
 /** Detects clusters without a recent backup. Members track backups only since their last restart. */
-import { responsiveMembers, type ClusterState, type MemberState, valueOf } from "../observations.ts";
+import {
+  responsiveMembers,
+  type ClusterState,
+  type MemberState,
+  valueOf,
+} from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
 
@@ -12,14 +17,17 @@ export const backups: Check = { name: "backups", examine };
 
 function examine(state: ClusterState): readonly (Finding | Gap)[] {
   const all = responsiveMembers(state).map(([member]) => member);
-  if (all.length < state.members.length)
+  if (all.length < state.members.length) {
     return [gap("a member that is down may have served a backup")];
+  }
   const starts = all.map(({ metrics }) => processStartTime(valueOf(metrics)));
   if (starts.includes(undefined)) return [gap("not all members report their start time")];
   // A member may have served a backup before it started, so its start time counts as a possible backup.
   const latestPossible = Math.max(...starts.map(Number), ...all.map(lastBackupTime));
   if (all.length === 0 || state.now - latestPossible < DAYS_MAX * DAY_MS) return [];
-  if (all.some(hasUndatedBackup)) return [gap("etcd does not report the time of its last snapshot")];
+  if (all.some(hasUndatedBackup)) {
+    return [gap("etcd does not report the time of its last snapshot")];
+  }
   return [
     {
       where: CLUSTER,
@@ -42,5 +50,7 @@ function lastBackupTime({ metrics }: MemberState): number {
 }
 
 function hasUndatedBackup(member: MemberState): boolean {
-  return lastBackupTime(member) === 0 && (valueOf(member.metrics)?.value(SNAPSHOT_COUNT_METRIC) ?? 0) > 0;
+  return (
+    lastBackupTime(member) === 0 && (valueOf(member.metrics)?.value(SNAPSHOT_COUNT_METRIC) ?? 0) > 0
+  );
 }

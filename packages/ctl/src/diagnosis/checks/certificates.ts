@@ -16,11 +16,16 @@ export const certificates: Check = {
   examine: (state) =>
     responsiveMembers(state).flatMap(([member]) => {
       const candidates = member.about?.certificates ?? presentedCertificate(member, state.now);
-      return candidates.filter(({ daysLeft }) => daysLeft < DAYS_MIN).map((certificate) => finding(member, certificate));
+      return candidates
+        .filter(({ daysLeft }) => daysLeft < DAYS_MIN)
+        .map((certificate) => finding(member, certificate));
     }),
 };
 
-function presentedCertificate({ certificateExpiry }: MemberState, now: number): readonly CertificateValidity[] {
+function presentedCertificate(
+  { certificateExpiry }: MemberState,
+  now: number,
+): readonly CertificateValidity[] {
   if (certificateExpiry === undefined) return [];
   const daysLeft = Math.floor((certificateExpiry - now) / DAY_MS);
   return [{ side: "client", use: "server", daysLeft }];

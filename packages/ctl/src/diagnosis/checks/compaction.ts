@@ -1,6 +1,11 @@
 /** Detects MVCC history that is never compacted, which fills the database even if there are few keys. */
 import { humanizeBytes } from "../../go/humanize.ts";
-import { responsiveMembers, type ClusterState, type MemberState, valueOf } from "../observations.ts";
+import {
+  responsiveMembers,
+  type ClusterState,
+  type MemberState,
+  valueOf,
+} from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
 import { canSet, hasAutoCompaction } from "./settings.ts";

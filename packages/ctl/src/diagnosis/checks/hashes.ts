@@ -1,5 +1,5 @@
 /** Detects members whose data differs. Hashes are comparable only if they have the same compact revision. */
-import { shellQuote } from "../../host/shell-word.ts";
+import { shellQuote } from "../../host/shell-quote.ts";
 import type { ClusterState, HistoryHash } from "../observations.ts";
 import { type Check, type Finding, type Gap, checkEachMember } from "../finding.ts";
 
@@ -22,7 +22,10 @@ function examine(state: ClusterState): readonly (Finding | Gap)[] {
   );
 }
 
-function comparableHashes(all: readonly HistoryHash[], memberHash: HistoryHash): readonly HistoryHash[] {
+function comparableHashes(
+  all: readonly HistoryHash[],
+  memberHash: HistoryHash,
+): readonly HistoryHash[] {
   return all.filter(({ compactRevision }) => compactRevision === memberHash.compactRevision);
 }
 

@@ -12,7 +12,11 @@ export const leases: Check = {
   name: "leases",
   examine: ({ leases: fact }) => {
     if ("missing" in fact) return [{ where: CLUSTER, reason: fact.missing }];
-    return [...coverageGaps(fact.value), ...unusedLeases(fact.value), ...oversizedLeases(fact.value)];
+    return [
+      ...coverageGaps(fact.value),
+      ...unusedLeases(fact.value),
+      ...oversizedLeases(fact.value),
+    ];
   },
 };
 

@@ -1,6 +1,6 @@
 /** Detects unresponsive members, and reports how many more failures the cluster can tolerate. */
 import { quorumOf } from "@kvorum/proto";
-import { shellQuote } from "../../host/shell-word.ts";
+import { shellQuote } from "../../host/shell-quote.ts";
 import { hexId } from "../../printers/rows.ts";
 import type { ClusterState, MemberState } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";

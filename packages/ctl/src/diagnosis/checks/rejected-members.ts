@@ -24,7 +24,10 @@ export const rejectedMembers: Check = {
 };
 
 /** Returns undefined if no peer rejects this member. */
-export function findRejection({ id }: MemberState, state: ClusterState): RejectedMember | undefined {
+export function findRejection(
+  { id }: MemberState,
+  state: ClusterState,
+): RejectedMember | undefined {
   return responsiveMembers(state)
     .flatMap(([{ about }]) => about?.refused ?? [])
     .find((one) => one.id === hexId(id));

@@ -22,7 +22,9 @@ export function statusOf(id: number, overrides: Partial<StatusResponse> = {}): S
 }
 
 /** Returns the metrics of a healthy member that started two hours ago, with overrides. */
-export function metrics(overrides: Readonly<Record<string, number | undefined>> = {}): Observation<Metrics> {
+export function metrics(
+  overrides: Readonly<Record<string, number | undefined>> = {},
+): Observation<Metrics> {
   const all = {
     process_start_time_seconds: NOW / 1000 - 7200,
     process_open_fds: 50,

@@ -30,7 +30,10 @@ export class FileSummary {
     const prefix = this.#current;
     if (key.length === 0) throw new InputError(line, "key must not be empty");
     if (prefix !== undefined && Buffer.compare(key.subarray(0, prefix.length), prefix) !== 0) {
-      throw new InputError(line, `${formatKey(key)} is outside the file's prefix ${formatKey(prefix)}`);
+      throw new InputError(
+        line,
+        `${formatKey(key)} is outside the file's prefix ${formatKey(prefix)}`,
+      );
     }
     if (!this.index.add(key)) throw new InputError(line, `duplicate key ${formatKey(key)}`);
     if (lease !== 0n) this.leases.add(lease);

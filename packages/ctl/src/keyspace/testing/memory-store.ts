@@ -42,7 +42,8 @@ export class MemoryStore {
       .map((text) => Buffer.from(text))
       .filter((one) => Buffer.compare(one, key) >= 0)
       .filter((one) => isOpen || Buffer.compare(one, rangeEnd) < 0);
-    const returned = input.countOnly === true ? [] : found.slice(0, limit === 0 ? undefined : limit);
+    const returned =
+      input.countOnly === true ? [] : found.slice(0, limit === 0 ? undefined : limit);
     const response = RangeResponse.create({
       header: ResponseHeader.create({ revision: this.revision }),
       kvs: returned.map((one) => ({ ...EMPTY, key: one })),

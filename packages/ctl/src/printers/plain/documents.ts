@@ -72,7 +72,8 @@ const DOCUMENTS: Documents = {
   moveLeader: ({ from, to }) => toDocument({ from, to }),
   alarm: alarmDocument,
   downgrade: ({ action, response }) => toDocument({ action, version: response.version }),
-  authChange: ({ text, response }) => toDocument({ done: text, revision: response.header?.revision }),
+  authChange: ({ text, response }) =>
+    toDocument({ done: text, revision: response.header?.revision }),
   authStatus: ({ response: { enabled, authRevision } }) => toDocument({ enabled, authRevision }),
   roleGet: ({ role, response }) => {
     return { fields: { role, permissions: response.perm.map(permission) }, each: "permissions" };

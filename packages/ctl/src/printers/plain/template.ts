@@ -64,8 +64,9 @@ export class Template {
     for (const entry of entries) {
       for (const segment of this.#segments) {
         if (typeof segment === "string") output.writeRaw(segment);
-        else if (isValue(entry, segment.path)) output.writeRaw(this.#field(entry, segment.path, known));
-        else output.write(this.#field(entry, segment.path, known));
+        else if (isValue(entry, segment.path)) {
+          output.writeRaw(this.#field(entry, segment.path, known));
+        } else output.write(this.#field(entry, segment.path, known));
       }
       output.line();
     }
@@ -75,7 +76,9 @@ export class Template {
   #field(entry: Fields, [name = "", ...rest]: readonly string[], known: ReadonlySet<string>): Part {
     const encoded = entry[name + BASE64];
     if (typeof encoded === "string") return Buffer.from(encoded, "base64");
-    if (known.has(name)) return asText(rest.length === 0 ? entry[name] : lookupPath(entry[name], rest));
+    if (known.has(name)) {
+      return asText(rest.length === 0 ? entry[name] : lookupPath(entry[name], rest));
+    }
     if (known.has(name + BASE64)) return "";
     throw templateError(`unknown field .${name}; available fields: .${[...known].join(", .")}`);
   }
@@ -88,7 +91,9 @@ export function parseTemplate(text: string): Template {
   for (const found of text.matchAll(FIELD)) {
     const [whole, path = ""] = found;
     if (!PATH.test(path)) {
-      throw templateError(`${quote(whole)} is not a field; use fields such as {{.key}} and {{.value.name}}`);
+      throw templateError(
+        `${quote(whole)} is not a field; use fields such as {{.key}} and {{.value.name}}`,
+      );
     }
     segments.push(literalText(text.slice(end, found.index)), { path: path.slice(1).split(".") });
     end = found.index + whole.length;

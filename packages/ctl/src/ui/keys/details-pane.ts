@@ -82,7 +82,11 @@ export class DetailsPane {
   lines({ columns, rows }: Size): readonly Line[] {
     const details = this.#details;
     if (details === undefined) return [];
-    const header = [textLine(formatKey(details.name), "strong"), ...metadataLines(details), EMPTY_LINE];
+    const header = [
+      textLine(formatKey(details.name), "strong"),
+      ...metadataLines(details),
+      EMPTY_LINE,
+    ];
     return [...header, ...this.#body(details, { columns, rows: rows - header.length })];
   }
 

@@ -8,7 +8,7 @@ import { prefixEnd, withPrefix } from "../../input/key-range.ts";
 import { DirectorySplitter } from "../../keyspace/directories.ts";
 import { nextKey, type Store } from "../../keyspace/pages.ts";
 import { seekNearEnd } from "./seek-near-end.ts";
-import { errorSummary } from "../../session/problem-text.ts";
+import { errorSummary } from "../../session/error-summary.ts";
 
 export interface Item {
   /** The full key. A directory's name ends with the separator. */

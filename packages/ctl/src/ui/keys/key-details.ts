@@ -6,7 +6,7 @@ import type { Store } from "../../keyspace/pages.ts";
 import { type Change } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
-import { errorSummary } from "../../session/problem-text.ts";
+import { errorSummary } from "../../session/error-summary.ts";
 import { normalizeWidth, valueLines } from "./value-lines.ts";
 import { wrapLine } from "../wrap.ts";
 

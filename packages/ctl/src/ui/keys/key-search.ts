@@ -2,7 +2,7 @@
 import { formatKey } from "../../printers/key-text.ts";
 import { retryOnCompaction, pagesOf, type Store } from "../../keyspace/pages.ts";
 import { withPrefix } from "../../input/key-range.ts";
-import { errorSummary } from "../../session/problem-text.ts";
+import { errorSummary } from "../../session/error-summary.ts";
 import { type Line, listLine, type Size, textLine } from "../frame.ts";
 import { ListCursor } from "../list-cursor.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";

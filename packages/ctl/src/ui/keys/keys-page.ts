@@ -85,7 +85,9 @@ export class KeysPage implements Page {
   async goTo(name: string): Promise<void> {
     const { prefix } = this.#context;
     if (!name.startsWith(prefix)) {
-      return this.#context.notify(`this view is limited to keys under ${formatKey(toBytes(prefix))}`);
+      return this.#context.notify(
+        `this view is limited to keys under ${formatKey(toBytes(prefix))}`,
+      );
     }
     this.#deletions = [];
     this.#setSearch("");

@@ -9,7 +9,7 @@ import { SelectList } from "../select-list.ts";
 import type { Hint, Page, UiContext } from "../context.ts";
 import { normalizeWidth } from "../keys/value-lines.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
-import { errorSummary } from "../../session/problem-text.ts";
+import { errorSummary } from "../../session/error-summary.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
 
 const [AGE_WIDTH, REVISION_WIDTH, KEY_FRACTION] = [6, 9, 0.45];

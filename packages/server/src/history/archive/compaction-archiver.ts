@@ -66,8 +66,9 @@ export class CompactionArchiver implements DroppedRevisionSink {
       await guard.upgrade();
     } catch (error) {
       await guard.upgrade();
-      if (!tools.isCanceled())
+      if (!tools.isCanceled()) {
         await segments.resetAfterError("failed to archive the history", error);
+      }
     }
   }
 

@@ -64,8 +64,9 @@ export class EntryApplier {
     const { proposals } = this.#options;
     // Skip decoding if the entry was proposed locally and still has the same data buffer.
     const pending = proposals.findByData(data);
-    if (pending?.request !== undefined)
+    if (pending?.request !== undefined) {
       return this.#applyRequest(pending.id, pending.request, pending);
+    }
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) return undefined;
     return this.#applyRequest(id, request, proposals.findById(id, data));

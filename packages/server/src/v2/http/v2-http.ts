@@ -156,9 +156,9 @@ export class V2Http {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       await this.#stream(events, output);
     } else if (body === undefined) response.writeHead(status, allHeaders).end();
-    else if (typeof body === "string")
+    else if (typeof body === "string") {
       sendResponse(response, status, { ...TEXT, ...allHeaders }, body);
-    else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
+    } else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       delivery.endWith(jsonChunks(body, "\n"));
     } else

@@ -57,10 +57,16 @@ export class ClusterView {
     const responses = await Promise.all([...urls].map((endpoint) => this.#probe(endpoint)));
     // An advertised URL such as http://localhost:2379 may reach a different cluster from this host.
     const sameCluster = responses.flatMap((response) =>
-      response !== undefined && response.status.header?.clusterId === header?.clusterId ? [response] : [],
+      response !== undefined && response.status.header?.clusterId === header?.clusterId
+        ? [response]
+        : [],
     );
-    this.#responses = new Map(sameCluster.map((response) => [response.status.header?.memberId ?? 0n, response]));
-    const voting = sameCluster.filter(({ status }) => !status.isLearner).map(({ endpoint }) => endpoint);
+    this.#responses = new Map(
+      sameCluster.map((response) => [response.status.header?.memberId ?? 0n, response]),
+    );
+    const voting = sameCluster
+      .filter(({ status }) => !status.isLearner)
+      .map(({ endpoint }) => endpoint);
     if (voting.length > 0) this.client.setEndpoints(voting);
     const leader = findLeader(sameCluster);
     return members.map((member) => this.#stateOf(member, leader));

@@ -90,7 +90,9 @@ export function nextStep(
   }
   if (joiner.name !== "" && joiner.name !== replacement.name) {
     const url = sanitize(replacement.peerUrls.join(","));
-    throw replacementError(`${url} is the address of ${nameOf(joiner)}; specify the new member's address`);
+    throw replacementError(
+      `${url} is the address of ${nameOf(joiner)}; specify the new member's address`,
+    );
   }
   if (joiner.isLearner) return { kind: joiner.name === "" ? "start" : "promote", member: joiner };
   return old && { kind: "remove", member: old };

@@ -37,8 +37,11 @@ function steps(members: readonly MemberInfo[], requested: Replacement): string[]
   );
 }
 
-const assertRejected = (members: readonly MemberInfo[], requested: Replacement, why: RegExp): void =>
-  assert.throws(() => steps(members, requested), { message: why });
+const assertRejected = (
+  members: readonly MemberInfo[],
+  requested: Replacement,
+  why: RegExp,
+): void => assert.throws(() => steps(members, requested), { message: why });
 
 test("a member that is down is removed before the new one is added", () => {
   const expected = ["remove 2 2 2", "add 2 2 2", "start 2 2 2", "promote 3 2 3"];
@@ -80,7 +83,13 @@ test("rerunning the command resumes after an interruption at any step", () => {
 });
 
 test("the new member of an in-progress replacement is found without --peer-urls", () => {
-  const inProgress = voter(9, { ...learner, ...down, name: "", peerUrls: [urlOf(3)], clientUrls: [] });
+  const inProgress = voter(9, {
+    ...learner,
+    ...down,
+    name: "",
+    peerUrls: [urlOf(3)],
+    clientUrls: [],
+  });
   assert.deepEqual(steps([voter(1), voter(2), inProgress], typed("m3")), [
     "start 2 2 2",
     "promote 3 2 3",
@@ -115,7 +124,11 @@ test("invalid arguments produce a descriptive error", () => {
     typed("m33", "m4", urlOf(4)),
     /^m33: no member has this name; there are m1, m2, m3$/,
   );
-  assertRejected(members, typed("m3", "m4", urlOf(2)), /^http:\/\/10\.0\.0\.2:2380 is the address of m2/);
+  assertRejected(
+    members,
+    typed("m3", "m4", urlOf(2)),
+    /^http:\/\/10\.0\.0\.2:2380 is the address of m2/,
+  );
   assertRejected(members, typed("m3", "m2", urlOf(4)), /^m2 is another member: .* --name/);
   assertRejected(members, typed("m2", "", urlOf(4)), /^m2 still runs: .* --name/);
   const duplicates = [voter(1), voter(2, { name: "m1" }), voter(3)];

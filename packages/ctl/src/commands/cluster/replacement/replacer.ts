@@ -7,7 +7,7 @@ import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode, type InvitationCreateResponse } from "@kvorum/proto";
 import { hexId } from "../../../printers/rows.ts";
 import type { Session } from "../../../session/session.ts";
-import { errorSummary } from "../../../session/problem-text.ts";
+import { errorSummary } from "../../../session/error-summary.ts";
 import type { ClusterView, MemberInfo } from "./cluster-view.ts";
 import { nameOf, nextStep, type Replacement, type Step } from "./next-step.ts";
 import { quorumProblem } from "./plan.ts";
@@ -143,7 +143,9 @@ export class Replacer {
   async #promote(member: MemberInfo): Promise<void> {
     const { view, call, report } = this.#options;
     this.#replacement = { ...this.#replacement, newId: member.id };
-    if (!this.#announced.has("promote")) report(`${nameOf(member)} has started and is catching up.`);
+    if (!this.#announced.has("promote")) {
+      report(`${nameOf(member)} has started and is catching up.`);
+    }
     this.#announced.add("promote");
     try {
       await call((options) => view.client.cluster.memberPromote(member.id, options));

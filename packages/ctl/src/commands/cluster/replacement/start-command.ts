@@ -1,6 +1,6 @@
 /** Builds the command that starts a new member on its host. */
 import type { InvitationCreateResponse } from "@kvorum/proto";
-import { shellQuote } from "../../../host/shell-word.ts";
+import { shellQuote } from "../../../host/shell-quote.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 import type { Replacement } from "./next-step.ts";
 

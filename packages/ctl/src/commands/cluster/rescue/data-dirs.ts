@@ -72,7 +72,10 @@ function nextSteps(recoverable: RecoverableData): readonly string[] {
   return nextStepLines({ name: nameOf(own), dataDir, clientUrls: own.clientURLs });
 }
 
-async function confirmRecovery({ flags, host }: CommandContext, recoverable: RecoverableData): Promise<void> {
+async function confirmRecovery(
+  { flags, host }: CommandContext,
+  recoverable: RecoverableData,
+): Promise<void> {
   if (flags.bool("yes")) return;
   if (!isInteractive(host)) {
     throw new CtlError(
@@ -81,8 +84,11 @@ async function confirmRecovery({ flags, host }: CommandContext, recoverable: Rec
     );
   }
   const name = sanitize(nameOf(recoverable.survivors[0].own));
-  if (await promptYesNo(host, `Continue with ${name} as the only member? All others must rejoin.`))
+  if (
+    await promptYesNo(host, `Continue with ${name} as the only member? All others must rejoin.`)
+  ) {
     return;
+  }
   throw new CtlError(ExitCode.interrupted, "nothing was changed");
 }
 
@@ -114,7 +120,11 @@ export async function rescueDirectories(
           survivors: recoverable.survivors.map(toSurvivingMember),
           lost: recoverable.lost.map(nameOf).sort(),
           remarks: remarks(recoverable),
-          details: { mayLackWrites: recoverable.mayLackWrites, damaged: recoverable.damaged, rescued },
+          details: {
+            mayLackWrites: recoverable.mayLackWrites,
+            damaged: recoverable.damaged,
+            rescued,
+          },
         },
         Date.now(),
       ),

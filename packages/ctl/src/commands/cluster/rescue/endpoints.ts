@@ -10,7 +10,7 @@ import { Collector } from "../../../diagnosis/collect.ts";
 import { responsiveMembers, type ClusterState } from "../../../diagnosis/observations.ts";
 import { sanitize } from "../../../diagnosis/findings-text.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { shellQuote } from "../../../host/shell-word.ts";
+import { shellQuote } from "../../../host/shell-quote.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import type { Session } from "../../../session/session.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";

@@ -59,7 +59,10 @@ function memberJson({ writtenMs, ...member }: SurvivingMember): Readonly<Record<
   return { ...member, written };
 }
 
-export function rescueReport({ survivors, lost, remarks, details }: RescueReport, now: number): Listing {
+export function rescueReport(
+  { survivors, lost, remarks, details }: RescueReport,
+  now: number,
+): Listing {
   const rows = survivors.map((member) => cells(member, now));
   return {
     kind: "listing",

@@ -55,7 +55,9 @@ export const clusterRescue: Command = async (context) => {
   if (walDir !== "" && directories?.length !== 1) {
     throw badArguments("--wal-dir requires a single data directory");
   }
-  if (directories === undefined) return (await import("./endpoints.ts")).rescueEndpoints(context, args);
+  if (directories === undefined) {
+    return (await import("./endpoints.ts")).rescueEndpoints(context, args);
+  }
   for (const directory of directories) checkOwner(directory);
   const paths = { directories, walDir: walDir && resolve(walDir) };
   return (await import("./data-dirs.ts")).rescueDirectories(context, paths);

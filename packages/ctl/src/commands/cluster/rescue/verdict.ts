@@ -1,6 +1,6 @@
 /** Describes which member is most up to date, which writes may be missing, and what to do next. */
 import { sanitize } from "../../../diagnosis/findings-text.ts";
-import { shellQuote } from "../../../host/shell-word.ts";
+import { shellQuote } from "../../../host/shell-quote.ts";
 
 /** "m1", "m1 and m2", "m1, m2 and m3". */
 export function joinNames(names: readonly string[]): string {

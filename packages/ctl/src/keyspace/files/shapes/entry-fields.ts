@@ -40,11 +40,11 @@ export class EntryFields {
   allowOnly(known: ReadonlySet<string>, advice = ""): void {
     for (const { name, value } of this.#members) {
       if (!known.has(name)) {
-        throw this.error(`unknown field ${plainJson(name.slice(0, MAX_DISPLAYED_NAME_LENGTH))}${advice}`);
+        throw this.error(
+          `unknown field ${plainJson(name.slice(0, MAX_DISPLAYED_NAME_LENGTH))}${advice}`,
+        );
       }
-      if (this.get(name) !== value) {
-        throw this.error(`duplicate field "${name}"; remove one`);
-      }
+      if (this.get(name) !== value) throw this.error(`duplicate field "${name}"; remove one`);
     }
   }
 
@@ -85,7 +85,8 @@ export class EntryFields {
   hexLease(): bigint {
     const node = this.get("lease");
     if (node === undefined) return 0n;
-    const text = isScalar(node) && (node.kind !== "literal" || this.#acceptsNumbers) ? node.text : "";
+    const text =
+      isScalar(node) && (node.kind !== "literal" || this.#acceptsNumbers) ? node.text : "";
     const id = parseInt64(text, 16).value ?? parseUint64(text, 16).value;
     if (id !== undefined) return BigInt.asIntN(64, id);
     throw this.error('lease must be a hexadecimal ID, such as "694d71ddacfda227"');

@@ -25,7 +25,10 @@ function* flatten(prefix: Buffer, path: string, { members }: MapNode): Generator
   const names = new Set<string>();
   for (const { name, line, value } of members) {
     const invalid = (text: string): InputError =>
-      new InputError(line, `${formatKey(Buffer.concat([prefix, Buffer.from(path + name)]))} ${text}`);
+      new InputError(
+        line,
+        `${formatKey(Buffer.concat([prefix, Buffer.from(path + name)]))} ${text}`,
+      );
     if (names.has(name)) throw invalid("is a duplicate key");
     names.add(name);
     if (isNull(value)) {

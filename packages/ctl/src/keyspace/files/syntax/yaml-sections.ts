@@ -61,7 +61,9 @@ class Splitter {
     if (this.kind === "whole") return this.#inWhole(text, at, isItem ? indent : undefined);
     const boundary = { kind: this.kind, endsDocument: false };
     if (!isInList) return undefined;
-    if (isItem) return indent === this.#listIndent && length >= SECTION_LENGTH ? boundary : undefined;
+    if (isItem) {
+      return indent === this.#listIndent && length >= SECTION_LENGTH ? boundary : undefined;
+    }
     if (this.kind === "items" || indent > 0) return undefined;
     this.kind = "tail";
     return boundary;

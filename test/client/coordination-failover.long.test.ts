@@ -5,7 +5,7 @@ import { type Client, Group, LeaderLatch, Semaphore, type Session } from "@kvoru
 import type { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
-import { retryUnavailable } from "./until-known.ts";
+import { retryUnavailable } from "./retry-unavailable.ts";
 
 const LIMIT = 2;
 const ROUNDS_EACH = 5;

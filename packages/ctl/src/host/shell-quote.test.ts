@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shellQuote } from "./shell-word.ts";
+import { shellQuote } from "./shell-quote.ts";
 
 test("quotes only arguments that a shell would interpret", () => {
   assert.equal(shellQuote("http://10.0.0.1:2379"), "http://10.0.0.1:2379");

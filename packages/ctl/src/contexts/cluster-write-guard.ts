@@ -50,7 +50,9 @@ export class ClusterWriteGuard implements WriteGuard {
 
   async checkWritable(client: Client): Promise<void> {
     const { endpoints } = client;
-    const listed = endpoints.find((endpoint) => this.#readOnly.some((cluster) => cluster.lists(endpoint)));
+    const listed = endpoints.find((endpoint) =>
+      this.#readOnly.some((cluster) => cluster.lists(endpoint)),
+    );
     if (listed !== undefined) await this.#check(listed);
     const { endpoint } = await client.cluster.identify({ timeoutMs: this.#timeoutMs });
     await this.#check(endpoint);

@@ -1,6 +1,6 @@
 /** Removes only the parts of an output that necessarily differ between runs. */
 import { CAUSE_LINES } from "../harness/ctl.ts";
-import type { Placeholders } from "./known.ts";
+import type { Placeholders } from "./placeholders.ts";
 import type { Replacements } from "./scenario.ts";
 
 /** Failure logs of etcd's client library. The error itself follows on a separate line. */
@@ -14,7 +14,9 @@ const VOLATILE_FIELDS = new Set(["ts", "caller", "logger", "stacktrace"]);
 function logLine(line: string): string {
   try {
     const fields = Object.entries(JSON.parse(line) as object);
-    return JSON.stringify(Object.fromEntries(fields.filter(([name]) => !VOLATILE_FIELDS.has(name))));
+    return JSON.stringify(
+      Object.fromEntries(fields.filter(([name]) => !VOLATILE_FIELDS.has(name))),
+    );
   } catch {
     return line;
   }
@@ -37,7 +39,11 @@ const PATTERNS: Replacements = [
 /** Matches a response header by field number: cluster, member, revision, term. */
 const PROTO_TERM = /(1: \{\w+\} 2: \{\w+\} (?:3: \d+ )?4: )\d+/g;
 
-export function normalize(text: string, placeholders: Placeholders, replacements: Replacements = []): string {
+export function normalize(
+  text: string,
+  placeholders: Placeholders,
+  replacements: Replacements = [],
+): string {
   let normal = text.replaceAll(LIBRARY_LOG, "").replaceAll(CAUSE_LINES, "");
   normal = normal.replaceAll(LOG_LINE, logLine);
   normal = placeholders.mask(normal).replaceAll(PROTO_TERM, "$1<n>");
