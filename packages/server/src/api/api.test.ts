@@ -414,11 +414,16 @@ test("a downgrade is validated and rejected, and canceling one always succeeds",
         VALIDATE,
         "3.6.0-rc.1+x",
         12,
-        "kvorum needs no downgrade: start each member with the former release",
+        "kvorum needs no downgrade: restart each member with the previous release",
       ],
       [VALIDATE, "3.5.0", 3, "etcdserver: invalid downgrade target version"],
       [ENABLE, "3.7.0", 3, "etcdserver: invalid downgrade target version"],
-      [ENABLE, "3.6", 12, "kvorum needs no downgrade: start each member with the former release"],
+      [
+        ENABLE,
+        "3.6",
+        12,
+        "kvorum needs no downgrade: restart each member with the previous release",
+      ],
       [9, "3.6.0", 2, "etcdserver: unknown method"],
     ];
     for (const [action, version, code, text] of table) {

@@ -17,6 +17,9 @@ async function purge(release: string): Promise<unknown> {
 }
 
 test("a purge is rejected while any member would ignore it and could restore the purged data", async () => {
-  await assert.rejects(purge("0.1.0"), /runs Kvorum 0\.1\.0, which knows no history: upgrade/);
+  await assert.rejects(
+    purge("0.1.0"),
+    /runs Kvorum 0\.1\.0, which does not support history: upgrade/,
+  );
   assert.ok(await purge("0.2.0"));
 });

@@ -4,7 +4,7 @@ import { EtcdError, JoinRequest, JoinResponse } from "@kvorum/proto";
 import { nodeClock } from "../env/node-env.ts";
 import type { Call, UnaryHandler } from "../rpc/service.ts";
 import { invitationMethods } from "./invitations.ts";
-import { EMPTY_JOIN_CONFIG as newcomers } from "./testing/api-client.ts";
+import { EMPTY_JOIN_CONFIG } from "./testing/api-client.ts";
 import { releasesWith, scriptMember } from "./testing/scripted-member.ts";
 
 /** Sends a join request to a cluster where another member runs the given release. */
@@ -14,7 +14,7 @@ async function join(release: string, isConnected: boolean): Promise<bigint> {
     join: () => Promise.resolve(JoinResponse.create({ memberId: 7n })),
   };
   const member = scriptMember({ invitations, releases: releasesWith(release, isConnected) });
-  const methods = invitationMethods(member, { joinConfig: newcomers, clock: nodeClock });
+  const methods = invitationMethods(member, { joinConfig: EMPTY_JOIN_CONFIG, clock: nodeClock });
   const found = methods.find(({ method }) => method.path.endsWith("/Join"));
   assert.ok(found?.kind === "unary");
   const handler = found.handler as UnaryHandler<JoinRequest, JoinResponse>;
@@ -29,7 +29,7 @@ test("joining by invitation is rejected while any member would ignore the entry"
   };
   const runs = /^member "m3" \(ab\) runs Kvorum 0\.1\.0, .*: upgrade it first$/;
   await assert.rejects(join("0.1.0", true), rejected(runs));
-  const isDown = /^member "m3" \(ab\) is down, .* start it with 0\.2\.0 or newer, or remove it$/;
+  const isDown = /^member "m3" \(ab\) is down and .* start it with 0\.2\.0 or newer, or remove it$/;
   await assert.rejects(join("0.1.0", false), rejected(isDown));
   assert.equal(await join("0.2.0", false), 7n);
 });

@@ -1,4 +1,5 @@
 import {
+  type FieldInfo,
   KV,
   type MessageType,
   type MethodDefinition,
@@ -9,10 +10,13 @@ import {
 import type { Clock, Log, LogFields } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
-import { Sampler } from "../lib/sampler.ts";
+import { quoteBytes } from "../lib/quote-bytes.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { Call } from "../rpc/service.ts";
-import { requestText } from "./request-text.ts";
+
+const SAMPLE_FIRST = 100;
+const SAMPLE_THEREAFTER = 100;
+const SECOND_MS = 1000;
 
 export interface RequestLogOptions {
   readonly clock: Pick<Clock, "wallMs">;
@@ -33,8 +37,9 @@ export function requestLog({ clock, log, slowMs }: RequestLogOptions): Intercept
       if (call.isStream) return;
       const isSlow = tookMs > slowMs;
       const nowMs = clock.wallMs();
-      if (!log.enabled("debug") && !(isSlow && log.enabled("warn") && sampler.sample(nowMs)))
+      if (!log.enabled("debug") && !(isSlow && log.enabled("warn") && sampler.sample(nowMs))) {
         return;
+      }
       const fields = {
         "start time": formatTimestamp(nowMs - tookMs),
         "time spent": formatGoDuration(tookMs),
@@ -104,4 +109,57 @@ function statsOf({ exchange, path }: Call): LogFields {
     "response size": responseBytes,
     "request content": requestText(known.type, request),
   };
+}
+
+/**
+ * Formats a message in protobuf text format for logging. Values are replaced by their sizes, because log
+ * readers may not be authorized to read the data.
+ */
+export function requestText<T>(type: MessageType<T>, message: T): string {
+  const values = message as Readonly<Record<string, unknown>>;
+  return type
+    .fields()
+    .flatMap((field) => {
+      const value = values[field.localName];
+      const all = field.repeated ? (value as readonly unknown[]) : [value];
+      return all
+        .filter((item) => field.repeated || isSet(item))
+        .map((item) => formatField(field, item));
+    })
+    .join(" ");
+}
+
+function isSet(value: unknown): boolean {
+  if (value instanceof Uint8Array) return value.length > 0;
+  return Boolean(value);
+}
+
+function formatField(field: FieldInfo, value: unknown): string {
+  const { enumType, messageType, name } = field;
+  if (messageType !== undefined) return `${name}:{${requestText(messageType, value)}}`;
+  if (value instanceof Uint8Array) {
+    return name === "value" ? `value_size:${value.length}` : `${name}:${quoteBytes(value)}`;
+  }
+  const label = Object.entries(enumType ?? {}).find(([, number]) => number === value)?.[0];
+  return `${name}:${label ?? String(value)}`;
+}
+
+/**
+ * Samples events as etcd's logger does: the first `SAMPLE_FIRST` events of each second, then one in every
+ * `SAMPLE_THEREAFTER`.
+ */
+export class Sampler {
+  #second = 0;
+  #count = 0;
+
+  /** Counts an event at this time, and reports whether it is sampled. */
+  sample(nowMs: number): boolean {
+    const second = Math.floor(nowMs / SECOND_MS);
+    if (second !== this.#second) {
+      this.#second = second;
+      this.#count = 0;
+    }
+    this.#count++;
+    return this.#count <= SAMPLE_FIRST || (this.#count - SAMPLE_FIRST) % SAMPLE_THEREAFTER === 0;
+  }
 }

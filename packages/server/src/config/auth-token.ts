@@ -28,8 +28,9 @@ export function authTokenSettings(flags: FlagSet): AuthTokenSettings {
   const text = flags.get("auth-token", "string");
   const [kind = "", ...parts] = text.split(",");
   if (kind === "simple") return { kind, ttlMs: flags.get("auth-token-ttl", "uint") * 1000 };
-  if (kind !== "jwt")
+  if (kind !== "jwt") {
     throw invalidAuthToken(text, `unknown token type ${quote(kind)}, expected simple or jwt`);
+  }
   const options = new Map<string, string>();
   for (const part of parts) {
     const [name = "", ...value] = part.split("=");
@@ -53,8 +54,9 @@ function jwtSettings(text: string, options: ReadonlyMap<string, string>): JwtSet
   }
   const ttl = options.get("ttl");
   const ttlMs = ttl === undefined ? JWT_TTL_MS : parseDurationMs(ttl);
-  if (ttlMs === undefined || ttlMs <= 0)
+  if (ttlMs === undefined || ttlMs <= 0) {
     throw invalidAuthToken(text, `ttl ${quote(ttl ?? "")} is not a positive duration`);
+  }
   return { kind: "jwt", signMethod, publicKeyFile, privateKeyFile, ttlMs };
 }
 

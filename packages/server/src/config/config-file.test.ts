@@ -60,7 +60,7 @@ test("configuration file: booleans and numbers follow YAML 1.1", () => {
   }
   for (const [written, value] of Object.entries(INTEGERS)) {
     const read = (): unknown => valueOf("quota-backend-bytes", written);
-    if (value === undefined) assert.throws(read, /a whole number .*is expected/, written);
+    if (value === undefined) assert.throws(read, /expected an integer/, written);
     else assert.equal(read(), value, written);
   }
   assert.equal(valueOf("corrupt-check-time", "8_000_000_000"), 8_000);
@@ -113,7 +113,7 @@ name: m`;
     },
     { msg: unknown, path: "c.yml:7", key: "discovery-config.secur", nearest: "secure" },
     { msg: unknown, path: "c.yml:8", key: "something-else-altogether" },
-    { msg: "configuration key given twice; the last one counts", path: "c.yml:9", key: "name" },
+    { msg: "duplicate configuration key; using the last value", path: "c.yml:9", key: "name" },
   ]);
   assert.equal(flags.get("name", "string"), "m");
 });
@@ -143,7 +143,7 @@ test("configuration file: files are in UTF-8, or in UTF-16 with a byte-order mar
   }
   const others = { 3: Buffer.from(text, "latin1"), 2: Buffer.from(text, "utf16le") };
   for (const [line, bytes] of Object.entries(others)) {
-    const message = `c.yml:${line}: not in UTF-8; save the file as UTF-8`;
+    const message = `c.yml:${line}: not valid UTF-8; save the file as UTF-8`;
     assert.throws(() => decodeFile("c.yml", Buffer.concat([Buffer.from("\n"), bytes])), {
       message,
     });

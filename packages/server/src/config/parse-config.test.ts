@@ -57,14 +57,14 @@ test("a corrupt saved join file is rejected with a one-line error", () => {
     [{ ...record, memberId: "m4" }, ""],
     [{ ...record, flags: { name: 4 } }, ""],
     [{ ...record, files: "cert-file" }, ""],
-    [{ ...record, flags: { nam: "m4" } }, ' (no flag is named "nam")'],
+    [{ ...record, flags: { nam: "m4" } }, ' (unknown flag "nam")'],
     [{ ...record, flags: { "max-learners": "x" } }, " (max-learners: parse error)"],
   ] as const;
   for (const [content, what] of cases) {
     const text = typeof content === "string" ? content : JSON.stringify(content);
     assert.equal(
       rejected(["--data-dir=d"], saved(text)),
-      `d/joined/settings.json is damaged${what}: remove it, and give the member's flags`,
+      `d/joined/settings.json is corrupt${what}: remove it and pass the member's flags explicitly`,
     );
   }
 });
@@ -394,12 +394,12 @@ const table: [string[], string][] = [
     "TLS cipher suite TLS_RSA_WITH_RC4_128_SHA is not supported",
   ],
   [[...HTTPS, "--cert-file=c"], "KeyFile and CertFile must both be present[key: , cert: c]"],
-  [[...HTTPS, ...PAIR, "--client-cert-auth"], "--client-cert-auth needs --trusted-ca-file"],
+  [[...HTTPS, ...PAIR, "--client-cert-auth"], "--client-cert-auth requires --trusted-ca-file"],
   [
     [...HTTPS, ...PAIR, "--client-cert-allowed-cn=a,"],
-    "--client-cert-allowed-cn holds an empty name",
+    "--client-cert-allowed-cn contains an empty name",
   ],
-  [["--peer-cert-allowed-hostname=,"], "--peer-cert-allowed-hostname holds an empty name"],
+  [["--peer-cert-allowed-hostname=,"], "--peer-cert-allowed-hostname contains an empty name"],
   [
     [...HTTPS, ...PAIR, "--client-cert-allowed-cn=b,a", "--client-cert-allowed-hostname=c"],
     'AllowedCNs and AllowedHostnames are mutually exclusive (cns=["a" "b"], hostnames=["c"])',
@@ -411,7 +411,7 @@ const table: [string[], string][] = [
   [
     [...HTTPS, "--auto-tls", "--client-cert-auth"],
     "--auto-tls creates a self-signed certificate and cannot be combined with " +
-      "--trusted-ca-file or other rules for clients' certificates",
+      "--trusted-ca-file or other client certificate restrictions",
   ],
   [
     ["--listen-peer-urls=https://127.0.0.1:1"],
@@ -429,7 +429,7 @@ const table: [string[], string][] = [
       "--peer-key-file=k",
       "--peer-client-cert-auth",
     ],
-    "--peer-client-cert-auth needs --peer-trusted-ca-file",
+    "--peer-client-cert-auth requires --peer-trusted-ca-file",
   ],
 ];
 const jwt = (options: string, reason: string): [string[], string] => {
@@ -437,13 +437,13 @@ const jwt = (options: string, reason: string): [string[], string] => {
   return [[`--auth-token=${text}`], `invalid --auth-token "${text}": ${reason}`];
 };
 table.push(
-  [["--auth-token="], 'invalid --auth-token "": there is no kind "", only simple and jwt'],
+  [["--auth-token="], 'invalid --auth-token "": unknown token type "", expected simple or jwt'],
   jwt("", "sign-method is missing"),
-  jwt(",sign-method=RS256", "there is neither pub-key nor priv-key"),
-  jwt(",sign-method=none,priv-key=a", 'there is no sign-method "none"'),
-  jwt(",sign-method=RS256,priv-key=a,ttl=0s", 'ttl "0s" is no time'),
-  jwt(",sign-method=RS256,sign-method=RS256", "sign-method is given twice"),
-  jwt(",color=red", 'there is no option "color"'),
+  jwt(",sign-method=RS256", "pub-key or priv-key is required"),
+  jwt(",sign-method=none,priv-key=a", 'unknown sign-method "none"'),
+  jwt(",sign-method=RS256,priv-key=a,ttl=0s", 'ttl "0s" is not a positive duration'),
+  jwt(",sign-method=RS256,sign-method=RS256", "sign-method is specified twice"),
+  jwt(",color=red", 'unknown option "color"'),
 );
 for (const [argv, text] of table) {
   test(`validation: rejects ${argv.join(" ")}`, () => assert.equal(rejected(argv), text));
@@ -566,10 +566,12 @@ test("TLS: client flags apply to URLs with TLS, and cause warnings for others", 
   const ignored = /^scheme is http or unix while .* ignoring/;
   assert.ok(warnings([...PAIR, "--client-cert-auth"]).some((msg) => ignored.test(msg)));
   const unrestricted = warnings([...HTTPS, ...PAIR, "--client-crl-file=crl", "--auto-tls"]);
-  assert.ok(unrestricted.some((msg) => msg.startsWith("clients need no certificate")));
+  assert.ok(unrestricted.some((msg) => msg.startsWith("client certificates are not required")));
   assert.ok(unrestricted.includes("ignoring client auto TLS since certs given"));
   const open = warnings(["--peer-cert-allowed-cn=a"]);
-  assert.ok(open.some((msg) => msg.startsWith("connecting peers need no certificate")));
+  assert.ok(
+    open.some((msg) => msg.startsWith("inbound peer connections do not require a certificate")),
+  );
 });
 
 test("unsupported settings: warns about a flag that has no effect", () => {
@@ -699,36 +701,36 @@ test("configuration file: reads JSON, and takes the path from the environment", 
 });
 
 const bad: [string, string][] = [
-  ["name: a\nsnapshot-count: 5s", '2: snapshot-count: a whole number is expected, not "5s"'],
+  ["name: a\nsnapshot-count: 5s", '2: snapshot-count: expected an integer, got "5s"'],
   [
     "history-max-bytes: 4G",
-    '1: history-max-bytes: a whole number or a size such as 4GiB or 500MB is expected, not "4G"',
+    '1: history-max-bytes: expected an integer or a size such as 4GiB or 500MB, got "4G"',
   ],
-  [
-    "heartbeat-interval: '5'",
-    '1: heartbeat-interval: a whole number is expected, not "5" in quotes',
-  ],
-  ["name: [a]", "1: name: one value is expected, not a list"],
-  ['pre-vote: "x"', '1: pre-vote: true or false is expected, not "x"'],
-  ['pre-vote: "yes"', '1: pre-vote: true or false is expected, not "yes" in quotes'],
+  ["heartbeat-interval: '5'", '1: heartbeat-interval: expected an integer, got "5" in quotes'],
+  ["name: [a]", "1: name: expected a single value, got a list"],
+  ['pre-vote: "x"', '1: pre-vote: expected true or false, got "x"'],
+  ['pre-vote: "yes"', '1: pre-vote: expected true or false, got "yes" in quotes'],
   [
     "watch-progress-notify-interval: 5y",
-    '1: watch-progress-notify-interval: a whole number of nanoseconds or a duration such as 90s, 12h or 7d is expected, not "5y"',
+    '1: watch-progress-notify-interval: expected an integer number of nanoseconds or a duration such as 90s, 12h or 7d, got "5y"',
   ],
-  ["log-outputs: abc", '1: log-outputs: a list is expected, not "abc"; write [abc]'],
-  ["My member\nname: a", '1: this is no setting; write "name: value", and "#" before a remark'],
-  ["name: a\n---\nname: b", "2: a second document begins here, and only one is read"],
-  ["- abc", '1: settings are expected, as "name: value"'],
+  ["log-outputs: abc", '1: log-outputs: expected a list, got "abc"; write [abc]'],
+  [
+    "My member\nname: a",
+    '1: not a valid setting; write "name: value", or start a comment with "#"',
+  ],
+  ["name: a\n---\nname: b", "2: a second YAML document starts here, but only one is supported"],
+  ["- abc", '1: expected settings of the form "name: value"'],
   ["initial-cluster-state: x", "1: initial-cluster-state: invalid value"],
-  ["peer-transport-security: 1", "1: peer-transport-security: a map of settings is expected"],
-  ["name: *other", "1: there is no anchor &other"],
+  ["peer-transport-security: 1", "1: peer-transport-security: expected a map of settings"],
+  ["name: *other", "1: undefined anchor &other"],
   [
     "discovery-config: {auth: {token: x}}",
     "1: discovery-config.auth.token is not supported by this version of kvorum",
   ],
   [
     "client-transport-security:\n  allowed-cn: a",
-    '2: client-transport-security.allowed-cn: a list is expected, not "a"; write [a]',
+    '2: client-transport-security.allowed-cn: expected a list, got "a"; write [a]',
   ],
 ];
 for (const [text, error] of bad) {

@@ -56,8 +56,9 @@ function checkAllowed(tls: TlsSettings): void {
     ["cn", tls.allowedNames],
     ["hostname", tls.allowedHostnames],
   ] as const) {
-    if (names.includes(""))
+    if (names.includes("")) {
       throw new ValueError(`${prefix}-allowed-${what} contains an empty name`);
+    }
   }
 }
 
@@ -75,8 +76,9 @@ function checkSide(tls: TlsSettings): void {
 
 /** `missingCertError` is the message for a missing certificate. A joining member may get one from the cluster. */
 function checkListener(tls: TlsSettings, join: Config["join"], missingCertError: string): void {
-  if (!hasCertificate(tls) && !tls.isSelfSigned && join === undefined)
+  if (!hasCertificate(tls) && !tls.isSelfSigned && join === undefined) {
     throw new ValueError(missingCertError);
+  }
   // etcd would accept a certificate from any CA that the host trusts.
   if (tls.clientCertAuth && tls.trustedCaFile === "" && !tls.isSelfSigned) {
     throw new ValueError(

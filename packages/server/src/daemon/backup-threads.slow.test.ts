@@ -121,7 +121,7 @@ test("corrupt records are reported to the reader, which can request a partial fi
   assert.ok(file !== undefined);
   await assert.rejects(readAll(file), {
     name: "CorruptRecordError",
-    message: 'kvorum: damaged on this member: key "lost" at revision 14',
+    message: 'kvorum: corrupt on this member: key "lost" at revision 14',
   });
   await file.close();
 

@@ -3,6 +3,7 @@ import type { AboutMember } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { JoinConfig } from "../api/invitations.ts";
 import type { Config } from "../config/config.ts";
+import { type FeatureGates, stageOf } from "../config/feature-gates.ts";
 import type { Env } from "../env/env.ts";
 import { readProcessUsage } from "../env/process-usage.ts";
 import type { ClientHttpOptions, PathHandler } from "../http/client-http.ts";
@@ -11,13 +12,12 @@ import { Gateway } from "../json-gateway/gateway.ts";
 import type { InvariantError } from "../lib/assert.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { Member } from "../member/member.ts";
-import type { Family } from "../metrics/family.ts";
+import { type Family, gauge, labels } from "../metrics/family.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { PeerStatistics } from "../v2/http/stats-route.ts";
 import { aboutMetrics } from "./about-member.ts";
 import { createDebugging } from "./debugging.ts";
-import { featureMetrics } from "./feature-metrics.ts";
 import type { Overload } from "./overload.ts";
 import { processMetrics } from "./process-metrics.ts";
 import { RpcMetrics } from "./rpc-metrics.ts";
@@ -102,4 +102,13 @@ function createGateway(
     reads: overload.reads,
     usesCertificates: () => config.clientTls.clientCertAuth && member.auth.isEnabled,
   });
+}
+
+/** Reports the feature gates that this member was started with. */
+function featureMetrics(gates: FeatureGates): Family {
+  return gauge(
+    "etcd_server_feature_enabled",
+    "Whether a feature gate is enabled: 1 if it is, 0 otherwise.",
+    [...gates].map(([name, isOn]) => [labels({ name, stage: stageOf(name) }), Number(isOn)]),
+  );
 }

@@ -2,11 +2,19 @@
  * The daemon: ports, member and API. Ports are opened first, so that a conflict is detected before anything
  * on disk is modified. Clients are served once the member is ready.
  */
+import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import type { Config } from "../config/config.ts";
+import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
 import { createMonitoringHttp } from "../http/client-http.ts";
-import { type Identity, type MemberDeps, requestTimeoutMs } from "../member/member-options.ts";
+import type { MemberUrl } from "../lib/member-url.ts";
+import {
+  type Identity,
+  type MemberDeps,
+  type MemberDisks,
+  requestTimeoutMs,
+} from "../member/member-options.ts";
 import { Member } from "../member/member.ts";
 import type { PeerHost, Transport } from "../member/ports.ts";
 import { formatId } from "../membership/member.ts";
@@ -21,16 +29,16 @@ import { BackupThreads } from "./backup-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
 import { createClientService } from "./client-service.ts";
+import { createJoinerSupport } from "./joiner-support.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
-import { localAddress } from "./local-address.ts";
-import { memberDisks } from "./member-disks.ts";
 import { bootstrapOptions, memberSettings } from "./member-settings.ts";
 import { MetricsPorts } from "./metrics-ports.ts";
-import { createJoinerSupport } from "./joiner-support.ts";
 import { Overload } from "./overload.ts";
 import { openTlsSides, type TlsSides } from "./tls-sides.ts";
 import type { Tracing } from "./tracing/tracing.ts";
+
+const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
 
 export interface DaemonOptions {
   readonly config: Config;
@@ -87,8 +95,9 @@ export class Daemon {
     const overload = this.#overload;
     const http1 = { fs, protocols: ["http/1.1"] };
     const peerAddresses = listenAddresses(config.listenPeerUrls, { ...http1, secure: peers });
-    for (const address of peerAddresses)
+    for (const address of peerAddresses) {
       await this.#peers.listen(overload.withLimit("peer", address));
+    }
     await this.#clients.listen({ fs, secure: clients });
     const metricsAddresses = listenAddresses(config.listenMetricsUrls, {
       ...http1,
@@ -216,4 +225,25 @@ export class Daemon {
     this.#peers.serve({ identity, host, transport, log, streamIdleTimeoutMs: streamSilenceMs });
     return transport;
   }
+}
+
+/**
+ * Returns the source address for peer connections: the first advertised IP address that is neither loopback
+ * nor unspecified (etcd's SetMemberLocalAddr feature gate). Returns undefined if there is none.
+ */
+export function localAddress(advertised: readonly MemberUrl[]): string | undefined {
+  return advertised
+    .map(({ hostname }) => hostname)
+    .find((name) => isIP(name) !== 0 && !LOOPBACK_OR_UNSPECIFIED.test(name));
+}
+
+/**
+ * Returns the disks of the data directory and the WAL. Only the data disk keeps a reserve file; the WAL
+ * preallocates its next file.
+ */
+function memberDisks(env: Env, dataDir: string, walDirectory: string): MemberDisks {
+  const reservePath = `${dataDir}/member/reserve`;
+  const data = new DiskSpaceMonitor({ env, directory: dataDir, reservePath });
+  const isInside = walDirectory.startsWith(`${dataDir}/`);
+  return { data, log: isInside ? data : new DiskSpaceMonitor({ env, directory: walDirectory }) };
 }

@@ -2,6 +2,7 @@
  * The `/debug/` endpoints on the client ports. `--enable-pprof` and the `debug` log level enable additional
  * ones.
  */
+import type { ComparedSetting } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
 import { readProcessUsage } from "../env/process-usage.ts";
@@ -10,7 +11,6 @@ import { RecentRequests } from "../http/recent-requests.ts";
 import type { Member } from "../member/member.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import { debugVars } from "./debug-vars.ts";
-import { effectiveSettings } from "./effective-settings.ts";
 
 export interface Debugging {
   readonly documents: ReadonlyMap<string, DocumentSource>;
@@ -39,4 +39,33 @@ export async function createDebugging(
   const requests = new RecentRequests(env.clock);
   documents.set("/debug/requests", (query) => requests.read(query));
   return { documents, interceptors: [requests] };
+}
+
+type Values = Readonly<Record<ComparedSetting, string | number | boolean>>;
+
+/**
+ * The effective values of the settings that members compare with each other, keyed by flag name, regardless
+ * of whether they come from flags, environment variables, a file or the defaults.
+ */
+function effectiveSettings(config: Config): Readonly<Record<string, string>> {
+  const { clientTls } = config;
+  const compared: Values = {
+    "auth-token": config.authToken.kind,
+    "auto-compaction-mode": config.autoCompactionMode,
+    "auto-compaction-retention": config.autoCompactionRetention,
+    "client-cert-auth": clientTls.clientCertAuth || clientTls.trustedCaFile !== "",
+    "election-timeout": config.electionMs,
+    "heartbeat-interval": config.heartbeatMs,
+    "history-max-bytes": config.historyMaxBytes,
+    "history-retention": `${config.historyRetentionMs / 1000}s`,
+    "max-request-bytes": config.maxRequestBytes,
+    "max-txn-ops": config.maxTxnOps,
+    "quota-backend-bytes": config.quotaBackendBytes,
+  };
+  const listening = config.listenClientUrls.map(({ text }) => text).join(",");
+  return {
+    ...Object.fromEntries(Object.entries(compared).map(([name, value]) => [name, String(value)])),
+    // Not compared. Included because it shows who can reach the member.
+    "listen-client-urls": listening,
+  };
 }

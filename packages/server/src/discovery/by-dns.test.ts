@@ -104,7 +104,7 @@ const rejections: [what: string, asked: DiscoveryInput, message: RegExp][] = [
     { services: { "etcd-server": at("a.example", "10.0.0.1") } },
     /have http:\/\/a\.example:2380, http:\/\/10\.0\.0\.1:2380 for/,
   ],
-  ["two URLs", { peerUrls: "http://10.0.0.1:1,http://10.0.0.1:2" }, /has one URL/],
+  ["two URLs", { peerUrls: "http://10.0.0.1:1,http://10.0.0.1:2" }, /exactly one URL/],
   [
     "an advertised host without an address",
     { peerUrls: "http://c.example:2380" },

@@ -22,9 +22,7 @@ export async function discoverByService(
     const self = members.find(
       ({ peerURLs }) => computeMemberId(peerURLs, settings.token) === memberId,
     );
-    if (self === undefined) {
-      throw new Error("discovery: this member's registration was modified");
-    }
+    if (self === undefined) throw new Error("discovery: this member's registration was modified");
     return { members, local: self };
   } catch (cause) {
     if (cause instanceof FullClusterError) reportUsedToken(settings, env);

@@ -4,9 +4,8 @@ import { join, resolve } from "node:path";
 import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { parseSubcommand } from "../config/flags/subcommand.ts";
-import { ValueError } from "../lib/value-error.ts";
 import { isFree } from "../env/free-ports.ts";
-import { type LogSource, readableLine } from "./readable-log.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { type MemberOptions, type RunningMember, startCluster } from "./start-member.ts";
 
 const MEMBERS_MAX = 7;
@@ -25,6 +24,16 @@ const COMMAND = {
     supported("verbose", "bool", "false", "Show the members' logs."),
   ],
 };
+
+const RESET = "\u001b[0m";
+const DIM = "\u001b[2m";
+const LEVEL_COLORS: Readonly<Record<string, string>> = {
+  warn: "\u001b[33m",
+  error: "\u001b[31m",
+  fatal: "\u001b[31m",
+};
+/** Cyan, magenta, green and blue, in rotation. */
+const NAME_COLORS = ["\u001b[36m", "\u001b[35m", "\u001b[32m", "\u001b[34m"];
 
 /**
  * `argv` starts with "dev". Rejects with `UsageRequested`, or with the error that prevented a member from
@@ -87,4 +96,24 @@ function banner(members: readonly RunningMember[], dataDir: string): string {
       : `Ctrl-C stops the cluster; its data is kept in ${resolve(dataDir)}.`;
   const lines = members.map((member) => `  ${member.name}  ${member.clientUrl}`);
   return `${["Kvorum is ready.", ...lines, "", `export ETCDCTL_ENDPOINTS=${endpoints}`, "", exitNote].join("\n")}\n`;
+}
+
+interface LogSource {
+  readonly name: string;
+  /** Zero-based index of the member. Adjacent members get different colors. */
+  readonly index: number;
+}
+
+/** Turns a line in console format into `name time level message fields caller`. */
+export function readableLine(line: string, { name, index }: LogSource, hasColors: boolean): string {
+  const paint = (color: string | undefined, text: string): string =>
+    hasColors && color !== undefined ? `${color}${text}${RESET}` : text;
+  const member = paint(NAME_COLORS[index % NAME_COLORS.length], name);
+  const [, time, level = "", caller = "", rest = ""] =
+    /^\S+T(\S+?)\d{3}Z\t(\w+)\t([^\t]*)\t([\s\S]*)\n$/.exec(line) ?? [];
+  if (time === undefined) return `${member} ${line}`;
+  const [message = "", ...fields] = rest.split("\t");
+  const source = paint(DIM, caller);
+  const text = [paint(LEVEL_COLORS[level], `${level.padEnd(5)} ${message}`), ...fields].join("  ");
+  return `${member} ${paint(DIM, time)} ${text}  ${source}\n`;
 }

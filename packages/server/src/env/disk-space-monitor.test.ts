@@ -18,7 +18,7 @@ function setUp() {
   return {
     fs,
     warnings,
-    room: new DiskSpaceMonitor({ env, directory: "/", reservePath: "/reserve" }),
+    monitor: new DiskSpaceMonitor({ env, directory: "/", reservePath: "/reserve" }),
   };
 }
 
@@ -27,7 +27,7 @@ const measure = async (monitor: DiskSpaceMonitor, times: number): Promise<void> 
 };
 
 test("the low-disk state is set below a threshold and clears only well above it", async () => {
-  const { fs, room: monitor } = setUp();
+  const { fs, monitor } = setUp();
   const states: boolean[] = [];
   for (const free of [100, 17, 15, 17, 40, 49, 17]) {
     fs.freeMib = free;
@@ -38,7 +38,7 @@ test("the low-disk state is set below a threshold and clears only well above it"
 });
 
 test("writes wait for free space and then complete without losing data", async () => {
-  const { fs, room: monitor } = setUp();
+  const { fs, monitor } = setUp();
   fs.freeMib = 0;
   const written = replaceFile(monitor.files, "/", "file", Buffer.from("content"));
   while (fs.rejectedCalls < 3) await new Promise((resolve) => setImmediate(resolve));
@@ -50,7 +50,7 @@ test("writes wait for free space and then complete without losing data", async (
 });
 
 test("the reserve grows while space is free and is released when the disk is full", async () => {
-  const { fs, room: monitor } = setUp();
+  const { fs, monitor } = setUp();
   await measure(monitor, 10);
   assert.equal((await tryStat(fs, "/reserve"))?.size, 16 * MIB);
   fs.freeMib = 0;
@@ -61,11 +61,11 @@ test("the reserve grows while space is free and is released when the disk is ful
   await replaceFile(monitor.files, "/", "file", Buffer.from("content"));
   assert.equal(await tryStat(fs, "/reserve"), undefined);
   await measure(monitor, 10);
-  assert.equal(await tryStat(fs, "/reserve"), undefined, "the disk is still short of room");
+  assert.equal(await tryStat(fs, "/reserve"), undefined, "the disk is still low on space");
 });
 
 test("a disk that rejects writes despite free space is treated as broken", async () => {
-  const { fs, room: monitor } = setUp();
+  const { fs, monitor } = setUp();
   fs.rejectsWrites = true;
   await assert.rejects(replaceFile(monitor.files, "/", "file", Buffer.from("content")), {
     code: "ENOSPC",
@@ -73,7 +73,7 @@ test("a disk that rejects writes despite free space is treated as broken", async
 });
 
 test("waiting writes fail when the member stops", async () => {
-  const { fs, room: monitor } = setUp();
+  const { fs, monitor } = setUp();
   fs.freeMib = 0;
   const waiting = monitor.retryWhileFull(() => monitor.requireFree(MIB));
   monitor.stopRetrying();
@@ -83,7 +83,7 @@ test("waiting writes fail when the member stops", async () => {
 const failingStatfs = () => Promise.reject(Object.assign(new Error("statfs"), { code: "ENOSYS" }));
 
 test("a failing statfs is logged once and does not cause writes to be rejected", async (t) => {
-  const { fs, room: monitor, warnings } = setUp();
+  const { fs, monitor, warnings } = setUp();
   fs.freeMib = 1;
   await monitor.measure();
   const statfs = t.mock.method(fs, "space", failingStatfs);
@@ -96,7 +96,7 @@ test("a failing statfs is logged once and does not cause writes to be rejected",
 });
 
 test("writes to a full disk are retried although statfs fails", async () => {
-  const { fs, room: monitor } = setUp();
+  const { fs, monitor } = setUp();
   fs.freeMib = 0;
   fs.space = () => {
     if (fs.rejectedCalls > 20) fs.freeMib = 500;

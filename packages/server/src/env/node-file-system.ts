@@ -1,14 +1,18 @@
 /** The real disk. It uses descriptors and callbacks, because `fs.promises` handles cost several times more. */
 import * as fs from "node:fs";
+import { promisify } from "node:util";
 import { errorCode } from "../lib/error-code.ts";
 import type { DiskSpace, File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
-import { fragmentSize } from "./fragment-size.ts";
 
 /** Errors of systems that cannot sync a directory: Windows, and some network and FUSE file systems. */
 const NO_DIRECTORY_SYNC: ReadonlySet<string | undefined> = new Set(["EPERM", "EINVAL", "ENOTSUP"]);
 
 /** Windows controls access with ACLs. Node copies the owner's bits to group and others, where they mean nothing. */
 const MODE_BITS = process.platform === "win32" ? 0o700 : 0o7777;
+
+/** File systems that report at most this transfer size use it as their fragment size too. */
+const USUAL_BLOCK_BYTES = 4096;
+const STAT_TIMEOUT_MS = 5_000;
 
 /** The first argument of callbacks of `node:fs`. */
 type Failure = NodeJS.ErrnoException | null;
@@ -179,5 +183,36 @@ export class NodeFileSystem implements FileSystem {
     } finally {
       await callVoid((done) => fs.close(fd, done));
     }
+  }
+}
+
+interface BlockSizes {
+  readonly bsize: number;
+  /** Only recent releases of Node.js report it. */
+  readonly frsize?: number;
+}
+
+const sizeByPath = new Map<string, Promise<number | undefined>>();
+
+/**
+ * Returns `f_frsize`, the unit of the block counts of `statfs`. On Linux, `f_bsize` is the preferred transfer
+ * size, which FUSE and virtiofs volumes may report as hundreds of times larger.
+ */
+async function fragmentSize(path: string, { bsize, frsize }: BlockSizes): Promise<number> {
+  if (frsize !== undefined && frsize > 0) return frsize;
+  if (process.platform !== "linux" || bsize <= USUAL_BLOCK_BYTES) return bsize;
+  if (!sizeByPath.has(path)) sizeByPath.set(path, runStat(path));
+  return (await sizeByPath.get(path)) ?? bsize;
+}
+
+/** Runs `stat` of coreutils or busybox. Resolves to undefined if it is missing or fails. */
+async function runStat(path: string): Promise<number | undefined> {
+  try {
+    const { execFile } = await import("node:child_process");
+    const args = ["-f", "-c", "%S", "--", path];
+    const { stdout } = await promisify(execFile)("stat", args, { timeout: STAT_TIMEOUT_MS });
+    return Number(stdout) || undefined;
+  } catch {
+    return undefined;
   }
 }

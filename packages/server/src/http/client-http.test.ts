@@ -21,7 +21,7 @@ interface State {
   isLearner?: boolean;
   alarm?: number;
   readFails?: boolean;
-  hindrance?: string;
+  unavailableReason?: string;
 }
 
 /** A stub with only the parts of a member that health checks use. */
@@ -30,7 +30,7 @@ function stubMember(state: State): MemberPort {
   return {
     leaderId: state.leaderId ?? 1n,
     isLearner: state.isLearner ?? false,
-    hindrance: state.hindrance,
+    unavailableReason: state.unavailableReason,
     alarm: () => Promise.resolve(AlarmResponse.create({ alarms })),
     range: ({ serializable }: { serializable: boolean }) =>
       state.readFails === true && !serializable
@@ -67,11 +67,11 @@ async function ask(
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   try {
     const { port } = server.address() as AddressInfo;
-    const answer = await fetch(`http://127.0.0.1:${port}${path}`, { method, headers: sent });
-    const { status, headers } = answer;
+    const reply = await fetch(`http://127.0.0.1:${port}${path}`, { method, headers: sent });
+    const { status, headers } = reply;
     const [allow, type] = [headers.get("allow"), headers.get("content-type")];
     const encoding = headers.get("content-encoding");
-    return { status, body: await answer.text(), allow, type, encoding };
+    return { status, body: await reply.text(), allow, type, encoding };
   } finally {
     server.closeAllConnections();
     server.close();
@@ -95,8 +95,8 @@ test("/health responds like etcd", async () => {
     ],
   ];
   for (const [state, path, status, body] of cases) {
-    const answer = await ask(state, path);
-    assert.deepEqual([answer.status, answer.body], [status, body], path);
+    const reply = await ask(state, path);
+    assert.deepEqual([reply.status, reply.body], [status, body], path);
   }
 });
 
@@ -113,7 +113,7 @@ test("livez and readyz list failed checks, or all checks with verbose", async ()
 });
 
 test("readyz reports why the member is not ready without waiting for a read, and livez ignores it", async () => {
-  const state = { hindrance: "the disk is slow" };
+  const state = { unavailableReason: "the disk is slow" };
   const { status, body } = await ask(state, "/readyz?verbose");
   assert.equal(status, 503);
   assert.match(
@@ -148,9 +148,9 @@ test("/metrics is compressed on request and accepts any method", async () => {
     ["identity", null],
   ] as const) {
     const headers = { "accept-encoding": accepted };
-    const answer = await ask({}, "/metrics", "GET", { headers });
-    assert.equal(answer.encoding, encoding, accepted);
-    assert.match(answer.body, ofHealth);
+    const reply = await ask({}, "/metrics", "GET", { headers });
+    assert.equal(reply.encoding, encoding, accepted);
+    assert.match(reply.body, ofHealth);
   }
   const head = await ask({}, "/metrics", "HEAD");
   assert.deepEqual([head.status, head.body], [200, ""]);

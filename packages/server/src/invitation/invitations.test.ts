@@ -26,7 +26,7 @@ test("an invitation is single-use, and the member that used it survives a restar
   const { backend, change } = await fixture();
   change({ id: "a", memberId: 7n, time: 5 });
   change({ id: "a", memberId: 7n, time: 6 });
-  assert.throws(() => change({ id: "a", memberId: 8n, time: 7 }), /was used already/);
+  assert.throws(() => change({ id: "a", memberId: 8n, time: 7 }), /has already been used/);
   const known = new Invitations(backend).get("a");
   assert.deepEqual([known?.name, known?.memberId], ["m2", 7n]);
   assert.ok(known !== undefined && isSecretOf(known, secret));

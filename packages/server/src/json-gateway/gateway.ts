@@ -177,8 +177,9 @@ export class Gateway {
     const messages: Buffer[] = [];
     for await (const json of this.#messages(exchange)) messages.push(json);
     // etcd silently ignores extra messages; this gateway rejects them.
-    if (messages.length > 1)
+    if (messages.length > 1) {
       throw new ValueError("the method accepts one message, but the request body contains more");
+    }
     return parse(exchange.method, messages[0] ?? Buffer.from("{}"), exchange.call);
   }
 

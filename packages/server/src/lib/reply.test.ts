@@ -24,7 +24,7 @@ test("a reply notifies its listener synchronously, exactly once", () => {
 });
 
 test("a settled reply notifies a new listener immediately", () => {
-  const error = new Error("refused");
+  const error = new Error("rejected");
   const listener = recorder();
   Reply.rejected(error).listen(listener);
   assert.deepEqual(listener.seen, [["failure", error]]);

@@ -93,9 +93,7 @@ export async function hashForCompaction(
   ctx: Parameters<typeof hashKeyValues>[3],
 ): Promise<CompactionHash> {
   const own = await hashKeyValues(state, view, { ...scope, isPeerHash: false }, ctx);
-  if (readCompactRevision(view, skippedToKey) === undefined) {
-    return { ...own, peerHash: own.hash };
-  }
+  if (readCompactRevision(view, skippedToKey) === undefined) return { ...own, peerHash: own.hash };
   const { hash } = await hashKeyValues(state, view, { ...scope, isPeerHash: true }, ctx);
   return { ...own, peerHash: hash };
 }

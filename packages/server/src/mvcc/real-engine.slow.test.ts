@@ -76,8 +76,8 @@ test("LevelDB and the in-memory engine hold the same data across compactions and
     const compacted = currentRevision - choices.nextInt(RETAINED);
     await both((store) => compact(store, compacted));
     if (round % 3 === 2) await both((store) => store.killAndRestart());
-    const past = compacted + choices.nextInt(currentRevision - compacted + 1);
-    for (const revision of [0, past]) {
+    const historical = compacted + choices.nextInt(currentRevision - compacted + 1);
+    for (const revision of [0, historical]) {
       await assertSame(`hash at ${revision} in round ${round}`, (store) =>
         store.store.hashByRevision(revision),
       );

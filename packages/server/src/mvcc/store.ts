@@ -351,8 +351,9 @@ export class Store {
    */
   async saveImage(): Promise<void> {
     const { images, clock } = this.#options;
-    if (images === undefined || this.incrementalWrite !== undefined || this.#isImageUncompacted)
+    if (images === undefined || this.incrementalWrite !== undefined || this.#isImageUncompacted) {
       return;
+    }
     await this.#images?.written;
     if (this.#images?.isCurrent !== true) await saveImage(this.#state, images, clock);
   }
@@ -446,11 +447,8 @@ export class Store {
     const { clock, foreground, freeze, archive } = this.#options;
     const isCanceled = (): boolean => this.#isStale(state);
     const images = this.#images;
-    const beforeRemoval = async (
-      revision: number,
-      maxRemovedKeyRevision: number,
-    ): Promise<void> => {
-      await images?.beforeRemoval(revision, maxRemovedKeyRevision, this.#imageContext(state));
+    const beforeRemoval = async (revision: number, maxKeyRevision: number): Promise<void> => {
+      await images?.beforeRemoval(revision, maxKeyRevision, this.#imageContext(state));
     };
     return { clock, foreground, freeze, archive, isCanceled, beforeRemoval };
   }

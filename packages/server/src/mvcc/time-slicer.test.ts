@@ -44,7 +44,7 @@ test("background work waits until the last in-flight request completes", async (
   await runEventLoop(clock);
   assert.equal(hasResumed(), false);
   foreground.end();
-  assert.equal(hasResumed(), false, "the answers leave first");
+  assert.equal(hasResumed(), false, "responses are sent first");
   await paused;
 });
 

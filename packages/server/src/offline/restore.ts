@@ -7,6 +7,8 @@
  * The cluster id depends on the restored data, so a member with different data, or none, is rejected as
  * belonging to another cluster.
  */
+import { ImageReader } from "../backup/bolt/image-reader.ts";
+import { PageUsage } from "../backup/bolt/page-usage.ts";
 import { DigestSource } from "../backup/digest.ts";
 import { FileSource, type RandomAccessSource } from "../backup/random-access-source.ts";
 import type { Env } from "../env/env.ts";
@@ -31,7 +33,6 @@ import type { Engines } from "../storage/engine.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { storeName, writePointer } from "../storage/store-pointer.ts";
 import { createWal } from "../wal/open-wal.ts";
-import { importBuckets } from "./import-buckets.ts";
 import { RestoreTargets, type TryLock } from "./restore-targets.ts";
 import type { BucketImport, Imported } from "./store-import.ts";
 
@@ -228,4 +229,19 @@ async function writeWal(
   const start = { position, hardState };
   const wal = await createWal(env, walDir, { nodeId: memberId, clusterId }, { start });
   await wal.close();
+}
+
+/**
+ * Passes every entry of a snapshot file to the import, in one pass that also validates the file's structure.
+ * Throws `CorruptionError` and the import's errors.
+ */
+async function importBuckets(source: RandomAccessSource, to: BucketImport): Promise<void> {
+  const image = await ImageReader.open(source);
+  const use = new PageUsage(image.meta.highWater);
+  for await (const bucket of image.buckets(use)) {
+    for await (const entries of image.entries(bucket, use)) {
+      await to.write(bucket.name, entries);
+    }
+  }
+  await use.finish(image.pages);
 }

@@ -55,8 +55,9 @@ export class FrameReader {
   #frameLength(): number | undefined {
     if (this.#pendingBytes < HEADER_BYTES) return undefined;
     const length = this.#coalesce().readUInt32LE(0);
-    if (length > FRAME_BYTES_MAX)
+    if (length > FRAME_BYTES_MAX) {
       throw new RangeError(`peer frame of ${length} bytes exceeds the limit`);
+    }
     return HEADER_BYTES + length;
   }
 

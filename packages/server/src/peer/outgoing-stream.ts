@@ -161,8 +161,9 @@ export class OutgoingStream {
     const { identity, onRemoved, onClusterMismatch } = this.#options;
     const clusterId = parseHex(response.headers[HEADERS.clusterId]);
     const { statusCode = 0 } = response;
-    if (clusterId !== undefined && isOtherCluster(response.headers, identity))
+    if (clusterId !== undefined && isOtherCluster(response.headers, identity)) {
       onClusterMismatch(clusterId);
+    }
     // A wrong URL can point to any server, so trust a removal notice only from our own cluster.
     else if (clusterId !== undefined && statusCode === STATUS_REMOVED) onRemoved();
     const isPermanent = PERMANENT_STATUSES.has(statusCode);

@@ -75,7 +75,7 @@ test("a non-idempotent request uses a dedicated connection", async () => {
 /** Returns the failure reason of each request. */
 async function failures(requests: readonly Promise<unknown>[]): Promise<string[]> {
   const settled = await Promise.allSettled(requests);
-  return settled.map((each) => (each.status === "rejected" ? String(each.reason) : "answered"));
+  return settled.map((each) => (each.status === "rejected" ? String(each.reason) : "responded"));
 }
 
 const removals: Record<string, (pair: Pair) => unknown> = {
@@ -92,7 +92,7 @@ for (const [name, leave] of Object.entries(removals)) {
     const requests = renewMany(two, IN_FLIGHT_MAX + 10);
     await leave(two);
     for (const reason of await failures(requests)) {
-      assert.doesNotMatch(reason, /answered|no answer|no turn/);
+      assert.doesNotMatch(reason, /responded|no response|became free/);
     }
   });
 }
@@ -107,7 +107,7 @@ test("a queued request is subject to the request timeout, and requests fail afte
   const inFlight = Array.from({ length: IN_FLIGHT_MAX }, () => connections.call(relay.url, call));
   const waits = connections.call(relay.url, call);
   clock.advance(call.timeoutMs);
-  await assert.rejects(waits, /no turn in 5000 ms/);
+  await assert.rejects(waits, /became free within 5000 ms/);
   connections.close();
   await failures(inFlight);
   await assert.rejects(connections.call(two.url, call), /closed/);

@@ -18,8 +18,9 @@ export async function readSnapshotUpload(body: AsyncIterable<Buffer>): Promise<S
   const readUntil = async (bytes: number): Promise<void> => {
     while (read.length < bytes) {
       const { done, value } = await source.next();
-      if (done === true)
+      if (done === true) {
         throw new Error("snapshot upload ended before its Raft message was complete");
+      }
       read = Buffer.concat([read, value]);
     }
   };

@@ -42,7 +42,7 @@ test("a member that is too old receives neither entries nor snapshots until it i
   assert.deepEqual(leader.transport.rejectedMembers, [
     { id: "2", release: KVORUM_VERSION, needed: FUTURE },
   ]);
-  await assert.rejects(snapshot(), /its release is too old/);
+  await assert.rejects(snapshot(), /the peer's release is too old/);
 
   // To the leader, this looks the same as an upgrade of the other member.
   leader.host.neededRelease = KVORUM_VERSION;

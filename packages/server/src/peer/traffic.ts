@@ -1,7 +1,6 @@
 /** Traffic statistics for one peer, used for metrics. */
 import { counter, type Family, gauge, histogram, labels } from "../metrics/family.ts";
 import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
-import { RunningStats } from "../metrics/running-stats.ts";
 import { formatHex } from "./identity.ts";
 
 export class Traffic {
@@ -76,4 +75,29 @@ export function trafficMetrics(localId: bigint, peers: readonly PeerTraffic[]): 
       to(({ roundTripSeconds }) => roundTripSeconds),
     ),
   ];
+}
+
+/** Running statistics over a stream of values, without storing the values. */
+export class RunningStats {
+  count = 0;
+  last = 0;
+  average = 0;
+  minimum: number = Infinity;
+  maximum: number = -Infinity;
+  /** The sum of squared deviations from the mean (Welford's method). */
+  #squares = 0;
+
+  get standardDeviation(): number {
+    return this.count === 0 ? 0 : Math.sqrt(this.#squares / this.count);
+  }
+
+  observe(value: number): void {
+    this.count += 1;
+    this.last = value;
+    const deviation = value - this.average;
+    this.average += deviation / this.count;
+    this.#squares += deviation * (value - this.average);
+    this.minimum = Math.min(this.minimum, value);
+    this.maximum = Math.max(this.maximum, value);
+  }
 }

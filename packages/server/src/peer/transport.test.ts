@@ -190,17 +190,16 @@ test("a stream that is idle for too long is closed", async () => {
     const { port, transport } = await startPeer({ id: 1n, clock, streamIdleTimeoutMs });
     const response = sendRaw(port, streamRequest());
     while (transport.activeSince(2n) === undefined) await new Promise(setImmediate);
-    return { transport, answer: response };
+    return { transport, response };
   };
-  const [patient, other] = [await open(1e9), await open(5_000)];
+  const [longTimeout, other] = [await open(1e9), await open(5_000)];
   while (other.transport.activeSince(2n) !== undefined) {
     clock.advance(LINK_HEARTBEAT_INTERVAL_MS);
     await new Promise(setImmediate);
   }
-  assert.notEqual(patient.transport.activeSince(2n), undefined);
-  await patient.transport.close();
-  for (const { answer: response } of [patient, other])
-    assert.match(await response, /^HTTP\/1\.1 101 /);
+  assert.notEqual(longTimeout.transport.activeSince(2n), undefined);
+  await longTimeout.transport.close();
+  for (const { response } of [longTimeout, other]) assert.match(await response, /^HTTP\/1\.1 101 /);
 });
 
 test("metrics report each peer's traffic and round-trip time", async () => {
@@ -262,7 +261,7 @@ test("a snapshot that fails at its source or is rejected is aborted on both side
   let ended = 0;
   async function* failing(): AsyncGenerator<Uint8Array> {
     yield await Promise.resolve(Buffer.from("some of it"));
-    throw new Error("the store is damaged");
+    throw new Error("the store is corrupt");
   }
   async function* endless(): AsyncGenerator<Uint8Array> {
     try {
@@ -272,7 +271,7 @@ test("a snapshot that fails at its source or is rejected is aborted on both side
     }
   }
   const message = createMessage("MsgSnap", 2n);
-  await assert.rejects(one.transport.sendSnapshot(message, failing()), /the store is damaged/);
+  await assert.rejects(one.transport.sendSnapshot(message, failing()), /the store is corrupt/);
   assert.equal(await two.host.snapshots.next(), "cut off");
   two.host.removed.add(1n);
   await assert.rejects(one.transport.sendSnapshot(message, endless()));
@@ -326,7 +325,10 @@ test("peers serve each other's requests, and errors keep their message", async (
   assert.equal(await peer?.hasFreeSpace(), true);
   two.host.isSpaceAvailable = false;
   assert.equal(await peer?.hasFreeSpace(), false);
-  await assert.rejects(async () => peer?.hashKV({ revision: 0 }), /not asked for here/);
+  await assert.rejects(
+    async () => peer?.hashKV({ revision: 0 }),
+    /not implemented by the test host/,
+  );
 });
 
 test("only members can fetch or erase history", async () => {
@@ -334,8 +336,8 @@ test("only members can fetch or erase history", async () => {
   const peer = one.transport.peer(2n)!;
   const step = { phase: "erase", index: 1, compactRevision: 0, force: true } as const;
   two.host.members = () => [];
-  await assert.rejects(peer.historySegments(1), /not known as a member/);
-  await assert.rejects(peer.erase(step), /not known as a member/);
+  await assert.rejects(peer.historySegments(1), /not a known member/);
+  await assert.rejects(peer.erase(step), /not a known member/);
   two.host.members = () => [{ id: 1n, name: "", peerURLs: [], clientURLs: [], isLearner: false }];
   assert.deepEqual(await peer.historySegments(1), []);
   assert.equal(await peer.erase(step), true);

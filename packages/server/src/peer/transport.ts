@@ -75,8 +75,9 @@ export class PeerTransport implements Transport {
   }
 
   async sendSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    if (!this.#supportsLog(message.to))
+    if (!this.#supportsLog(message.to)) {
       throw new Error("the peer's release is too old or not known yet");
+    }
     const url = this.#peers.get(message.to)?.nextUploadUrl();
     if (url === undefined) throw new Error("no such peer");
     const call = {

@@ -135,7 +135,7 @@ test("a vote response waits for the disk, and a granted vote sets mustSync", () 
   const ready = raw.ready();
   assert.equal(ready.mustSync, true);
   const append = only(ready.messages, LOCAL_APPEND_THREAD);
-  assert.equal(ready.messages.length, 1, "no answer goes out beside the write");
+  assert.equal(ready.messages.length, 1, "no response is sent alongside the write");
   assert.deepEqual([append.term, append.vote, append.commit], [3, 2n, 1]);
   assert.deepEqual(
     append.responses.map(({ type, to }) => [type, to]),

@@ -8,7 +8,7 @@ import type { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import { clientAddress } from "./client-address.ts";
-import { type Client, assignClient } from "./client.ts";
+import { assignClient, type Client } from "./client.ts";
 import { duplexPair } from "./duplex-pair.ts";
 import { openAccount, withBodyAdmission } from "./http1-memory.ts";
 import { createHttp1Server } from "./http1-server.ts";
@@ -17,10 +17,10 @@ import {
   type ConnectionServer,
   Http2Connection,
 } from "./http2/connection.ts";
-import { MemoryBudget } from "./http2/memory-budget.ts";
+import { PREFACE } from "./http2/frames.ts";
 import { PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS, SERVER_BYTES_MAX } from "./http2/limits.ts";
+import { MemoryBudget } from "./http2/memory-budget.ts";
 import { outputSlabs } from "./http2/output.ts";
-import { readPreface } from "./http2/preface.ts";
 import type { RequestHead } from "./http2/request-head.ts";
 import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
 import type { ReadAdmission } from "./read-admission.ts";
@@ -232,3 +232,28 @@ export class Connections implements ConnectionServer {
 
 /** How long a closing connection may take to send its last bytes before it is destroyed. */
 const FORCE_CLOSE_TIMEOUT_MS = 200;
+
+interface PrefaceEvents {
+  /** Called if the client speaks HTTP/2. `rest` is the data that followed the preface. */
+  onHttp2(socket: Socket, rest: Buffer): void;
+  /** Called if the client speaks another protocol. `bytes` is everything it has sent so far. */
+  onOther(socket: Socket, bytes: Buffer): void;
+}
+
+/**
+ * Reads until the first bytes distinguish HTTP/2 from HTTP/1 (RFC 9113, section 3.4). The caller handles the
+ * socket's other events.
+ */
+function readPreface(socket: Socket, events: PrefaceEvents): void {
+  let bytes: Buffer = Buffer.alloc(0);
+  const onData = (chunk: Buffer): void => {
+    bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk]);
+    const common = Math.min(bytes.length, PREFACE.length);
+    const isPreface = bytes.compare(PREFACE, 0, common, 0, common) === 0;
+    if (isPreface && common < PREFACE.length) return;
+    socket.off("data", onData);
+    if (isPreface) events.onHttp2(socket, bytes.subarray(PREFACE.length));
+    else events.onOther(socket, bytes);
+  };
+  socket.on("data", onData);
+}

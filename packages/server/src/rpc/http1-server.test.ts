@@ -73,7 +73,7 @@ test("an oversized header gets 431, no matter how much data follows", () =>
     socket.write(`GET / HTTP/1.1\r\nhost: a\r\nx-long: ${"x".repeat(20_000)}`);
     for (let count = 0; count < 100; count++) socket.write("x".repeat(20_000));
     socket.end();
-    assert.match(await reply, /^HTTP\/1\.1 431 .*\r\n\r\nthe request line and the headers .*\n$/s);
+    assert.match(await reply, /^HTTP\/1\.1 431 .*\r\n\r\nthe request line and headers .*\n$/s);
   }));
 
 test("a malformed HTTP/1.1 request gets 400", () =>

@@ -46,17 +46,17 @@ test("unary calls: end with the status a handler throws, or with Unknown and the
     ["other", 2, "broken \ufffd"],
   ];
   for (const [request, code, details] of table) {
-    const answer = await callUnary(toy.client, Toy.echo.path, request);
-    assert.deepEqual([answer.code, answer.details], [code, details]);
+    const result = await callUnary(toy.client, Toy.echo.path, request);
+    assert.deepEqual([result.code, result.details], [code, details]);
   }
 });
 
 test("unary calls: reject malformed messages", async () => {
   const toy = await startToy([echo]);
-  const answer = await callUnary(toy.client, Toy.echo.path, Buffer.from([0xff]));
-  assert.equal(answer.code, StatusCode.Internal);
+  const result = await callUnary(toy.client, Toy.echo.path, Buffer.from([0xff]));
+  assert.equal(result.code, StatusCode.Internal);
   assert.equal(
-    answer.details,
+    result.details,
     "grpc: error unmarshalling request: cannot parse invalid wire-format data",
   );
 });
@@ -64,15 +64,15 @@ test("unary calls: reject malformed messages", async () => {
 test("unary calls: reject messages over the limit, and accept those at the limit", async () => {
   const toy = await startToy([echo], { receiveBytesMax: 1000 });
   assert.equal((await callUnary(toy.client, Toy.echo.path, "x".repeat(1000))).code, 0);
-  const answer = await callUnary(toy.client, Toy.echo.path, "x".repeat(1001));
-  assert.equal(answer.code, StatusCode.ResourceExhausted);
-  assert.equal(answer.details, "grpc: received message larger than max (1001 vs. 1000)");
+  const result = await callUnary(toy.client, Toy.echo.path, "x".repeat(1001));
+  assert.equal(result.code, StatusCode.ResourceExhausted);
+  assert.equal(result.details, "grpc: received message larger than max (1001 vs. 1000)");
 });
 
 test("unary calls: an unknown method is unimplemented", async () => {
   const toy = await startToy([echo]);
-  const answer = await callUnary(toy.client, "/toy.Toy/Nope", "");
-  assert.equal(answer.code, StatusCode.Unimplemented);
+  const result = await callUnary(toy.client, "/toy.Toy/Nope", "");
+  assert.equal(result.code, StatusCode.Unimplemented);
 });
 
 test("unary calls: expose their metadata, peer, path and deadline", async () => {
@@ -84,8 +84,8 @@ test("unary calls: expose their metadata, peer, path and deadline", async () => 
       return `${request} ${call.get("hasleader")} ${call.get("nope")}`;
     }),
   ]);
-  const answer = await callUnary(toy.client, Toy.echo.path, "x", { hasleader: "true" });
-  assert.equal(answer.response, "x true undefined");
+  const result = await callUnary(toy.client, Toy.echo.path, "x", { hasleader: "true" });
+  assert.equal(result.response, "x true undefined");
   assert.equal(seen?.path, Toy.echo.path);
   assert.match(seen.peer, /^127\.0\.0\.1:\d+$/);
   assert.equal(seen.left, Infinity);
@@ -124,13 +124,13 @@ test("interceptors: run in order, can reject calls, and see each call end exactl
   };
   const second: Interceptor = {
     begin(call) {
-      if (call.get("refuse") !== undefined) throw new RpcError(14, "no leader");
+      if (call.get("reject") !== undefined) throw new RpcError(14, "no leader");
     },
     end: (_call, code) => void log.push(`second saw ${code}`),
   };
   const toy = await startToy([echo], { interceptors: [first, second] });
   await callUnary(toy.client, Toy.echo.path, "x");
-  const rejected = await callUnary(toy.client, Toy.echo.path, "x", { refuse: "1" });
+  const rejected = await callUnary(toy.client, Toy.echo.path, "x", { reject: "1" });
   assert.deepEqual([rejected.code, rejected.details], [14, "no leader"]);
   const start = `start ${Toy.echo.path}`;
   assert.deepEqual(log, [start, "end 0 ", "second saw 0", start, "end 14 no leader"]);
@@ -369,13 +369,13 @@ test("stopping: ends open streams with the stop status and waits for unary calls
   chat.resume();
   const ended = once(chat, "error");
   await once(chat, "metadata");
-  const answer = callUnary(toy.client, Toy.echo.path, "x");
+  const result = callUnary(toy.client, Toy.echo.path, "x");
   await started.promise;
   const stopped = toy.server.stop(60_000);
   const [error] = (await ended) as [{ code: number; details: string }];
   assert.deepEqual([error.code, error.details], [14, "server stopped"]);
   release.resolve("done");
-  assert.equal((await answer).response, "done");
+  assert.equal((await result).response, "done");
   toy.client.close();
   await stopped;
 });
@@ -388,10 +388,10 @@ test("stopping: aborts the remaining calls after the grace period", async () => 
       return new Promise<string>(() => undefined);
     }),
   ]);
-  const answer = callUnary(toy.client, Toy.echo.path, "x");
+  const result = callUnary(toy.client, Toy.echo.path, "x");
   await started.promise;
   await toy.server.stop(1);
-  assert.equal((await answer).code, StatusCode.Unavailable);
+  assert.equal((await result).code, StatusCode.Unavailable);
   assert.equal(toy.server.openCalls, 0);
   toy.client.close();
 });

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import {
-  request as httpRequest,
   type IncomingMessage,
   type OutgoingHttpHeaders,
+  request as httpRequest,
   type ServerResponse,
 } from "node:http";
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
@@ -13,21 +13,23 @@ import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { test } from "node:test";
 import { connect as connectTls, type TlsOptions } from "node:tls";
+import fc from "fast-check";
 import { nodeClock } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
+import { TestCa } from "../tls/testing/test-ca.ts";
 import { clientOf } from "./client.ts";
-import { listen } from "./listener.ts";
 import { FORWARDED_BYTES, PENDING_CONNECTIONS_MAX } from "./http2/limits.ts";
+import { listen } from "./listener.ts";
 import { RpcServer } from "./server.ts";
 import { type Call, unary } from "./service.ts";
 import { RpcError } from "./status.ts";
 import { Toy } from "./testing/toy-service.ts";
-import { TestCa } from "../tls/testing/test-ca.ts";
+import { isHelloComplete } from "./tls.ts";
 
-const authority = new TestCa();
-const { cert, key } = authority.issue();
-const ca = authority.cert;
+const issuer = new TestCa();
+const { cert, key } = issuer.issue();
+const ca = issuer.cert;
 
 /** Larger than any flow-control window. */
 const LONG = Buffer.alloc(3_000_000, "long ");
@@ -120,7 +122,7 @@ test("Node's http2 client can make a call, and its https client a request", () =
   }));
 
 test("a call exposes its client's certificate name, even after the client has disconnected", async () => {
-  const ann = authority.issue({ commonName: "ann" });
+  const ann = issuer.issue({ commonName: "ann" });
   const calls: (Call | undefined)[] = [];
   const options = { ca, requestCert: true, rejectUnauthorized: true };
   await serve(async (port) => {
@@ -187,13 +189,13 @@ test("a client that waits for 100 Continue over HTTP/2 gets it", () =>
     const request = session.request({ ":method": "POST", expect: "100-continue" });
     await once(request, "continue");
     request.end("the rest");
-    const [answer] = (await once(request, "data")) as [Buffer];
-    assert.equal(answer.toString(), "the rest");
+    const [received] = (await once(request, "data")) as [Buffer];
+    assert.equal(received.toString(), "the rest");
     session.close();
   }));
 
 test("the HTTP/1 listener can identify the client with either HTTP version", () => {
-  const ann = authority.issue({ commonName: "ann" });
+  const ann = issuer.issue({ commonName: "ann" });
   const options = { ca, requestCert: true, rejectUnauthorized: true };
   const known = JSON.stringify(["127.0.0.1:port", true, "ann"]);
   return serve(
@@ -245,8 +247,9 @@ test("the first bytes of a plaintext connection are buffered for its receiver", 
   closeAfterTest(() => client.destroy());
   client.write("hello");
   const socket = await promise;
-  for (let iteration = 0; iteration < 10; iteration++)
+  for (let iteration = 0; iteration < 10; iteration++) {
     await new Promise((next) => setImmediate(next));
+  }
   const [bytes] = (await once(socket, "data")) as [Buffer];
   assert.equal(bytes.toString(), "hello");
 });
@@ -296,8 +299,9 @@ test("concurrent handshakes start in separate event-loop iterations, with other 
   const responses = clients.map((client) => once(client, "data"));
   // A handshake is not queued until its ClientHello is complete.
   for (const client of clients) client.write(hello.subarray(0, 100));
-  for (const since = iteration; iteration < since + 10; )
+  for (const since = iteration; iteration < since + 10; ) {
     await new Promise((next) => setImmediate(next));
+  }
   assert.equal(started.length, 0);
   for (const client of clients) client.write(hello.subarray(100));
   await Promise.all(responses);
@@ -331,3 +335,26 @@ test("half-open: with too many pending handshakes, a new client evicts the oldes
     bystander.close();
     for (const socket of mute) socket.destroy();
   }));
+
+function record(payload: Uint8Array): Buffer {
+  return Buffer.concat([Buffer.of(22, 3, 1, payload.length >> 8, payload.length & 0xff), payload]);
+}
+
+test("a ClientHello is complete with its last byte, however it is split into records", () => {
+  fc.assert(
+    fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 1 }), (parts) => {
+      const length = parts.reduce((sum, part) => sum + part.length, 0);
+      const header = Buffer.of(1, 0, length >> 8, length & 0xff);
+      const records = [header, ...parts.filter((part) => part.length > 0)].map(record);
+      const hello = Buffer.concat(records);
+      assert.equal(isHelloComplete(hello), true);
+      assert.equal(isHelloComplete(hello.subarray(0, -1)), false);
+    }),
+  );
+});
+
+test("bytes that cannot be a ClientHello need no more data", () => {
+  assert.equal(isHelloComplete(Buffer.from("G")), true);
+  assert.equal(isHelloComplete(Buffer.concat([record(Buffer.of(1, 0)), Buffer.from("G")])), true);
+  assert.equal(isHelloComplete(Buffer.alloc(0)), false);
+});

@@ -5,10 +5,15 @@ import { createServer, type Server, type TlsOptions, type TLSSocket } from "node
 import type { Clock } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
 import { clientAddress, clientHost } from "./client-address.ts";
-import { ClientCertificates } from "./client-certificates.ts";
-import { HANDSHAKE_RECORD, isHelloComplete } from "./client-hello.ts";
 import { HELLO_BYTES_MAX, PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
 import type { OnRejection } from "./rejections.ts";
+
+/** The content type of a TLS handshake record. */
+const HANDSHAKE_RECORD = 22;
+/** Type, version, length. */
+const RECORD_HEADER_BYTES = 5;
+/** Type, length. */
+const MESSAGE_HEADER_BYTES = 4;
 
 /** A client that failed its handshake or was rejected. */
 export interface Rejection {
@@ -140,8 +145,9 @@ export class TlsAcceptor {
       socket.off("close", onClose);
       socket.setTimeout(0, onTimeout);
       socket.unshift(received);
-      if (received[0] === HANDSHAKE_RECORD || onPlain === undefined)
+      if (received[0] === HANDSHAKE_RECORD || onPlain === undefined) {
         return this.#enqueueHandshake(socket);
+      }
       this.#removePending(socket);
       onPlain(socket);
     };
@@ -208,4 +214,53 @@ export class TlsAcceptor {
  */
 export function rawSocketOf(socket: Socket): Socket {
   return (socket as { _parent?: Socket | null })._parent ?? socket;
+}
+
+/**
+ * Captures the certificate chains that clients present to a TLS server.
+ *
+ * Node can read a client's issuer chain only once, and some Node 24 releases read it themselves before they
+ * emit the connection. This class therefore reads it first, at the end of the handshake.
+ */
+class ClientCertificates {
+  readonly #certificates = new WeakMap<TLSSocket, X509Certificate | undefined>();
+
+  constructor(server: Server) {
+    // This is the only event that exposes a client's socket during the handshake. The secret is not needed,
+    // so wipe it.
+    server.on("keylog", (secret, socket) => {
+      secret.fill(0);
+      if (this.#certificates.has(socket)) return;
+      this.#certificates.set(socket, undefined);
+      socket.prependOnceListener("secure", () => {
+        this.#certificates.set(socket, socket.getPeerX509Certificate());
+      });
+    });
+  }
+
+  /** Returns the client's certificate, or undefined if it presented none. */
+  take(socket: TLSSocket): X509Certificate | undefined {
+    const certificate = this.#certificates.get(socket) ?? socket.getPeerX509Certificate();
+    this.#certificates.delete(socket);
+    return certificate;
+  }
+}
+
+/**
+ * Reports whether `bytes`, the start of a connection, contain a complete ClientHello in one or more records.
+ * Also returns true if they cannot be a ClientHello, since there is nothing to wait for. See RFC 8446,
+ * section 4.1.2.
+ */
+export function isHelloComplete(bytes: Buffer): boolean {
+  const parts: Buffer[] = [];
+  for (let at = 0; at < bytes.length; ) {
+    if (bytes[at] !== HANDSHAKE_RECORD) return true;
+    const start = at + RECORD_HEADER_BYTES;
+    if (start > bytes.length) return false;
+    at = start + bytes.readUInt16BE(start - 2);
+    parts.push(bytes.subarray(start, at));
+  }
+  const message = Buffer.concat(parts);
+  if (message.length < MESSAGE_HEADER_BYTES) return false;
+  return message.length >= MESSAGE_HEADER_BYTES + message.readUIntBE(1, 3);
 }

@@ -20,12 +20,12 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 
 async function openOn(fs: LimitedSpaceFileSystem): Promise<StoreDir> {
   const env = { clock: immediateClock, fs, log: silentLog, random: nodeRandom };
-  const room = new DiskSpaceMonitor({ env, directory: "/data" });
+  const diskSpace = new DiskSpaceMonitor({ env, directory: "/data" });
   const store = await openStoreDir({
     env,
     dataDir: "/data",
     engines: new MemoryEngines(fs),
-    diskSpace: room,
+    diskSpace,
   });
   await store.accept();
   return store;
@@ -147,5 +147,5 @@ test("a replacement is opened only after compactions have stopped changing the f
 
 test("a store that cannot be cloned requires a restart", async () => {
   const engine = reopeningEngine({}, async () => undefined);
-  await assert.rejects(engine.write(new ListBatch()), /only a start opens the store anew/);
+  await assert.rejects(engine.write(new ListBatch()), /requires a restart to reopen the store/);
 });

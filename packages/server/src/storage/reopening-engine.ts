@@ -244,9 +244,7 @@ export class ReopeningEngine implements Engine {
     const { diskSpace, status } = this.#options;
     if (status() === "staged") return this.#generation.engine.write(batch);
     await diskSpace.retryWhileFull(async () => {
-      if (status() === "replaced") {
-        throw new EngineError("engine/closed", "the store was replaced");
-      }
+      if (status() === "replaced") throw new EngineError("engine/closed", "the store was replaced");
       await diskSpace.requireFree(WRITE_BYTES);
       if (this.#isBroken && !(await this.#replace())) {
         throw new EngineError("engine/io", RESTART_REQUIRED);

@@ -81,7 +81,7 @@ test("a startup that fails after STORE points to its clone keeps the clone", asy
   });
   const failed = await openStoreDir(optionsOn(fs));
   await assert.rejects(failed.accept(), /EIO/);
-  await failed.reject(new Error("refused"));
+  await failed.reject(new Error("rejected"));
   const again = await openAccepted(optionsOn(memory));
   assert.equal(nameIn(again), "kept");
   await again.close();
@@ -217,7 +217,7 @@ test("a data directory in the legacy record format is rejected with a specific e
   await engine.close();
   const rejection = {
     name: "StoreFormatError",
-    message: /^data directory \/data\/node1 is of an older build/,
+    message: /^data directory \/data\/node1 was written by an older build/,
   };
   await assert.rejects(openStoreDir(options), rejection);
   // The directory is not left locked.
@@ -306,8 +306,8 @@ test("a rejected startup leaves all files unchanged, even if it wrote to the sto
   const before = await contentOf(fs, "/data/node1");
   const store = await openStoreDir(optionsOn(fs));
   await fill(store, "second", 2);
-  const reason = await store.reject(new Error(`damage in ${store.directory}`));
-  assert.equal(reason.message, "damage in /data/node1/member/store-0000000000000001");
+  const reason = await store.reject(new Error(`corruption in ${store.directory}`));
+  assert.equal(reason.message, "corruption in /data/node1/member/store-0000000000000001");
   assert.deepEqual(await contentOf(fs, "/data/node1"), before);
   const again = await openAccepted(optionsOn(fs));
   assert.equal(nameIn(again), "first");
@@ -325,7 +325,7 @@ test("a non-empty directory without a pointer is rejected, and the error explain
   await assert.rejects(openStoreDir(optionsOn(fs)), {
     name: "CorruptionError",
     message:
-      /member\/STORE: .*the file is missing; to mend it, put the line store-0000000000000001 into it$/,
+      /member\/STORE: .*the file is missing; to repair it, write the line store-0000000000000001 to it$/,
   });
   assert.deepEqual(await contentOf(fs, "/data/node1"), before);
   await replaceFile(fs, "/data/node1/member", "STORE", Buffer.from("store-0000000000000001\n"));
@@ -341,7 +341,7 @@ test("a WAL without a store is treated as a corrupt member, not as a new one", a
   }
   await replaceFile(fs, "/data/node1/member/wal", "0-1.wal", Buffer.from("entries"));
   await assert.rejects(openStoreDir(optionsOn(fs)), {
-    message: /restore a snapshot, or let the member join anew$/,
+    message: /restore a snapshot, or let the member rejoin the cluster$/,
   });
   assert.deepEqual(await fs.readdir("/data/node1/member"), ["wal"]);
 });

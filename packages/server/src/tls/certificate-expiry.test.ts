@@ -82,7 +82,7 @@ test("an expired or not yet valid certificate does not replace a valid one", asy
   const good = validFor(90);
   const { put, served, pass: advanceDays } = await open(good, 10);
   const [expired, early, next] = [validFor(5), validFor(90, 20), validFor(90, 5)];
-  const rejection = "certificate files cannot be used; what was read from them before is";
+  const rejection = "failed to reload certificate files; keeping the previous ones";
 
   await put(expired);
   const [reported = "", ...more] = (await advanceDays(0)).filter(
@@ -90,7 +90,7 @@ test("an expired or not yet valid certificate does not replace a valid one", asy
   );
   assert.equal(
     reported,
-    `${rejection}: the certificate in /cert has expired on 2030-01-06T00:00:00.000000Z`,
+    `${rejection}: the certificate in /cert expired on 2030-01-06T00:00:00.000000Z`,
   );
   assert.deepEqual([more, served()], [[], good.cert]);
 

@@ -19,7 +19,7 @@ const CONTENTS: Readonly<Record<string, string>> = {
   "/other-key": other.key,
   "/ca": ca.cert,
   "/two-authorities": ca.cert + new TestCa("another").cert,
-  "/half-an-authority": ca.cert + ca.cert.slice(0, 200),
+  "/truncated-ca": ca.cert + ca.cert.slice(0, 200),
   "/crl": ca.revoke([one.serial]),
   "/encrypted-key": createPrivateKey(one.key)
     .export({ type: "pkcs8", format: "pem", cipher: "aes-128-cbc", passphrase: "secret" })
@@ -69,7 +69,7 @@ const rejected: [Partial<CertificateFiles>, string][] = [
     "tls: private key does not match public key",
   ],
   [{ trustedCaFile: "/garbage" }, "there is no certificate in /garbage"],
-  [{ trustedCaFile: "/half-an-authority" }, "certificate 2 in /half-an-authority is damaged"],
+  [{ trustedCaFile: "/truncated-ca" }, "certificate 2 in /truncated-ca is corrupt"],
   [{ keyFile: "/encrypted-key" }, "tls: failed to parse private key: it is encrypted"],
   [{ crlFile: "/ca" }, "there is no revocation list in /ca"],
 ];

@@ -16,16 +16,11 @@ function withoutIssuers(issuer: TestCa): X509Certificate {
   return new X509Certificate(issuer.issue().cert);
 }
 
-const hidden: [what: string, issuer: TestCa, trusted: X509Certificate, isRefused: boolean][] = [
-  ["signed by the authority", root, rootCertificate!, false],
+const hidden: [what: string, issuer: TestCa, trusted: X509Certificate, isRejected: boolean][] = [
+  ["signed by the CA", root, rootCertificate!, false],
   ["signed by a trusted branch", intermediate, intermediateCertificate!, false],
   ["signed by a branch that is not shown", intermediate, rootCertificate!, true],
-  [
-    "signed by a branch with the authority's name",
-    new TestCa("root", root),
-    rootCertificate!,
-    true,
-  ],
+  ["signed by a branch with the CA's name", new TestCa("root", root), rootCertificate!, true],
 ];
 for (const [what, issuer, trusted, isRejected] of hidden) {
   test(`a certificate ${what} without its issuers is ${isRejected ? "rejected" : "accepted"}`, () => {

@@ -128,7 +128,7 @@ async function open(
 }
 
 const clients: [name: string, options: ConnectionOptions, error: RegExp | undefined][] = [
-  ["with a certificate of the authority", ca.issue(), undefined],
+  ["with a certificate from the CA", ca.issue(), undefined],
   ["with a certificate of a branch", issueWithChain(intermediate), undefined],
   [
     "with a certificate of a revoked branch",
@@ -147,12 +147,12 @@ const clients: [name: string, options: ConnectionOptions, error: RegExp | undefi
   ],
   ["without a certificate", {}, /^tls: client didn't provide a certificate$/],
   [
-    "with a certificate of another authority",
+    "with a certificate from another CA",
     new TestCa("another").issue(),
     /^x509: certificate signed by unknown authority$/,
   ],
   [
-    "with a certificate of an authority by the same name",
+    "with a certificate from a CA with the same name",
     new TestCa().issue(),
     /^x509: certificate signed by unknown authority$/,
   ],

@@ -25,8 +25,9 @@ export async function openDurably(
 ): Promise<File> {
   const { maybeUnsyncedStart, end } = segment.content;
   const file = await fs.open(segment.path, { access: "read-write", dataSync: true });
-  if (maybeUnsyncedStart < end)
+  if (maybeUnsyncedStart < end) {
     await writeFully(file, bytes.subarray(maybeUnsyncedStart, end), maybeUnsyncedStart);
+  }
   await file.sync();
   return file;
 }

@@ -40,8 +40,9 @@ export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc3
   if (
     nextSector(at + SEALED_BYTES) <= bytes.length &&
     isZero(bytes, at + SEALED_BYTES, bytes.length)
-  )
+  ) {
     return { kind: "torn" };
+  }
   const records = new TailRecords(bytes, at, crc);
   const later = records.findLaterGroup();
   if (later !== undefined) {

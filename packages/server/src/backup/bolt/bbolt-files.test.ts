@@ -60,9 +60,9 @@ test("a stored freelist must list every unreachable page", async () => {
   const [first, last] = [page + 16, page + 16 + 8 * count];
   const additions: [number, RegExp][] = [
     [meta.root, /page \d+ is reachable and free/],
-    [readUint64(image, first), /freelist names page \d+ wrongly/],
-    [meta.highWater, /freelist names page \d+ wrongly/],
-    [1, /freelist names page 1 wrongly/],
+    [readUint64(image, first), /freelist contains invalid or duplicate page \d+/],
+    [meta.highWater, /freelist contains invalid or duplicate page \d+/],
+    [1, /freelist contains invalid or duplicate page 1\b/],
   ];
   image.writeUInt16LE(count + 1, page + 10);
   for (const [id, message] of additions) {

@@ -29,7 +29,8 @@ type Corruption = (image: Buffer) => unknown;
 const corruptions: { what: string; message: RegExp; corrupt: Corruption }[] = [
   {
     what: "cut off",
-    message: /corrupt at 20480: truncated: \d+ pages of 4096 bytes need \d+ bytes, there are 20480/,
+    message:
+      /corrupt at 20480: truncated: \d+ pages of 4096 bytes need \d+ bytes, but the file has 20480/,
     corrupt: (image) => image.subarray(0, 5 * PAGE),
   },
   {
@@ -39,7 +40,7 @@ const corruptions: { what: string; message: RegExp; corrupt: Corruption }[] = [
   },
   { what: "empty", message: /no valid meta page: file too short/, corrupt: () => Buffer.alloc(0) },
   {
-    what: "with both meta pages damaged",
+    what: "with both meta pages corrupt",
     message: /no valid meta page: checksum error/,
     corrupt: (image) => {
       image[40]! ^= 1;
@@ -48,7 +49,7 @@ const corruptions: { what: string; message: RegExp; corrupt: Corruption }[] = [
   },
   {
     what: "with a page in another's place",
-    message: /page 2 says it is page 3/,
+    message: /page 2 has id 3 in its header/,
     corrupt: (image) => image.copy(image, 2 * PAGE, 3 * PAGE, 4 * PAGE),
   },
   {
@@ -63,7 +64,7 @@ const corruptions: { what: string; message: RegExp; corrupt: Corruption }[] = [
   },
   {
     what: "with an overflow beyond the file",
-    message: /page 2: overflow 4000000000 passes high water/,
+    message: /page 2: overflow 4000000000 exceeds the high water mark/,
     corrupt: (image) => image.writeUInt32LE(4_000_000_000, pageOf(image, 2) + 12),
   },
   {
@@ -88,7 +89,7 @@ const corruptions: { what: string; message: RegExp; corrupt: Corruption }[] = [
   },
   {
     what: "with a branch that is its own child",
-    message: /first key is below|last key reaches|multiple references/,
+    message: /first key is less than|last key overlaps|multiple references/,
     corrupt: (image) => {
       const branch = pageOf(image, 1);
       image.writeUInt32LE(branch / PAGE, branch + 16 + 8);
@@ -96,7 +97,7 @@ const corruptions: { what: string; message: RegExp; corrupt: Corruption }[] = [
   },
   {
     what: "with a key moved behind its page's range",
-    message: /key [0-9a-f]+ after|last key reaches into the next page's/,
+    message: /key [0-9a-f]+ after|last key overlaps the range of the next page/,
     corrupt: (image) => {
       const at = pageOf(image, 2) + 16;
       image[at + image.readUInt32LE(at + 4)] = 0xff;

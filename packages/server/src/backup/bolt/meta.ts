@@ -8,7 +8,6 @@
  *
  * A transaction writes the meta page `txid mod 2`, so a torn write of one leaves the other intact.
  */
-import { fnv64a } from "./fnv64.ts";
 import { PAGE_FLAG, PAGE_HEADER_BYTES, readUint64, writePageHeader, writeUint64 } from "./page.ts";
 
 const MAGIC = 0xed0cdaed;
@@ -20,6 +19,9 @@ const PAGE_SIZE_MAX = 16 * 1024 * 1024;
 
 /** The number of bytes of a page that {@link decodeMeta} reads. */
 export const META_BYTES = 80;
+
+const FNV_OFFSET_BASIS = 0xcbf29ce484222325n;
+const FNV_PRIME = 0x100000001b3n;
 
 export interface Meta {
   readonly pageSize: number;
@@ -72,4 +74,16 @@ function checksumOf(page: Buffer): bigint {
 function isPageSize(bytes: number): boolean {
   const isPowerOfTwo = (bytes & (bytes - 1)) === 0;
   return isPowerOfTwo && bytes >= PAGE_SIZE_MIN && bytes <= PAGE_SIZE_MAX;
+}
+
+/**
+ * 64-bit FNV-1a, the checksum of a bbolt meta page. The input is only 56 bytes, so bigint arithmetic is fast
+ * enough.
+ */
+export function fnv64a(bytes: Uint8Array): bigint {
+  let hash = FNV_OFFSET_BASIS;
+  for (const byte of bytes) {
+    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * FNV_PRIME);
+  }
+  return hash;
 }

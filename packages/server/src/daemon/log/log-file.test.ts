@@ -87,7 +87,7 @@ test("a file that cannot be renamed keeps growing, and rotation is retried later
   rmSync(directory, { recursive: true });
   file.write("too big\n");
   file.write("a\n");
-  assert.deepEqual(warnings, ["cannot begin a new log file; the old one continues to grow"]);
+  assert.deepEqual(warnings, ["failed to rotate the log file; the current file keeps growing"]);
   mkdirSync(directory);
   file.write("new\n");
   assert.equal(read("a.log"), "new\n");

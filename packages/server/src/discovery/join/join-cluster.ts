@@ -2,22 +2,26 @@
  * `kvorum --join`: asks a running cluster to add this host as a member, and stores the response in the data
  * directory. The member then starts like any other member that joins an existing cluster.
  */
+import { createConnection } from "node:net";
 import type { JoinResponse } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
 import type { JoinSettings } from "../../config/join-settings.ts";
 import type { Env } from "../../env/env.ts";
 import { tryStat } from "../../env/file-io.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
+import { toError } from "../../lib/error-code.ts";
 import { isJoinToken, type JoinToken, parseJoinToken } from "../../lib/join-token.ts";
+import { parseUrl } from "../../lib/member-url.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import { checkNoUnfinishedRestore } from "../../member/bootstrap/unfinished-restore.ts";
 import { formatId } from "../../membership/member.ts";
-import { requestJoin } from "./request-join.ts";
-import { findSourceAddress } from "./source-address.ts";
-import { saveJoinSettings } from "./save-join-settings.ts";
 import { createJoinerKey } from "./joiner-key.ts";
 import { chooseUrls } from "./joiner-urls.ts";
+import { requestJoin } from "./request-join.ts";
+import { saveJoinSettings } from "./save-join-settings.ts";
 import { trustedTls } from "./trust.ts";
+
+const CONNECT_TIMEOUT_MS = 5_000;
 
 /** Rejects with StartError, leaving the cluster and this host unchanged. */
 export async function joinCluster(config: Config, join: JoinSettings, env: Env): Promise<void> {
@@ -68,4 +72,33 @@ async function checkDirectoryUnused(dataDir: string, { fs }: Env): Promise<void>
     `data directory ${dataDir} already contains ${isEtcd ? "an etcd member" : "a member"}: ` +
       "choose another directory with --data-dir, or start the member there without --join",
   );
+}
+
+/**
+ * Finds the local address that this host uses to reach the cluster. Tries the endpoints in order, and rejects
+ * with StartError if none is reachable.
+ */
+async function findSourceAddress(endpoints: readonly string[]): Promise<string> {
+  const failures: string[] = [];
+  for (const endpoint of endpoints) {
+    try {
+      return await localAddressTo(endpoint);
+    } catch (error) {
+      failures.push(`${endpoint}: ${toError(error).message}`);
+    }
+  }
+  throw new StartError(`no member of the cluster can be reached (${failures.join("; ")})`);
+}
+
+function localAddressTo(endpoint: string): Promise<string> {
+  const { hostname: host, port } = parseUrl(endpoint);
+  return new Promise((resolve, reject) => {
+    const socket = createConnection({ host, port: Number(port) });
+    socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy(new Error("connection timed out")));
+    socket.once("error", reject);
+    socket.once("connect", () => {
+      resolve(socket.localAddress ?? host);
+      socket.destroy();
+    });
+  });
 }

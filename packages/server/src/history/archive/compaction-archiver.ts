@@ -1,23 +1,29 @@
 /** Archives the versions that one compaction drops, in a new segment. */
 import type { Clock } from "../../env/env.ts";
+import { ChunkedNumberList } from "../../lib/chunked-list.ts";
+import type { Pause } from "../../lib/key-order.ts";
 import type {
-  CompactionJob,
   CompactionContext,
+  CompactionJob,
   DroppedRevisionSink,
 } from "../../mvcc/compaction/compaction.ts";
+import { sortedRevisions } from "../../mvcc/compaction/sorted-revisions.ts";
 import type { DropRevision } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";
-import { pruneRevisionMeta } from "../revision-meta/prune-revision-meta.ts";
+import { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import type { RevisionMetaStore } from "../revision-meta/revision-meta-store.ts";
 import { DroppedVersions } from "./dropped-versions.ts";
-import { segmentRevisionMeta } from "./segment-revision-meta.ts";
 import type { Purge, Purges } from "./purges.ts";
 import { writeRemovalMark } from "./removal-mark.ts";
 import type { Segment } from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 import type { Segments } from "./segments.ts";
 import type { LockGuard } from "./upgradable-lock.ts";
+
+const PAGE_REVISIONS = 8192;
+
+const SLICE_KEYS = 512;
 
 export interface CompactionArchiverOptions {
   readonly state: StoreState;
@@ -66,8 +72,9 @@ export class CompactionArchiver implements DroppedRevisionSink {
       await guard.upgrade();
     } catch (error) {
       await guard.upgrade();
-      if (!tools.isCanceled())
+      if (!tools.isCanceled()) {
         await segments.resetAfterError("failed to archive the history", error);
+      }
     }
   }
 
@@ -121,4 +128,56 @@ export class CompactionArchiver implements DroppedRevisionSink {
     };
     return segments.write(span, write, (work) => guard.exclusive(work));
   }
+}
+
+/**
+ * Yields the revision metadata to store in a segment, because the store discards it. This covers all
+ * revisions between the segment's two compactions (inclusive) and the earlier revisions at which its versions
+ * were written (`mains`, sorted).
+ */
+async function* segmentRevisionMeta(
+  revisionMeta: RevisionMetaStore,
+  mains: Float64Array,
+  { previous, revision }: { readonly previous: number; readonly revision: number },
+  pause: Pause,
+): AsyncGenerator<RevisionMetaPage> {
+  let page = new RevisionMetaPage();
+  let next = 0;
+  for (const source of revisionMeta.pagesUpTo(revision)) {
+    for (let at = 0; at < source.length && source.mainAt(at) <= revision; at++) {
+      const main = source.mainAt(at);
+      while (mains[next]! < main) next++;
+      if (main < previous && mains[next] !== main) continue;
+      if (page.length === PAGE_REVISIONS) {
+        yield page;
+        page = new RevisionMetaPage();
+      }
+      page.copy(source, at);
+    }
+    await pause();
+  }
+  if (page.length > 0) yield page;
+}
+
+/**
+ * Prunes the metadata of revisions that have no version left in the store, once they make up about half of
+ * the total. The compaction to `revision` must already have updated the index.
+ */
+async function pruneRevisionMeta(
+  revisionMeta: RevisionMetaStore,
+  state: StoreState,
+  revision: number,
+  slicer: TimeSlicer,
+): Promise<void> {
+  if (!revisionMeta.shouldPrune(state.keysTotal)) return;
+  const mains = new ChunkedNumberList();
+  let next: string | undefined = "";
+  while (next !== undefined) {
+    next = state.index.visitSlice(next, undefined, SLICE_KEYS, (_key, keyIndex) => {
+      for (let at = keyIndex.positionAt(revision); at >= 0; at--) mains.push(keyIndex.mainAt(at));
+    });
+    await slicer.pause();
+  }
+  const pause = (): Promise<void> => slicer.pause();
+  await revisionMeta.prune(await sortedRevisions(mains, pause), revision, pause);
 }

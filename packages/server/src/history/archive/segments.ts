@@ -1,18 +1,25 @@
 /** The archive's contiguous list of segments, oldest first. The caller must exclude readers while it changes. */
+import { lowDiskClearBytes } from "../../env/disk-space-monitor.ts";
 import type { Clock, Log } from "../../env/env.ts";
+import { captureCallSite } from "../../lib/call-site.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import type { CompactionJob } from "../../mvcc/compaction/compaction.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";
-import { captureCallSite } from "../../lib/call-site.ts";
 import type { OfferedSegment } from "./backfill.ts";
-import { chainTo, countExpired } from "./segment-chain.ts";
-import { bytesToFree } from "./disk-space.ts";
 import type { Purge } from "./purges.ts";
 import { type NextChange, purgeSegment } from "./rewrite-segments.ts";
+import { chainTo, countExpired } from "./segment-chain.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import type { SegmentSpan } from "./segment-format.ts";
 import type { Segment } from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
+
+/**
+ * The history leaves this much disk space free, or 5% of a small disk. The reserve is always large enough
+ * that the history never causes a low-disk condition.
+ */
+const RESERVE_BYTES = 1024 ** 3;
+const RESERVE_FRACTION = 1 / 20;
 
 export interface ArchiveLimits {
   /** How long compacted versions are retained; 0 disables the archive. */
@@ -226,4 +233,14 @@ export class Segments {
       }
     }
   }
+}
+
+/** Returns the bytes that the history must free to grow by `growth`; 0 if free space is sufficient or unknown. */
+async function bytesToFree({ fs, directory }: SegmentFiles, growth = 0): Promise<number> {
+  // `DiskSpaceMonitor` measures the same disk and logs the failure.
+  const space = await fs.space?.(directory).catch(() => undefined);
+  if (space === undefined) return 0;
+  const baseReserve = Math.min(RESERVE_BYTES, space.totalBytes * RESERVE_FRACTION);
+  const reserve = Math.max(baseReserve, lowDiskClearBytes(space));
+  return Math.max(0, reserve + growth - space.freeBytes);
 }

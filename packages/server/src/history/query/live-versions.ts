@@ -43,8 +43,9 @@ export async function* liveVersions(
       const keyPurges = purgesForKey(overlapping, key);
       const last = keyIndex.positionAt(revision);
       for (let position = 0; position <= last; position++) {
-        if (keyPurges.length > 0 && findPurge(keyPurges, endRevisionOf(keyIndex, position)))
+        if (keyPurges.length > 0 && findPurge(keyPurges, endRevisionOf(keyIndex, position))) {
           continue;
+        }
         found.push({
           key,
           main: keyIndex.mainAt(position),

@@ -61,8 +61,9 @@ export class RangeAtReader {
     view.checkReadable(this.#query.revision);
     if (view.purgeCount !== this.#purgeCount) {
       const rest = { start: this.#next!, end: this.#query.keys.end };
-      for (const keys of await view.unknownAt(rest, this.#query.revision))
+      for (const keys of await view.unknownAt(rest, this.#query.revision)) {
         this.#checkReported(keys);
+      }
       this.#purgeCount = view.purgeCount;
     }
     const isCounting = this.#remaining === 0;

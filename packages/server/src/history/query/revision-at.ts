@@ -67,8 +67,9 @@ export async function checkNextRevision(
   if (found.timeMs === timeMs || found.revision >= view.state.currentRevision) return;
   const next = found.revision + 1;
   const timestampMs = await view.timeOf(next);
-  if (timestampMs > 0 && timestampMs <= Math.min(found.laterMs, futureThreshold(timeMs, nowMs)))
+  if (timestampMs > 0 && timestampMs <= Math.min(found.laterMs, futureThreshold(timeMs, nowMs))) {
     return;
+  }
   const reason =
     timestampMs === 0 ? "has no timestamp" : "was written by a member whose clock was ahead";
   throw ambiguousTimeError(

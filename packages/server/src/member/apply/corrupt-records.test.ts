@@ -70,7 +70,7 @@ test("an entry that needs a corrupt value stops a member of a larger cluster, an
       assert.ok(error instanceof CannotApplyError);
       assert.match(
         error.message,
-        /^entry 8 .*this member only: key "b" at revision 3\. Remove the member/,
+        /^log entry 8 .*this member only: key "b" at revision 3\. Remove the member/,
       );
       return true;
     },
@@ -79,7 +79,7 @@ test("an entry that needs a corrupt value stops a member of a larger cluster, an
   assert.match(String(alone.apply(keepsValue)[0]), /CorruptRecordError.*key "b"/);
   assert.equal(t.store.currentRevision, 4);
   const [, error] = alone.apply(putRequest("b", "b2", { prevKv: true }));
-  assert.match(String(error), /ResponseUnavailableError.*made at revision 5/);
+  assert.match(String(error), /ResponseUnavailableError.*applied at revision 5/);
   await t.close();
 });
 
@@ -140,7 +140,7 @@ test("a corrupt member delegates snapshots to another member, or logs the omitte
         },
       },
       clock: nodeClock,
-      leaveToAnother: () => hasOthers,
+      delegateSnapshots: () => hasOthers,
       log: {
         ...silentLog,
         warn: (_msg: string, fields: object) => warnings.push(JSON.stringify(fields)),

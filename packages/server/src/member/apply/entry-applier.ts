@@ -1,5 +1,6 @@
 /** Applies committed entries one at a time and responds to the clients waiting for them. */
 import { EtcdError } from "@kvorum/proto";
+import { isMember } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import { decodeMemberChange, kindOf } from "../../membership/member-change.ts";
@@ -14,12 +15,11 @@ import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry } from "../../raft/messages.ts";
 import type { Pending, Proposals } from "../log/proposals.ts";
 import type { Transport } from "../ports.ts";
-import { supportedSince } from "../supported-since.ts";
 import { type ApplyResponse, decodeRaftRequest, type RaftRequest } from "../raft-request.ts";
+import { supportedSince } from "../supported-since.ts";
 import { type LongApply, thenFinish } from "./apply-queue.ts";
 import { applyRequest } from "./apply.ts";
 import { CannotApplyError } from "./cannot-apply-error.ts";
-import { recordAuthor } from "./record-author.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 export interface EntryApplierOptions {
@@ -64,8 +64,9 @@ export class EntryApplier {
     const { proposals } = this.#options;
     // Skip decoding if the entry was proposed locally and still has the same data buffer.
     const pending = proposals.findByData(data);
-    if (pending?.request !== undefined)
+    if (pending?.request !== undefined) {
       return this.#applyRequest(pending.id, pending.request, pending);
+    }
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) return undefined;
     return this.#applyRequest(id, request, proposals.findById(id, data));
@@ -171,4 +172,28 @@ export class EntryApplier {
       transport.addPeer(member.id, known?.peerURLs ?? member.peerURLs);
     }
   }
+}
+
+/**
+ * Records the time and author of the latest revision, if the request created one. Requests proposed by the
+ * first release carry no timestamp.
+ */
+function recordAuthor(
+  { store, revisionMeta }: StateMachine,
+  { kind, caller, timeMs = 0 }: RaftRequest,
+  revisionBefore: number,
+): void {
+  if (timeMs === 0) return;
+  // Backups have no timestamps, so each member start associates the restored revision with a time.
+  if (kind === "clusterMemberAttrSet" && revisionBefore > 1) {
+    revisionMeta.observe(revisionBefore, timeMs);
+  }
+  if (store.currentRevision === revisionBefore) return;
+  const isInternal = isMember(caller);
+  const { address = "", name = "" } = caller.client ?? {};
+  revisionMeta.record(store.currentRevision, timeMs, {
+    user: isInternal || caller.user === "" ? name : caller.user,
+    address,
+    leaseExpired: isInternal && kind === "leaseRevoke",
+  });
 }

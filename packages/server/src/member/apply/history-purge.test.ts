@@ -95,7 +95,7 @@ test("a concurrent purge fails a read only if it removes versions that have not 
     }
   };
   await readAround("a");
-  await assert.rejects(readAround("h"), /purged or found damaged while it was being read/);
+  await assert.rejects(readAround("h"), /purged or found to be corrupt during the read/);
   await readAround("h");
 });
 

@@ -126,9 +126,9 @@ test("a reader gets an error if the changes it depends on expire before it reads
 });
 
 test("reads are served while a compaction archives the versions it will drop", async () => {
-  let answer: string[] = [];
+  let changes: string[] = [];
   // The compaction continues once the read has returned.
-  const ask = async (): Promise<void> => void (answer = await changesOf(fixture.replica));
+  const ask = async (): Promise<void> => void (changes = await changesOf(fixture.replica));
   const faults = (fs: FileSystem): FileSystem =>
     Object.assign(new FaultFileSystem(fs), {
       rename: (from: string, to: string) => ask().then(() => fs.rename(from, to)),
@@ -136,8 +136,8 @@ test("reads are served while a compaction archives the versions it will drop", a
   const fixture = await Fixture.open({ faults });
   for (const value of ["first", "second", "third"]) await fixture.put("key", value);
   await fixture.compact();
-  assert.equal(answer.length, 3);
-  assert.deepEqual(await changesOf(fixture.replica), answer);
+  assert.equal(changes.length, 3);
+  assert.deepEqual(await changesOf(fixture.replica), changes);
 });
 
 test("the oldest history is evicted at the size limit, and an oversized compaction leaves none", async () => {
@@ -193,7 +193,7 @@ test("corruption in the history affects only the history", async () => {
   }
   const [, name] = await fixture.files;
   const file = await fixture.replica.fs.open(`/history/${name}`, { access: "read-write" });
-  await writeFully(file, Buffer.alloc(100, "damage"), 0);
+  await writeFully(file, Buffer.alloc(100, "garbage"), 0);
   await file.close();
   await assert.rejects(stateAt(fixture.replica, 2), /compacted/);
   const { revision } = await fixture.replica.history.oldestRevision();

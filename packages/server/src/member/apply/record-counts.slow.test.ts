@@ -60,9 +60,9 @@ test("missing records in a store are detected", async () => {
         /^(CorruptionError|EngineError)$/,
         (error as Error).stack,
       );
-      outcomes.add((error as Error).message.includes("there were") ? "counted" : "refused");
+      outcomes.add((error as Error).message.includes("; expected ") ? "counted" : "rejected");
     }
   }
   await rm(root, { recursive: true });
-  assert.ok(outcomes.has("counted"), "no damage has left a hole");
+  assert.ok(outcomes.has("counted"), "no corruption lost a record");
 });

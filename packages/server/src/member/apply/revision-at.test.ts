@@ -52,7 +52,7 @@ test("one write with a clock a day ahead does not affect later lookups", async (
     assert.equal(await at(goodMs + 1), good);
     assert.equal(await replica.history.timeOf(good), goodMs);
     assert.equal(await at(oldMs), old);
-    await assert.rejects(at(oldMs + 1), /under a clock that was ahead.*give a revision/);
+    await assert.rejects(at(oldMs + 1), /whose clock was ahead.*specify a revision/);
     await next();
   }
 });
@@ -70,13 +70,13 @@ test("a lookup returns the correct revision or fails, whichever clock was wrong"
   let rejected = 0;
   for (let timeMs = startMs + 5000; timeMs < clock.nowMs; timeMs += MINUTE_MS) {
     const found = await at(timeMs).catch((error) => {
-      assert.match(error.message, /give a revision/);
+      assert.match(error.message, /specify a revision/);
       rejected++;
     });
     const [expected] = [...trueTimes].findLast(([, trueMs]) => trueMs <= timeMs)!;
     assert.equal(found ?? expected, expected);
   }
-  assert.ok(rejected > 30 && rejected < 45, `${rejected} refusals`);
+  assert.ok(rejected > 30 && rejected < 45, `${rejected} rejections`);
 });
 
 test("a clock reset does not invalidate earlier timestamps", async () => {

@@ -84,7 +84,7 @@ test("a member that was added to a running cluster does not bootstrap a new one"
   const fetchMembership = responding(members, ["http://c:2380"]);
   await assertRejects(
     { fetchMembership },
-    /runs already \(b, c\).*--initial-cluster-state=existing/,
+    /already running \(b, c\).*--initial-cluster-state=existing/,
   );
   // The other members may still belong to a cluster that this one replaces member by member.
   const former = responding([{ ...own, clientURLs: ["http://a:2379"] }], ["http://c:2380"]);
@@ -97,7 +97,7 @@ test("a member that lost its data cannot join under its old ID", async () => {
   const joining = { initialClusterState: "existing", fetchMembership } as const;
   await assertRejects(
     { ...joining, dataDirectory: "/data/a" },
-    /data are gone.*\(\/data\/a\) is empty.*member remove \w+" and "kvorumctl member add a --peer-urls=http:\/\/a:2380"/,
+    /has lost its data.*\(\/data\/a\) is empty.*member remove \w+" and "kvorumctl member add a --peer-urls=http:\/\/a:2380"/,
   );
   await bootstrap(options(joining), true);
 });

@@ -56,7 +56,10 @@ test("a pending removal that needs the removed member's vote is committed", asyn
 
 test("members that still respond are not removed, and responses from another cluster are ignored", async () => {
   const { force, saved, stableLog } = setUp([]);
-  await assert.rejects(force(7n), { name: "StartError", message: /still answer \(http:\/\/m2\)/ });
+  await assert.rejects(force(7n), {
+    name: "StartError",
+    message: /still responding \(http:\/\/m2\)/,
+  });
   assert.deepEqual([stableLog.lastIndex(), saved.length], [5, 0]);
   await force(8n);
   assert.equal(stableLog.lastIndex(), 6);

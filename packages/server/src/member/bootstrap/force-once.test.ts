@@ -17,9 +17,9 @@ test("a flag left in place takes effect once, and again only after a start witho
     return forced;
   };
   assert.equal(await start(false), 0);
-  const rejected = start(true, () => Promise.reject(new Error("others answer")));
-  await assert.rejects(rejected, /others answer/);
-  assert.equal(await start(true), 1, "what was refused has not been done");
+  const rejected = start(true, () => Promise.reject(new Error("others respond")));
+  await assert.rejects(rejected, /others respond/);
+  assert.equal(await start(true), 1, "the rejected attempt does not count");
   assert.equal(await start(true), 1);
   assert.equal(await start(true), 1);
   assert.equal(await start(false), 1);

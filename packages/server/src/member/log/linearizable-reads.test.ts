@@ -131,8 +131,9 @@ test("leader-only reads are rejected on loss of leadership, and other reads cont
   rejected.push(asLeader());
   const read = reads.wait();
   reads.rejectLeaderOnly();
-  for (const each of rejected)
+  for (const each of rejected) {
     await assert.rejects(Promise.resolve(each), is(EtcdErrors.notLeader));
+  }
   state.applied = 11;
   reads.applied(11);
   reads.confirm(round, 11);

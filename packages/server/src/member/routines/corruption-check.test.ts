@@ -115,7 +115,7 @@ test("corruption: members with other compacted revisions do not prevent a start"
 
 test("corruption: a member with corrupt records is not compared, raises no alarm, and is not reported as passing", async () => {
   const corrupt = (): Promise<never> =>
-    Promise.reject(new EtcdError(15, 'kvorum: damaged on this member: key "k" at revision 2'));
+    Promise.reject(new EtcdError(15, 'kvorum: corrupt on this member: key "k" at revision 2'));
   for (const corruptId of [1n, 2n]) {
     const logged: string[] = [];
     const { check, raised } = checkOf({
@@ -123,7 +123,7 @@ test("corruption: a member with corrupt records is not compared, raises no alarm
       log: { ...log, info: (msg) => void logged.push(msg), warn: (msg) => void logged.push(msg) },
     });
     await check.check();
-    assert.deepEqual([raised, logged], [[], ["cannot compare with a member"]]);
+    assert.deepEqual([raised, logged], [[], ["failed to fetch a member's hash for comparison"]]);
     await check.checkAtStart();
     const hasPassed = logged.includes("initial corruption checking passed; no corruption");
     assert.equal(hasPassed, corruptId !== 1n);

@@ -19,11 +19,11 @@ function fixture(name: string) {
   const done: string[] = [];
   const known = {
     lag: 10_000,
-    refusal: undefined as EtcdError | undefined,
+    rejection: undefined as EtcdError | undefined,
     leaderMs: clock.monotonicMs(),
   };
   const change = (what: string) => (id: bigint) => {
-    if (known.refusal !== undefined) return Promise.reject(known.refusal);
+    if (known.rejection !== undefined) return Promise.reject(known.rejection);
     done.push(`${what} ${id}`);
     return Promise.resolve<MemberMessage[]>([]);
   };
@@ -50,10 +50,10 @@ test("an invited learner is promoted once it has caught up, and other learners a
   await learners.check();
   assert.deepEqual(done, []);
   known.lag = 3;
-  known.refusal = EtcdError.from(EtcdErrors.memberNotEnoughStarted);
+  known.rejection = EtcdError.from(EtcdErrors.memberNotEnoughStarted);
   await learners.check();
   assert.deepEqual(done, []);
-  known.refusal = undefined;
+  known.rejection = undefined;
   await learners.check();
   assert.deepEqual(done, ["promote 1"]);
 });

@@ -12,7 +12,7 @@ test("a routine runs only on the leader, one run at a time, and continues after 
   const runs: { end: (error?: Error) => void }[] = [];
   let isLeader = false;
   const routine = new LeaderRoutine({
-    name: "look around",
+    name: "poll members",
     intervalMs: 1000,
     isLeader: () => isLeader,
     run: () =>
@@ -32,6 +32,6 @@ test("a routine runs only on the leader, one run at a time, and continues after 
   assert.deepEqual([tickAfter(0), tickAfter(5000)], [1, 1]);
   runs[0]!.end(new Error("nothing to see"));
   await nextIteration();
-  assert.deepEqual(warnings, ["failed to look around"]);
+  assert.deepEqual(warnings, ["failed to poll members"]);
   assert.deepEqual([tickAfter(999), tickAfter(1)], [1, 2]);
 });

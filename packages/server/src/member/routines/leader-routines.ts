@@ -1,16 +1,22 @@
 /** Creates the leader's periodic background tasks. */
+import { AlarmRequest_AlarmAction, AlarmType } from "@kvorum/proto";
+import { MEMBER } from "../../auth/caller.ts";
+import type { LeaseCheckpointDue } from "../../lease/lessor.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+import type { Proposals } from "../log/proposals.ts";
 import type { MemberParts } from "../member-services.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import type { MembershipService } from "../services/membership-service.ts";
-import { clearOrphanedAlarms } from "../space/orphaned-alarms.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { InvitedLearners } from "./invited-learners.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
-import { saveLeaseCheckpoints } from "./lease-checkpoints.ts";
 
 const LEASE_CHECKPOINTS_MS = 500;
 const INVITED_LEARNERS_MS = 500;
 const ALARMS_MS = 5_000;
+
+/** Maximum lease checkpoints per log entry. */
+const LEASES_PER_ENTRY = 1000;
 
 export function createCorruptionCheck(
   { deps, opened, core }: MemberParts,
@@ -82,4 +88,37 @@ export function createLeaderRoutines(
       ...common,
     }),
   ];
+}
+
+/** Clears the NOSPACE alarms of removed members, which would otherwise block puts forever. */
+async function clearOrphanedAlarms(
+  { alarms, cluster }: Pick<StateMachine, "alarms" | "cluster">,
+  proposals: Pick<Proposals, "submit">,
+): Promise<void> {
+  const action = AlarmRequest_AlarmAction.DEACTIVATE;
+  for (const alarm of alarms.list(AlarmType.NOSPACE)) {
+    if (cluster.isRemoved(alarm.memberID)) {
+      await proposals.submit("alarm", { action, ...alarm }, MEMBER);
+    }
+  }
+}
+
+/**
+ * Checkpoints the remaining TTL of long leases through the log, so that a new leader resumes from it instead
+ * of resetting each lease to its full TTL (etcd's LeaseCheckpoint feature gate). Resolves when all due leases
+ * have been checkpointed.
+ */
+export async function saveLeaseCheckpoints(
+  due: (limit: number) => readonly LeaseCheckpointDue[],
+  proposals: Pick<Proposals, "submit">,
+): Promise<void> {
+  for (;;) {
+    const leases = due(LEASES_PER_ENTRY);
+    if (leases.length === 0) return;
+    const checkpoints = leases.map(({ id, remainingTtlSeconds }) => ({
+      ID: id,
+      remainingTTL: remainingTtlSeconds,
+    }));
+    await proposals.submit("leaseCheckpoint", { checkpoints }, MEMBER, { asLeader: true });
+  }
 }

@@ -13,7 +13,7 @@ test("the store is defragmented if that frees enough space, and a failure is onl
   };
   const defragment = async (): Promise<void> => {
     events.push("defragments");
-    throw new Error("no room");
+    throw new Error("out of space");
   };
   await maybeDefragment(41, { space, defragment, log });
   await maybeDefragment(40, { space, defragment, log });

@@ -10,7 +10,7 @@ test("an aborted backup closes without waiting for its reader, which gets the er
   async function* endless() {
     for (;;) yield Buffer.alloc(1);
   }
-  const file = { chunks: endless(), leftOut: [], close: t.mock.fn() };
+  const file = { chunks: endless(), omitted: [], close: t.mock.fn() };
   const measurements = { backup: { observe: () => undefined } };
   const options = { state, measurements, clock: nodeClock, openSnapshotFile: async () => file };
   const service = new MaintenanceService(options as unknown as MaintenanceServiceOptions);

@@ -28,7 +28,7 @@ async function setUp() {
   state.auth.addUser(ROOT, Buffer.from("hash"), false);
   state.auth.grantRole(ROOT, ROOT);
   state.auth.enable();
-  const counts = { proposed: 0, asked: 0 };
+  const counts = { proposed: 0, reads: 0 };
   let rejection: (() => void) | undefined;
   const submit = async (): Promise<void> => {
     counts.proposed += 1;
@@ -47,7 +47,7 @@ async function setUp() {
     state,
     usesCertificates: true,
     proposals: { submit },
-    reads: { wait: async () => void (counts.asked += 1) },
+    reads: { wait: async () => void (counts.reads += 1) },
     space: { check: () => undefined },
   };
   const tokens = new SimpleTokenProvider(parts as unknown as SimpleTokenProviderOptions);
@@ -55,7 +55,7 @@ async function setUp() {
   const kv = new KvService(parts as unknown as KvServiceOptions);
   const put = (credentials: Credentials): unknown =>
     kv.put(PutRequest.create({ key: Buffer.from("k") }), () => auth.callerOf(credentials));
-  return { state, auth, put, refuse: rejectNext, counts };
+  return { state, auth, put, rejectNext, counts };
 }
 
 const is = (status: EtcdStatus) => (error: unknown) =>
@@ -69,9 +69,9 @@ test("requests from unknown clients do not reach the log", async () => {
     [anonymous, EtcdErrors.userEmpty],
     [guess, EtcdErrors.invalidAuthToken],
   ] as const) {
-    counts.asked = 0;
+    counts.reads = 0;
     await auth.verifyCredentials(credentials);
-    assert.equal(counts.asked, 1, "the others may know more");
+    assert.equal(counts.reads, 1, "other members may have newer auth state");
     assert.throws(() => put(credentials), is(status));
   }
   assert.equal(counts.proposed, 0);
@@ -84,7 +84,7 @@ test("requests from unknown clients do not reach the log", async () => {
 });
 
 test("a change that races with another member's change is retried with the latest auth revision", async () => {
-  const { state, auth, refuse: rejectNext, counts } = await setUp();
+  const { state, auth, rejectNext, counts } = await setUp();
   state.tokens.assign(hashToken("token"), ROOT);
   const who = () => auth.callerOf({ token: "token", certificateName: undefined });
   rejectNext(EtcdErrors.authOldRevision, () => state.auth.addRole("others"));

@@ -114,8 +114,9 @@ export class InvitationService {
     if (known === undefined) {
       if (invitation !== undefined && invitation.expiresMs < nowMs) throw expired(invitation);
       this.#checkName(request.name);
-      if (unstartedLearnerAt(this.#options.state, peerURLs) === undefined)
+      if (unstartedLearnerAt(this.#options.state, peerURLs) === undefined) {
         this.#checkUrls(peerURLs);
+      }
     } else if (known.name !== "" || known.peerURLs.join() !== peerURLs.join()) {
       throw alreadyUsed();
     }

@@ -192,8 +192,9 @@ export class KvService {
   ): Promise<TxnResponse> {
     const { reads, state } = this.#options;
     if (!isSerializableTxn(request)) await reads.wait();
-    if (mayReadManyKeys(request))
+    if (mayReadManyKeys(request)) {
       await whenAdmitted(() => this.#reserve(request, getCaller, memory));
+    }
     while (state.store.incrementalWrite !== undefined) await state.store.incrementalWrite;
     if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);
     return applyTxn(state.store, request, { leases: state.lessor });

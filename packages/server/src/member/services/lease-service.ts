@@ -85,8 +85,9 @@ export class LeaseService {
       () => this.timeToLiveAsLeader(request),
       (leader) => leader.leaseTimeToLive(request),
     );
-    if (state.auth.isEnabled)
+    if (state.auth.isEnabled) {
       state.permissions.keys(getCaller(), "read", response.keys.map(bytesToKey));
+    }
     return response;
   }
 

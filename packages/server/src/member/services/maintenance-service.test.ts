@@ -23,6 +23,6 @@ test("leadership: a transfer fails early if the transferee is gone", async () =>
   assert.equal(outcome, "waits");
   isPresent = false;
   await advance();
-  assert.equal(outcome, "too few members are left");
+  assert.equal(outcome, "too few members remain");
   await transfer;
 });

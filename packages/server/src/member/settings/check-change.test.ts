@@ -39,25 +39,28 @@ test("the error for an invalid name or value explains what is expected", () => {
   const cases: readonly (readonly [Texts, RegExp])[] = [
     [
       { "quota-backend-byte": "8GiB" },
-      /^a cluster has no setting "quota-.*: did you mean quota-backend-bytes\?$/,
+      /^unknown cluster setting "quota-.*: did you mean quota-backend-bytes\?$/,
     ],
     [
       { "max-request-bytes": "8GiB" },
-      /^a cluster has no setting "max-request-bytes": it has quota-/,
+      /^unknown cluster setting "max-request-bytes": valid settings are quota-/,
     ],
-    [{ "quota-backend-bytes": "8G" }, /^quota-backend-bytes takes a size .* or none, not "8G"$/],
-    [{ "quota-backend-bytes": "1MiB" }, /^quota-backend-bytes takes a size of 16MiB or more/],
-    [{ "quota-backend-bytes": "0" }, /^quota-backend-bytes takes a size of 16MiB or more/],
-    [{ "history-retention": "-1h" }, /^history-retention takes a time such as 24h/],
-    [{ "max-txn-ops": "0" }, /^max-txn-ops takes a number of 1 or more, not "0"$/],
-    [{ "auto-compaction-mode": "hourly" }, /^auto-compaction-mode takes periodic or revision/],
-    [{ "quota-backend-bytes": "8GiB", "max-txn-ops": "many" }, /^max-txn-ops takes/],
+    [{ "quota-backend-bytes": "8G" }, /^quota-backend-bytes must be a size .* or none, got "8G"$/],
+    [{ "quota-backend-bytes": "1MiB" }, /^quota-backend-bytes must be a size of at least 16MiB/],
+    [{ "quota-backend-bytes": "0" }, /^quota-backend-bytes must be a size of at least 16MiB/],
+    [{ "history-retention": "-1h" }, /^history-retention must be a duration such as 24h/],
+    [{ "max-txn-ops": "0" }, /^max-txn-ops must be a positive integer, got "0"$/],
+    [{ "auto-compaction-mode": "hourly" }, /^auto-compaction-mode must be periodic or revision/],
+    [{ "quota-backend-bytes": "8GiB", "max-txn-ops": "many" }, /^max-txn-ops must be/],
   ];
   for (const [set, expected] of cases) assert.match(rejection({ set }), expected);
-  assert.match(rejection({}), /names no setting/);
-  assert.match(rejection({ unset: ["max-txn-ops", "max-txn-ops"] }), /max-txn-ops is named twice/);
+  assert.match(rejection({}), /specifies no settings/);
+  assert.match(
+    rejection({ unset: ["max-txn-ops", "max-txn-ops"] }),
+    /max-txn-ops is specified twice/,
+  );
   const both = { set: { "max-txn-ops": "9" }, unset: ["max-txn-ops"] };
-  assert.match(rejection(both), /max-txn-ops is named twice/);
+  assert.match(rejection(both), /max-txn-ops is specified twice/);
 });
 
 test("compaction mode and retention are set and unset together", () => {
@@ -68,10 +71,13 @@ test("compaction mode and retention are set and unset together", () => {
   }
   // An empty value behaves as it does for the flag.
   assert.equal(checked({ set: { [retention]: "" } }).set?.[retention], "0");
-  assert.match(rejection({ set: { [mode]: "revision" } }), /-mode needs auto-compaction-retention/);
+  assert.match(
+    rejection({ set: { [mode]: "revision" } }),
+    /-mode requires auto-compaction-retention/,
+  );
   assert.match(
     rejection({ set: { [mode]: "revision" } }, hourly),
-    /takes a number of revisions, not/,
+    /must be a number of revisions, got/,
   );
   const thousand = { [mode]: "revision", [retention]: "1000" };
   assert.deepEqual(checked({ set: thousand }, hourly).set, thousand);

@@ -34,8 +34,9 @@ function viewOf(content: Content): FrozenView {
 
 async function encoded(content: Content): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of encodeSnapshot(viewOf(content), () => assert.fail()))
+  for await (const chunk of encodeSnapshot(viewOf(content), () => assert.fail())) {
     chunks.push(Buffer.from(chunk));
+  }
   return Buffer.concat(chunks);
 }
 

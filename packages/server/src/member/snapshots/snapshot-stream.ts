@@ -207,8 +207,9 @@ export class SnapshotReader {
   }
 
   #consumeEnd(bytes: Buffer, offset: number): void {
-    if (bytes.readUInt32LE(offset + 1) !== this.#crc)
+    if (bytes.readUInt32LE(offset + 1) !== this.#crc) {
       this.#fail("snapshot checksum does not match");
+    }
     this.#ended = true;
   }
 

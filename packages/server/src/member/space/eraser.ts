@@ -72,8 +72,9 @@ export class Eraser {
     await this.#eraseLog(step.index);
     await this.#eraseStore(backend);
     await this.#eraseOtherStores();
-    if (state.backend !== backend)
+    if (state.backend !== backend) {
       throw failedPrecondition("it received a snapshot during the erasure");
+    }
     this.#erased = { backend, step };
   }
 

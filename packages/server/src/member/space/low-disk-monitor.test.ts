@@ -16,33 +16,33 @@ async function runCheck(...others: readonly Other[]) {
 async function runCheckAs(memberId: bigint, others: readonly Other[]) {
   const transferees: bigint[] = [];
   const space = { totalBytes: 100, freeBytes: 1 };
-  const diskSpace = { isShort: true, isFull: false, space, measure: async () => undefined };
+  const diskSpace = { isLow: true, isFull: false, space, measure: async () => undefined };
   const voters = [1n, ...others.map((_, at) => BigInt(at + 2))].map((id) => ({ id }));
   const response = (id: bigint) => others[Number(id) - 2];
-  const hasRoom = async (id: bigint): Promise<boolean> => {
+  const hasFreeSpace = async (id: bigint): Promise<boolean> => {
     if (response(id) === "old") throw new Error("404");
     return response(id) === true;
   };
   const disk = new LowDiskMonitor({
     memberId,
-    rooms: [diskSpace as unknown as DiskSpaceMonitor],
+    disks: [diskSpace as unknown as DiskSpaceMonitor],
     state: { cluster: { voters: () => voters } },
     transport: {
       activeSince: (id: bigint) => (response(id) === "gone" ? undefined : 0),
-      peer: (id: bigint) => ({ hasRoom: () => hasRoom(id) }),
+      peer: (id: bigint) => ({ hasFreeSpace: () => hasFreeSpace(id) }),
     },
-    handOver: async (ids: readonly bigint[]) => void transferees.push(...ids),
+    transferLeadership: async (ids: readonly bigint[]) => void transferees.push(...ids),
     log: silentLog,
   } as unknown as LowDiskMonitorOptions);
   disk.tick(1000);
   for (let count = 0; count < 5; count++) await nextIteration();
-  return { disk, room: diskSpace, heirs: transferees };
+  return { disk, diskSpace, transferees };
 }
 
 test("a sole member needs the alarm until space is freed", async () => {
-  const { disk, room: diskSpace, heirs: transferees } = await runCheck();
+  const { disk, diskSpace, transferees } = await runCheck();
   assert.deepEqual([disk.isLow, disk.needsAlarm, transferees], [true, true, []]);
-  diskSpace.isShort = false;
+  diskSpace.isLow = false;
   disk.tick(2000);
   await nextIteration();
   assert.deepEqual([disk.isLow, disk.needsAlarm], [false, false]);
@@ -54,7 +54,7 @@ test("a member that is not needed for quorum transfers leadership and raises no 
     [true, "old"],
     [true, true, true, false],
   ] as const) {
-    const { disk, heirs: transferees } = await runCheck(...others);
+    const { disk, transferees } = await runCheck(...others);
     assert.equal(disk.needsAlarm, false);
     assert.equal(transferees.length, others.filter((one) => one !== false).length);
   }
@@ -71,7 +71,7 @@ test("the alarm is needed if no quorum has free space", async () => {
     [true, "gone"],
     [false, false],
   ] as const) {
-    const { disk, heirs: transferees } = await runCheck(...others);
+    const { disk, transferees } = await runCheck(...others);
     assert.equal(disk.needsAlarm, true);
     assert.deepEqual(transferees, others[0] ? [2n] : []);
   }

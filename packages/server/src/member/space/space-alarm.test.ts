@@ -47,13 +47,17 @@ test("the alarm clears a few seconds after its cause is gone", async () => {
   fixture.alarm.raise("full", 100);
   assert.deepEqual(await fixture.after(60), [OWN]);
   fixture.freeBytes = 50;
-  assert.deepEqual(await fixture.after(60), [OWN], "the refused write still has no room");
+  assert.deepEqual(await fixture.after(60), [OWN], "the rejected write still does not fit");
   fixture.freeBytes = 500;
   assert.deepEqual(await fixture.after(3), [OWN]);
   fixture.freeBytes = 0;
   await fixture.after(1);
   fixture.freeBytes = 500;
-  assert.deepEqual(await fixture.after(4), [OWN], "the time counts from the last lack of room");
+  assert.deepEqual(
+    await fixture.after(4),
+    [OWN],
+    "the time counts from the last out-of-space error",
+  );
   assert.deepEqual(await fixture.after(2), []);
 });
 

@@ -4,6 +4,7 @@ import { TestStore } from "../../mvcc/testing/test-store.ts";
 import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { guardOf } from "../testing/guarded-store.ts";
+import { HourlyGrowth, QuotaWarnings } from "./space-guard.ts";
 
 const KB = 1000;
 const EXCEEDED = /database space exceeded/;
@@ -100,4 +101,39 @@ test("space: the cluster's quota overrides the member's, starting with the next 
   assert.equal(guard.quotaBytes, 200 * KB);
   Object.assign(state.settings.values, { quotaBytes: 0 });
   guard.check(1e9);
+});
+
+const HOUR_MS = 3_600_000;
+
+/** Records one size per hour since startup, and many more in between. */
+function grown(sizes: readonly number[]): HourlyGrowth {
+  const growth = new HourlyGrowth();
+  for (const [hour, size] of sizes.entries()) {
+    for (let minute = 0; minute < 60; minute += 10) {
+      growth.record(5_000 + (hour + minute / 60) * HOUR_MS, size + minute);
+    }
+  }
+  return growth;
+}
+
+test("growth: the median hour of the last day, ignoring imports", () => {
+  assert.equal(grown([0, 7, 14, 21, 28, 35]).bytes, undefined, "five hours are too few");
+  assert.equal(grown([0, 7, 14, 21, 28, 35, 42]).bytes, 7);
+  assert.equal(grown([0, 0, 9000, 9000, 9000, 9000, 9000]).bytes, 0);
+  const fast = Array.from({ length: 40 }, (_, hour) => hour * 100);
+  const slow = Array.from({ length: 25 }, (_, hour) => 4000 + hour);
+  assert.equal(grown([...fast, ...slow]).bytes, 1, "only the last day counts");
+});
+
+test("each threshold is reported once, until the store is well below it again", () => {
+  const lines: string[] = [];
+  const warnings = new QuotaWarnings({ warn: (line) => void lines.push(/\d+%/.exec(line)![0]) });
+  const levels = [10, 74, 76, 74, 76, 91, 89, 92, 60, 80, 100].map((size) => {
+    warnings.update(size, 100);
+    return warnings.level;
+  });
+  assert.deepEqual(levels, [0, 0, 75, 75, 75, 90, 90, 90, 0, 75, 90]);
+  assert.deepEqual(lines, ["75%", "90%", "75%", "90%"]);
+  warnings.update(1000, 0);
+  assert.equal(warnings.level, 0);
 });

@@ -6,11 +6,19 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
-import { HourlyGrowth } from "./hourly-growth.ts";
 import { LiveSize } from "./live-size.ts";
-import { QuotaWarnings } from "./quota-warnings.ts";
 import type { LowDiskMonitor } from "./low-disk-monitor.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
+
+const HOUR_MS = 3_600_000;
+const HOURS_MAX = 24;
+/** The minimum number of samples for an estimate. */
+const HOURS_MIN = 6;
+
+/** Warning thresholds, in percent of the quota. */
+const LEVELS = [90, 75];
+/** A warning clears only this far below its threshold, so that it does not flap with each compaction. */
+const HYSTERESIS = 5;
 
 export interface SpaceGuardOptions {
   readonly memberId: bigint;
@@ -159,5 +167,55 @@ export class SpaceGuard {
     return (
       quotaBytes === 0 || (used < quotaBytes * CLEAR_ALARM_FRACTION && used + bytes < quotaBytes)
     );
+  }
+}
+
+/** Estimates the store's typical hourly growth, ignoring one-off spikes such as an import. */
+export class HourlyGrowth {
+  /** The size at startup and after each hour, oldest first. */
+  readonly #sizes: number[] = [];
+  #nextMs = 0;
+
+  record(nowMs: number, sizeBytes: number): void {
+    if (this.#sizes.length > 0 && nowMs < this.#nextMs) return;
+    this.#nextMs = nowMs + HOUR_MS;
+    this.#sizes.push(sizeBytes);
+    if (this.#sizes.length > HOURS_MAX + 1) this.#sizes.shift();
+  }
+
+  /** The median hourly growth over the last day, or undefined during the first hours after startup. */
+  get bytes(): number | undefined {
+    const hours = this.#sizes.slice(1).map((size, i) => size - this.#sizes[i]!);
+    if (hours.length < HOURS_MIN) return undefined;
+    return hours.toSorted((a, b) => a - b)[Math.floor((hours.length - 1) / 2)];
+  }
+}
+
+/** Warns before the store reaches its quota. */
+export class QuotaWarnings {
+  readonly #log: Pick<Log, "warn">;
+  #level = 0;
+
+  constructor(log: Pick<Log, "warn">) {
+    this.#log = log;
+  }
+
+  /** The highest threshold that the store has reached, or 0 for none. */
+  get level(): number {
+    return this.#level;
+  }
+
+  /** Call after each measurement. A quota of 0 means no quota. */
+  update(sizeBytes: number, quotaBytes: number): void {
+    const percent = quotaBytes === 0 ? 0 : (sizeBytes / quotaBytes) * 100;
+    const level = LEVELS.find((each) => percent >= each) ?? 0;
+    if (level > this.#level) {
+      this.#log.warn(`the database has reached ${level}% of its quota; puts are rejected at 100%`, {
+        size: sizeBytes,
+        quota: quotaBytes,
+        remedy: "compact it, delete keys, or raise quota-backend-bytes with kvorumctl config set",
+      });
+    }
+    if (level > this.#level || percent < this.#level - HYSTERESIS) this.#level = level;
   }
 }

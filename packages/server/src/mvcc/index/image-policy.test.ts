@@ -15,7 +15,7 @@ import { yieldToEventLoop } from "../time-slicer.ts";
 
 const NAME = "index-image";
 const path = `${DIRECTORY}/${NAME}`;
-const ACCEPTED = "took the index from its image";
+const ACCEPTED = "loaded the index from its image";
 const REJECTED = "the index image cannot be used; reading all keys instead";
 
 /** Opens a store with some versions, tombstones and leases, all checkpointed. */
@@ -160,7 +160,7 @@ test("shutdown succeeds if the image cannot be written", async () => {
     );
   await t.restart();
   assert.equal(t.logged.length, 1);
-  assert.match(t.logged[0]!, /cannot be written/);
+  assert.match(t.logged[0]!, /could not be written/);
 });
 
 test("shutdown succeeds if the store has become unreadable", async () => {
@@ -168,5 +168,5 @@ test("shutdown succeeds if the store has become unreadable", async () => {
   await t.close();
   await t.store.saveImage();
   assert.equal(t.logged.length, 1);
-  assert.match(t.logged[0]!, /cannot be written/);
+  assert.match(t.logged[0]!, /could not be written/);
 });

@@ -205,11 +205,11 @@ class ImageReader {
     const header = decodeImageHeader(id);
     validate(header, id);
     let slab = await this.#readSlab();
-    for (let location = 0; location < header.slabs; location++) {
-      const isLast = location + 1 === header.slabs;
+    for (let slabIndex = 0; slabIndex < header.slabs; slabIndex++) {
+      const isLast = slabIndex + 1 === header.slabs;
       const [next] = await Promise.all([
         isLast ? EMPTY : this.#readSlab(),
-        this.#addSlab(slab, location),
+        this.#addSlab(slab, slabIndex),
       ]);
       slab = next;
     }
@@ -222,8 +222,8 @@ class ImageReader {
     return { header, id, blocks };
   }
 
-  async #addSlab(slab: Uint8Array, location: number): Promise<void> {
-    this.#content = addToContent(this.#content, checkSlab(slab, location));
+  async #addSlab(slab: Uint8Array, slabIndex: number): Promise<void> {
+    this.#content = addToContent(this.#content, checkSlab(slab, slabIndex));
     this.#blocks.push(...slabBlocks(slab));
     await this.#pause();
   }

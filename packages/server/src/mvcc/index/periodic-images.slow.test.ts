@@ -11,7 +11,7 @@ import { DIRECTORY, dumpState, alwaysYieldClock, TestStore } from "../testing/te
 import { yieldToEventLoop } from "../time-slicer.ts";
 
 const path = `${DIRECTORY}/index-image`;
-const ACCEPTED = "took the index from its image";
+const ACCEPTED = "loaded the index from its image";
 const clock = alwaysYieldClock();
 const SEEDS = cases(20, 60);
 

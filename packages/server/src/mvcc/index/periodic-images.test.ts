@@ -5,8 +5,8 @@ import { FaultFileSystem } from "../../env/testing/fault-file-system.ts";
 import { DIRECTORY, dumpState, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 
 const path = `${DIRECTORY}/index-image`;
-const ACCEPTED = "took the index from its image";
-const SAVED = "saved the index for the next start";
+const ACCEPTED = "loaded the index from its image";
+const SAVED = "saved the index image";
 const clock = alwaysYieldClock();
 
 async function open(imageChangesMin = 20): Promise<TestStore> {
@@ -71,7 +71,7 @@ test("running out of space for an image only slows down the next startup", async
     );
   for (let i = 0; i < 50; i++) t.put(`k${i}`, "v");
   await waitForImages(t);
-  assert.match(t.logged.join(), /cannot be written/);
+  assert.match(t.logged.join(), /could not be written/);
   assert.deepEqual(
     await t.fs.readdir(DIRECTORY).then((names) => names.filter((name) => name.includes("image"))),
     [],
@@ -91,7 +91,7 @@ test("a key does not reappear from an image whose rename was not synced", async 
     );
   for (let i = 0; i < 30; i++) t.put(`k${i}`, "v");
   await waitForImages(t);
-  assert.match(t.logged.join(), /cannot be written/);
+  assert.match(t.logged.join(), /could not be written/);
   t.delete("k7");
   t.put("k8", "newer");
   await t.store.compact(t.store.currentRevision);
@@ -118,6 +118,8 @@ test("a lease removed from a key after the image is not restored, regardless of 
   await t.corruptPage(2);
   t.logged.splice(0);
   await t.killAndRestart();
-  assert.deepEqual(t.logged, ["cannot add to the index image; reading all keys instead"]);
+  assert.deepEqual(t.logged, [
+    "failed to replay changes onto the index image; reading all keys instead",
+  ]);
   assert.deepEqual(dumpState(t), before);
 });

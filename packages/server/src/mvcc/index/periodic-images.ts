@@ -100,8 +100,9 @@ export class PeriodicImages {
     maxRemovedKeyRevision: number,
     ctx: ImageContext,
   ): Promise<void> {
-    if (this.#referenced === undefined || maxRemovedKeyRevision <= this.#referenced.revision)
+    if (this.#referenced === undefined || maxRemovedKeyRevision <= this.#referenced.revision) {
       return;
+    }
     if (this.#state.index.size >= this.#changesMin) await this.write(revision, ctx);
     if (maxRemovedKeyRevision <= this.#referenced.revision || ctx.isCanceled()) return;
     this.#referenced = undefined;

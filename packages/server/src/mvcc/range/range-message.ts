@@ -93,8 +93,9 @@ export class RangeMessage implements LongMessage {
       return start;
     }
     this.#recordRemaining = this.#records.lengthAt(this.#next++);
-    if (end - start >= FIELD_HEAD_BYTES_MAX)
+    if (end - start >= FIELD_HEAD_BYTES_MAX) {
       return writeFieldHead(target, start, this.#recordRemaining);
+    }
     const head = Buffer.allocUnsafe(FIELD_HEAD_BYTES_MAX);
     this.#prefix = head.subarray(0, writeFieldHead(head, 0, this.#recordRemaining));
     return start;

@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RangeResponse } from "@kvorum/proto";
-import { rangeRequest, TestStore } from "../testing/test-store.ts";
+import { alwaysYieldClock, rangeRequest, TestStore } from "../testing/test-store.ts";
 
 const KEYS = 600;
 const RECORD_BYTES = 1000;
 
 /** The cache can grow to four times `cacheBytesMax`. */
 async function populatedStore(cacheBytesMax: number): Promise<TestStore> {
-  const t = await TestStore.open({ cacheBytesMax });
+  // With a real clock, the interleaving of concurrent reads would depend on the load of the host.
+  const t = await TestStore.open({ cacheBytesMax, clock: alwaysYieldClock() });
   for (let i = 0; i < KEYS; i++) {
     t.put(`k${i}`, `${i}`.padEnd(RECORD_BYTES, "v"), i % 50 === 0 ? 7n : 0n);
   }

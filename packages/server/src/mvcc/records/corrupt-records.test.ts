@@ -23,7 +23,7 @@ const range = (t: TestStore, key: string, end = "", more = {}): Promise<string[]
 const corrupt = (names: string) => ({
   name: "CorruptRecordError",
   code: 15,
-  message: `kvorum: damaged on this member: ${names}`,
+  message: `kvorum: corrupt on this member: ${names}`,
 });
 
 /** Keys a to e at revisions 2 to 6. The record of c is corrupt. */
@@ -150,7 +150,7 @@ test("a write is applied even if its response needs a corrupt record, and the er
       async () => change(t),
       {
         name: "ResponseUnavailableError",
-        message: /the change was made at revision 7, but .*key "c" at revision 4$/,
+        message: /the write was applied at revision 7, but .*key "c" at revision 4$/,
       },
       name,
     );
@@ -187,7 +187,7 @@ test("a watcher that reaches a corrupt change is canceled with that reason, and 
   const previous = watch({ startRevision: 7, prevKv: true });
   await w.settle();
   const reason =
-    'rpc error: code = DataLoss desc = kvorum: damaged on this member: key "c" at revision 4';
+    'rpc error: code = DataLoss desc = kvorum: corrupt on this member: key "c" at revision 4';
   const seen = (id: number): [number[], string[]] => {
     const own = client.responses.filter(({ watchId }) => watchId === id);
     const events = own.flatMap(({ events: some }) => some.map(({ kv }) => kv!.modRevision));

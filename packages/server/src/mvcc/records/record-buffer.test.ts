@@ -70,14 +70,14 @@ test("released memory is reused, and its records cannot be read", () => {
   records.push(Buffer.from("record"));
   const { buffer } = records.at(0);
   records.release();
-  assert.throws(() => records.at(0), /not there/);
+  assert.throws(() => records.at(0), /record is missing/);
   assert.equal(pool.acquire().buffer, buffer);
 });
 
 test("reading a record that was never set fails", () => {
   const records = new RecordBuffer(recordSlabs());
   records.push(undefined);
-  assert.throws(() => records.at(0), /not there/);
+  assert.throws(() => records.at(0), /record is missing/);
 });
 
 test("a large in-memory record is not copied, unless it would retain much more memory", () => {

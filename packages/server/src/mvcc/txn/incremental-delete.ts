@@ -94,8 +94,9 @@ export class IncrementalDelete {
     const txn = this.#txn;
     assert(txn !== undefined, "an incremental delete was finished before it ran");
     txn.end();
-    if (this.#corruption !== undefined)
+    if (this.#corruption !== undefined) {
       throw new ResponseUnavailableError(txn.revision, this.#corruption);
+    }
     return DeleteRangeResponse.create({
       header: ResponseHeader.create({ revision: txn.revision }),
       deleted: txn.changes.length,

@@ -73,12 +73,12 @@ test("a learner has no vote, so losing it does not affect the result", () => {
 test("directories of different clusters, or two of the same member, are rejected", () => {
   const [one, two] = [survivor(1, 3, [1, 5]), survivor(2, 3, [1, 5])];
   const otherCluster = {
-    message: "/m1 and /m2 are of different clusters: name those of one cluster",
+    message: "/m1 and /m2 belong to different clusters: pass the directories of one cluster only",
   };
   assert.throws(() => rankSurvivors([one, { ...two, clusterId: 8n }]), otherCluster);
   assert.throws(() => rankSurvivors([one, { ...two, originId: 2n }]), otherCluster);
   assert.equal(rankSurvivors([one, { ...two, originId: undefined }]).survivors.length, 2);
   assert.throws(() => rankSurvivors([one, { ...one, dataDir: "/copy" }]), {
-    message: "/m1 and /copy are of the same member: name the one that it used last",
+    message: "/m1 and /copy belong to the same member: pass only the one that it used last",
   });
 });

@@ -104,7 +104,7 @@ test("a rescue is rejected while members are still running", async () => {
       hosts.some((host) => url.includes(host)) ? { clusterId } : undefined;
   await assert.rejects(find(deps, running("0.3:")), {
     message:
-      "members still run (m2 at http://10.0.0.3:2380): stop them, and name their data directories too",
+      "members are still running (m2 at http://10.0.0.3:2380): stop them and pass their data directories too",
   });
   await assert.rejects(
     find(deps, running("0.3:", "0.2:")),
@@ -112,7 +112,7 @@ test("a rescue is rejected while members are still running", async () => {
   );
   await assert.rejects(
     find(deps, async () => "unknown"),
-    /something answers at http:\S+, the peer URL of m\d, and wants a certificate/,
+    /a server at http:\S+, the peer URL of m\d, requires a client certificate/,
   );
   await find(deps, async () => ({ clusterId: 1n }));
 });

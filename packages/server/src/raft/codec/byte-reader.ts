@@ -32,8 +32,9 @@ export class ByteReader {
   /** Reads a byte as an index into `options`. */
   choice<T>(options: readonly T[]): T {
     const code = this.u8();
-    if (code >= options.length)
+    if (code >= options.length) {
       throw new CodecError(`code ${code} is out of range [0, ${options.length})`);
+    }
     return options[code]!;
   }
 

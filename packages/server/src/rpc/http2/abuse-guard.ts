@@ -39,8 +39,9 @@ export class AbuseGuard {
 
   /** Called for a valid frame that has no effect. */
   glitch(): void {
-    if (!this.#glitches.take(this.#clock.monotonicMs()))
+    if (!this.#glitches.take(this.#clock.monotonicMs())) {
       throw enhanceYourCalm("too many useless frames");
+    }
   }
 
   /**

@@ -40,10 +40,12 @@ export class HeaderReader {
     this.#fragments.push(Buffer.from(bytes.subarray(start, end)));
     this.#fragmentBytes += end - start;
     // The first fragment came with HEADERS.
-    if (this.#fragments.length > 1 + CONTINUATIONS_MAX)
+    if (this.#fragments.length > 1 + CONTINUATIONS_MAX) {
       throw enhanceYourCalm("too many CONTINUATION frames");
-    if (this.#fragmentBytes > HEADER_BLOCK_BYTES_MAX)
+    }
+    if (this.#fragmentBytes > HEADER_BLOCK_BYTES_MAX) {
       throw enhanceYourCalm("header block too large");
+    }
   }
 
   /** Returns the fragments as one block and clears them. */

@@ -336,7 +336,7 @@ test("streams over the concurrency limit are refused, and accepted again once ot
   for (const id of [1, 3, 5]) client.headers(id, chat);
   assert.equal(await client.resetCode(5), Http2Code.REFUSED_STREAM);
   client.write(encodeRstStream(1, Http2Code.CANCEL));
-  client.call(7, "room");
+  client.call(7, "accepted");
   assert.equal((await client.trailers(7))["grpc-status"], "0");
 });
 

@@ -59,7 +59,7 @@ test("slow read: unread rejections make the server stop reading, then close the 
     await checkBystander();
     clock.advance(limits.STALLED_WRITE_TIMEOUT_MS);
     wire.release();
-    await assertEnhanceYourCalm(attacker, /responses are not read/);
+    await assertEnhanceYourCalm(attacker, /responses are not being read/);
   }));
 
 test("slow read: the server resumes reading from a client that was only slow, and sends every response", () =>
@@ -94,7 +94,7 @@ for (const timing of ["at once", "one by one"] as const) {
           await nextIteration();
         }
         wire.release();
-        await assertEnhanceYourCalm(attacker, /too many unread answers/);
+        await assertEnhanceYourCalm(attacker, /too many unread control frames/);
       },
       [busy],
       { concurrentStreamsMax: 1 },
@@ -338,7 +338,7 @@ test("many connections: under memory pressure large ones get no new streams, and
       assert.equal(await greedy.resetCode(1001), Http2Code.REFUSED_STREAM);
       await checkBystander();
       fill(greedy, 60, 100);
-      await assertEnhanceYourCalm(greedy, /no more memory/);
+      await assertEnhanceYourCalm(greedy, /out of memory/);
       await modest.settled();
       assert.ok(toy.server.retainedBytes < 6 * MIB);
       // The memory of the closed connection is available to the other.

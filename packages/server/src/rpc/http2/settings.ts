@@ -68,10 +68,12 @@ export function applySettings(
   payload: Uint8Array,
   onHeaderTable: (bytes: number) => void,
 ): void {
-  if (payload.length % ENTRY_BYTES !== 0)
+  if (payload.length % ENTRY_BYTES !== 0) {
     throw frameSizeError("SETTINGS length is not a multiple of 6");
-  if (payload.length > ENTRY_BYTES * SETTINGS_ENTRIES_MAX)
+  }
+  if (payload.length > ENTRY_BYTES * SETTINGS_ENTRIES_MAX) {
     throw enhanceYourCalm("too many settings");
+  }
   for (let at = 0; at < payload.length; at += ENTRY_BYTES) {
     const id = (payload[at]! << 8) | payload[at + 1]!;
     const value = readUint32(payload, at + 2);

@@ -80,8 +80,9 @@ export class SocketWriter {
     this.#bufferedReplies += 1;
     if (this.#replies % UNSENT_REPLIES_PAUSE !== 0) return;
     this.flush();
-    if (this.#replies >= UNSENT_REPLIES_MAX)
+    if (this.#replies >= UNSENT_REPLIES_MAX) {
       throw enhanceYourCalm("too many unread control frames");
+    }
     if (this.isBlocked) this.#socket.pause();
   }
 

@@ -21,8 +21,9 @@ export class StreamTable {
   /** Registers the id of a new stream. Throws `ConnectionError` if the id is not allowed. */
   useId(id: number): void {
     if (id % 2 !== 1) throw protocolError(`a client may not open stream ${id}`);
-    if (id <= this.lastId)
+    if (id <= this.lastId) {
       throw protocolError(`stream id ${id} is not greater than ${this.lastId}`);
+    }
     this.lastId = id;
     this.opened += 1;
   }

@@ -54,8 +54,9 @@ class LongText implements LongMessage {
 
   take(target: Buffer, start: number, end: number): void {
     const till = this.#taken + end - start;
-    if (end <= start || till > this.length)
+    if (end <= start || till > this.length) {
       throw new Error(`cannot take ${end - start} bytes: out of range`);
+    }
     this.#bytes.copy(target, start, this.#taken, till);
     this.#taken = till;
   }

@@ -177,7 +177,7 @@ test("out-of-order keys fail an assertion", async (t) => {
         [one, one],
       ]),
     ),
-    /must rise/,
+    /must increase/,
   );
   await loader.close();
 });

@@ -59,7 +59,7 @@ async function check(corrupt: (directory: string) => Promise<unknown>): Promise<
   try {
     const files = await checkLevelFiles(fs, directory);
     const [patched] = files.filter(({ patches = [] }) => patches.length > 0);
-    return patched === undefined ? `${files.length} files` : `${patched.name}: mended`;
+    return patched === undefined ? `${files.length} files` : `${patched.name}: repaired`;
   } catch (error) {
     assert.ok(error instanceof CorruptionError, String(error));
     return `${error.location.slice(directory.length + 1)}: ${error.message.split(": ").at(-1)!}`;
@@ -79,16 +79,16 @@ test("a complete store passes, and any missing file is reported by name", async 
   const [manifest, log, table] = [nameOf(/^MANIFEST/), nameOf(/log$/), nameOf(/ldb$/)];
   assert.match(await check(async () => undefined), /^[4-9] files$/);
   for (const name of [log, table]) {
-    const result = `${name}: the file is missing, but ${manifest} counts on it`;
+    const result = `${name}: the file is missing, but ${manifest} references it`;
     assert.equal(await check((at) => unlink(join(at, name))), result);
   }
   assert.equal(
     await check((at) => unlink(join(at, manifest))),
-    `CURRENT: it names ${manifest}, which is missing`,
+    `CURRENT: it points to ${manifest}, which is missing`,
   );
   assert.equal(
     await check((at) => unlink(join(at, "CURRENT"))),
-    `CURRENT: the file is missing; if nothing else is, put the line ${manifest} into it`,
+    `CURRENT: the file is missing; if everything else is intact, write the line ${manifest} to it`,
   );
   assert.match(
     await check((at) => truncate(join(at, table), 5000)),
@@ -108,7 +108,7 @@ test("a bit flip is detected everywhere except in key-value records", async () =
           return undefined;
         }),
       );
-      assert.match(result, /^(MANIFEST-\d+|\d+\.log|CURRENT): mended$/);
+      assert.match(result, /^(MANIFEST-\d+|\d+\.log|CURRENT): repaired$/);
     }
   }
   const table = nameOf(/ldb$/);
@@ -116,7 +116,7 @@ test("a bit flip is detected everywhere except in key-value records", async () =
   // At the end are the footer, index and filters; at the start, the metadata and leases.
   for (const offset of [size - 1, size - 40, size - 60, size - 300, size - 900, 10, 5000]) {
     const result = await check(change(table, (bytes) => void (bytes[offset]! ^= 4)));
-    assert.match(result, /^\d+\.ldb: mended$/, `at ${offset} of ${size}`);
+    assert.match(result, /^\d+\.ldb: repaired$/, `at ${offset} of ${size}`);
   }
 });
 

@@ -151,8 +151,9 @@ async function checkTables(
   const needs = needsCheck(database.names, manifest);
   const present = numbered(database.names, TABLE);
   const pending = [...tables.values()];
-  if (pending.reduce((sum, { bytes }) => sum + bytes, 0) > NATIVE_CHECKSUM_BYTES)
+  if (pending.reduce((sum, { bytes }) => sum + bytes, 0) > NATIVE_CHECKSUM_BYTES) {
     useNativeChecksums();
+  }
   const files: LiveFile[] = [];
   const check = async (): Promise<void> => {
     for (let table = pending.pop(); table !== undefined; table = pending.pop()) {

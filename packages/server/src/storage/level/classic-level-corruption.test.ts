@@ -84,7 +84,7 @@ async function corruptEach(
   suffix: RegExp,
   corrupt: (bytes: Buffer, round: number) => void,
 ): Promise<(number | string)[]> {
-  const root = await mkdtemp(join(tmpdir(), "kvorum-damage-"));
+  const root = await mkdtemp(join(tmpdir(), "kvorum-corruption-"));
   const outcomes: (number | string)[] = [];
   await fill(join(root, "good"), compact);
   for (let round = 0; round < ROUNDS; round++) {

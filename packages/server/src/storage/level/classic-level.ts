@@ -153,8 +153,9 @@ export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
 async function disableInfoLog(fs: FileSystem, directory: string): Promise<void> {
   const [infoLog, oldInfoLog] = [`${directory}/LOG`, `${directory}/LOG.old`];
   if ((await tryStat(fs, directory)) === undefined) return;
-  if ((await tryStat(fs, infoLog)) !== undefined || (await tryStat(fs, oldInfoLog)) !== undefined)
+  if ((await tryStat(fs, infoLog)) !== undefined || (await tryStat(fs, oldInfoLog)) !== undefined) {
     return;
+  }
   await (await fs.open(oldInfoLog, { access: "read-write", create: "may" })).close();
   await fs.mkdir(infoLog, 0o700);
 }

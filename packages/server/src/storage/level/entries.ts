@@ -34,8 +34,9 @@ export function entriesOfBlock(block: Buffer): LevelEntry[] | undefined {
     if (isRestart) restart++;
     const [shared, unshared, valueBytes] = [reader.next(), reader.next(), reader.next()];
     const valueStart = reader.at + unshared;
-    if (Math.min(shared, unshared, valueBytes) < 0 || valueStart + valueBytes > end)
+    if (Math.min(shared, unshared, valueBytes) < 0 || valueStart + valueBytes > end) {
       return undefined;
+    }
     if (shared > (isRestart ? 0 : previous.length)) return undefined;
     const key = Buffer.concat([
       previous.subarray(0, shared),

@@ -10,7 +10,7 @@ import { ENOSPC_MARKER } from "./check.ts";
 import { classicLevels } from "./clone.ts";
 
 test("a live clone accounts for a write that failed with ENOSPC, even if the marker could not be written then", async (t) => {
-  const root = await mkdtemp(join(tmpdir(), "kvorum-successor-"));
+  const root = await mkdtemp(join(tmpdir(), "kvorum-clone-"));
   t.after(() => rm(root, { recursive: true }));
   const [from, into] = [join(root, "from"), join(root, "into")];
   const { open, openLiveClone } = classicLevels({ clock: nodeClock, fs: new NodeFileSystem() });

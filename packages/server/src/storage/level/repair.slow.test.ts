@@ -18,7 +18,7 @@ const applied = { index: 1, term: 1, confState: new Uint8Array(0) };
 const repaired: unknown[] = [];
 const log = { warn: (_message: string, fields?: object) => void repaired.push(fields) };
 const levels = classicLevels({ clock: nodeClock, fs: new NodeFileSystem(), log });
-const root = await mkdtemp(join(tmpdir(), "kvorum-mend-"));
+const root = await mkdtemp(join(tmpdir(), "kvorum-repair-"));
 after(() => rm(root, { recursive: true }));
 
 async function createStore(directory: string, isInTable: boolean): Promise<void> {
@@ -45,7 +45,7 @@ async function contentOf(backend: Backend, bucket: Bucket): Promise<string[]> {
 
 /** Returns the contents of the store's clone, after a compaction that has read all of it. */
 async function contentOfClone(directory: string): Promise<[records: string[], others: string[]]> {
-  const into = `${directory}-twin`;
+  const into = `${directory}-clone`;
   await mkdir(into);
   const engine = await levels.openClone(directory, into);
   assert.ok(engine !== undefined);
@@ -124,7 +124,7 @@ for (const place of ["table", "log"]) {
     }
     assert.ok(
       lost > 0 && repaired.length > lost,
-      `${lost} records lost, ${repaired.length} mended`,
+      `${lost} records lost, ${repaired.length} repaired`,
     );
   });
 }

@@ -143,8 +143,9 @@ class TableReader {
     const isComplete = block.length === length + TRAILER_BYTES;
     if (isComplete && maskedCrc32c(bytes, start, end) === bytes.readUInt32LE(end)) return;
     const reason = "a block does not match its checksum";
-    if (!isComplete || !repairs.some((repair) => repair(block, recordsKey)))
+    if (!isComplete || !repairs.some((repair) => repair(block, recordsKey))) {
       this.#fail(offset, reason);
+    }
     this.patches.push({ offset, bytes: Buffer.from(block), reason });
   }
 

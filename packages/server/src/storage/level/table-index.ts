@@ -104,8 +104,9 @@ export class TableIndex {
     const at = this.#offsetOf(entry);
     const unshared = this.#index[at + 1]!;
     // The three lengths are one byte each, unless the key is long.
-    if (unshared < 128)
+    if (unshared < 128) {
       return compareAt(this.#index, at + 3, unshared - KEY_TRAILER_BYTES, key, from);
+    }
     const reader = new VarintReader(this.#index, at + 1);
     const length = reader.next() - KEY_TRAILER_BYTES;
     reader.next();

@@ -31,8 +31,9 @@ export async function checkHistory(name: string, api: MemberPort, shadow: Shadow
     const expected = store.rangeSync(RangeRequest.create(request)).kvs.filter((kv) => {
       const key = bytesToKey(kv.key);
       const next = shadow.events.find((event) => event.key === key && event.revision > revision);
-      if (findPurge(purgesForKey(purges.all, key), next?.revision ?? Infinity) === undefined)
+      if (findPurge(purgesForKey(purges.all, key), next?.revision ?? Infinity) === undefined) {
         return true;
+      }
       if (unknown.some((range) => hasKey(range, key))) return false;
       throw new Violation(
         `${name} reports the purged key ${key} as absent at revision ${revision}`,

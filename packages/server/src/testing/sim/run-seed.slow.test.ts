@@ -16,7 +16,7 @@ test("the same seed produces the same run, and a different seed a different one"
 });
 
 test("members shut down gracefully and restart from their index image, and lost machines are replaced", async () => {
-  const missing = new Set(["took the index from its image", "replacement is done"]);
+  const missing = new Set(["loaded the index from its image", "replacement is done"]);
   const print = (line: string): void => {
     for (const event of missing) if (line.includes(event)) missing.delete(event);
   };

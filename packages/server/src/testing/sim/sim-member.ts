@@ -222,8 +222,9 @@ export class SimMember {
   #expectExit(incarnation: Incarnation, failureMessage: string): void {
     const { time, onViolation } = this.#options;
     time.createClock().setTimer(STOP_MS, () => {
-      if (this.#incarnation === incarnation)
+      if (this.#incarnation === incarnation) {
         onViolation(new Error(`${this.name} ${failureMessage}`));
+      }
     });
   }
 
@@ -232,8 +233,9 @@ export class SimMember {
     this.#options.report(`${this.name} has stopped`);
     this.#incarnation = undefined;
     incarnation.clock.kill();
-    if (incarnation.member !== undefined)
+    if (incarnation.member !== undefined) {
       this.#options.network.detach(incarnation.member.identity.memberId);
+    }
     this.#disk.kill();
   }
 
@@ -307,8 +309,9 @@ export class SimMember {
     if (this.#incarnation !== incarnation) return;
     const { report, onViolation, network } = this.#options;
     report(`${this.name} stops: ${failure?.message ?? "removed"}`);
-    if (failure !== undefined && incarnation.disk.hasFailed)
+    if (failure !== undefined && incarnation.disk.hasFailed) {
       return this.#restartAfter(incarnation, REPAIR_MS);
+    }
     this.#incarnation = undefined;
     incarnation.clock.kill();
     if (incarnation.member !== undefined) network.detach(incarnation.member.identity.memberId);

@@ -85,8 +85,9 @@ export class StalledLeader {
       FAILOVER_ELECTION_TIMEOUTS[stall] * ELECTION_TIMEOUT_MS + ELECTION_WRITES * slowestWriteMs,
     );
     const next = this.#others.find(({ member }) => member?.isLeader === true);
-    if (next === undefined)
+    if (next === undefined) {
       throw new Violation(`no member replaced ${this.#leader?.name} as leader`);
+    }
     report(`${next.name} replaced ${this.#leader?.name} as leader`);
     return next;
   }

@@ -30,8 +30,9 @@ function handlersFor(request: V2Request): Handlers {
     .slice(PREFIX.length)
     .split("/")
     .filter((part) => part !== "");
-  if (more.length === 0 && collection === "enable" && name === "")
+  if (more.length === 0 && collection === "enable" && name === "") {
     return enableHandlers(request.member);
+  }
   if (more.length === 0 && collection === "users") return userHandlers(request, name);
   if (more.length === 0 && collection === "roles") return roleHandlers(request, name);
   throw more.length > 0 ? new V2AuthError(400, "Invalid path") : new V2AuthError(404, "Not found");

@@ -7,7 +7,7 @@ import { BasicAuthenticator } from "./basic-authenticator.ts";
 import { openMemberWithUsers } from "./testing/member-with-users.ts";
 
 const CLIENT: ClientConnection = { address: "127.0.0.1:1", certificateName: undefined };
-const REJECTED = { code: 110, about: "Insufficient credentials", status: 401 };
+const REJECTED = { code: 110, subject: "Insufficient credentials", status: 401 };
 
 const basic = (account: string): string => `Basic ${Buffer.from(account).toString("base64")}`;
 

@@ -25,8 +25,9 @@ export const INSUFFICIENT_CREDENTIALS = "Insufficient credentials";
 export function toV2AuthError(error: unknown): V2AuthError {
   if (error instanceof V2AuthError) return error;
   if (!(error instanceof EtcdError)) throw error;
-  if (UNAUTHORIZED.some((status) => error.is(status)))
+  if (UNAUTHORIZED.some((status) => error.is(status))) {
     return new V2AuthError(401, INSUFFICIENT_CREDENTIALS);
+  }
   return new V2AuthError(500, error.message);
 }
 

@@ -54,7 +54,7 @@ test("an invalid parameter is rejected with its error code and name", () => {
     ["PUT", "refresh=true&value=a&ttl=1", 211, "A value was provided on a refresh"],
     ["PUT", "refresh=true", 212, "No TTL value set"],
     ["PUT", "value=%zz", 210, 'invalid URL escape "%zz"'],
-    ["PUT", "value=%ff", 210, "the parameters are not UTF-8 text"],
+    ["PUT", "value=%ff", 210, "the parameters are not valid UTF-8"],
   ];
   for (const [method, parameters, code, cause] of cases) {
     const isWrong = (error: unknown): boolean =>
@@ -66,5 +66,5 @@ test("an invalid parameter is rejected with its error code and name", () => {
 
 test("a body that is not a form is rejected rather than ignored", () => {
   const send = () => read("PUT", "/v2/keys/a", '{"value":"b"}', "application/json; charset=utf-8");
-  assert.throws(send, { code: 210, about: `the body must be ${FORM}` });
+  assert.throws(send, { code: 210, subject: `the body must be ${FORM}` });
 });

@@ -73,7 +73,7 @@ test("an invalid change is rejected with a reason", async () => {
   const cases: [method: string, path: string, body: string, status: number, reason: RegExp][] = [
     ["POST", "", '{"peerURLs":["http://10.0.0.1:2380"]}', 409, /Peer URLs already exists/],
     ["POST", "", '{"peerURLs":["10.0.0.1"]}', 400, /URL scheme must be http/],
-    ["POST", "", '{"peerURLs":[]}', 400, /the body must be like/],
+    ["POST", "", '{"peerURLs":[]}', 400, /the body must have the form/],
     ["POST", "", "peerURLs=a", 400, /JSON/],
     ["DELETE", "/v2/members/ab", "", 404, /No such member: ab/],
     ["DELETE", "/v2/members/m1", "", 404, /No such member: m1/],

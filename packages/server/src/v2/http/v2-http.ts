@@ -1,18 +1,18 @@
 /** Serves the etcd v2 API on the client ports: reads each request, routes it, and sends the response. */
+import { isUtf8 } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../../env/env.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { ClientConnection, MemberPort } from "../../member/ports.ts";
 import { clientOf } from "../../rpc/client.ts";
-import { sendResponse } from "../../rpc/http1-response.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
+import { sendResponse } from "../../rpc/http1-response.ts";
 import type { ReadAdmission } from "../../rpc/read-admission.ts";
 import type { RpcError } from "../../rpc/status.ts";
 import { toTreeError } from "../keys/member-errors.ts";
 import type { EventSource, V2Response, V2Route } from "../route.ts";
 import { TreeError } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
-import { readBody } from "./read-body.ts";
 import { ResponseMemory } from "./response-memory.ts";
 
 const PREFIX = "/v2/";
@@ -156,9 +156,9 @@ export class V2Http {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       await this.#stream(events, output);
     } else if (body === undefined) response.writeHead(status, allHeaders).end();
-    else if (typeof body === "string")
+    else if (typeof body === "string") {
       sendResponse(response, status, { ...TEXT, ...allHeaders }, body);
-    else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
+    } else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       delivery.endWith(jsonChunks(body, "\n"));
     } else
@@ -219,4 +219,19 @@ function untilWritable(response: ServerResponse): Promise<void> {
     response.on("drain", done);
     response.on("close", done);
   });
+}
+
+/** Reads the whole request body. Rejects with a `TreeError`, or with the connection's error. */
+async function readBody(request: IncomingMessage, bytesMax: number): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  // Keep the connection open for the response.
+  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+    bytes += (chunk as Buffer).length;
+    if (bytes > bytesMax) throw new TreeError(210, `the body is larger than ${bytesMax} bytes`);
+    chunks.push(chunk as Buffer);
+  }
+  const body = Buffer.concat(chunks);
+  if (!isUtf8(body)) throw new TreeError(210, "the body is not valid UTF-8");
+  return body.toString();
 }

@@ -22,8 +22,9 @@ export async function commit(member: WritePort, change: Change): Promise<TreeRes
   let index = header!.revision;
   if (bulkDeletes.length > 0) {
     const deletions: DeleteRangeResponse[] = [];
-    for (const keys of bulkDeletes)
+    for (const keys of bulkDeletes) {
       deletions.push(await member.deleteRange(toDeleteRangeRequest(keys)));
+    }
     const last = deletions.findLast(({ deleted }) => deleted > 0);
     if (last === undefined) return undefined;
     index = last.header!.revision;

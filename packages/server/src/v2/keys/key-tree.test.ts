@@ -136,7 +136,7 @@ describe("the v2 tree over v3 keys", () => {
     test("can be nested forty levels deep, but not much deeper", async () => {
       await client.set("/a".repeat(40), { value: "1" });
       const deep = client.set("/b".repeat(60), { value: "1" });
-      await assert.rejects(deep, isTreeError(209, "the path has too many names"));
+      await assert.rejects(deep, isTreeError(209, "the path is too deep"));
     });
 
     test("are listed in name order", async () => {

@@ -3,19 +3,27 @@ import type { Clock } from "../../env/env.ts";
 import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
-import type { DeleteOptions, GetOptions, SetOptions, Tree, TreeResult } from "../tree.ts";
-import type { Change, SetContext } from "./change.ts";
+import type { DeleteOptions, GetOptions, SetOptions, Tree, TreeNode, TreeResult } from "../tree.ts";
+import {
+  type Change,
+  directoryNode,
+  fileNode,
+  type SetContext,
+  type TreeContext,
+} from "./change.ts";
 import { commit, type WritePort } from "./commit.ts";
 import { createInOrder } from "./create-in-order.ts";
 import { deleteNode } from "./delete-node.ts";
-import { getNode } from "./get-node.ts";
 import { type LeasePort, Lifetimes } from "./lifetimes.ts";
-import { isOutcomeUnknown, isConflict, toTreeError } from "./member-errors.ts";
-import { SequenceNumbers } from "./sequence-numbers.ts";
+import { listDirectory } from "./listing.ts";
+import { isConflict, isOutcomeUnknown, toTreeError } from "./member-errors.ts";
+import { notFoundError, parentsOf } from "./parents.ts";
 import { toPath } from "./paths.ts";
 import { RequestLease } from "./request-lease.ts";
+import { SequenceNumbers } from "./sequence-numbers.ts";
 import { setNode } from "./set-node.ts";
 import { Snapshot, type SnapshotOptions } from "./snapshot.ts";
+import { isMarkerOf, lookUpNode } from "./stored-node.ts";
 
 export type KeyPort = Pick<MemberPort, "range"> & WritePort & LeasePort;
 export type KeyClock = Pick<Clock, "wallMs" | "defer" | "setTimer">;
@@ -102,4 +110,28 @@ export class KeyTree implements Tree {
     await lease.drop();
     throw new TreeError(300, "too many conflicting concurrent writes");
   }
+}
+
+/** Reads a file, or a directory with its children. */
+async function getNode(
+  path: string,
+  { recursive }: Pick<GetOptions, "recursive">,
+  request: TreeContext,
+): Promise<TreeNode> {
+  const { snapshot, lifetimes } = request;
+  if (path === "") {
+    const nodes = await listDirectory(path, recursive, 0n, request);
+    return nodes.length === 0 ? { dir: true } : { dir: true, nodes };
+  }
+  const node = await lookUpNode(snapshot, path);
+  if (node.kind === "missing") throw await notFoundError(snapshot, path);
+  const { kv } = node;
+  const isMarked = node.kind === "file" || isMarkerOf(path, kv);
+  // Every node under a directory with a TTL has a lease, so a node without one needs no parent lookup.
+  const parent = isMarked && kv.lease === 0n ? 0n : (await parentsOf(snapshot, path)).lease;
+  const lease = isMarked ? kv.lease : parent;
+  const lifetime = await lifetimes.reported(lease, parent);
+  if (node.kind === "file") return fileNode(path, kv.value, kv, lifetime);
+  const nodes = await listDirectory(path, recursive, lease, request);
+  return directoryNode(path, kv, lifetime, nodes);
 }

@@ -65,10 +65,10 @@ function outline({ key = "", value, dir, nodes = [] }: TreeNode): string {
 }
 
 /** Returns a matcher for `assert.rejects`. */
-export function isTreeError(code: number, about: string): (error: unknown) => boolean {
+export function isTreeError(code: number, subject: string): (error: unknown) => boolean {
   return (error) => {
     assert.ok(error instanceof TreeError, String(error));
-    assert.deepEqual([error.code, error.subject], [code, about]);
+    assert.deepEqual([error.code, error.subject], [code, subject]);
     return true;
   };
 }

@@ -215,8 +215,8 @@ test("a wait from before the retained history is rejected and leaves no watch op
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
   await t.store.compact(5);
   scriptHistory(fixture, 3);
-  const about = "the requested history has been cleared [4/3]";
-  await assert.rejects(wait(fixture, "/a", { waitIndex: 3 }), { code: 401, about, index: 5 });
+  const subject = "the requested history has been cleared [4/3]";
+  await assert.rejects(wait(fixture, "/a", { waitIndex: 3 }), { code: 401, subject, index: 5 });
   assert.equal(fixture.watch.watchable.counts.streams, 0);
 });
 
@@ -236,8 +236,8 @@ test("a wait is rejected if the history that it needs is removed while it starts
     yield ChangesResponse.create({ reach: Reach.create({ revision: 2 }) });
     throw EtcdError.from(EtcdErrors.compacted);
   };
-  const about = "the requested history has been cleared [5/3]";
-  await assert.rejects(wait(fixture, "/a", { waitIndex: 3 }), { code: 401, about, index: 5 });
+  const subject = "the requested history has been cleared [5/3]";
+  await assert.rejects(wait(fixture, "/a", { waitIndex: 3 }), { code: 401, subject, index: 5 });
 });
 
 test("a wait that cannot continue fails with the cause", async () => {
@@ -250,8 +250,8 @@ test("a wait that cannot continue fails with the cause", async () => {
   };
   const events = await wait(fixture, "/a");
   const read = events.read();
-  sinks[0]!.send(WatchResponse.create({ canceled: true, cancelReason: "a damaged record" }));
-  await assert.rejects(read, /a damaged record/);
+  sinks[0]!.send(WatchResponse.create({ canceled: true, cancelReason: "a corrupt record" }));
+  await assert.rejects(read, /a corrupt record/);
   events.close();
 });
 

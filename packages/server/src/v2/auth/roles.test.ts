@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { KeyRange } from "@kvorum/proto";
-import { patternOf, rangesOf } from "./patterns.ts";
+import { patternOf, rangesOf } from "./roles.ts";
 
 const range = (key: string, rangeEnd: string): KeyRange => ({
   key: Buffer.from(key),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PartsMessage } from "./parts-message.ts";
+import { PartsMessage } from "./snapshot.ts";
 
 test("the parts read as one message at any step size, and completion is reported once", () => {
   const parts = ["", "abc", "", "d", "efghij", ""].map((text) => Buffer.from(text));

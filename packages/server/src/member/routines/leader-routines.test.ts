@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LeaseCheckpointRequest } from "@kvorum/proto";
-import { saveLeaseCheckpoints } from "./lease-checkpoints.ts";
+import { saveLeaseCheckpoints } from "./leader-routines.ts";
 
 test("all due leases are checkpointed, batched into entries", async () => {
   const due = Array.from({ length: 2500 }, (_none, i) => ({

@@ -8,7 +8,7 @@ import {
   RequestOp,
   TxnRequest,
 } from "@kvorum/proto";
-import { requestText } from "./request-text.ts";
+import { requestText, Sampler } from "./request-log.ts";
 
 test("formatted requests omit default fields and values", () => {
   const key = Buffer.from("a");
@@ -32,4 +32,12 @@ test("keys are formatted on one line, as text where possible", () => {
   const show = (key: Buffer): string => requestText(RangeRequest, RangeRequest.create({ key }));
   assert.equal(show(Buffer.from('é"\\\n\0')), 'key:"é\\"\\\\\\n\\x00"');
   assert.equal(show(Buffer.of(0x61, 0xff, 0xe9)), 'key:"a\\xff\\xe9"');
+});
+
+test("of 350 events in a second, the first 100 and two more are sampled, and the count resets in the next second", () => {
+  const sampler = new Sampler();
+  const passed = (atMs: number): number =>
+    Array.from({ length: 350 }, () => sampler.sample(atMs)).filter(Boolean).length;
+  assert.equal(passed(5_999), 102);
+  assert.equal(passed(6_000), 102);
 });

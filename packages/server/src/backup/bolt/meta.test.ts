@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fnv64a } from "./fnv64.ts";
+import { fnv64a } from "./meta.ts";
 
 test("fnv64a matches the published test vectors", () => {
   assert.equal(fnv64a(Buffer.from("")), 0xcbf29ce484222325n);

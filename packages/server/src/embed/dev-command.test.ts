@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stripVTControlCharacters } from "node:util";
 import { JsonLog } from "../env/json-log.ts";
-import { readableLine } from "./readable-log.ts";
+import { readableLine } from "./dev-command.ts";
 
 function lines(hasColors: boolean): string[] {
   const written: string[] = [];
@@ -19,8 +19,8 @@ function lines(hasColors: boolean): string[] {
 
 test("a line starts with the member and the time of day, and ends with the caller", () => {
   assert.deepEqual(lines(false), [
-    'm2 00:00:01.500 info  became leader  {"term": 2}  embed/readable-log.test.ts:N\n',
-    "m2 00:00:01.500 warn  slow disk  embed/readable-log.test.ts:N\n",
+    'm2 00:00:01.500 info  became leader  {"term": 2}  embed/dev-command.test.ts:N\n',
+    "m2 00:00:01.500 warn  slow disk  embed/dev-command.test.ts:N\n",
   ]);
 });
 

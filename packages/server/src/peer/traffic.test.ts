@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RunningStats } from "./running-stats.ts";
+import { RunningStats } from "./traffic.ts";
 
 test("running statistics track the minimum, maximum, average and standard deviation", () => {
   const stats = new RunningStats();
