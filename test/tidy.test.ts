@@ -175,7 +175,7 @@ const inShell = (file: string): boolean => /src\/(env\/|main\.ts)/.test(named(fi
 
 const BANS: readonly Ban[] = [
   {
-    pattern: /\bfrom "\.\.\/(?:services|routines|snapshots|founding)\//,
+    pattern: /\bfrom "\.\.\/(?:services|routines|snapshots|bootstrap)\//,
     message: "what brings entries to the log and applies them knows nothing of who asks for it",
     where: (file) => inServer(file) && /\/member\/(?:log|apply)\/(?!.*\.test\.)/.test(named(file)),
   },
