@@ -27,7 +27,7 @@ export interface EndpointFailure {
   /** A human-readable line, such as "certificate expired on 2026-12-01". */
   readonly text: string;
   /** True if the failure may clear without intervention, for example after a member restarts. */
-  readonly isTransient: boolean;
+  readonly isTransient?: boolean;
   /** @deprecated Use `isTransient`. */
   readonly mayPass: boolean;
 }
