@@ -60,7 +60,7 @@ async function execute(
     );
     // In-flight transactions can commit after their client has died, and then conflict with the second run.
     const again = await ctl(withFile);
-    return again.stderr.includes("by somebody else meanwhile") ? ctl(withFile) : again;
+    return again.stderr.includes("concurrently by another client") ? ctl(withFile) : again;
   }
   if (!model.oneIn(4)) return ctl(args, input);
   if (input === "") return bash('ctl "$@" | true', ...args);
@@ -104,7 +104,7 @@ async function disturb(model: Model): Promise<void> {
   const isExact = model.oneIn(2);
   const name = isExact ? model.key() : model.randomPrefix();
   const { stderr } = await ctl(["history", "purge", name, isExact ? "--exact" : "--prefix"]);
-  assert.match(stderr, /^$|neither the store nor the history has/);
+  assert.match(stderr, /^$|was not found in the store or the history/);
   model.purges.push({ revision, covers: (key) => (isExact ? key === name : key.startsWith(name)) });
 }
 

@@ -39,7 +39,7 @@ test("an oversized value is reported before anything is written, also in a dry r
     [3_000_000, "kvorumctl and the members"],
   ] as const) {
     const input = jsonLines([...numbered("/size/", 300), ["/size/large", "x".repeat(bytes)]]);
-    const message = new RegExp(`/size/large is too large.*--max-request-bytes of ${whose}`);
+    const message = new RegExp(`/size/large is too large.*--max-request-bytes on ${whose}`);
     for (const flags of [[], ["--dry-run"]]) {
       await assertRejected(["import", "-", ...flags], message, input);
     }
@@ -63,14 +63,14 @@ test("a key without write permission is reported before anything is written", as
   const denied = await ctl(["apply", "-"], jsonLines([...allowed, ["/role/b", "v"]]), issue("app"));
   assert.match(
     denied.stderr,
-    /permission denied: you may not write \/role\/b; nothing was changed/,
+    /permission denied: no write permission for \/role\/b; nothing was changed/,
   );
   for (const [key, verb] of [
     ["/role/b", "write"],
     ["/elsewhere", "read"],
   ] as const) {
     const { stderr } = await ctl(["import", "-"], jsonLines([[key, "v"]]), issue("app"));
-    assert.match(stderr, new RegExp(`you may not ${verb} ${key}; nothing was changed\n$`));
+    assert.match(stderr, new RegExp(`no ${verb} permission for ${key}; nothing was changed\n$`));
   }
   assert.equal((await read("/role/")).keys.size, 0);
   assert.equal(
@@ -90,13 +90,13 @@ test("a mistyped --prefix never widens a prune", async () => {
     await assertRejected(prune(prefix), /--prefix/, plain);
   }
   for (const prefix of ["", "/"]) {
-    await assertRejected(prune(prefix), /would reach all keys/, "A=1\n");
+    await assertRejected(prune(prefix), /would cover all keys/, "A=1\n");
   }
   const cut = await out("get", "--prefix", "/app/", "--limit=1", "-w", "json");
   await assertRejected(prune("/app/"), /does not list all keys/, cut);
   await assertRejected(
     ["import", "-", "--prefix", "/new/"],
-    /\/app\/a is not below --prefix/,
+    /\/app\/a is not under --prefix/,
     plain,
   );
   assert.equal((await ctl(prune("/app/"), plain)).stdout, "- /app/old\n1 deleted, 1 unchanged\n");
@@ -108,10 +108,10 @@ test("pruning a prefix broader than the file's keys requires --force", async () 
   const web = jsonLines([["/svc/web/a", "v"]]);
   await assertRejected(
     prune,
-    /would delete \/svc\/db\/password.*only keys below \/svc\/web\//,
+    /would delete \/svc\/db\/password.*only has keys under \/svc\/web\//,
     web,
   );
-  await assertRejected(prune, /no key of the file exists below/, "a: v\n");
+  await assertRejected(prune, /no key in the file exists under/, "a: v\n");
   assert.match((await ctl([...prune, "--dry-run"], "web: {a: v}\n")).stdout, /1 to delete/);
   assert.match((await ctl([...prune, "--force"], web)).stdout, /1 deleted, 1 unchanged/);
 });
@@ -120,13 +120,13 @@ test("invalid flag combinations change nothing", async () => {
   await put("/flag/a", "1");
   await put("/flag/a", "2");
   await assertRejected(["undo", "/flag/a", "--to", ""], /--to: "" is neither/);
-  await assertRejected(["undo", "--prefix", "--to", "2"], /needs a prefix/);
+  await assertRejected(["undo", "--prefix", "--to", "2"], /requires a prefix/);
   await assertRejected(["history", "purge", ""], /the name is empty/);
   await assertRejected(
     ["history", "purge", "--exact", "/flag", "--erase"],
-    /neither the store nor/,
+    /not found in the store or the history/,
   );
-  await assertRejected(["del", "/flag/a", "--diff"], /add --dry-run/);
+  await assertRejected(["del", "/flag/a", "--diff"], /--diff requires --dry-run/);
   await assertRejected(
     ["mv", "/flag/a", "/flag/b", "-w", "table"],
     /not supported as output format/,
@@ -213,7 +213,10 @@ test("purged history is not mistaken for a key that did not exist", async () => 
     assert.doesNotMatch(diff.stdout, /recreated/);
     const undo = await ctl(["undo", "--prefix", "/gap/", "--to", then, "--dry-run"]);
     assert.equal(undo.stdout, "~ /gap/kept\n1 to change\n");
-    assert.match(undo.stderr, /\/gap\/recreated had a value that is not known[^]*\/gap\/deleted/);
+    assert.match(
+      undo.stderr,
+      /\/gap\/recreated had a value that is no longer in the history[^]*\/gap\/deleted/,
+    );
   }
 });
 
@@ -225,7 +228,7 @@ test("a compressed file is read from a pipe, and a map preserves its keys' lease
   assert.equal((await client.kv.get("/map/a"))?.lease, lease);
   const { code, stderr } = await bash("echo A=1 | ctl import - --prefix /map/ --user app");
   assert.notEqual(code, 0);
-  assert.match(stderr, /stdin was the file.*--password/);
+  assert.match(stderr, /stdin, which was used for the input file.*--password/);
 });
 
 test("a closed stdout does not abort a change", async () => {
@@ -250,7 +253,7 @@ test("--yes skips the prompt, and a confirmation does not cover keys created lat
   const child = start("sh", del, { pty: true });
   let shown = "";
   child.stdout?.on("data", (chunk: Buffer) => (shown += chunk.toString()));
-  await waitFor(() => shown.includes("Go on?"), "the prompt");
+  await waitFor(() => shown.includes("Continue?"), "the prompt");
   await put("/ask/late");
   child.stdin?.write("y\n");
   assert.deepEqual(await once(child, "close"), [1, null]);

@@ -10,7 +10,7 @@ import { found } from "./doctor-helpers.ts";
 
 const QUOTA = "quota-backend-bytes";
 const OWN_BYTES = 500_000;
-const skip = serverKind() !== "kvorum" && "etcd has no settings of the cluster";
+const skip = serverKind() !== "kvorum" && "etcd has no cluster-wide settings";
 
 /** Returns the number of `config list` RPCs that a member has served. */
 async function listCalls({ clientUrl }: Member): Promise<number> {

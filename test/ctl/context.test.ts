@@ -44,8 +44,8 @@ test("commands use the current context unless they specify another cluster", asy
   await out(`context add one --endpoints=${cluster.endpoints}`, variable);
   await out("context add two", variable);
   const wrong = await rejection("context add three --endpoints=here:::");
-  assert.match(wrong, /^Error: an endpoint has the form host:port, unlike "here:::"\n/);
-  assert.match(await rejection("context use three"), /^Error: there is no context three/);
+  assert.match(wrong, /^Error: invalid endpoint "here:::": expected host:port\n/);
+  assert.match(await rejection("context use three"), /^Error: context three does not exist/);
   await out("context use one");
   assert.equal(await out("get where --print-value-only"), "one\n");
   assert.equal(await out("get where --print-value-only --context=two"), "two\n");
@@ -53,7 +53,10 @@ test("commands use the current context unless they specify another cluster", asy
   const named = { HOME: home, KVORUMCTL_CONTEXT: "two" };
   assert.equal(await out("get where --print-value-only", named), "two\n");
   assert.equal(await out("get where --print-value-only", variable), "two\n");
-  assert.match(await rejection("get where --context=three"), /^Error: there is no context three/);
+  assert.match(
+    await rejection("get where --context=three"),
+    /^Error: context three does not exist/,
+  );
   assert.match(await out("context list"), /^\* one {2}\S+\n {2}two {2}\S+\n$/);
   assert.equal(await out("context remove one"), "context one removed; no context is in use\n");
 });
@@ -109,7 +112,7 @@ test("a contexts file that is corrupt or readable by others gets a one-sentence 
   const open = await rejection("get a");
   assert.equal(
     open,
-    `Error: ${file}: it holds a password, and others may read it; close it to them: chmod 600 ${file}\n`,
+    `Error: ${file}: the file contains a password and is accessible to other users; restrict its permissions: chmod 600 ${file}\n`,
   );
   chmodSync(file, 0o600);
   const whole = readFileSync(file, "utf8");
@@ -117,7 +120,7 @@ test("a contexts file that is corrupt or readable by others gets a one-sentence 
     [whole.slice(0, -10), "JSON"],
     ["[]", "no contexts"],
     ['{"contexts":{"a":{"endpoint":"b"}}}', 'context a has an unknown "endpoint"'],
-    ['{"contexts":{"a":{"endpoints":"b"}}}', '"endpoints" of context a must be a list of texts'],
+    ['{"contexts":{"a":{"endpoints":"b"}}}', '"endpoints" of context a must be a list of strings'],
     ['{"current":"b","contexts":{}}', 'no context "b"'],
   ] as const) {
     writeFileSync(file, text);
@@ -138,7 +141,7 @@ test("there are no contexts if the home directory is missing or inaccessible", a
   }
   assert.match(
     await rejection(`context add a ${at}`, {}),
-    /^Error: there is no place for contexts/,
+    /^Error: cannot locate the contexts file/,
   );
   const elsewhere = { KVORUMCTL_CONTEXTS: join(home, "new/folder/c.json") };
   await out(`context add a ${at}`, elsewhere);

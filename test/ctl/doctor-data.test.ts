@@ -72,7 +72,7 @@ test("history that is never compacted", async (t) => {
   const { findings } = await report(cluster.endpoints);
   assert.deepEqual(
     findings.map(({ problem }) => problem.replace(/take .*/, "")),
-    ["nobody compacts the history: 10,001 revisions of 100 keys "],
+    ["the history is not being compacted: 10,001 revisions of 100 keys "],
   );
   await restartWith(cluster, cluster.member(0), { "auto-compaction-retention": "1h" });
   assert.deepEqual(await found(cluster.endpoints), []);
@@ -114,6 +114,6 @@ test("an unauthenticated caller on a cluster with auth enabled", async (t) => {
   const { findings } = await report(cluster.endpoints);
   assert.deepEqual(
     findings.map(({ next }) => next),
-    [["ask as a user with the role root: --user=root"]],
+    [["authenticate as a user with the root role: --user=root"]],
   );
 });

@@ -90,7 +90,10 @@ test("purging a prefix's history requires confirmation on a terminal", {
   const answer = (input: string) =>
     runCommand("sh", [...shell, "history", "purge", "secret/"], { pty: true, input });
   const rejected = await answer("n\n");
-  assert.match(rejected.stdout, /begin with secret\/ for good.*Go on\?[\s\S]*nothing was removed/);
+  assert.match(
+    rejected.stdout,
+    /permanently removes the history of .*prefix secret\/.*Continue\?[\s\S]*nothing was removed/,
+  );
   assert.equal(rejected.code, 5);
   assert.match((await answer("y\n")).stdout, /\d old versions? removed\r?\nscope: /);
   assert.doesNotMatch(await ctl(["history", "--prefix", "secret/"]), /password/);
@@ -98,7 +101,7 @@ test("purging a prefix's history requires confirmation on a terminal", {
     ["undo", "secret/a"],
     ["undo", "--prefix", "secret/", "--to", String(revision - 1)],
   ]) {
-    assert.match(await ctl(undo), /secret\/a had a value that is not known any more/);
+    assert.match(await ctl(undo), /secret\/a had a value that is no longer in the history/);
   }
   assert.deepEqual(await contents("secret/"), { "secret/a": "x" });
 });
@@ -162,7 +165,7 @@ test("a history that starts after the requested point is shown in full", { skip 
   await put("late/a", "3");
   const text = await waitFor(async () => {
     const output = await ctl(["history", "late/a", "--since", "1w"]);
-    return output.includes("History begins") ? output : undefined;
+    return output.includes("History starts") ? output : undefined;
   }, "the history to be removed");
-  assert.match(text, /^\d+ .* changed +late\/a +2 → 3 .*\nHistory begins with revision \d+ .*\n$/);
+  assert.match(text, /^\d+ .* changed +late\/a +2 → 3 .*\nHistory starts at revision \d+ .*\n$/);
 });

@@ -76,7 +76,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       for (const key of ["/g/1", "/g/2", "/g/3"]) await writer.add(create(key));
       await assert.rejects(
         writer.finish(),
-        /^ConcurrentModificationError: \/g\/2 has been changed/,
+        /^ConcurrentModificationError: \/g\/2 has been modified/,
       );
       const { kvs } = await client.kv.range(prefixRange("/g/"));
       assert.deepEqual(
@@ -160,7 +160,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       let output = "";
       child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
       const ended = new Promise((resolve) => child.once("close", resolve));
-      await waitFor(() => output.includes("This deletes 101 keys. Go on? [y/N]"), "the prompt");
+      await waitFor(() => output.includes("This deletes 101 keys. Continue? [y/N]"), "the prompt");
       child.stdin?.write("n\n");
       assert.equal(await ended, 5);
       assert.match(output, /Error: nothing was deleted/);
@@ -192,9 +192,10 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const env = { EDITOR: `${other.join(" ")}; echo mine >`, TMPDIR: makeTempDir("edit") };
       const result = await ctl.run(["edit", "/e/conf.json"], { env });
       assert.equal(result.code, 1);
-      const path = /^Error: \/e\/conf\.json has been changed .* your text is in (.*)\n$/.exec(
-        result.stderr,
-      );
+      const path =
+        /^Error: \/e\/conf\.json has been modified .* your edits are saved in (.*)\n$/.exec(
+          result.stderr,
+        );
       assert.ok(path, result.stderr);
       assert.equal(readFileSync(path[1] ?? "", "utf8"), "mine\n");
       assert.equal(statSync(path[1] ?? "").mode & 0o777, 0o600);

@@ -57,12 +57,12 @@ describe("kvorumctl lead", () => {
       ctl.out("del", "--prefix", "regained/"),
     ]);
     assert.equal(await once.exited, 1);
-    const lost = "the lead is lost, and the program has ended";
+    const lost = "lost leadership; the program was terminated";
     await waitFor(() => once.errors() === `Error: ${lost}\n`, "the error message");
     await program(again, 2);
     assert.equal(isRunning(stubborn), false);
     assert.match(again.output(), /^runs \d+\nended\nruns \d+\n$/);
-    assert.ok(again.errors().endsWith(`${lost}; waiting to lead again\n`), again.errors());
+    assert.ok(again.errors().endsWith(`${lost}; campaigning again\n`), again.errors());
     assert.equal(await again.interrupt(), 0);
   });
 

@@ -26,7 +26,7 @@ test("adding a second voter prompts on a terminal, but not in a script", async (
   await waitFor(() => output.includes("[y/N]"), "the prompt");
   assert.match(
     output,
-    /^Until m1 runs, the cluster stops: 2 of 2 members have to run\.\r\n.*--learner/,
+    /^Until m1 starts, the cluster is unavailable: quorum requires 2 of 2 members\.\r\n.*--learner/,
   );
   child.stdin?.write("n\n");
   assert.equal(await ended, 5);

@@ -40,7 +40,7 @@ test("an unknown name lists the valid names before the error that scripts match"
     const result = await ctl.run(args);
     assert.match(
       result.stderr,
-      /^Error: m7: no member has this name; there are m0, m1, m2\nError: .*parsing "m7": invalid syntax/,
+      /^Error: m7: no member has this name; the members are m0, m1, m2\nError: .*parsing "m7": invalid syntax/,
     );
     assert.deepEqual([result.code, result.stdout], [128, ""]);
   }
@@ -53,7 +53,7 @@ test("a hexadecimal name and an ambiguous name each get an explanation", async (
   const hex = await ctl.run(["member", "remove", "cafe"]);
   assert.match(
     hex.stderr,
-    new RegExp(`^Error: cafe: no member has this id, .* is ${await idOf(1)}\\n`),
+    new RegExp(`^Error: cafe: no member has this ID .* has ID ${await idOf(1)}\\n`),
   );
   assert.match(hex.stderr, /\nError: etcdserver: member not found\n$/);
   await rename(2, "m0");
@@ -61,7 +61,7 @@ test("a hexadecimal name and an ambiguous name each get an explanation", async (
   assert.equal(duplicates.stdout, "");
   assert.match(
     duplicates.stderr,
-    /^Error: 2 members are named m0: say which one by its id, \w+ or \w+\n$/,
+    /^Error: 2 members are named m0: specify one by ID, \w+ or \w+\n$/,
   );
   assert.equal((await ctl.json<{ members: object[] }>("member", "list")).members.length, 3);
 });

@@ -16,7 +16,7 @@ async function idOf(asked: Ctl): Promise<string | undefined> {
 for (const flags of [[], ["--prefix=a/"], ["--prefix=a/", "--dest-prefix=a/copy/"]]) {
   test(`a mirror ${flags.join(" ")} onto its own cluster is rejected`, async () => {
     const { code, stderr } = await ctl.run(["make-mirror", ...flags, cluster.endpoints]);
-    assert.match(stderr, /^Error: the destination is the same cluster, .* --dest-prefix .*\n$/);
+    assert.match(stderr, /^Error: the destination is the source cluster, .* --dest-prefix .*\n$/);
     assert.equal(code, 128);
     assert.equal(await ctl.out("count"), "1\n");
   });

@@ -77,9 +77,9 @@ test("snapshot status and restore agree with etcdutl", async (t) => {
 });
 
 const others: [name: string, content: string, problem: string][] = [
-  ["packed.db.bz2", "BZh9", "is packed by bzip2; unpack it first: bunzip2 packed.db.bz2"],
+  ["packed.db.bz2", "BZh9", "is compressed with bzip2; decompress it first: bunzip2 packed.db.bz2"],
   ["empty.db", "", "is empty: it was never written, or the disk was full; take another backup"],
-  ["notes.txt", "hello", 'is no snapshot; give a file that "snapshot save" has written'],
+  ["notes.txt", "hello", 'is not a snapshot; specify a file written by "snapshot save"'],
 ];
 for (const command of ["snapshot status", "snapshot restore --data-dir=never", "hashkv"]) {
   test(`${command} explains why a file is not a snapshot`, async () => {
@@ -87,8 +87,7 @@ for (const command of ["snapshot status", "snapshot restore --data-dir=never", "
     const dir = makeTempDir("other-files");
     mkdirSync(join(dir, "m1.etcd", "member"), { recursive: true });
     for (const [name, content] of others) writeFileSync(join(dir, name), content, "latin1");
-    const isData =
-      'is the data directory of a member; give a file that "snapshot save" has written';
+    const isData = 'is the data directory of a member; specify a file written by "snapshot save"';
     for (const [name, , problem] of [...others, ["m1.etcd", "", isData] as const]) {
       const words = [program, ...command.split(" "), name];
       const { code, stderr } = await runCommand(node, words, { cwd: dir });

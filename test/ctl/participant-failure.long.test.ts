@@ -33,7 +33,7 @@ test("a consumer that loses its item stops its child process", async () => {
   const [lease = ""] = (await ctl.out("lease", "list")).split("\n").slice(1);
   await ctl.out("lease", "revoke", lease);
   assert.equal(await consumer.exited, 1);
-  assert.match(consumer.errors(), /^Error: .* the next taker gets the item\n$/);
+  assert.match(consumer.errors(), /^Error: .* the item goes to the next consumer\n$/);
   assert.equal(await ctl.out("queue", "take", "lost"), "precious\n");
 });
 
@@ -49,7 +49,7 @@ for (const { name, args } of HOLDERS) {
     const [lease = ""] = (await ctl.out("lease", "list")).split("\n").slice(1);
     await ctl.out("lease", "revoke", lease);
     assert.equal(await holder.exited, 1);
-    assert.match(holder.errors(), /^Error: .* is lost, and the program has ended\n$/);
+    assert.match(holder.errors(), /^Error: lost the .*; the program was terminated\n$/);
   });
 }
 

@@ -123,7 +123,7 @@ test("purging a key affects only that key, and hides its history on all members 
     first.stdout,
     /^3 old versions removed\nscope.*\n2 old values can still be read through etcd's API/,
   );
-  assert.match(first.stderr, /only the key \/db\/password; --prefix includes/);
+  assert.match(first.stderr, /only the key \/db\/password; use --prefix to include/);
   // Even with no versions left, the key must not be treated as a prefix.
   assert.match(
     await ctl.out("history", "purge", "/db/password"),
@@ -186,7 +186,7 @@ test("a user may purge, and root's purge of compacted versions erases them", { s
     /^1 old version.*\nscope.*\nnot erased: .*root/,
   );
   const rejected = await ann.run(["history", "purge", "/ann/key", "--erase"]);
-  assert.deepEqual([rejected.code, /role root/.test(rejected.stderr)], [1, true]);
+  assert.deepEqual([rejected.code, /root role/.test(rejected.stderr)], [1, true]);
   assert.notDeepEqual(holders(secret), []);
   const result = await ctl.json<Record<string, unknown>>("history", "purge", "/ann/key");
   assert.deepEqual([result["removed"], result["erased"], holders(secret)], [0, true, []]);

@@ -67,7 +67,7 @@ describe("snapshots in pipelines", () => {
       cwd,
       pty: true,
     });
-    assert.match(stdout, /cannot be written to a terminal/);
+    assert.match(stdout, /cannot write a snapshot to a terminal/);
   });
 
   for (const command of [

@@ -79,5 +79,8 @@ for (const [TERM, way] of [
 test("--watch without a terminal prints a hint", async () => {
   const result = await ctl.run(["status", "--watch"]);
   assert.deepEqual([result.code, result.stdout], [4, ""]);
-  assert.match(result.stderr, /^Error: status --watch needs a terminal, and .* is none; .*\n$/);
+  assert.match(
+    result.stderr,
+    /^Error: status --watch requires a terminal, but .* is not one; .*\n$/,
+  );
 });

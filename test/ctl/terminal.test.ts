@@ -59,7 +59,7 @@ test("a variable that conflicts with its flag is rejected: readably on a termina
   };
   assert.match(
     await run("stty rows 24 cols 90;"),
-    /^Error: leave out ETCDCTL_ENDPOINTS or its flag/,
+    /^Error: both ETCDCTL_ENDPOINTS and its flag are set/,
   );
   assert.match(
     await run(""),
@@ -151,5 +151,5 @@ test("watch --live without a terminal suggests an alternative", async () => {
   const result = await runCommand(node, [program, at, "watch", "--live", "live/"]);
   assert.equal(result.code, 4);
   assert.equal(result.stdout, "");
-  assert.match(result.stderr, /^Error: watch --live needs a terminal, and stdout is none; .*\n$/);
+  assert.match(result.stderr, /^Error: watch --live requires stdout to be a terminal; .*\n$/);
 });

@@ -110,5 +110,5 @@ test("without a terminal, it fails with a one-line error", async () => {
   const [node = "", ...program] = launcher("kvorumctl");
   const result = await runCommand(node, [...program, "ui"]);
   assert.equal(result.code, 4);
-  assert.match(result.stderr, /^Error: ui needs a terminal, and stdin is none; .*\n$/);
+  assert.match(result.stderr, /^Error: ui requires a terminal, but stdin is not one; .*\n$/);
 });

@@ -87,9 +87,10 @@ for (const kind of ["kvorum", "etcd"] as const) {
 
       const untrusted =
         'certificate is signed by untrusted CA "ours"; ' +
-        "give the authority's certificate by --cacert";
+        "specify the CA certificate with --cacert";
       await assertCause(get(`https://${at}`), at, untrusted);
-      const required = "the server requires a client certificate; give one by --cert and --key";
+      const required =
+        "the server requires a client certificate; specify one with --cert and --key";
       await assertCause(get(at, CA), at, required);
       await assertCause(get(at), at, `the server requires TLS; use https://${at}`);
       const noTls = `the server does not use TLS; use http://${plain}`;
@@ -135,7 +136,7 @@ test("files of the wrong type for their flags", async () => {
     [
       certFile,
       other,
-      `the key in ${other} is not that of the certificate in ${certFile}`,
+      `the key in ${other} does not match the certificate in ${certFile}`,
       /^Error: tls: private key does not match public key$/,
     ],
   ];
@@ -166,7 +167,7 @@ test("on a terminal, server errors come with a hint", async () => {
   const cluster = await Cluster.start({ size: 1 });
   after(() => cluster.dispose());
   const { stdout } = await runOnTerminal(`--endpoints=${cluster.endpoints}`, "auth", "enable");
-  assert.equal(stdout, "Error: etcdserver: root user does not exist; make one: user add root\r\n");
+  assert.equal(stdout, "Error: etcdserver: root user does not exist; create it: user add root\r\n");
 });
 
 test("a command without a timeout prints the reason, and continues when a member comes up", async () => {

@@ -85,7 +85,7 @@ test("without history, a compaction causes a relist of all keys and a warning", 
   assert.deepEqual(await fixture.watch(2), ["w/a=2", "w/b=1"]);
   assert.match(
     fixture.warnings.join(),
-    /^Changes after revision 2 are compacted: all keys are listed anew/,
+    /^Changes after revision 2 are compacted: listing all current keys instead/,
   );
 });
 

@@ -66,7 +66,7 @@ test("a single member serves and backs up everything except a corrupt record, ev
   assert.ok(!existsSync(file));
   const saved = await ctl.run(["snapshot", "save", file, "--skip-damaged"]);
   assert.equal(saved.code, 0, saved.stderr);
-  assert.match(saved.stderr, /Left out, being damaged: key "lost" at revision 4\n/);
+  assert.match(saved.stderr, /Skipped corrupt records: key "lost" at revision 4\n/);
   await member.stop();
   member.wipe();
   await ctl.out(

@@ -69,7 +69,7 @@ test("two of three are lost: one command restores a cluster that accepts writes 
 
   const unconfirmed = await rescue([last.dataDir]);
   assert.equal(unconfirmed.code, 128);
-  assert.match(unconfirmed.stderr, /^Error: nothing was changed: give --yes/);
+  assert.match(unconfirmed.stderr, /^Error: nothing was changed: pass --yes/);
   if (isRoot) chownTo(MEMBER_USER, last.dataDir);
   const { code, stdout, stderr } = await rescue([last.dataDir, "--yes"]);
   assert.deepEqual([code, stderr], [0, ""]);
@@ -142,7 +142,7 @@ test("members running without a quorum are compared, and the command for the mos
   const [left, ...others] = cluster.members as [Member, Member, Member];
   await put(cluster, left, 0, 3);
   const working = await rescue([left.endpoint]);
-  assert.match(working.stderr, /^Error: the cluster still has its quorum, led by m\d/);
+  assert.match(working.stderr, /^Error: the cluster still has a quorum, led by m\d/);
   await Promise.all(others.map((member) => member.kill()));
   await waitFor(
     async () => (await cluster.statusOf(left)).leader === "0",
@@ -150,7 +150,7 @@ test("members running without a quorum are compared, and the command for the mos
   );
   const { code, stdout } = await rescue([left.endpoint]);
   assert.equal(code, 7);
-  assert.match(stdout, /^1\. Stop m0\.\n2\. On the machine of m0:$/m);
+  assert.match(stdout, /^1\. Stop m0\.\n2\. On the host of m0:$/m);
   assert.ok(stdout.includes(`kvorumctl cluster rescue ${left.dataDir}\n`));
   // One more member restores the quorum, so the third member's data must not bootstrap a second cluster.
   const copy = join(cluster.dir, "copy");
@@ -158,7 +158,7 @@ test("members running without a quorum are compared, and the command for the mos
   cpSync(others[1].dataDir, copy, { recursive: true });
   const copied = await rescue([copy, "--yes"]);
   assert.equal(copied.code, 1);
-  assert.match(copied.stderr, /^Error: the cluster still has its quorum \(m\d at /);
+  assert.match(copied.stderr, /^Error: the cluster still has a quorum \(m\d at /);
 });
 
 test("directories that cannot be rescued get a one-sentence error and are left unchanged", async (t) => {
@@ -171,14 +171,14 @@ test("directories that cannot be rescued get a one-sentence error and are left u
   writeFileSync(at("etcd/member/snap/db"), "");
   mkdirSync(at("empty"));
   const cases: [args: string[], code: number, message: RegExp][] = [
-    [[], 128, /needs the data directories, or the endpoints/],
+    [[], 128, /requires the data directories or the endpoints/],
     [[at("nowhere")], 128, /is neither a readable directory nor an endpoint/],
     [[at("empty")], 1, /empty is not a member's data directory$/],
     [[at("etcd")], 1, /was written by etcd/],
     [[member.dataDir, "127.0.0.1:1"], 128, /data directories or endpoints, not both/],
     [[member.dataDir, at("copy")], 1, /belong to the same member/],
     [[member.dataDir, unrelated.dataDir], 1, /belong to different clusters/],
-    [["127.0.0.1:1"], 2, /no member answers/],
+    [["127.0.0.1:1"], 2, /no member is responding/],
   ];
   for (const [args, code, message] of cases) {
     const result = await rescue([...args, "--yes"]);

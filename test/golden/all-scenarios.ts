@@ -12,11 +12,11 @@ import { kv } from "./scenarios/kv.ts";
 import { leases } from "./scenarios/lease.ts";
 import { mirror } from "./scenarios/mirror.ts";
 import { output } from "./scenarios/output.ts";
-import { past } from "./scenarios/past.ts";
-import { sharing } from "./scenarios/sharing.ts";
+import { historyCommands } from "./scenarios/history.ts";
+import { queueBarrierRwlock } from "./scenarios/queue-barrier-rwlock.ts";
 import { state } from "./scenarios/state.ts";
 import { rescue } from "./scenarios/rescue.ts";
-import { takingPart } from "./scenarios/taking-part.ts";
+import { semaphoreGroupLead } from "./scenarios/semaphore-group-lead.ts";
 import { transactions } from "./scenarios/txn.ts";
 import { unreachable } from "./scenarios/unreachable.ts";
 import { utl } from "./scenarios/utl.ts";
@@ -43,12 +43,12 @@ export const SCENARIOS: readonly Scenario[] = [
   additions,
   editing,
   files,
-  past,
+  historyCommands,
   rescue,
   output,
   contexts,
   config,
   state,
-  sharing,
-  takingPart,
+  queueBarrierRwlock,
+  semaphoreGroupLead,
 ];

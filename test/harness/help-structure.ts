@@ -14,7 +14,9 @@ const OWN_COMMANDS = new Set(
 );
 
 /** Only help output has a description and ends with the reference to `options`. */
-const DESCRIPTION = /^[\s\S]+?(?=\r?\n\r?\nUsage:[\s\S]*\nUse "\w+ options")/;
+const DESCRIPTION = /^[\s\S]+?(?=\r?\n\r?\nUsage:[\s\S]*\n(?:Use|Run) "\w+ options")/;
+/** The closing lines that refer to other help pages. Only the quoted command is compared. */
+const FOOTER = /\b(?:Use|Run) ("\w+ (?:options|[\w -]*\[command\] --help)") .*/g;
 const OPTIONS_TITLE = /^.*\bcommand\b.*:(?=\r?\n\r?\n +--)/;
 const EXAMPLES = /\r?\n\r?\nExamples:(?:(?:\r?\n)+ .*)+/g;
 const OWN_FLAGS = /\r?\n\r?\nFlags that etcdctl does not have:(?:\r?\n +-.*)+/g;
@@ -32,6 +34,7 @@ export function helpStructure(text: string): string {
   return text
     .replace(DESCRIPTION, "<description>")
     .replace(OPTIONS_TITLE, "<description>")
+    .replaceAll(FOOTER, "<see $1>")
     .replaceAll(EXAMPLES, "")
     .replaceAll(OWN_FLAGS, "")
     .replaceAll(COMMAND_LIST, commandNames)

@@ -33,7 +33,7 @@ export async function addOldJoiner({ from, to }: OldJoinerOptions): Promise<void
     );
     await joiner.waitForLog("peer refused the stream with status 426");
     const { stdout } = await kvorumctl(leader.endpoint).run(["status"]);
-    assert.match(stdout, /runs Kvorum 0\.1\.0, so the others refuse it/);
+    assert.match(stdout, /runs Kvorum 0\.1\.0, so the other members reject it/);
     await joiner.stop();
     joiner.command = to;
     await joiner.start();

@@ -173,7 +173,7 @@ async function checkErasure({ client }: Prepared, upgraded: Member): Promise<voi
   const { endpoint } = upgraded;
   let members = 0;
   for await (const { name, error } of client.history.erase({ force: true }, { endpoint })) {
-    assert.match(error, name === upgraded.name ? /^$/ : /release before 0\.3\.0/);
+    assert.match(error, name === upgraded.name ? /^$/ : /release older than 0\.3\.0/);
     members++;
   }
   assert.equal(members, 3);

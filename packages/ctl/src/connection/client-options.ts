@@ -7,15 +7,11 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
 import { WaitNotice } from "./wait-notice.ts";
 
-function badArguments(message: string): CtlError {
-  return new CtlError(ExitCode.badArgs, message);
-}
-
 /** Rejects empty file names. Runs before any other check. */
 export function checkConnectionFlags(flags: FlagValues): void {
   for (const name of ["cert", "key", "cacert"]) {
     if (flags.string(name) === "" && flags.changed(name)) {
-      throw badArguments(`empty string is passed to --${name} option`);
+      throw new CtlError(ExitCode.badArgs, `empty string is passed to --${name} option`);
     }
   }
 }

@@ -40,7 +40,7 @@ const NO_FILE_ERRORS: ReadonlySet<unknown> = new Set(["ENOENT", "ENOTDIR", "EACC
 
 const KINDS: Partial<Record<FlagKind, string>> = {
   bool: "true or false",
-  string: "a text",
+  string: "a string",
   strings: "a list of strings",
 };
 

@@ -63,11 +63,14 @@ test("without a leader, the number of missing voters is reported", () => {
   const lost = cluster([alone, down(2), down(3)]);
   assert.equal(
     findingsOf(lost)[0],
-    "cluster, leader: no leader, so writes fail: 1 of 3 voters answer, and 2 are needed",
+    "cluster, leader: no leader, so writes fail: 1 of 3 voters are responding, and quorum requires 2",
   );
   const steps = diagnose(lost, CHECKS).findings.flatMap(({ next }) => next);
   assert.doesNotMatch(steps.join(), /member replace/);
-  assert.match(findingsOf(cluster([alone, member(2), member(3)])).join(), /^m1, leader: .*cut off/);
+  assert.match(
+    findingsOf(cluster([alone, member(2), member(3)])).join(),
+    /^m1, leader: .*partitioned/,
+  );
 });
 
 test("an alarm is one finding, though every member reports it", () => {
@@ -128,15 +131,17 @@ test("expiring certificates are detected from Kvorum's status and from etcd's se
   const about = { version: "0.2.0", clusterVersion: "0.2.0", certificates };
   assert.match(
     findingsOf(cluster([member(1, { about })])).join(),
-    /the authority's certificate for connections with members expires in 3 days$/,
+    /the CA certificate for connections with members expires in 3 days$/,
   );
   const etcd = member(1, { about: undefined, certificateExpiry: NOW + 1.5 * DAY });
   assert.match(findingsOf(cluster([etcd])).join(), /expires in 1 day$/);
+  const expired = member(1, { about: undefined, certificateExpiry: NOW - 1 });
+  assert.match(findingsOf(cluster([expired])).join(), /expired 1 day ago$/);
 });
 
 test("a member that lags far behind the others is reported", () => {
   const status = { value: statusOf(2, { raftAppliedIndex: 10, raftIndex: 10 }) };
   const ahead = { value: statusOf(1, { raftAppliedIndex: 9010, raftIndex: 9010 }) };
   const members = [member(1, { status: ahead }), member(2, { status })];
-  assert.match(findingsOf(cluster(members)).join(), /^m2, .*: 9,000 entries/);
+  assert.match(findingsOf(cluster(members)).join(), /^m2, .*: lagging 9,000 log entries/);
 });

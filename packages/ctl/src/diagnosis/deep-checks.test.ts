@@ -47,7 +47,7 @@ test("reports a hash mismatch, but not for a member that was compacted concurren
 
 test("reports corrupt records that only a full read reveals", () => {
   const afterHash = metrics({ kvorum_damaged_records: 2 });
-  assert.deepEqual(withDeep({ afterHash }), ["m3, damage: 2 records are damaged on its disk"]);
+  assert.deepEqual(withDeep({ afterHash }), ["m3, damage: 2 records are corrupt on its disk"]);
 });
 
 test("reports a growing database, unless it is months from full", () => {
@@ -60,7 +60,7 @@ test("reports a quota that is mostly consumed by free space", () => {
   const status = { value: statusOf(3, { dbSize: 1.4 * GIB, dbSizeInUse: GIB / 10 }) };
   assert.match(
     findingsWith({ status }).join(),
-    /^m3, fragmentation: 1\.4 GB of its 1\.5 GB are free/,
+    /^m3, fragmentation: 1\.4 GB of its 1\.5 GB is free/,
   );
 });
 
@@ -78,7 +78,7 @@ test("reports uncompacted history, unless a compaction may still happen", () => 
     });
     return findingsOf(cluster([one]));
   };
-  const problem = /^cluster, compaction: nobody .*: 20,000 revisions of 100 keys/;
+  const problem = /^cluster, compaction: .* not being compacted: 20,000 revisions of 100 keys/;
   assert.match(busy("0", -1, 0).join(), problem);
   assert.deepEqual(busy("1h", -1, 2 * DAY_MS), []);
   assert.deepEqual(busy(undefined, -1, 0), [], "a variable may say that etcd compacts");
@@ -90,7 +90,7 @@ test("reports uncompacted history, unless a compaction may still happen", () => 
 test("reports a week without a backup, as far as all members can tell", () => {
   const old = (overrides: Parameters<typeof metrics>[0] = {}): MemberState =>
     member(1, { metrics: metrics({ process_start_time_seconds: 0, ...overrides }) });
-  assert.match(findingsOf(cluster([old()])).join(), /^cluster, backups: nobody/);
+  assert.match(findingsOf(cluster([old()])).join(), /^cluster, backups: no snapshot/);
   const yesterday = (NOW - DAY_MS) / 1000;
   assert.deepEqual(findingsOf(cluster([old({ kvorum_last_backup_time_seconds: yesterday })])), []);
   assert.deepEqual(findingsOf(cluster([old(), member(2), member(3)])), [], "m2 may have made one");
@@ -100,10 +100,13 @@ test("reports a week without a backup, as far as all members can tell", () => {
 });
 
 test("reports operating system resource limits", () => {
-  assert.match(withMetrics({ process_max_fds: 256 }).join(), /^m3, files: .* only 256 files/);
-  assert.match(withMetrics({ process_open_fds: 60_000 }).join(), /60000 of 65536 .* soon nobody/);
+  assert.match(withMetrics({ process_max_fds: 256 }).join(), /^m3, files: .* limit is only 256/);
+  assert.match(
+    withMetrics({ process_open_fds: 60_000 }).join(),
+    /60000 of 65536 .* will soon fail/,
+  );
   assert.deepEqual(withMetrics({ process_max_fds: Infinity }), []);
-  assert.match(withMetrics({ kvorum_memory_used_ratio: 0.9 }).join(), /^m3, memory: it needs 90%/);
+  assert.match(withMetrics({ kvorum_memory_used_ratio: 0.9 }).join(), /^m3, memory: uses 90%/);
 });
 
 test("reports slow disks and peers from their histogram buckets", () => {
@@ -120,7 +123,7 @@ test("reports slow disks and peers from their histogram buckets", () => {
     findingsWith({ metrics: { value: new Metrics(text) } });
   assert.match(
     withText(series(sync, "", 10)).join(),
-    /^m3, disk: its disk is slow: 10 of 210 syncs of the log took over 0\.512 s$/,
+    /^m3, disk: its disk is slow: 10 of 210 WAL fsyncs took over 0\.512 s$/,
   );
   assert.deepEqual(withText(series(sync, "", 9)), []);
   assert.match(withText(series(trip, 'To="2",', 20)).join(), /^m3, peers: 20 of 220 .* to m2 took/);
@@ -130,8 +133,11 @@ test("reports slow disks and peers from their histogram buckets", () => {
 test("reports clock skew that exceeds the round-trip time", () => {
   const clock = (aheadMs: number, errorMs: number): readonly string[] =>
     withDeep({ clock: { value: { aheadMs, errorMs } } });
-  assert.match(clock(90_000, 500).join(), /^m3, clocks: its clock is about 90 s ahead of those/);
-  assert.match(clock(-90_000, 500).join(), /about 90 s behind those/);
+  assert.match(
+    clock(90_000, 500).join(),
+    /^m3, clocks: its clock is about 90 s ahead of the other/,
+  );
+  assert.match(clock(-90_000, 500).join(), /about 90 s behind the other/);
   assert.deepEqual(clock(4_000, 2_500), []);
 });
 
@@ -192,14 +198,14 @@ test("reports unused leases, and a lease that holds nearly all keys", () => {
     return findingsOf(cluster(undefined, { leases: { value } }));
   };
   const unused = Array.from({ length: 1000 }, () => 0);
-  assert.match(leases(unused).join(), /1000 of 1000 .* hold no key; there are 1,000$/);
+  assert.match(leases(unused).join(), /1000 of 1000 .* have no keys \(1,000 leases in total\)$/);
   assert.deepEqual(leases(unused.slice(1)), []);
   assert.match(leases([1, 20_000]).join(), /one lease holds 20,000 keys/);
   assert.deepEqual(leases([15_000, 20_000, 15_000]), []);
 });
 
 test("reports watchers that lag for several seconds", () => {
-  assert.match(withDeep({ lagging: { value: 1 } }).join(), /^m3, watchers: 1 watcher lags/);
+  assert.match(withDeep({ lagging: { value: 1 } }).join(), /^m3, watchers: 1 watcher is lagging/);
 });
 
 test("reports ports exposed to all networks without TLS or without authentication", () => {
@@ -218,14 +224,17 @@ test("reports ports exposed to all networks without TLS or without authenticatio
     "http://:1",
     "http://203.0.113.7:1",
   ]) {
-    assert.match(at(open).join(), /^m1, access: .* no TLS and no users: everybody/, open);
+    assert.match(at(open).join(), /^m1, access: .* no TLS and no authentication: anyone/, open);
   }
   for (const closed of ["http://10.0.0.1:2379", "http://[::1]:1", "http://name:1", "unix:/a"]) {
     assert.deepEqual(at(closed), [], closed);
   }
-  assert.match(at("http://0.0.0.0:1", {}, true).join(), /with no TLS: others on the way can read/);
+  assert.match(
+    at("http://0.0.0.0:1", {}, true).join(),
+    /with no TLS: anyone on the network path can read/,
+  );
   const anybody = { "client-cert-auth": "false" };
-  assert.match(at("https://0.0.0.0:1", anybody).join(), /with no users: everybody/);
+  assert.match(at("https://0.0.0.0:1", anybody).join(), /with no authentication: anyone/);
   assert.deepEqual(at("https://0.0.0.0:1", { "client-cert-auth": "true" }), []);
   assert.deepEqual(at("https://0.0.0.0:1", anybody, true), []);
 });

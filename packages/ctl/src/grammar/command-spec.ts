@@ -81,7 +81,7 @@ function helpFlag(path: CommandPath): FlagSpec {
     name: HELP_FLAG,
     shorthand: "h",
     kind: "bool",
-    usage: `help for ${commandOf(path).name}`,
+    usage: "Show this help",
     hidden: path.length === 1,
   };
 }

@@ -105,9 +105,7 @@ export function usageText(
   parts.push(flagSection(strong(OWN_FLAGS), flags.filter(isExtension)));
   parts.push(flagSection(strong("Global Flags:"), inheritedFlags(path)));
   if (hasCommands) {
-    parts.push(
-      `\n\nUse "${pathName(path)} [command] --help" for more information about a command.`,
-    );
+    parts.push(`\n\nRun "${pathName(path)} [command] --help" to see a command's usage and flags.`);
   }
   return `${parts.join("")}\n`;
 }
@@ -119,6 +117,6 @@ export function helpText(path: CommandPath, strong: Emphasis = plain, example?: 
   const root = path[0].name;
   return (
     `${description}\n\n${usageText(path, strong, example)}` +
-    `Use "${root} options" for a list of global command-line options (applies to all commands).\n`
+    `Run "${root} options" to list the flags that every command accepts.\n`
   );
 }

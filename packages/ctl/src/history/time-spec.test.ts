@@ -46,12 +46,12 @@ test("parses common time formats and revisions", () => {
 test("rejects ambiguous input and lists both interpretations", () => {
   assert.equal(
     read("01/02/2026"),
-    '! "01/02/2026" can mean "2026-01-02 00:00:00 +01:00" or "2026-02-01 00:00:00 +01:00"; write the one that you mean',
+    '! "01/02/2026" is ambiguous: specify "2026-01-02 00:00:00 +01:00" or "2026-02-01 00:00:00 +01:00"',
   );
   // Clocks were set back at 03:00.
   assert.equal(
     read("2026-10-25 02:30"),
-    '! "2026-10-25 02:30" can mean "2026-10-25 02:30:00 +02:00" or "2026-10-25 02:30:00 +01:00"; write the one that you mean',
+    '! "2026-10-25 02:30" is ambiguous: specify "2026-10-25 02:30:00 +02:00" or "2026-10-25 02:30:00 +01:00"',
   );
   assert.equal(read("2026-10-25 02:30:00 +02:00"), "2026-10-25T00:30:00.000Z");
 });
@@ -60,14 +60,14 @@ test("rejects other input with a reason", () => {
   for (const text of ["", "soon", "5M", "5 parsecs", "-2h", "1e3", "monday"]) {
     assert.match(String(read(text)), /^! ".*" is neither a revision/, text);
   }
-  assert.match(String(read("0")), /is no revision/);
+  assert.match(String(read("0")), /is not a valid revision/);
   for (const text of ["2026-02-30", "2026-13-01", "25:00", "2026-03-29 02:30", "32/13/2026"]) {
-    assert.match(String(read(text)), /does not exist/, text);
+    assert.match(String(read(text)), /is not a valid date or time/, text);
   }
   for (const text of ["2027-01-01", "15:00", "2026-12-21T14:01:03.001+01:00"]) {
     assert.match(
       String(read(text)),
-      /is in the future: it is 2026-12-21 14:00:03 \+01:00 now/,
+      /is in the future: the current time is 2026-12-21 14:00:03 \+01:00/,
       text,
     );
   }
@@ -98,7 +98,7 @@ test("a local time parses to a matching timestamp, or is rejected as ambiguous",
     fc.property(past, (moment) => {
       const formatted = timeText(moment, centralEurope);
       const { value, error } = parseTimeSpec(formatted, { now: NOW, zone: centralEurope });
-      if (value?.time === undefined) assert.match(error ?? "", /can mean/);
+      if (value?.time === undefined) assert.match(error ?? "", /is ambiguous/);
       else assert.equal(timeText(value.time, centralEurope), formatted);
     }),
     SEED,

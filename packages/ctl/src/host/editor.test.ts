@@ -7,6 +7,6 @@ test("without a terminal, only an explicitly configured editor is started", () =
   assert.equal(editorCommand(new MemoryHost([], "", { EDITOR: "ed -s" })), "ed -s");
   assert.throws(() => editorCommand(new MemoryHost([])), {
     message:
-      "the editor vi needs a terminal, and stdin is none; set EDITOR to a program that needs none, or use put",
+      "the editor vi requires a terminal, but stdin is not one; set EDITOR to an editor that does not need one, or use put",
   });
 });

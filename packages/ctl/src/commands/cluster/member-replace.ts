@@ -104,7 +104,7 @@ export const memberReplace: Command = async (context) => {
     const where = `${sanitize(replacement.name)} at ${sanitize(replacement.peerUrls.join(","))}`;
     const move =
       requested.peerUrls.length > 0 ? "" : "; to move it, pass the new address with --peer-urls";
-    tell(`${where} is already a voter: nothing to do${move}.`);
+    tell(`${where} has its vote: nothing is left to do${move}.`);
     return undefined;
   }
   if (flags.bool("dry-run")) return undefined;
@@ -115,6 +115,6 @@ export const memberReplace: Command = async (context) => {
   tell("", "If interrupted, resume with:", `  ${resumeCommand(replacement)}`, "");
   const explainWait = (reason: string): void => host.err(`Waiting: ${reason}\n`);
   await new Replacer(replacement, { view, call: open.call, report: tell, explainWait }).run();
-  tell(`Replaced ${sanitize(replacement.old)}.`);
+  tell(`${sanitize(replacement.old)} is replaced.`);
   return undefined;
 };

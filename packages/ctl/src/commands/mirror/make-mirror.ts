@@ -72,11 +72,6 @@ async function isSameCluster({ source, destination }: Clusters): Promise<boolean
   }
 }
 
-interface Clusters {
-  readonly source: Client;
-  readonly destination: Client;
-}
-
 class Mirror {
   readonly #clusters: Clusters;
   readonly #prefix: string;

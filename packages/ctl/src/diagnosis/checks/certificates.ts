@@ -34,14 +34,14 @@ function presentedCertificate(
 const USES: Readonly<Record<CertificateValidity["use"], string>> = {
   server: "certificate",
   client: "client certificate",
-  authority: "authority's certificate",
+  authority: "CA certificate",
 };
 
 function finding({ name }: MemberState, { side, use, daysLeft }: CertificateValidity): Finding {
   const counterpart = side === "client" ? "clients" : "members";
   const isExpired = daysLeft < 0;
-  const days = daysLeft === 1 ? "1 day" : `${daysLeft} days`;
-  const when = isExpired ? `expired ${-daysLeft} days ago` : `expires in ${days}`;
+  const days = Math.abs(daysLeft) === 1 ? "1 day" : `${Math.abs(daysLeft)} days`;
+  const when = isExpired ? `expired ${days} ago` : `expires in ${days}`;
   return {
     where: name,
     severity: isExpired ? "critical" : "warning",

@@ -20,20 +20,20 @@ test("an error includes its line number", async () => {
     ['{\n "key": "a",\n "value": secret\n}', /:3: not valid JSON$/],
     [`[\n${entry("a")},\n${entry("b")}`, /:5: not valid JSON$/],
     ['\n{"key":"a"}', /:2: value is missing$/],
-    ['{"key":"a","value":1}', /:1: value must be a text in quotes$/],
-    ['[{"key":"a","value":null}]', /:1: value must be a text in quotes$/],
+    ['{"key":"a","value":1}', /:1: value must be a quoted string$/],
+    ['[{"key":"a","value":null}]', /:1: value must be a quoted string$/],
     ['{"key":"","value":""}', /:1: key must not be empty$/],
     ['{"key":"a","value":"","leese":"1"}', /:1: unknown field "leese"$/],
-    ['{"key":"a","value":"secret","value":""}', /:1: field "value" is there twice/],
-    ['{"key":"a","value":"","lease":"x"}', /:1: lease must be an id in hexadecimal/],
-    ['{"key":"a","valueBase64":"a"}', /:1: valueBase64 is no valid base64$/],
-    ['{"key":"a","value":"\\ud800"}', /:1: value is no valid text/],
-    [entry("a") + entry("a"), /:2: a is there twice$/],
-    [entry("b") + entry("a") + entry("b"), /:3: b is there twice$/],
-    [`{"prefix":"/a/"}\n${entry("/b")}`, /:2: \/b is not below the file's prefix \/a\/$/],
+    ['{"key":"a","value":"secret","value":""}', /:1: duplicate field "value"/],
+    ['{"key":"a","value":"","lease":"x"}', /:1: lease must be a hexadecimal ID/],
+    ['{"key":"a","valueBase64":"a"}', /:1: valueBase64 is not valid base64$/],
+    ['{"key":"a","value":"\\ud800"}', /:1: value is not valid text/],
+    [entry("a") + entry("a"), /:2: duplicate key a$/],
+    [entry("b") + entry("a") + entry("b"), /:3: duplicate key b$/],
+    [`{"prefix":"/a/"}\n${entry("/b")}`, /:2: \/b is outside the file's prefix \/a\/$/],
     [`${entry("/b")}{"prefix":"/"}`, /:2: prefix must come first$/],
     ["{}", /:1: key is missing$/],
-    [Buffer.from(entry("a") + entry("\xe9"), "latin1"), /:2: not UTF-8/],
+    [Buffer.from(entry("a") + entry("\xe9"), "latin1"), /:2: not valid UTF-8/],
     ["- key: a\n  value: b\n- key: [\n", /:3: not valid YAML: /],
     ["- key: a\n  value: b\n- kex: c\n", /:3: unknown field "kex"$/],
     ["/a\nsecret\n", /:1: expected a list of entries/],
@@ -83,7 +83,7 @@ test("UTF-16 and gzip are decoded, and other binary input is identified", async 
   ]) {
     await assertKeys(bytes, { é: "😀\n" }, { chunkBytes: 1 });
   }
-  await assertRejected(gzipSync(text).subarray(0, -4), /^standard input: the gzip data is damaged/);
+  await assertRejected(gzipSync(text).subarray(0, -4), /^standard input: the gzip data is corrupt/);
   await assertRejected(
     Buffer.concat([Buffer.alloc(16), Buffer.from("edda0ced", "hex")]),
     /snapshot restore$/,

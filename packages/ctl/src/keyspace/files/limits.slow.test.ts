@@ -9,7 +9,7 @@ function* endless(start: string, repeated: string): Generator<Buffer> {
 }
 
 test("endless input is rejected", async () => {
-  const tooLong = /no entry ends within 32 MiB/;
+  const tooLong = /the entry that starts here exceeds 32 MiB/;
   const line = `${"y".repeat(99)}\n`;
   await assertRejected(endless("", line), tooLong);
   await assertRejected(endless('{"key":"a","value":"', "y"), tooLong);

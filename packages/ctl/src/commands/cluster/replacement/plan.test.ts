@@ -97,14 +97,14 @@ test("the new member of an in-progress replacement is found without --peer-urls"
   const started = voter(3, learner);
   assert.deepEqual(steps([voter(1), voter(2), started], typed("m3")), ["promote 3 2 3"]);
   assert.deepEqual(steps([voter(1), voter(2), voter(3)], typed("m3")), []);
-  assertRejected([voter(1), voter(2)], typed("m3"), /^m3: no member .* go on .* add --peer-urls/);
+  assertRejected([voter(1), voter(2)], typed("m3"), /^m3: no member .* resume .* with --peer-urls/);
 });
 
 test("a step that could cause quorum loss is rejected", () => {
   assertRejected(
     [voter(1), voter(2, down)],
     typed("m1", "m3", urlOf(3)),
-    /could stop the cluster, because m2/,
+    /could cause quorum loss, because m2/,
   );
 });
 
@@ -113,7 +113,7 @@ test("a second concurrent replacement is rejected", () => {
   assertRejected(
     [voter(1), voter(2, down), other],
     typed("m2"),
-    /^another new member is on its way, http/,
+    /^another member, http.*, is still joining/,
   );
 });
 
@@ -122,7 +122,7 @@ test("invalid arguments produce a descriptive error", () => {
   assertRejected(
     members,
     typed("m33", "m4", urlOf(4)),
-    /^m33: no member has this name; there are m1, m2, m3$/,
+    /^m33: no member has this name; the members are m1, m2, m3$/,
   );
   assertRejected(
     members,
@@ -130,7 +130,7 @@ test("invalid arguments produce a descriptive error", () => {
     /^http:\/\/10\.0\.0\.2:2380 is the address of m2/,
   );
   assertRejected(members, typed("m3", "m2", urlOf(4)), /^m2 is another member: .* --name/);
-  assertRejected(members, typed("m2", "", urlOf(4)), /^m2 still runs: .* --name/);
+  assertRejected(members, typed("m2", "", urlOf(4)), /^m2 is still running: .* --name/);
   const duplicates = [voter(1), voter(2, { name: "m1" }), voter(3)];
   assertRejected(duplicates, typed("m1"), /^several members are named m1/);
 });

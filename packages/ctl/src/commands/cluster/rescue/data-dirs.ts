@@ -40,7 +40,7 @@ function verdict({
   isQuorum,
 }: RecoverableData): readonly string[] {
   const name = nameOf(newest.own);
-  if (newest.members.length === 1) return [`${sanitize(name)} is already a single-member cluster.`];
+  if (newest.members.length === 1) return [`${sanitize(name)} is a cluster of its own already.`];
   const { revision } = newest;
   const lines = verdictLines({
     newest: { name, revision },

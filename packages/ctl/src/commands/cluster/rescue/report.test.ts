@@ -40,7 +40,7 @@ m1                   4   1207     1206       981      12m  /var/lib/kvorum/m1
 "old\\x1b[2Jname"     3  90190    90190        70        -  /mnt/m2
 
 m1 has the newest data. Lost: m3, m4 and m5.
-Writes after revision 981 may be missing: those that only lost members had confirmed.`,
+Writes after revision 981 may be missing if only the lost members had acknowledged them.`,
   );
   const json = JSON.parse(JSON.stringify(report.json())) as { members: unknown[]; lost: unknown };
   assert.deepEqual(json.lost, ["m3", "m4", "m5"]);
@@ -58,10 +58,7 @@ Writes after revision 981 may be missing: those that only lost members had confi
 test("no write is missing when the lost members are fewer than a quorum", () => {
   const [newest] = survivors;
   const lines = verdictLines({ newest: newest!, lost: ["m2"], mayLackWrites: false });
-  assert.deepEqual(lines, [
-    "m1 has the newest data. Lost: m2.",
-    "No write that the cluster has confirmed is missing.",
-  ]);
+  assert.deepEqual(lines, ["m1 has the newest data. Lost: m2.", "No committed write is missing."]);
 });
 
 test("the follow-up commands can be pasted into a shell", () => {
@@ -71,9 +68,9 @@ test("the follow-up commands can be pasted into a shell", () => {
     clientUrls: ["http://10.0.0.1:2379"],
   });
   assert.deepEqual(lines, [
-    "Start m1 with its flags or its service, as before:",
+    "Start m1 with its usual flags or service:",
     "  kvorum --name m1 --data-dir '/var/lib/my data' …",
-    "Then add new members, one after the other. This prints the line that starts one on its machine:",
+    "Then add new members one at a time. This prints the command that starts a member on its host:",
     "  kvorumctl --endpoints=http://10.0.0.1:2379 member invite",
   ]);
 });

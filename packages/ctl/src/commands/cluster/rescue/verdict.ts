@@ -19,9 +19,9 @@ export interface Verdict {
 
 export function verdictLines({ newest, lost, mayLackWrites }: Verdict): readonly string[] {
   const name = sanitize(newest.name);
-  if (lost.length === 0) return [`${name} is the most up to date, and no member is lost.`];
+  if (lost.length === 0) return [`${name} has the newest data, and no member is lost.`];
   return [
-    `${name} is the most up to date. Lost: ${joinNames(lost)}.`,
+    `${name} has the newest data. Lost: ${joinNames(lost)}.`,
     mayLackWrites
       ? `Writes after revision ${newest.revision} may be missing if only the lost members had acknowledged them.`
       : "No committed write is missing.",

@@ -90,8 +90,8 @@ test("a nested map is flattened under the prefix", async () => {
 
 test("a nested map never drops data silently", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ['{"a/b":"secret",\n"a":{"b":2}}', /:2: \/p\/a\/b is there twice$/],
-    ["a:\n  b: 1\na:\n  c: 2\n", /:3: \/p\/a is there twice$/],
+    ['{"a/b":"secret",\n"a":{"b":2}}', /:2: duplicate key \/p\/a\/b$/],
+    ["a:\n  b: 1\na:\n  c: 2\n", /:3: \/p\/a is a duplicate key$/],
     ["a: ~\n", /:1: \/p\/a is null/],
     ["/a: 1\n", /--prefix ""$/],
     ["a: 1\n---\n- b\n", /:3: expected a map/],

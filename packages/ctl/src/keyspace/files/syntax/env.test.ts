@@ -33,12 +33,12 @@ test("no line of a .env file is skipped or truncated", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ["secret", /:2: expected NAME=value/],
     ["export B", /:2: expected NAME=value/],
-    ["B=pass #secret", /:2: " #" would cut off/],
+    ["B=pass #secret", /:2: " #" would truncate/],
     ['B="secret\nC=1', /:2: the closing quote is missing/],
-    ['B="a"secret', /:2: text follows the quote/],
+    ['B="a"secret', /:2: unexpected text after the closing quote/],
     ["B=${secret}", /:2: variables and commands are not expanded/],
     ['B="$(secret)"', /:2: variables and commands are not expanded/],
-    ["A=secret", /:2: \/p\/A is there twice/],
+    ["A=secret", /:2: duplicate key \/p\/A/],
   ];
   for (const [line, message] of cases) {
     await assertRejected(`A=1\n${line}\n`, message, { prefix: "/p/" });

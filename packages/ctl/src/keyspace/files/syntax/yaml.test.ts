@@ -9,37 +9,37 @@ const filler = (indent = ""): string =>
 
 test("syntax that would drop part of a value is rejected", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ["pass #secret", /:2: " #" would cut off/],
-    ["pass # secret", /:2: " #" would cut off/],
-    ["pass  #secret", /:2: " #" would cut off/],
-    ["12 #secret", /:2: " #" would cut off/],
-    ["#secret", /:2: " #" would cut off/],
-    ["#secret\n    more", /:2: " #" would cut off/],
+    ["pass #secret", /:2: " #" would truncate/],
+    ["pass # secret", /:2: " #" would truncate/],
+    ["pass  #secret", /:2: " #" would truncate/],
+    ["12 #secret", /:2: " #" would truncate/],
+    ["#secret", /:2: " #" would truncate/],
+    ["#secret\n    more", /:2: " #" would truncate/],
     ["\n    #secret", /:3: .*drop this line/],
     ["a\n    #secret", /:3: .*drop this line/],
     ["|\n      indented\n    # secret", /:4: .*drop this line/],
     ["!secret abc", /:2: .* as a tag/],
     ["! secret", /:2: .* as a tag/],
     ["!a!secret", /:2: .*starts with "!"/],
-    ["!!binary c2VjcmV0", /:2: .*valueBase64$/],
+    ["!!binary c2VjcmV0", /:2: .*valueBase64 for binary data$/],
     ["&secret def", /:2: .* as an anchor/],
     ["&secret", /:2: .* as an anchor/],
-    ["*secret", /:2: .* names no anchor/],
+    ["*secret", /:2: .* does not match an anchor/],
     ["one\n    secret", /:2: YAML would join the lines/],
-    ["secret\n  value: other", /:1: field "value" is there twice/],
+    ["secret\n  value: other", /:1: duplicate field "value"/],
     ["|secret", /:2: not valid YAML/],
     ["@secret", /:2: not valid YAML/],
     ['"a" secret', /:2: not valid YAML/],
     ['"\\usecret"', /:2: not valid YAML/],
-    ["{{secret}}", /:2: a name must be text/],
-    ["[secret]", /:1: value must be a text in quotes/],
+    ["{{secret}}", /:2: a map key must be a string/],
+    ["[secret]", /:1: value must be a quoted string/],
     ["b\n... secret", /:3: not valid YAML/],
-    ["b\n# c\r- key: c\r  value: secret", /:3: a line ends with CR alone/],
+    ["b\n# c\r- key: c\r  value: secret", /:3: a line ends with a bare CR/],
     ["b\nsecret", /:3: not valid YAML/],
   ];
   for (const [value, message] of cases) await assertRejected(withValue(value), message);
-  await assertRejected("- {key: a, value: b,secret}", /:1: a name lacks its ":"/);
-  await assertRejected("a:\n  - #secret\n", /:2: " #" would cut off/, { prefix: "" });
+  await assertRejected("- {key: a, value: b,secret}", /:1: a map key is missing its ":"/);
+  await assertRejected("a:\n  - #secret\n", /:2: " #" would truncate/, { prefix: "" });
 });
 
 test("syntax that drops nothing is accepted", async () => {
@@ -107,5 +107,5 @@ test("alias bombs and cycles are rejected", async () => {
   await assertRejected(`l0: &l0 [x]\n${levels.join("")}`, /aliases expand to more than/, {
     prefix: "",
   });
-  await assertRejected("a: &a\n  b: *a\n", /:2: .* names no anchor/, { prefix: "" });
+  await assertRejected("a: &a\n  b: *a\n", /:2: .* does not match an anchor/, { prefix: "" });
 });

@@ -17,8 +17,8 @@ const REVISION_META = [
 ] as const;
 const history = (rest: string) => ({ run: `history ${rest}`, same: REVISION_META }) as const;
 
-export const past: Scenario = {
-  name: "past",
+export const historyCommands: Scenario = {
+  name: "history",
   members: 1,
   kvorumctlOnly: true,
   steps: [

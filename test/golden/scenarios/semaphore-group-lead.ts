@@ -3,8 +3,8 @@ import type { Scenario } from "../scenario.ts";
 
 const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
 
-export const takingPart: Scenario = {
-  name: "taking-part",
+export const semaphoreGroupLead: Scenario = {
+  name: "semaphore-group-lead",
   members: 1,
   kvorumctlOnly: true,
   steps: [

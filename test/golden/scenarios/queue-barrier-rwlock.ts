@@ -4,8 +4,8 @@ import type { Scenario } from "../scenario.ts";
 /** Lock keys end with a lease ID that no output reveals. */
 const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
 
-export const sharing: Scenario = {
-  name: "sharing",
+export const queueBarrierRwlock: Scenario = {
+  name: "queue-barrier-rwlock",
   members: 1,
   kvorumctlOnly: true,
   steps: [
