@@ -17,8 +17,8 @@ const STEPS: readonly RegExp[] = [
   /^Removed .*\n/m,
   /^Added .*\n/m,
   /^\w+ --(?:name|join) [^]*?\n\n/m,
-  /^\S+ has started and .*\n/m,
-  /^Promoted \S+ to voter\.\n/m,
+  /^\S+ runs, and .*\n/m,
+  /^\S+ has its vote\.\n/m,
 ];
 const TIMEOUT_MS = 120_000;
 

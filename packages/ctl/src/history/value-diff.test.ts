@@ -28,7 +28,7 @@ test("control characters are escaped, and binary values are shown with their siz
   assert.equal(diff("a\tb", "a\u001b[2J\rb"), "@@ -1 +1 @@\n-a\tb\n+a\\x1b[2J\\rb");
   const lines = compare(Buffer.from([0xff, 0]), Buffer.alloc(100, 0xfe));
   assert.deepEqual(lines.slice(1, 2), ['-"\\xff\\x00"']);
-  assert.match(lines[2] ?? "", /^\+100 bytes of binary data, sha256 [0-9a-f]{12}$/);
+  assert.match(lines[2] ?? "", /^\+100 bytes that are no text, sha256 [0-9a-f]{12}$/);
 });
 
 test("removed and context lines form the old value; added and context lines form the new one", () => {

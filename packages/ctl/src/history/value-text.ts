@@ -19,7 +19,7 @@ const escaped = (character: string): string => quote(character).slice(1, -1);
 function binaryText(value: Uint8Array): string {
   if (value.length <= ESCAPED_BYTES_MAX) return quote(value);
   const hash = createHash("sha256").update(value).digest("hex").slice(0, 12);
-  return `${value.length} bytes of binary data, sha256 ${hash}`;
+  return `${value.length} bytes that are no text, sha256 ${hash}`;
 }
 
 /** Splits a value into lines and escapes control characters. A trailing newline produces an empty last line. */

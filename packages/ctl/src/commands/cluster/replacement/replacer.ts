@@ -109,7 +109,8 @@ export class Replacer {
     const { member } = await call((options) => view.client.cluster.memberAdd(request, options));
     const id = member?.ID ?? 0n;
     this.#replacement = { ...this.#replacement, newId: id };
-    report(`Added ${this.#replacement.name} (${hexId(id)}) as a learner.`);
+    // Scripts parse the progress lines on stdout, so their wording is fixed.
+    report(`Added ${this.#replacement.name} (${hexId(id)}), without a vote.`);
   }
 
   async #printStartInstructions({ id }: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
@@ -144,7 +145,7 @@ export class Replacer {
     const { view, call, report } = this.#options;
     this.#replacement = { ...this.#replacement, newId: member.id };
     if (!this.#announced.has("promote")) {
-      report(`${nameOf(member)} has started and is catching up.`);
+      report(`${nameOf(member)} runs, and receives the data.`);
     }
     this.#announced.add("promote");
     try {
@@ -153,7 +154,7 @@ export class Replacer {
       // The cluster automatically promotes a member that joined by invitation, and may already have done so.
       if (!(error instanceof EtcdError && error.is(EtcdErrors.memberNotLearner))) throw error;
     }
-    report(`Promoted ${nameOf(member)} to voter.`);
+    report(`${nameOf(member)} has its vote.`);
   }
 
   /** Reports a reason only when it differs from the previous one. */
