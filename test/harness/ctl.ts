@@ -11,7 +11,7 @@ export type CtlName = "etcdctl" | "kvorumctl";
  * has some of this information in the log lines of its library.
  */
 export const CAUSE_LINES =
-  /^Error: \S+: (?:connection refused|no such|no answer|no response|no member has|not a gRPC server|not of the form|the server (?:requires|does not use) TLS)[^\n]*\n(?=.)/gm;
+  /^Error: \S+: (?:connection refused|no such|no answer|no response|DNS server did not respond|no member has|not a gRPC server|not of the form|the server (?:requires|does not use) TLS)[^\n]*\n(?=.)/gm;
 
 export class Ctl {
   readonly name: CtlName;
