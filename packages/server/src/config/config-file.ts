@@ -79,6 +79,7 @@ const COMMAND_LINE_ONLY: ReadonlySet<string> = new Set([
   "version",
 ]);
 
+/** etcd names the wrong setting in this error, and Kvorum keeps its text. */
 const URL_ERROR_NAMES: Readonly<Record<string, string>> = {
   "advertise-client-urls": "advertise-peer-urls",
 };
