@@ -204,7 +204,7 @@ test("purged history is not mistaken for a key that did not exist", async () => 
   for (const isCompacted of [false, true]) {
     if (isCompacted) await out("compaction", last, "--physical");
     for (const key of ["/gap/deleted", "/gap/recreated"]) {
-      await assertRejected(["undo", key, "--to", then], /unknown|not known/);
+      await assertRejected(["undo", key, "--to", then], /unknown|no longer in the history/);
       await assertRejected(["get", key, "--at", then], /is unknown/);
     }
     await assertRejected(["undo", "--prefix", "/gap/r", "--to", then], /not known/);

@@ -118,10 +118,10 @@ test("a contexts file that is corrupt or readable by others gets a one-sentence 
   const whole = readFileSync(file, "utf8");
   for (const [text, why] of [
     [whole.slice(0, -10), "JSON"],
-    ["[]", "no contexts"],
-    ['{"contexts":{"a":{"endpoint":"b"}}}', 'context a has an unknown "endpoint"'],
+    ["[]", "expected a JSON object"],
+    ['{"contexts":{"a":{"endpoint":"b"}}}', 'context a has an unknown field "endpoint"'],
     ['{"contexts":{"a":{"endpoints":"b"}}}', '"endpoints" of context a must be a list of strings'],
-    ['{"current":"b","contexts":{}}', 'no context "b"'],
+    ['{"current":"b","contexts":{}}', 'unknown context "b"'],
   ] as const) {
     writeFileSync(file, text);
     const output = await rejection("get a");

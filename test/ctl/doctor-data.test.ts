@@ -71,7 +71,7 @@ test("history that is never compacted", async (t) => {
   }
   const { findings } = await report(cluster.endpoints);
   assert.deepEqual(
-    findings.map(({ problem }) => problem.replace(/take .*/, "")),
+    findings.map(({ problem }) => problem.replace(/use .*/, "")),
     ["the history is not being compacted: 10,001 revisions of 100 keys "],
   );
   await restartWith(cluster, cluster.member(0), { "auto-compaction-retention": "1h" });

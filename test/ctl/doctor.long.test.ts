@@ -16,7 +16,7 @@ const tools = await goTools("etcd");
 
 /** The data that each server kind does not report shortly after startup. */
 const UNKNOWN: Readonly<Record<ServerKind, string>> = {
-  kvorum: "Not checked on m0, m1, m2 (known six hours after its start): growth\n",
+  kvorum: "Not checked on m0, m1, m2 (available six hours after the member starts): growth\n",
   etcd: "Not checked on m0, m1, m2 (not in the metrics): damage, growth, memory\n",
 };
 

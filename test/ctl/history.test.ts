@@ -92,7 +92,7 @@ test("purging a prefix's history requires confirmation on a terminal", {
   const rejected = await answer("n\n");
   assert.match(
     rejected.stdout,
-    /permanently removes the history of .*prefix secret\/.*Continue\?[\s\S]*nothing was removed/,
+    /permanently removes the history of .*begin with secret\/.*Continue\?[\s\S]*nothing was removed/,
   );
   assert.equal(rejected.code, 5);
   assert.match((await answer("y\n")).stdout, /\d old versions? removed\r?\nscope: /);

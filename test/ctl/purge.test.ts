@@ -202,10 +202,7 @@ test("a member that is down is reported, and rejoins with the history but withou
   const late = await leak("/down");
   const failed = await ctl.run(["history", "purge", "/down", "--erase"]);
   assert.equal(failed.code, 1);
-  assert.match(
-    failed.stderr,
-    /not erased on member m2 .*cannot be reached.*run this command again/,
-  );
+  assert.match(failed.stderr, /not erased on member m2 .*is unreachable.*run this command again/);
   assert.deepEqual([holders(early.secret), holders(late.secret)], [["m2"], []]);
 
   await down.start();

@@ -129,7 +129,7 @@ test("files of the wrong type for their flags", async () => {
     [
       keyFile,
       certFile,
-      `certificate and key are swapped: ${keyFile} holds the key, ${certFile} the certificate`,
+      `the certificate and key are swapped: ${keyFile} contains the key and ${certFile} the certificate`,
       /^Error: tls: .*; PEM inputs may have been switched$/,
     ],
     [certFile, certFile, `there is no private key in ${certFile}`, /^Error: tls: found a cert/],

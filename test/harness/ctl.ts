@@ -11,7 +11,7 @@ export type CtlName = "etcdctl" | "kvorumctl";
  * error line. etcdctl prints some of this information in its client library's log lines.
  */
 export const CAUSE_LINES =
-  /^Error: \S+: (?:connection refused|no such|no answer|no response|no member has|not a gRPC server|not of the form|the server (?:requires|does not use) TLS)[^\n]*\n(?=.)/gm;
+  /^Error: \S+: (?:connection refused|no such|DNS server did not respond|no response|no member has|not a gRPC server|not of the form|the server (?:requires|does not use) TLS)[^\n]*\n(?=.)/gm;
 
 export class Ctl {
   readonly name: CtlName;

@@ -97,7 +97,7 @@ test("a nested map never drops data silently", async () => {
     ["a: 1\n---\n- b\n", /:3: expected a map/],
   ];
   for (const [text, message] of cases) await assertRejected(text, message, { prefix: "/p/" });
-  await assertRejected("a: b\n", /a nested map needs --prefix/);
+  await assertRejected("a: b\n", /a nested map requires --prefix/);
   await assertRejected("a: b\n", /--prefix \/app\/$/, { prefix: "/app" });
 });
 

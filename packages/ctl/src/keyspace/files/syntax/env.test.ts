@@ -43,5 +43,5 @@ test("no line of a .env file is skipped or truncated", async () => {
   for (const [line, message] of cases) {
     await assertRejected(`A=1\n${line}\n`, message, { prefix: "/p/" });
   }
-  await assertRejected("A=1\n", /a .env file needs --prefix/);
+  await assertRejected("A=1\n", /a .env file requires --prefix/);
 });
