@@ -1,4 +1,3 @@
-/** The input of a command: its arguments and flags, the host, the session and the output. */
 import type { CommandPath } from "./grammar/command-spec.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
 import type { Host } from "./host/host.ts";
@@ -8,9 +7,9 @@ import type { Session } from "./session/session.ts";
 export interface CommandContext {
   readonly path: CommandPath;
   readonly args: readonly string[];
-  /** Number of `args` before the `--`; undefined without a `--`. */
+  /** The number of `args` before `--`, or undefined if there is no `--`. */
   readonly dashAt: number | undefined;
-  /** Flags of the command line only. `Session.flags` also holds those set by ETCDCTL_* variables. */
+  /** The flags on the command line. `Session.flags` also includes those set by ETCDCTL_* variables. */
   readonly flags: FlagValues;
   readonly host: Host;
   /**

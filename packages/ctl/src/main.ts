@@ -1,4 +1,3 @@
-/** The kvorumctl entry point: runs the command and exits with its exit code. */
 import { processHost } from "./host/host.ts";
 import { run } from "./run.ts";
 

@@ -42,7 +42,7 @@ export interface EndpointHealth {
 export interface EndpointStatus {
   readonly endpoint: string;
   readonly response: StatusResponse;
-  /** Present if the member runs Kvorum. */
+  /** Set only if the member runs Kvorum. */
   readonly about?: MemberDetails | undefined;
 }
 
@@ -93,7 +93,7 @@ export type Report =
       readonly kind: "get";
       readonly response: RangeResponse;
       readonly valueOnly: boolean;
-      /** The parts that were requested. Default: pairs. */
+      /** The content that was requested. Default: "pairs". */
       readonly holds?: "pairs" | "keys" | "count";
     }
   | { readonly kind: "put"; readonly response: PutResponse }

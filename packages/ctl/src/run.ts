@@ -105,7 +105,6 @@ class Invocation {
     }
   }
 
-  /** Every report goes to the same printer. */
   #openPrinter(): Promise<Printer> {
     this.#printer ??=
       this.#session === undefined
@@ -171,7 +170,6 @@ async function dispatch(host: Host, policy: EscapePolicy): Promise<void> {
   return new Invocation(host, path, scannedFlags(flags, scanned), policy).command(scanned);
 }
 
-/** Maps an error to its message and exit code. */
 function describeError(error: unknown): { message: string; code: number; usage: string } {
   if (error instanceof CtlError) return { message: error.message, code: error.exitCode, usage: "" };
   if (error instanceof UsageError) {

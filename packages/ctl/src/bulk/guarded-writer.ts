@@ -26,7 +26,7 @@ export interface Step {
 /** Another client modified keys after they were read. No step that guards those keys was written. */
 export class ConcurrentModificationError extends CtlError {
   override readonly name = "ConcurrentModificationError";
-  /** The message without its remedy. */
+  /** The message without the advice to run the command again. */
   readonly reason: string;
 
   constructor(keys: readonly Uint8Array[]) {
@@ -63,7 +63,6 @@ function areApplied(operations: readonly RequestOp[], kvs: readonly KeyValue[]):
   });
 }
 
-/** The maximum number of transactions in flight. */
 const MAX_IN_FLIGHT = 4;
 
 /** `S` may extend `Step` with caller data, which is passed back to `onWritten`. */
@@ -137,7 +136,7 @@ export class GuardedWriter<S extends Step> {
       const guards = steps.flatMap((step) => step.guards);
       const keys = guards.map(({ key }) => key);
       const current = await readKeys(this.#store, keys);
-      // If an attempt was applied but its response was lost, the guards of the retry fail.
+      // A retry fails its guards if an earlier attempt was applied but its response was lost.
       const present = current.filter((kv) => kv !== undefined);
       if (attempts === 1 || !areApplied(request.success, present)) {
         const changed = keys.filter(

@@ -1,4 +1,3 @@
-/** The server's error does not identify the key for which the user lacks permission. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -7,7 +6,7 @@ import { formatKey } from "../printers/key-text.ts";
 export const isPermissionDenied = (error: unknown): boolean =>
   error instanceof EtcdError && error.is(EtcdErrors.permissionDenied);
 
-/** The message starts with etcd's text, which scripts match. */
+/** Adds the key, which the server's error omits. The message starts with etcd's text, which scripts match. */
 export function permissionDeniedError(verb: "read" | "write", key: Uint8Array): CtlError {
   const reason = `${EtcdErrors.permissionDenied.message}: no ${verb} permission for ${formatKey(key)}`;
   return new CtlError(ExitCode.error, `${reason}; nothing was changed`);

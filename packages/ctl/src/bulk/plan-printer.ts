@@ -125,7 +125,7 @@ async function printDocument(
   return print(planReport(plan, revision, batches.flat()));
 }
 
-/** Prints a preview if there is no outcome. After a failure, only the text format lists the applied changes. */
+/** Prints a dry run if `outcome` is undefined. After a failure, only the text format lists the applied changes. */
 export async function printPlan(
   context: CommandContext,
   plan: Plan,

@@ -19,7 +19,7 @@ class KeySample {
     if (this.count++ === 0) this.#first = formatKey(key);
   }
 
-  /** `/app/a`, or `/app/a and 2 keys more`. */
+  /** Returns "/app/a", or "/app/a and 2 keys more". */
   get text(): string {
     return this.count > 1 ? `${this.#first} and ${keyCount(this.count - 1)} more` : this.#first;
   }
@@ -31,7 +31,7 @@ export interface UndoRequest {
   readonly revision: number;
   /** If set, the key's mod revision must equal this value; 0 means that the key must not exist. */
   readonly modRevision?: number | undefined;
-  /** Restores keys whose lease no longer exists, without attaching a lease. */
+  /** If a key's lease has expired or been revoked, restores the key with no lease. */
   readonly withoutLease: boolean;
   /** Skips all keys that currently exist. */
   readonly onlyDeleted?: boolean;
@@ -47,7 +47,6 @@ export interface SkippedKeys {
   readonly unknown: IncompleteRanges;
 }
 
-/** Caches lease liveness, so that each lease is queried once. */
 class LeaseCache {
   readonly #store: Store;
   readonly #alive = new Map<bigint, boolean>([[0n, true]]);

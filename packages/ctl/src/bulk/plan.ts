@@ -10,7 +10,7 @@ import { Spool } from "../input/spool.ts";
 import { formatKey } from "../printers/key-text.ts";
 import type { Step } from "./guarded-writer.ts";
 
-/** "keep" writes nothing, but the key must not have changed. */
+/** A "keep" edit writes nothing. It only guards that the key has not changed. */
 const ACTIONS = ["create", "change", "delete", "keep"] as const;
 export type Action = (typeof ACTIONS)[number];
 
@@ -49,7 +49,7 @@ export function overwriteError(key: Uint8Array): CtlError {
   return new CtlError(ExitCode.error, text);
 }
 
-/** A spooled edit is this header, the key, the value and the previous value. */
+/** Header field offsets. A spooled edit consists of the header, the key, the value and the previous value. */
 const FIELD = { action: 0, modRevision: 1, lease: 9, key: 17, value: 21, previous: 25 } as const;
 const HEADER_BYTES = 29;
 

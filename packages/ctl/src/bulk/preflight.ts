@@ -14,7 +14,7 @@ import { buildTxnRequest } from "./guarded-writer.ts";
 import { type Plan, stepOf } from "./plan.ts";
 import { sendWithSplitting, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";
 
-/** Any usable server accepts requests smaller than this. */
+/** Requests smaller than this are not checked, because any usable server accepts them. */
 const UNCHECKED_BYTES = 512;
 
 const alwaysFalse = (key: Uint8Array): Compare => compare(key, "modRevision", "=", -1);
@@ -37,7 +37,7 @@ export async function checkSize({ client, call }: Store, { largest }: Plan): Pro
   try {
     await call((limits) => client.kv.txn(probeOfSize(key, bytes), limits));
   } catch (error) {
-    // Any other rejection either follows the size check or will recur on the write.
+    // Ignore other errors: either the request passed the size check, or the real write will report the same error.
     if (!(error instanceof EtcdError)) throw error;
     if (!isTooLarge(error)) return;
     const target = error.message.includes("trying to send")

@@ -1,4 +1,3 @@
-/** Reads a list of exact keys, many per request, without reading any other key. */
 import { getOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";

@@ -14,8 +14,8 @@ export function isTransient(error: unknown): boolean {
 }
 
 /**
- * Retries RPCs after transient errors, so they must be reads or guarded writes. If the cluster has never
- * responded, the error is thrown immediately.
+ * Returns a store that retries RPCs after transient errors. Use it only for reads and guarded writes. Nothing is
+ * retried until the cluster has responded once.
  */
 export function withRetries({ client, call }: Store): Store {
   let hasResponded = false;

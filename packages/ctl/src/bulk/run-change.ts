@@ -29,7 +29,7 @@ export interface BulkChange {
   readonly isMove?: boolean;
   /** Returns advice on how to finish after an interruption. Default: run the command again. */
   readonly remedy?: () => string;
-  /** Printed in place of the list of changes after a real run. */
+  /** Returns the report to print instead of the list of changes. Not used in a dry run. */
   readonly summary?: (totals: Totals) => Report;
 }
 
@@ -63,7 +63,7 @@ export async function runChange(context: CommandContext, change: BulkChange): Pr
       }),
     );
     if (isDryRun) {
-      // The probe cannot write, so it is exempt from the guard of a read-only context.
+      // The probe never writes, so it bypasses the write guard of a read-only context.
       await checkSize(
         { ...session, client: session.createExtraClient({ guard: undefined }) },
         plan,

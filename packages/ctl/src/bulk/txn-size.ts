@@ -1,4 +1,3 @@
-/** Transaction size limits. */
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 
 /** The server's default limit on the number of comparisons, and on the number of operations, in a transaction. */

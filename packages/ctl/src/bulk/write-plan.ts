@@ -1,4 +1,3 @@
-/** Writes a plan in guarded transactions and tracks which changes were applied. */
 import type { Store } from "../keyspace/pages.ts";
 import { GuardedWriter, type Step } from "./guarded-writer.ts";
 import { type Plan, stepOf } from "./plan.ts";

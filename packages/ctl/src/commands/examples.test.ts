@@ -21,7 +21,7 @@ function wordsOf(line: string): string[] {
 }
 
 for (const path of PATHS) {
-  test(`the help of ${pathName(path)} has examples that parse`, () => {
+  test(`${pathName(path)}: the help examples parse`, () => {
     const lines = (examplesOf(path) ?? "").split("\n").filter((line) => !/^\s*(?:#|$)/.test(line));
     assert.ok(lines.length > 0, "no example");
     for (const line of lines) {

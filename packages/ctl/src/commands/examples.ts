@@ -169,7 +169,6 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   help: `  kvorumctl help lease grant`,
 };
 
-/** Returns the examples of a command, or undefined if it has none. */
 export function examplesOf(path: CommandPath): string | undefined {
   const [, ...names] = path.map(({ name }) => name);
   return commandOf(path).example ?? EXAMPLES[names.join(" ")];

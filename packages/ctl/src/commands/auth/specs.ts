@@ -1,4 +1,3 @@
-/** The authentication and RBAC commands. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Authentication commands";
@@ -6,7 +5,7 @@ const group = "Authentication commands";
 export const auth: CommandSpec = {
   name: "auth",
   use: "auth <enable or disable>",
-  short: "Turn authentication on or off",
+  short: "Enable or disable authentication",
   group,
   commands: [
     {

@@ -27,7 +27,10 @@ const DURATION_SECONDS = 60;
 const KEY_BYTES = 256;
 const VALUE_BYTES = 1024;
 
-/** Pass thresholds: the minimum fraction of the target throughput, and the latency limits in seconds. */
+/**
+ * Pass thresholds: the minimum fraction of the target throughput, and the maximum latency and standard deviation in
+ * seconds.
+ */
 const THROUGHPUT_MIN = 0.9;
 const SLOWEST_MAX = 0.5;
 const STDDEV_MAX = 0.1;

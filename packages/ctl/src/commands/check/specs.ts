@@ -1,4 +1,3 @@
-/** The `check` commands. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Utility commands";

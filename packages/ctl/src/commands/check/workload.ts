@@ -1,4 +1,3 @@
-/** Helpers shared by the checks: load model names and cluster cleanup. */
 import { CompactionRequest, DeleteRangeRequest, RangeRequest } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";

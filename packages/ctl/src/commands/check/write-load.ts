@@ -1,4 +1,3 @@
-/** Generates a write load from concurrent clients and collects its statistics. */
 import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
