@@ -20,7 +20,7 @@ export function describeQuorumRisk({ voters, quorum, running }: VoterCounts): st
     : undefined;
 }
 
-/** Terminates the command if the user declines. */
+/** Throws if the user declines. */
 export async function confirmVoter(host: Host, session: Session, name: string): Promise<void> {
   if (!isInteractive(host)) return;
   const risk = describeQuorumRisk(countVoters(await new ClusterView(session).read()));

@@ -20,7 +20,6 @@ export interface MemberChange<T> {
   readonly apply: (id: bigint) => Promise<T>;
 }
 
-/** Applies a change to the member that the argument identifies. */
 export async function changeMember<T>(
   session: Session,
   argument: string,
@@ -39,7 +38,7 @@ export async function changeMember<T>(
   }
 }
 
-/** `invalidIdText` stays the last line of the error, because scripts may match it. */
+/** The error keeps `invalidIdMessage` as its last line, because scripts may match it. */
 async function resolveMemberName(
   session: Session,
   name: string,

@@ -46,8 +46,8 @@ export function resolveReplacement(
 }
 
 /**
- * Reports whether an interrupted replacement may already have removed a member. Clusters normally have an odd
- * number of voters, so a mistyped name is rarely mistaken for such a member.
+ * Reports whether an interrupted replacement may already have removed a member, as an even number of voters suggests.
+ * With an odd number, an unknown member name is treated as a typo.
  */
 function mayBeMissingVoter(members: readonly MemberInfo[]): boolean {
   return members.filter(({ isLearner }) => !isLearner).length % 2 === 0;

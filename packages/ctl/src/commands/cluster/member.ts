@@ -7,7 +7,6 @@ import { badArguments, isSerializable } from "../shared/arguments.ts";
 const NO_URLS = "member peer urls not provided";
 const NOT_AN_ID = "bad member ID arg (%s), expecting ID in Hex";
 
-/** Returns the member argument, a name or an ID. */
 function memberArgument(args: readonly string[]): string {
   const [text] = args;
   if (text === undefined || args.length !== 1) throw badArguments("member ID is not provided");

@@ -17,7 +17,6 @@ function validatePeerUrl(url: string): string | undefined {
   return path === "" ? undefined : `URL must not contain a path: ${url}`;
 }
 
-/** Throws for the first invalid URL. */
 export function checkPeerUrls(urls: readonly string[]): void {
   for (const url of urls) {
     const problem = validatePeerUrl(url.trim());

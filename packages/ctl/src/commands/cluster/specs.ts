@@ -1,4 +1,3 @@
-/** The membership and quorum recovery commands. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { CONSISTENCY } from "../shared/flags.ts";
 
@@ -7,7 +6,7 @@ export const moveLeader: CommandSpec = {
   name: "move-leader",
   use: "move-leader <transferee-member-id>",
   completes: ["member"],
-  short: "Hand leadership to another voting member",
+  short: "Transfer leadership to another voting member",
   group,
   load: async () => (await import("./move-leader.ts")).moveLeader,
 };

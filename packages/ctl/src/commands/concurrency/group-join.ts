@@ -55,7 +55,8 @@ async function holdUntilSignal(
 export const groupJoin: Command = async (context) => {
   const { group, member: name, value, program } = parseArguments(context);
   const { client, call } = await context.session();
-  // Waiting for the name has no timeout, so first check that the cluster responds within the command timeout.
+  // A join waits indefinitely if the name is in use, so first check that the cluster responds within the command
+  // timeout.
   await call((options) => client.kv.get(toBytes(`${group}/`), options));
   const interruption = onInterruption();
   try {

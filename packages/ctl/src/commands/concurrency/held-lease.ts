@@ -10,7 +10,6 @@ export interface HeldLease {
   readonly interruption: Interruption;
 }
 
-/** In seconds; see SessionOptions. */
 type LeaseTiming = Pick<SessionOptions, "ttlSeconds" | "graceSeconds">;
 
 /**
@@ -38,8 +37,8 @@ export async function withLease(
 const MARGIN_SECONDS = 1;
 
 /**
- * Returns the session timing for `--ttl` and `--grace`. The program has the grace period to exit before
- * others can take over, and a margin allows for late timers.
+ * Returns the session timing for `--ttl` and `--grace`. The grace period lets the program exit before another process
+ * can take over. It includes a margin for late timers.
  */
 export function leaseTimingFromFlags(
   flags: FlagValues,

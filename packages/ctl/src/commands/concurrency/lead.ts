@@ -45,8 +45,8 @@ export const lead: Command = async (context) => {
   const timing = leaseTimingFromFlags(flags, program);
   const { client, call } = await context.session();
   const again = flags.bool("again");
-  // The campaign has no timeout, so first check that the cluster responds. With --again, wait for the cluster
-  // too.
+  // The campaign has no timeout, so first check that the cluster responds. --again skips the check and waits until the
+  // cluster is reachable.
   if (!again) await call((options) => client.kv.get(toBytes(`${name}/`), options));
   const interruption = onInterruption();
   const { signal } = interruption;

@@ -13,8 +13,8 @@ function failed(message: string): CtlError {
 }
 
 /**
- * Reports whether the program is terminated on lock loss. Only `lock` has no default --grace; without the
- * flag it leaves the program running, as etcdctl does.
+ * Reports whether to terminate the program if the lock is lost. `lock` without --grace leaves it running, as etcdctl
+ * does. The other commands have a default --grace.
  */
 function terminatesOnLoss({ flags }: CommandContext): boolean {
   return flags.changed("grace") || flags.number("grace") > 0;

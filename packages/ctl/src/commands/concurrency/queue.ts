@@ -12,7 +12,7 @@ const PRIORITY_MAX = 65_535;
 const LOST_TEXT =
   "the cluster was unreachable for too long: the program was terminated, and the item goes to the next consumer";
 
-/** Returns the value from the arguments, or else from stdin. */
+/** Returns the value argument, or reads stdin if there is none. */
 async function valueOf({ args, host }: CommandContext): Promise<Uint8Array> {
   const [, argument] = args;
   if (argument !== undefined) return toBytes(argument);
@@ -58,8 +58,8 @@ async function printNext(context: CommandContext, queue: Queue, options: WaitOpt
 }
 
 /**
- * Runs the program with the next item's value on stdin. Terminates it if the item may be redelivered to
- * another consumer, or on a signal. Resolves to false if there is no item.
+ * Runs the program with the next item's value on stdin. The program is terminated if this process receives a signal, or
+ * if the item may be redelivered to another consumer. Resolves to false if there is no item.
  */
 async function processNext(
   { flags, host }: CommandContext,

@@ -1,4 +1,3 @@
-/** The cluster membership as a replacement needs it: which members vote and which are running. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
 import type { Member, StatusResponse } from "@kvorum/proto";
@@ -23,7 +22,9 @@ interface ProbeResult {
   readonly status: StatusResponse;
 }
 
-/** The delay before a failed probe is retried. A busy member that is mistaken for dead could be removed. */
+/**
+ * The delay before a failed probe is retried. Without the retry, a busy member could be mistaken for dead and removed.
+ */
 const RETRY_DELAY_MS = 500;
 
 export class ClusterView {
@@ -101,7 +102,7 @@ export class ClusterView {
   }
 }
 
-/** Returns the leader of the highest term. */
+/** Returns the leader reported by the member with the highest term. */
 function findLeader(responses: readonly ProbeResult[]): bigint {
   const terms = responses.map(({ status }) => status.raftTerm);
   return responses[terms.indexOf(Math.max(...terms))]?.status.leader ?? 0n;

@@ -38,7 +38,7 @@ export function replacementError(message: string): CtlError {
   return new CtlError(ExitCode.error, message);
 }
 
-/** Returns the member whose ID matches the argument, or else all members with that name. */
+/** Looks up members by ID, falling back to the name, which several members may share. */
 export function findMembers(
   members: readonly MemberInfo[],
   argument: string,

@@ -1,4 +1,3 @@
-/** The remaining steps of a replacement, each with the resulting quorum. */
 import { quorumOf } from "@kvorum/proto";
 import type { Style } from "../../../host/style.ts";
 import { sanitize } from "../../../diagnosis/findings-text.ts";
@@ -30,7 +29,6 @@ export function countVoters(members: readonly MemberInfo[]): VoterCounts {
   return { voters: voters.length, quorum: quorumOf(voters.length), running };
 }
 
-/** Returns the membership after a step. */
 export function membersAfter(
   members: readonly MemberInfo[],
   step: Step,
@@ -77,7 +75,7 @@ export function planReplacement(members: readonly MemberInfo[], replacement: Rep
   return { before, steps };
 }
 
-/** Returns the reason why a step must wait if it would leave fewer running voters than a quorum. */
+/** Returns an error message if the step would leave fewer running voters than a quorum, otherwise undefined. */
 export function quorumProblem(
   members: readonly MemberInfo[],
   step: Step,

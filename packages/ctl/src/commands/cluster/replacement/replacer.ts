@@ -16,9 +16,7 @@ import { joinLines, startLines } from "./start-command.ts";
 export interface ReplacerOptions {
   readonly view: ClusterView;
   readonly call: Session["call"];
-  /** Reports progress and instructions to the user. */
   readonly report: (...lines: readonly string[]) => void;
-  /** Reports why the replacement is waiting. */
   readonly explainWait: (reason: string) => void;
 }
 
@@ -39,7 +37,7 @@ export class Replacer {
   readonly #options: ReplacerOptions;
   #replacement: Replacement;
   #lastWaitReason = "";
-  /** The waiting steps that have already been announced to the user. */
+  /** The steps whose instructions or progress message have been printed, so that polling does not repeat them. */
   readonly #announced = new Set<Step["kind"]>();
 
   constructor(replacement: Replacement, options: ReplacerOptions) {

@@ -1,4 +1,3 @@
-/** Builds the command that starts a new member on its host. */
 import type { InvitationCreateResponse } from "@kvorum/proto";
 import { shellQuote } from "../../../host/shell-quote.ts";
 import type { MemberInfo } from "./cluster-view.ts";
@@ -43,8 +42,8 @@ export function startLines(
 }
 
 /**
- * Uses the other members' client port, or the peer port minus one if their ports differ or one shares the
- * host.
+ * Derives the new member's client URL. If the other members all use one client port and none runs on the new host, that
+ * port is used. Otherwise the client port is the peer port minus one.
  */
 function deriveClientUrl(peerUrl: string, others: readonly MemberInfo[]): string {
   const url = new URL(peerUrl);

@@ -1,7 +1,6 @@
 /**
- * Compares members that are still running without a quorum. They cannot be recovered remotely: one must be
- * stopped and restarted as a single-member cluster from its data directory. This prints the commands to run
- * on their hosts.
+ * Compares members that are still running without a quorum, and prints the recovery steps. Recovery cannot be done
+ * remotely: a member must be stopped and restarted from its data directory as a single-member cluster.
  */
 import { quorumOf } from "@kvorum/proto";
 import type { CommandContext } from "../../../command.ts";
@@ -16,7 +15,6 @@ import type { Session } from "../../../session/session.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
 import { joinNames, verdictLines } from "./verdict.ts";
 
-/** Returns the session with the given endpoints instead of `--endpoints`. */
 function withEndpoints(session: Session, endpoints: readonly string[]): Session {
   return {
     ...session,
@@ -26,8 +24,8 @@ function withEndpoints(session: Session, endpoints: readonly string[]): Session 
 }
 
 /**
- * Returns the most up-to-date member first, by Raft's rule. Older releases do not report their last log
- * entry.
+ * Returns the responsive members, most up to date first (by last log term, then index). Older releases do not report
+ * their last log entry.
  */
 function runningMembers(state: ClusterState): readonly SurvivingMember[] {
   return responsiveMembers(state)

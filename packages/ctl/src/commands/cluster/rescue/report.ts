@@ -1,4 +1,3 @@
-/** Reports the surviving members of a cluster, as text and as machine-readable data. */
 import { sanitize } from "../../../diagnosis/findings-text.ts";
 import type { Style } from "../../../host/style.ts";
 import { alignedLines } from "../../../printers/columns.ts";

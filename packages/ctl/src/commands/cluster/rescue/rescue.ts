@@ -28,14 +28,18 @@ function directoriesOf(args: readonly string[]): readonly string[] | undefined {
   );
 }
 
-/** Throws unless run as the directory's owner or root, because the member could not read another user's files. */
+/**
+ * Throws unless the current user is root or owns the directory. Otherwise the member could not read the files that the
+ * recovery writes.
+ */
 function checkOwner(directory: string): void {
   const currentUid = process.getuid?.();
   const ownerOf = (path: string): number | undefined =>
     statSync(join(directory, path), { throwIfNoEntry: false })?.uid;
   const uid = ownerOf("member") ?? currentUid;
   if (currentUid === undefined || currentUid === 0 || currentUid === uid) return;
-  // A member may use another user's directory through its group. STORE belongs to the user who last ran it.
+  // The member may access the directory through group permissions. The STORE file is owned by the user who last ran the
+  // member.
   if (existsSync(join(directory, "member/STORE")) && ownerOf("member/STORE") === currentUid) return;
   throw new CtlError(
     ExitCode.error,

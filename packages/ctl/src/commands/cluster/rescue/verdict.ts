@@ -13,7 +13,7 @@ export interface Verdict {
   readonly newest: { readonly name: string; readonly revision: number };
   /** The voters whose data is unavailable. */
   readonly lost: readonly string[];
-  /** True if the lost members formed a quorum, and so could have committed a write on their own. */
+  /** True if the lost members form a quorum, so they could have committed writes that no surviving member has. */
   readonly mayLackWrites: boolean;
 }
 
