@@ -1,11 +1,9 @@
-/** The lock, election, barrier, queue and group commands. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Concurrency commands";
 const TTL_SECONDS = 10;
 const GRACE_SECONDS = 5;
 
-/** The --ttl flag of extension commands that hold a lease. */
 const HOLDER_TTL: FlagSpec = {
   name: "ttl",
   kind: "int",
@@ -14,13 +12,13 @@ const HOLDER_TTL: FlagSpec = {
   usage: "lease TTL in seconds: how long others wait if this process dies",
 };
 
-/** The --grace flag of extension commands that terminate a program when the held resource is lost. */
 const HOLDER_GRACE: FlagSpec = {
   name: "grace",
   kind: "int",
   unit: "seconds",
   default: GRACE_SECONDS,
-  usage: "seconds between SIGTERM and SIGKILL for the program; extends the lease TTL",
+  usage:
+    "seconds between SIGTERM and SIGKILL for the program; the lease TTL is increased to cover this period",
 };
 
 export const elect: CommandSpec = {
@@ -57,7 +55,7 @@ export const lock: CommandSpec = {
       kind: "int",
       unit: "seconds",
       usage:
-        "terminate the program within this many seconds if the lock is lost; extends the lease TTL",
+        "terminate the program within this many seconds if the lock is lost; the lease TTL is increased to cover this period",
       extension: true,
     },
   ],
@@ -121,8 +119,8 @@ const hold: CommandSpec = {
   name: "hold",
   use: "hold <name>",
   completes: ["key"],
-  short: "Close a barrier, so that waiters block",
-  long: "Close a barrier, so that waiters block until it is released. The barrier stays closed after this command exits.",
+  short: "Hold a barrier, so that waiters block",
+  long: "Hold a barrier, so that waiters block until it is released. The barrier stays held after this command exits.",
   example: `  kvorumctl barrier hold maintenance`,
   extension: true,
   load: async () => (await import("./barrier.ts")).barrierHold,
@@ -132,7 +130,7 @@ const release: CommandSpec = {
   name: "release",
   use: "release <name>",
   completes: ["key"],
-  short: "Open a barrier and unblock its waiters",
+  short: "Release a barrier and unblock its waiters",
   example: `  kvorumctl barrier release maintenance`,
   extension: true,
   load: async () => (await import("./barrier.ts")).barrierRelease,

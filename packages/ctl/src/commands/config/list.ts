@@ -1,4 +1,4 @@
-/** `config list`: shows the cluster-wide settings and where the members' own flags differ. */
+/** `config list`: shows the cluster-wide settings, and the member flags that differ from them. */
 import type { SettingState } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { type Observation, valueOf } from "../../diagnosis/observations.ts";

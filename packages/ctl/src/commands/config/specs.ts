@@ -1,4 +1,3 @@
-/** The `config` commands. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
 const set: CommandSpec = {

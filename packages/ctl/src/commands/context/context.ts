@@ -1,4 +1,3 @@
-/** `context`: manages saved cluster endpoints and credentials. */
 import { resolve } from "node:path";
 import { withScheme } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
@@ -64,8 +63,8 @@ function settings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
 }
 
 /**
- * Records the cluster ID that identifies a read-only cluster. If the cluster is down, a later command records
- * it.
+ * Caches the cluster ID of a read-only context, so that writes to that cluster are blocked at any endpoint. If the
+ * cluster is down, a later command caches the ID.
  */
 async function recordClusterId({ flags, host }: CommandContext, context: Context): Promise<void> {
   if (!context.isReadOnly) return;

@@ -1,4 +1,3 @@
-/** The `context` commands. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
 const add: CommandSpec = {

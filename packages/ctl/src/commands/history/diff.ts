@@ -29,13 +29,11 @@ import {
 import { errorText } from "../../error-text.ts";
 import { Output } from "../../printers/output.ts";
 
-/** The category of a difference in summaries. */
 type Kind = "added" | "removed" | "changed";
 
 /**
- * Returns the context that `--against` names, if any. An unambiguous endpoint is never treated as a context
- * name: a list, a value with a port or a scheme, an IP address, or `localhost`. Any other host needs a port
- * to take precedence over a context with the same name.
+ * Returns the context that `--against` names, if any. A list, a value with a port or a scheme, an IP address and
+ * `localhost` are always endpoints. A bare host name selects the context of that name if there is one.
  */
 function contextFromEndpoints(
   endpoints: readonly string[],
@@ -196,8 +194,8 @@ function toDiffError(error: unknown): unknown {
 }
 
 /**
- * Runs the comparison and flushes the printer. `-o table` prints only when a command returns normally, which
- * does not happen when it exits with a status.
+ * Runs the comparison and flushes the printer. `run.ts` flushes `-o table` output only if the command returns, but
+ * `--exit-code` throws when there are differences.
  */
 async function compareAndFlush(context: CommandContext, compare: Comparison): Promise<boolean> {
   const { path, flags, host } = context;

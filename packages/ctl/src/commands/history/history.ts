@@ -24,7 +24,9 @@ interface Bounds {
   readonly isTruncated: boolean;
 }
 
-/** Returns the first revision that `--since` selects. A revision is inclusive, and a time is exclusive. */
+/**
+ * Returns the first revision that `--since` selects. The bound is inclusive for a revision and exclusive for a time.
+ */
 async function firstSince(keyHistory: History, since: TimeSpec): Promise<number> {
   try {
     return (await keyHistory.resolve(since)).revision + (since.revision === undefined ? 1 : 0);
@@ -105,7 +107,6 @@ async function coverageNote(keyHistory: History, range: KeyRange): Promise<strin
     : `Changes before revision ${start.revision} are compacted; Kvorum retains them, with timestamps and users.`;
 }
 
-/** The number of changes printed at a time. */
 const BATCH_SIZE = 200;
 
 export const history: Command = async (context) => {

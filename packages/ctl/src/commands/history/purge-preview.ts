@@ -38,7 +38,7 @@ export async function previewPurge(
   };
 }
 
-/** Counts the historical versions of each key: every change except its current value, including deletions. */
+/** Counts each key's old versions and deletions. The current value is not counted. */
 async function countOldVersions(
   client: Client,
   { range }: PurgeScope,

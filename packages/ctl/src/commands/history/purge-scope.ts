@@ -25,8 +25,8 @@ export function prefixScope(name: string): PurgeScope {
 }
 
 /**
- * Rejects an unknown key. Purging a mistyped name would report success and leave the intended secret in
- * place.
+ * Returns the scope for `--exact`. Throws if the key is unknown, because purging a mistyped name would report success
+ * and leave the secret in place.
  */
 export async function knownKeyScope(name: string, session: Session): Promise<PurgeScope> {
   const scope = exactScope(name);

@@ -22,7 +22,6 @@ interface Outcome {
   readonly response: PurgeResponse;
   /** Undefined if no erasure was attempted because the etcd API still serves the values. */
   readonly erasure: Erasure | undefined;
-  /** True with `--erase`. */
   readonly mustErase: boolean;
 }
 

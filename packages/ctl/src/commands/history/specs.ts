@@ -1,4 +1,3 @@
-/** The `history`, `diff` and `undo` commands. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { ALWAYS_PREFIX, CHANGE_FLAGS } from "../shared/flags.ts";
 
@@ -153,7 +152,7 @@ ${TIME_SYNTAX_HELP}`,
     {
       name: "without-lease",
       kind: "bool",
-      usage: "restore keys whose lease no longer exists, without a lease",
+      usage: "if a key's lease has expired or been revoked, restore the key with no lease",
     },
   ],
   load: async () => (await import("./undo.ts")).undo,

@@ -15,7 +15,7 @@ import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-argument.ts";
 import { optionalWhen } from "../shared/time-flag.ts";
 
-/** Rejects a timestamp that `history` prints for two versions of the key, because it is ambiguous. */
+/** Throws if two versions of the key have the timestamp `time`, which makes `--to` ambiguous. */
 async function rejectAmbiguousTime(
   history: History,
   range: KeyRange,
@@ -46,7 +46,6 @@ async function targetOf(
   return { revision };
 }
 
-/** Returns notes that explain why keys were skipped. */
 function skipNotes({ leaseExpired, noHistory, unknown }: SkippedKeys, isOneKey: boolean): string[] {
   const notes: string[] = [];
   if (leaseExpired.count > 0) {

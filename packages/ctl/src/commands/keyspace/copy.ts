@@ -1,4 +1,3 @@
-/** `cp` and `mv`. */
 import { planCopy } from "./plan-copy.ts";
 import { checkPreviewFlags, runChange } from "../../bulk/run-change.ts";
 import type { Command, CommandContext } from "../../command.ts";

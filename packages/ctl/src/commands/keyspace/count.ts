@@ -1,4 +1,3 @@
-/** `count`: the number of keys with a prefix. */
 import type { Command } from "../../command.ts";
 import { withPrefix } from "../../input/key-range.ts";
 import { PinnedReader } from "../../keyspace/pages.ts";

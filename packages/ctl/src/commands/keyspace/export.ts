@@ -51,7 +51,6 @@ async function* pagesToExport(
   }
 }
 
-/** Passes the export to `emit` in chunks. */
 async function write(
   context: CommandContext,
   emit: (text: string) => Promise<void>,
@@ -99,7 +98,6 @@ function outputPath(flags: FlagValues): string {
   throw badArguments(text);
 }
 
-/** The `export` command, whose name is a reserved word. */
 export const exportKeys: Command = async (context) => {
   const { flags, host, session } = context;
   const path = outputPath(flags);

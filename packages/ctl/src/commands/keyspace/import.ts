@@ -67,7 +67,6 @@ function importReport({ changes: written, unchanged, revision }: Totals): Report
   };
 }
 
-/** The `import` command, whose name is a reserved word. */
 export const importKeys: Command = (context) =>
   withFile(context, "import", async (file) => {
     const { flags } = context;

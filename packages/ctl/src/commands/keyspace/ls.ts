@@ -16,7 +16,6 @@ function row({ name, isDirectory, keys, modRevision, version }: Entry): readonly
   return [formatKey(name), String(keys), ...versionCells];
 }
 
-/** Returns the JSON form of an entry. */
 export function entryJson(entry: Entry): Readonly<Record<string, unknown>> {
   const { name, isDirectory, keys, modRevision, version } = entry;
   if (isDirectory) return { ...textField("folder", name), keys };

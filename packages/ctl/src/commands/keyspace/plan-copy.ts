@@ -1,4 +1,3 @@
-/** Plans a copy or a move of keys. */
 import type { KeyValue } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";

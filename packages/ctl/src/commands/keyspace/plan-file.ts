@@ -29,7 +29,7 @@ export async function planFile(
   bar: ProgressBar,
 ): Promise<void> {
   const { file, overwrites, prune } = request;
-  // Nested maps and .env files cannot specify a lease, so they do not detach one either.
+  // Nested maps and .env files cannot specify leases, so existing keys keep theirs.
   const ignoresLeases = request.ignoresLeases || file.isRelative;
   if (!ignoresLeases) await checkLeasesExist(store, file.leases);
   const isPrefixEmpty =
