@@ -13,7 +13,6 @@ import type { KeyRange } from "../input/key-range.ts";
 import type { Page, PageOptions } from "../keyspace/pages.ts";
 import type { TimeSpec } from "./time-spec.ts";
 
-/** A revision and its timestamp. */
 export interface HistoryPoint {
   readonly revision: number;
   /** Milliseconds since the Unix epoch; undefined if the server does not know it. */
@@ -40,7 +39,7 @@ export function changeOf({ type, kv, prevKv }: Event): Change {
 }
 
 export interface HistoryPage extends Page {
-  /** Ranges in which keys may have existed that are missing from the pages. */
+  /** Key ranges whose state at this revision is unknown: the pages may omit keys that existed in them. */
   readonly unknown?: readonly KeyRange[];
 }
 
@@ -56,8 +55,8 @@ export interface History {
   /** True if history survives compaction and changes have timestamps and authors. */
   readonly survivesCompaction: boolean;
   /**
-   * Resolves to the revision that was current at `when`; before the first write, that is the empty store's
-   * revision. Rejects times and revisions outside the available history.
+   * Resolves to the revision that was current at `when`. A time before the first write resolves to the revision of the
+   * empty store. Rejects times and revisions outside the available history.
    */
   resolve(when: TimeSpec): Promise<HistoryPoint>;
   /**

@@ -41,10 +41,10 @@ export class IncompleteRanges {
     }
   }
 
-  /** Reports whether a key that exists later, but is missing from the pages, may have existed at the revision. */
+  /** Reports whether a key from a later revision may have existed at this one, although the pages omit it. */
   mayHaveExisted({ key, createRevision }: KeyValue): boolean {
     if (createRevision <= this.#revision) return true;
-    // A key can only be created while it does not exist.
+    // A key created in the very next revision cannot have existed in this one.
     return createRevision > this.#revision + 1 && this.covers(key);
   }
 
@@ -52,7 +52,7 @@ export class IncompleteRanges {
     return this.#ranges.some((range) => contains(range, key));
   }
 
-  /** A description without final punctuation, or undefined if the state is fully known. */
+  /** A warning without final punctuation, or undefined if the state is fully known. */
   get text(): string | undefined {
     const [first, ...others] = this.#ranges;
     if (first === undefined) return undefined;

@@ -1,4 +1,3 @@
-/** Finds the revision that an undo restores. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { fromBytes } from "../go/byte-string.ts";

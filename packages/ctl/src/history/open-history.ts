@@ -1,4 +1,3 @@
-/** Selects the history implementation that the server supports. */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Store } from "../keyspace/pages.ts";

@@ -1,7 +1,9 @@
 /**
- * Works around etcd 3.4 before 3.4.25 and 3.5 before 3.5.8, which send progress notifications before a watch
- * has caught up. Trusting them would lose events, so progress is never requested from these versions. They
- * serve all unsynced watchers in shared rounds, so a second unsynced watch detects the end of a round.
+ * Works around etcd 3.4 before 3.4.25 and 3.5 before 3.5.8, which send progress notifications before a watch has caught
+ * up. Trusting them would lose events, so progress is never requested from these versions.
+ *
+ * etcd catches up all unsynced watchers in one periodic pass (a sync round). The first event on a second unsynced watch
+ * therefore signals that a round has run.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { WatchCompactedError, type Watcher } from "@kvorum/client";
@@ -39,7 +41,7 @@ async function anyKey({ client, call }: Store, range: KeyRange): Promise<KeyValu
       const { kvs } = await call((limits) => client.kv.range(request, limits));
       if (kvs[0] !== undefined) return kvs[0];
     } catch {
-      // The user may only have permission to read the range.
+      // The user may lack permission to read outside the range.
     }
   }
   return undefined;

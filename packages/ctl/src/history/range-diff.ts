@@ -2,7 +2,7 @@
 import type { KeyValue } from "@kvorum/proto";
 import type { Page } from "../keyspace/pages.ts";
 
-/** A key and its version in each state, undefined where the key does not exist. */
+/** A key's version in each state. A version is undefined if the key does not exist in that state. */
 export interface Difference {
   readonly key: Uint8Array;
   readonly before: KeyValue | undefined;

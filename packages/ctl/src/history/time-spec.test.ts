@@ -137,7 +137,7 @@ test("arbitrary input never throws or yields a future time", () => {
   );
 });
 
-test("times of day match the wall clock", () => {
+test("wallTimeAt applies the zone's offset", () => {
   const { hour, minute, day } = wallTimeAt(NOW, () => 345);
   assert.deepEqual([day, hour, minute], [21, 18, 45]);
 });

@@ -1,7 +1,7 @@
 /**
- * Parses a time or revision given by the user: `10 min ago`, `2h`, `yesterday 14:00`, ISO 8601, or a revision
- * number. Ambiguous input is rejected with both interpretations, because a wrong guess would show or restore
- * the wrong data.
+ * Parses a time or revision given by the user: `10 min ago`, `2h`, `yesterday 14:00`, ISO 8601, or a revision number.
+ * Ambiguous input is rejected with an error that lists both interpretations, because a wrong guess would show or
+ * restore the wrong data.
  */
 import { quote } from "../go/quote.ts";
 import type { Parsed } from "../go/strconv.ts";
@@ -78,7 +78,6 @@ function timeOfDay({
   };
 }
 
-/** Returns a zone with a fixed UTC offset, such as `+05:30`. */
 function fixedZone(offset: string): Zone {
   const [, sign = "+", hours = 0, minutes = 0] = /^([+-])(\d\d):?(\d\d)?$/.exec(offset) ?? [];
   const ahead = (Number(hours) * 60 + Number(minutes)) * (sign === "-" ? -1 : 1);

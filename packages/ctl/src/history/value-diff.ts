@@ -26,7 +26,7 @@ const isSame = (a: readonly string[], b: readonly string[]): boolean =>
 
 const NEWLINE = 0x0a;
 
-/** Splits both values into lines. If both end with a newline, it does not produce an empty last line. */
+/** Splits both values into lines. A trailing newline is dropped if both values have one. */
 function linesOfBoth(before: Value, after: Value): [readonly string[], readonly string[]] {
   const values = [before, after];
   const endsWithNewline = values.every((value) => value === undefined || value.at(-1) === NEWLINE);
@@ -68,7 +68,6 @@ export async function loadValueDiff(): Promise<ValueDiff> {
   return (before, after) => hunks(structuredPatch, ...linesOfBoth(before, after));
 }
 
-/** Returns the patch lines for one key. */
 export function patchOf(
   { key, before, after }: Difference,
   compare: ValueDiff,

@@ -30,7 +30,6 @@ export function linesOf(value: Uint8Array): readonly string[] {
   return lines.map((line) => line.replaceAll(CONTROLS, escaped));
 }
 
-/** Returns a short, single-line summary of a value. */
 export function summary(value: Uint8Array): string {
   if (value.length === 0) return '""';
   if (value.length > SUMMARY_MAX) return `${value.length} bytes`;

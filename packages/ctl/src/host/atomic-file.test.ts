@@ -64,7 +64,7 @@ test("racing writers all succeed, and readers see only complete files", async (t
   assert.deepEqual(await readdir(dirname(path)), ["s.db"]);
 });
 
-test("removes files left by killed runs and does not inherit their mode", async (t) => {
+test("removes files left by killed processes and does not inherit their mode", async (t) => {
   const path = await newPath(t);
   await writeFile(`${path}.part`, "stale", { mode: 0o644 });
   await writeFile(`${path}.0123456789abcdef.part`, "stale");

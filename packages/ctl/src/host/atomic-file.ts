@@ -1,10 +1,11 @@
 /**
- * Replaces a file atomically: readers see the previous content or all of the new one.
+ * Replaces a file atomically: readers see either the old content or the complete new content.
  *
- * Data goes to `FILE.part`, as with etcdctl. Node has no file locks, so a run cannot distinguish a killed
- * run's file from a concurrent run's. It unlinks either and creates its own inode. To commit, it moves
- * `FILE.part` to a unique name, where no other run can swap it, and checks the inode. If its file was
- * replaced, it copies the data from its open descriptor.
+ * Data is written to `FILE.part`, as in etcdctl. Node has no file locks, so an existing `FILE.part` may belong to a
+ * killed process or to a concurrent one. Either way, the writer unlinks it and creates a new inode.
+ *
+ * To commit, the writer renames `FILE.part` to a unique name, where no other process can swap it, and checks the inode.
+ * If the file was replaced in the meantime, the writer copies the data from its open descriptor.
  */
 import { randomBytes } from "node:crypto";
 import { type FileHandle, open, readdir, rename, rm, unlink } from "node:fs/promises";
@@ -14,7 +15,7 @@ import { osErrorText, withOsError } from "./os-error.ts";
 import type { Destination } from "./output-stream.ts";
 import { removeOnExit } from "./remove-on-exit.ts";
 
-/** Values may be secret. */
+/** The file may contain secrets. */
 const OWNER_ONLY = 0o600;
 const COPY_BYTES = 1024 * 1024;
 /** On Windows, an unlinked file can keep its name for as long as another process has it open. */
@@ -39,7 +40,7 @@ async function recreate(path: string): Promise<FileHandle> {
   return open(path, "wx+", OWNER_ONLY);
 }
 
-/** Removes the files of runs that were killed during their commit. */
+/** Removes the temporary files of processes that were killed while committing. */
 async function removeLeftovers(path: string): Promise<void> {
   const [directory, prefix] = [dirname(path), basename(path)];
   for (const name of await readdir(directory)) {
@@ -76,7 +77,7 @@ export class AtomicFile implements Destination {
   /** If `name` is a symbolic link, the link is preserved and its target is replaced. */
   static async create(name: string): Promise<AtomicFile> {
     const path = await withOsError("open", name, () => followLinks(name));
-    // Leftovers only cost space, so a failure to remove them must not fail this run.
+    // Leftover files only waste space, so a failure to remove them is ignored.
     await removeLeftovers(path).catch(() => undefined);
     const part = `${path}.part`;
     return new AtomicFile(await withOsError("open", part, () => recreate(part)), path);
@@ -125,14 +126,14 @@ export class AtomicFile implements Destination {
     return isOpenAs(this.#file.fd, await tryStat(path));
   }
 
-  /** False if another run has removed `from`. */
+  /** Returns false if another process has removed `from`. */
   async #move(from: string, to: string): Promise<boolean> {
     try {
       await rename(from, to);
       return true;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      // An empty name gives ENOENT too, and would be retried forever.
+      // An empty destination name also causes ENOENT, which must not be retried forever.
       if (code === "ENOENT" && (to === this.#uniquePath || !(await tryStat(from)))) return false;
       // When a directory has that name, Linux reports EISDIR, but Go prints "file exists".
       const reported = code === "EISDIR" ? { code: "EEXIST" } : error;

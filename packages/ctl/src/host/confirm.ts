@@ -4,10 +4,8 @@ import { ExitCode } from "../exit-codes.ts";
 import type { Host } from "./host.ts";
 import { StdinLines } from "./stdin-lines.ts";
 
-/** Deleting more keys than this requires confirmation. */
 export const CONFIRM_THRESHOLD = 100;
 
-/** True if stdin, stdout and stderr are all terminals. */
 export function isInteractive(host: Host): boolean {
   return host.stdinIsTerminal && host.stdoutIsTerminal && host.stderrIsTTY;
 }
@@ -22,7 +20,7 @@ export async function promptYesNo(host: Host, prompt: string): Promise<boolean> 
   return /^\s*y(?:es)?\s*$/i.test(response);
 }
 
-/** Throws unless the user confirms. */
+/** Prompts if more than `CONFIRM_THRESHOLD` keys would be deleted, and throws if the user declines. */
 export async function confirmDeletion(host: Host, keys: number): Promise<void> {
   if (keys <= CONFIRM_THRESHOLD) return;
   if (await promptYesNo(host, `This deletes ${keys} keys. Continue?`)) return;

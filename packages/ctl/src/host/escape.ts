@@ -1,10 +1,9 @@
 /**
- * Prevents text from servers and files from controlling the terminal or forging lines. Commands put such text
- * into their messages unescaped, and it is escaped on output by `escapingHost`, `Output`, or the full-screen
- * renderer.
+ * Prevents text from servers and files from controlling the terminal or forging output lines. Commands put such text
+ * into messages unescaped. It is escaped on output, by `escapingHost`, `Output` or the full-screen renderer.
  *
- * At that point our own colors and line breaks would be indistinguishable from those in a name, so they are
- * represented as markers until `render` converts them.
+ * At that point, kvorumctl's own colors and line breaks would be indistinguishable from those in a key or name. They
+ * are therefore represented as markers until `render` converts them.
  */
 
 /** Starts a marker. It differs in each process and is never printed, so no stored name can contain it. */
@@ -26,26 +25,25 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\
 
 const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, "0");
 
-/** Everything that `JSON.stringify` leaves unescaped gets a `\u` escape, so JSON stays valid and means the same. */
+/** Characters that `JSON.stringify` leaves unescaped get a `\u` escape, so escaped JSON parses to the same value. */
 function escapeCharacter(character: string): string {
   const code = character.charCodeAt(0);
   if (code < 0x20) return SHORT_ESCAPES[character] ?? `\\x${hex(code, 2)}`;
-  // `fromBytes` represents a byte that is not UTF-8 by such a surrogate.
+  // `fromBytes` maps invalid UTF-8 bytes to these surrogates.
   if (code >= 0xdc80 && code <= 0xdcff) return `\\x${hex(code & 0xff, 2)}`;
   return `\\u${hex(code, 4)}`;
 }
 
-/** True if the text can be printed as it is, on one line. */
 export const isSafe = (text: string): boolean => text.search(UNSAFE) < 0;
 
-/** Escapes all unsafe characters, including newlines. Markers survive, and escaping twice changes nothing. */
+/** Escapes all unsafe characters, including newlines. Preserves markers and is idempotent. */
 export function escapeLine(text: string): string {
   if (isSafe(text)) return text;
   const lines = text.split(LINE_BREAK);
   return lines.map((line) => line.replace(UNSAFE, escapeCharacter)).join(LINE_BREAK);
 }
 
-/** Escapes text for a column, where tabs and line breaks would shift what follows. */
+/** Escapes text for a table cell, where tabs and line breaks would break the alignment. */
 export function escapeCell(text: string): string {
   return escapeLine(text.replaceAll(LINE_BREAK, " ")).replaceAll("\t", "\\t");
 }

@@ -1,4 +1,4 @@
-/** Wraps the host for commands, so that all text they write passes through `escapeLine`. */
+/** Wraps a command's stdout and stderr so that all text passes through `escapeLine`. */
 import { escapeLine, render } from "./escape.ts";
 import type { Host } from "./host.ts";
 
@@ -14,11 +14,11 @@ export interface EscapePolicy {
 function finalize(text: string, isEscaped: boolean): string {
   if (!isEscaped) return render(text);
   const end = text.endsWith("\n") ? "\n" : "";
-  // The marker of a final line break gets its newline back before it is rendered.
+  // The trailing newline may belong to a `LINE_BREAK` marker, so it is restored before rendering.
   return render(escapeLine(end === "" ? text : text.slice(0, -1)) + end);
 }
 
-/** Bytes pass unchanged: they are values, exports, or reports that `Output` has escaped already. */
+/** Byte arrays pass through unchanged: they are values, exports, or reports that `Output` has already escaped. */
 export function escapingHost(host: Host, policy: Readonly<EscapePolicy>): Host {
   const out: Host["out"] = (data) => {
     if (typeof data !== "string") return host.out(data);
@@ -26,7 +26,7 @@ export function escapingHost(host: Host, policy: Readonly<EscapePolicy>): Host {
   };
   const err: Host["err"] = (text) =>
     host.err(finalize(text, policy.escapesInPipes || host.stderrIsTTY));
-  // Copying descriptors keeps the getter of stdin lazy, where a spread would open it.
+  // Copy property descriptors, because a spread would invoke the `stdin` getter and open the stream.
   return Object.create(Object.getPrototypeOf(host) as object, {
     ...Object.getOwnPropertyDescriptors(host),
     ...Object.getOwnPropertyDescriptors({ out, err }),

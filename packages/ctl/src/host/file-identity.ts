@@ -5,7 +5,7 @@ import { basename, dirname, isAbsolute, join, sep } from "node:path";
 
 const DESCRIPTOR_PATH = /^\/(?:dev|proc\/\d+)\/fd\/\d+$/;
 
-/** Undefined if the path is inaccessible; the operation that follows reports why. */
+/** Returns undefined if the path is inaccessible, leaving the caller's next operation to report the error. */
 export function tryStat(path: string): Promise<BigIntStats | undefined> {
   return stat(path, { bigint: true }).catch(() => undefined);
 }
@@ -18,7 +18,7 @@ export function isOpenAs(fd: number, stats: BigIntStats | undefined): boolean {
   return (dev === 0n || stats.dev === dev) && stats.ino === ino;
 }
 
-/** True for a result of `followLinks` that names a descriptor instead of a directory entry. */
+/** Reports whether a path returned by `followLinks` names a file descriptor, such as /dev/fd/3. */
 export function isDescriptorPath(path: string): boolean {
   return DESCRIPTOR_PATH.test(path);
 }

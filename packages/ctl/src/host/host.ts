@@ -11,7 +11,7 @@ import { isStdoutFile, STDOUT } from "./stdout.ts";
 import { type Style, styleOf } from "./style.ts";
 
 export interface Host {
-  /** The arguments after the program's name. */
+  /** Excludes the program name. */
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly stdin: Readable;
@@ -21,7 +21,7 @@ export interface Host {
   /** True if stderr is a terminal that a user probably reads, rather than a pipe or another program. */
   readonly stderrIsTTY: boolean;
   readonly stdinIsTerminal: boolean;
-  /** A string is one line, and `escapingHost` escapes its control characters. Bytes are written exactly. */
+  /** A string is treated as one line, and `escapingHost` escapes its control characters. Bytes are written verbatim. */
   out(data: string | Uint8Array): void;
   err(text: string): void;
   /**
@@ -92,7 +92,7 @@ function drained(stream: NodeJS.WriteStream): Promise<void> {
 }
 
 /**
- * True for a terminal with a size. Programs that drive a pseudo-terminal seldom set its size, and they expect
+ * True for a terminal with a nonzero width. Programs that drive a pseudo-terminal seldom set its size, and they expect
  * plain text.
  */
 function isTTY(stream: NodeJS.WriteStream): boolean {

@@ -28,7 +28,7 @@ export async function terminateGroup(leader: number, graceMs: number): Promise<v
 
 /** Kills a Windows process and its descendants, or only the process if `taskkill` fails. */
 async function killTree(pid: number): Promise<void> {
-  // Windows would look for a bare name in the working directory first.
+  // Use an absolute path, because Windows searches the working directory first.
   const taskkill = join(process.env["SystemRoot"] ?? "C:/Windows", "System32/taskkill.exe");
   const error = await new Promise((resolve) => {
     execFile(taskkill, ["/f", "/t", "/pid", String(pid)], resolve);
@@ -45,7 +45,7 @@ function signalGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
   }
 }
 
-/** Watchdog script. It blocks until EOF on stdin, which occurs when the parent process dies. */
+/** Blocks until EOF on stdin, which occurs when the parent process dies. */
 const WATCHDOG_SCRIPT = 'read -r end; kill -s TERM -- "-$1"; sleep "$2"; kill -s KILL -- "-$1"';
 
 /**

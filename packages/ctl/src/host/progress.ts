@@ -11,14 +11,12 @@ export interface Progress {
   log(message: string, fields: Readonly<Record<string, string>>): void;
   /** `done` and `total` are bytes. */
   advance(done: number, total: number): void;
-  /** Removes the spinner. */
   end(): void;
 }
 
 /** Shows the status of a long-running command. Does nothing if stderr is not a terminal. */
 export interface Spinner {
   show(text: string): void;
-  /** Removes the spinner. */
   end(): void;
 }
 
@@ -72,7 +70,7 @@ export async function openProgress(host: Host, title: string): Promise<Progress>
 }
 
 export interface ProgressBar {
-  /** `total` is undefined while it is unknown. */
+  /** `total` is undefined if not yet known. */
   readonly advance: (done: number, total?: number) => void;
 }
 

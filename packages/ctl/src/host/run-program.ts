@@ -10,7 +10,6 @@ export interface ProgramFailure {
   readonly text: string;
   /** The exit status: 1 if the process failed to start, 255 if it was killed by a signal. */
   readonly exitCode: number;
-  /** The signal that killed the process. */
   readonly signal?: NodeJS.Signals;
 }
 

@@ -6,7 +6,7 @@ import {
   type StartOptions,
 } from "./run-program.ts";
 
-/** The signal that terminates a child process, and the grace period before it is killed. */
+/** Aborting `signal` terminates the child. It is killed if it is still running after `graceMs`. */
 export interface TerminationOptions {
   readonly signal: AbortSignal;
   readonly graceMs: number;

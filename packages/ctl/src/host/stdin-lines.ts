@@ -1,4 +1,4 @@
-/** Reads lines from a stream without loss of bytes, for commands and values that come from stdin. */
+/** Reads lines from a stream, preserving bytes that are not valid UTF-8. */
 import type { Readable } from "node:stream";
 import { fromBytes } from "../go/byte-string.ts";
 
@@ -42,7 +42,6 @@ export class StdinLines {
   }
 }
 
-/** Reads a stream to its end. */
 export async function readAll(stream: Readable): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of stream) chunks.push(Buffer.from(chunk as Buffer));

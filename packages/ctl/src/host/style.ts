@@ -17,7 +17,7 @@ export const unstyled: Style = { good: identity, bad: identity, strong: identity
 
 function styled(on: number, off: number): (text: string) => string {
   const [open, close] = [styleMarker(on), styleMarker(off)];
-  // A nested style may close with the same parameter, so reopen this one after it.
+  // A nested style may end with the same SGR reset code, so reapply this style after it.
   return (text) => (text === "" ? "" : open + text.replaceAll(close, close + open) + close);
 }
 

@@ -1,4 +1,3 @@
-/** The key range of a command: a single key, a range, a prefix, or all keys from a given key. */
 import { type KeyRange, prefixEnd } from "@kvorum/proto";
 import { toBytes } from "../go/byte-string.ts";
 

@@ -16,7 +16,7 @@ import { createSpoolFile } from "./spool-file.ts";
 
 export interface SnapshotArgument {
   readonly host: Host;
-  /** "-" is stdin. */
+  /** "-" means stdin. */
   readonly path: string;
   /** The verb that etcdutl prints when the file cannot be read. */
   readonly operation: "open" | "stat";
@@ -121,7 +121,7 @@ async function* chunksOf(stream: Readable, name: string): AsyncGenerator<Buffer,
 interface Peeked {
   /** Enough bytes to recognize the format. */
   readonly start: Buffer;
-  /** The whole stream, including `start`. */
+  /** The whole stream, including `head`. */
   readonly chunks: AsyncIterable<Buffer>;
 }
 

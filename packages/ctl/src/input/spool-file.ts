@@ -8,7 +8,7 @@ import { osErrorText } from "../host/os-error.ts";
 import { removeOnExit } from "../host/remove-on-exit.ts";
 
 export interface SpoolFile {
-  /** Valid in this process until `close`. */
+  /** Valid only in this process, and only until `close`. */
   readonly path: string;
   append(bytes: Uint8Array): Promise<void>;
   close(): Promise<void>;
