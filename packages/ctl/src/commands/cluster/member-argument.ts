@@ -38,7 +38,7 @@ export async function changeMember<T>(
   }
 }
 
-/** The error keeps `invalidIdMessage` as its last line, because scripts may match it. */
+/** The error keeps etcdctl's message as its last line, because scripts may match it. */
 async function resolveMemberName(
   session: Session,
   name: string,
