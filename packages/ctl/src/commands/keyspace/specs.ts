@@ -1,4 +1,3 @@
-/** The commands that browse, copy, export and import keys. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import { ALWAYS_PREFIX, CHANGE_FLAGS, SEPARATOR } from "../shared/flags.ts";
@@ -281,7 +280,7 @@ With --prune, keys missing from the file are deleted, but only under the prefix 
     {
       name: "prune",
       kind: "bool",
-      usage: "delete keys under the file's prefix that are missing from the file",
+      usage: "delete keys under the exported prefix that are missing from the file",
     },
     {
       name: "prefix",
@@ -292,7 +291,7 @@ With --prune, keys missing from the file are deleted, but only under the prefix 
     {
       name: "force",
       kind: "bool",
-      usage: "let --prune use --prefix when the file records no prefix",
+      usage: "let --prune use --prefix even if the file has no exported prefix",
     },
     IGNORE_LEASES,
   ],

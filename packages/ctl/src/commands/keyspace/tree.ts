@@ -43,7 +43,6 @@ function contains({ name }: Directory, key: Uint8Array): boolean {
   return Buffer.compare(key.subarray(0, name.length), name) === 0;
 }
 
-/** Appends the lines for a directory's contents. */
 function draw(directory: Directory, indent: string, style: Style, lines: string[]): void {
   const last = directory.children.length - 1;
   for (const [i, node] of directory.children.entries()) {

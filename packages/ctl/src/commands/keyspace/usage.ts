@@ -37,7 +37,6 @@ export interface UsageSummary {
 
 const bySize = (a: Usage, b: Usage): number => b.bytes - a.bytes;
 
-/** Retains the N largest entries offered to it. */
 class TopN {
   readonly #max: number;
   #all: Usage[] = [];
@@ -87,7 +86,6 @@ class UsageAggregator {
     this.#largest.offer(bytes, () => ({ name: Buffer.from(key), ...keyUsage }));
   }
 
-  /** Pops the innermost directory and adds its totals to its parent. */
   #pop(): void {
     const closed = this.#stack.pop() as Usage;
     accumulate(this.#stack.at(-1) as Usage, closed);

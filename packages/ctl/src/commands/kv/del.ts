@@ -51,7 +51,6 @@ export async function deleteRequest(
   return DeleteRangeRequest.create({ ...keyRange(args, flags), prevKv: flags.bool("prev-kv") });
 }
 
-/** Prints the keys in the range without writing, so the revision does not change. */
 async function dryRun(context: CommandContext, range: KeyRange): Promise<undefined> {
   const { runChange } = await import("../../bulk/run-change.ts");
   const { planDeletion } = await import("./delete-range.ts");

@@ -1,4 +1,3 @@
-/** Preview and confirmation for `del`. */
 import { compare } from "@kvorum/client";
 import { type DeleteRangeRequest, type DeleteRangeResponse, RequestOp } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";

@@ -45,8 +45,8 @@ function keyRange(args: readonly string[], flags: FlagValues): KeyRange {
 }
 
 /**
- * Omits the sort order for ascending keys: the store already returns that order, and an explicit one makes it
- * sort again.
+ * Omits the sort order for an ascending sort by key. The store already returns keys in that order, and an explicit
+ * order makes it sort them again.
  */
 function sorting(flags: FlagValues): Pick<RangeRequest, "sortOrder" | "sortTarget"> {
   const order = flags.string("order");

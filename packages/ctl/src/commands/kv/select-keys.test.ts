@@ -28,7 +28,7 @@ function select(request: Partial<RangeRequest>): string {
   return `${names.join(" ")} more=${more} count=${count}`;
 }
 
-test("flags filter, sort and limit as on the server", () => {
+test("selectKeys filters, sorts and limits like the server", () => {
   assert.equal(select({}), "a1 b1 c1 more=false count=3");
   assert.equal(select({ limit: 2 }), "a1 b1 more=true count=3");
   assert.equal(select({ limit: 3, keysOnly: true }), "a0 b0 c0 more=false count=3");

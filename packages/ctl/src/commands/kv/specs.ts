@@ -1,4 +1,3 @@
-/** The basic key-value commands. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { CHANGE_FLAGS, CONSISTENCY } from "../shared/flags.ts";
 
@@ -46,7 +45,7 @@ export const get: CommandSpec = {
     {
       name: "order",
       kind: "string",
-      usage: "sort direction: ASCEND (if omitted) or DESCEND",
+      usage: "sort direction: ASCEND (the default) or DESCEND",
       choices: ["ASCEND", "DESCEND"],
     },
     {

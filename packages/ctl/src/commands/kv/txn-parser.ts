@@ -20,7 +20,7 @@ interface Scanned {
   key: string;
   operator: string;
   operand: string;
-  /** The number of the three fields that were parsed. */
+  /** How many of key, operator and operand were parsed. */
   count: number;
 }
 
@@ -72,7 +72,7 @@ function targetOf(target: string, operand: string, line: string): Partial<Compar
     case "value":
       return { target: Compare_CompareTarget.VALUE, value: toBytes(operand) };
     case "lease":
-      // etcd's client panics here, because it is given a string.
+      // etcdctl panics here, because it passes the lease ID to the client as a string.
       throw new CtlError(ExitCode.badConnection, "bad value");
     default:
       return undefined;

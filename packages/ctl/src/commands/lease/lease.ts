@@ -7,7 +7,6 @@ import { toSeconds } from "../../grammar/flag-units.ts";
 import { badArguments, leaseIdArgument, parsedOr } from "../shared/arguments.ts";
 import { errorText } from "../../error-text.ts";
 
-/** Returns the only argument. Throws when there is none or more than one. */
 function singleArgument(args: readonly string[], message: string): string {
   const [argument] = args;
   if (argument === undefined || args.length !== 1) throw badArguments(message);

@@ -1,4 +1,3 @@
-/** The `lease` commands. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
 export const lease: CommandSpec = {

@@ -9,7 +9,10 @@ import { openSpinner } from "../../host/progress.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 
-/** Adds a gap for each unresponsive member: it already has a finding, but no other check could run on it. */
+/**
+ * Records a gap (checks that could not run) for each unresponsive member. Such a member has a finding for being down,
+ * but no other check ran on it.
+ */
 function addUnresponsiveGaps(diagnosis: Diagnosis, { members }: ClusterState): Diagnosis {
   const unresponsive = members.flatMap(({ name, status }) =>
     "missing" in status ? [{ where: name, reason: status.missing, check: "everything else" }] : [],

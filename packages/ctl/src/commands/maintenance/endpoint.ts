@@ -51,7 +51,7 @@ async function healthOf(
   return { endpoint, health: error === "", took, error };
 }
 
-/** Loads gRPC before the measurement, because loading can take longer than the endpoint's response. */
+/** Loads gRPC in advance, so that the load time is not counted in the endpoint's latency. */
 async function warmUp({ client }: Session, endpoint: string): Promise<void> {
   await client.maintenance.status(endpoint, { timeoutMs: 1 }).catch(() => undefined);
 }

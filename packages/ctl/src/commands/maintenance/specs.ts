@@ -1,4 +1,3 @@
-/** The health and maintenance commands. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Cluster maintenance commands";
@@ -47,7 +46,11 @@ The exit status is 0 if the cluster is healthy and 7 if a problem was found.`,
   group,
   extension: true,
   flags: [
-    { name: "skip", kind: "strings", usage: "checks to skip, by the names that -w json prints" },
+    {
+      name: "skip",
+      kind: "strings",
+      usage: "checks to skip (list their names with doctor -w json)",
+    },
   ],
   load: async () => (await import("./doctor.ts")).doctor,
 };

@@ -17,7 +17,7 @@ export class FindingTracker {
     const before = this.#firstSeen;
     const keyOf = ({ check, where }: { check: string; where: string }): string =>
       `${check} ${where}`;
-    // The start time of the findings in the first poll is unknown.
+    // Findings in the first poll get 0, because their start time is unknown.
     const sinceOf = (key: string): number => (before === undefined ? 0 : (before.get(key) ?? now));
     this.#firstSeen = new Map(findings.map((finding) => [keyOf(finding), sinceOf(keyOf(finding))]));
     const dated = findings.map((finding) => ({

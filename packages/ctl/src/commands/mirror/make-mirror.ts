@@ -95,7 +95,6 @@ class Mirror {
     return Buffer.concat([this.#destinationPrefix, key.subarray(toBytes(this.#prefix).length)]);
   }
 
-  /** Throws if the mirror would replicate its own writes. */
   async check(): Promise<void> {
     const [prefix, destinationPrefix] = [toBytes(this.#prefix), this.#destinationPrefix];
     await rejectLoop({ ...this.#clusters, prefix, destinationPrefix });
@@ -172,7 +171,6 @@ class Mirror {
   }
 }
 
-/** Flags for the client of the destination cluster. */
 function destinationFlags(flags: FlagValues, endpoint: string): FlagValues {
   const same = ["cert", "key", "cacert", "user", "password"] as const;
   return flags.with(

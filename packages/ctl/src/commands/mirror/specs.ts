@@ -1,4 +1,3 @@
-/** The `make-mirror` command. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
 const TXN_OPS = 128n;
@@ -61,7 +60,7 @@ export const makeMirror: CommandSpec = {
     {
       name: "dest-password",
       kind: "string",
-      usage: "password for --dest-user, which must then be only a name",
+      usage: "password for --dest-user; do not combine with name:password",
     },
   ],
   load: async () => (await import("./make-mirror.ts")).makeMirror,

@@ -1,4 +1,3 @@
-/** Argument checks and parsers that several commands share. */
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { type Parsed, parseInt64 } from "../../go/strconv.ts";
@@ -14,7 +13,6 @@ export function parsedOr<T>(parsed: Parsed<T>, message: string): T {
   throw badArguments(message.replace("%s", parsed.error));
 }
 
-/** Parses a hexadecimal lease ID. */
 export function leaseIdArgument(text: string): bigint {
   return parsedOr(parseInt64(text, 16), "bad lease ID arg (%s), expecting ID in Hex");
 }

@@ -1,4 +1,3 @@
-/** Flags shared by several commands. */
 import type { FlagSpec } from "../../grammar/command-spec.ts";
 
 /** A no-op `--prefix` for commands whose argument is always a prefix, because users pass it out of habit. */

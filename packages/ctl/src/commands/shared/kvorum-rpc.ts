@@ -2,7 +2,7 @@ import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 
-/** Maps to exit codes the gRPC codes of rejections whose message is self-explanatory. */
+/** Exit codes for RPC errors whose message is printed as is, keyed by gRPC code. */
 const EXIT_CODES: ReadonlyMap<number, ExitCode> = new Map([
   [GrpcCode.InvalidArgument, ExitCode.badArgs],
   [GrpcCode.FailedPrecondition, ExitCode.error],

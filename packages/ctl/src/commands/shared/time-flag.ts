@@ -1,4 +1,3 @@
-/** Parses flags whose value is a point in time or a revision. */
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { parseTimeSpec, type TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "./arguments.ts";

@@ -1,8 +1,8 @@
-/** The SHA-256 digest at the end of a snapshot. */
+/** The length of the SHA-256 digest that ends a snapshot. */
 import { createHash } from "node:crypto";
 
 const DIGEST_BYTES = 32;
-/** The database size is a multiple of this size. The remaining bytes are the digest. */
+/** The database size is a multiple of this, so any remainder is the digest. */
 const SECTOR_BYTES = 512;
 
 export function hasDigest(snapshotBytes: number): boolean {

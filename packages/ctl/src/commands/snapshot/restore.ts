@@ -10,8 +10,8 @@ import { withOffline } from "../../offline.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 /**
- * Returns a warning if the database file is inside a data directory, because etcd acknowledges writes before
- * they reach its database file.
+ * Returns a warning if the database file is inside a data directory. Such a file may lack recent writes, because etcd
+ * acknowledges them once they are in the WAL.
  */
 async function dataDirectoryWarning(path: string): Promise<string | undefined> {
   const snapDir = dirname(await realpath(path).catch(() => path));
