@@ -13,13 +13,13 @@ test("commands are completed", async () => {
   assert.deepEqual(await complete("lease re"), ["revoke"]);
 });
 
-test("flags are completed, the global ones too", async () => {
+test("command flags and global flags are completed", async () => {
   assert.deepEqual(await complete("get --pr"), ["--prefix", "--print-value-only"]);
   assert.deepEqual(await complete("endpoint status --cl"), ["--cluster"]);
   assert.deepEqual(await complete("put a b --endp"), ["--endpoints"]);
 });
 
-test("known values are completed", async () => {
+test("flag choices are completed", async () => {
   assert.deepEqual(await complete("get --sort-by V"), ["VALUE", "VERSION"]);
   assert.deepEqual(await complete("get --sort-by=V"), ["--sort-by=VALUE", "--sort-by=VERSION"]);
 });

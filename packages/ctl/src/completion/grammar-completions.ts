@@ -12,7 +12,7 @@ import {
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
 
-/** Disables the conversions that etcdctl does not have. */
+/** Disables the yargs parsing features that etcdctl does not have. */
 const CONFIGURATION = {
   "boolean-negation": false,
   "camel-case-expansion": false,

@@ -15,8 +15,9 @@ import { isPrintable } from "./shell-line.ts";
 const NAMES_MAX = 100;
 
 /**
- * Returns the keys and directories that start with `text`, up to the next "/". A truncated list includes `text` itself,
- * so that the shell does not insert a prefix that only the listed names share.
+ * Returns the keys and directories that start with `text`, up to the next "/". A truncated list also includes `text`
+ * itself. Otherwise the shell would insert the common prefix of the listed names, which the omitted names may not
+ * share.
  */
 async function keys(store: Session, text: string): Promise<readonly string[]> {
   const folders = new DirectorySplitter(text.slice(0, text.lastIndexOf("/") + 1), "/");

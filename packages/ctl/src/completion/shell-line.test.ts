@@ -4,7 +4,7 @@ import { bashReply, splitLine } from "./shell-line.ts";
 
 const BREAKS = " \t\n\"'@><=;|&(:";
 
-test("words lose their quotes, and nothing is expanded", () => {
+test("splitLine removes quotes and expands nothing", () => {
   const cases: readonly (readonly [string, readonly string[]])[] = [
     ["a  b ", ["a", "b", ""]],
     [String.raw`a\ b 'c\ d' "e\"\f" '' g`, ["a b", "c\\ d", 'e"\\f', "", "g"]],

@@ -9,7 +9,10 @@ export interface ShellLine {
   readonly words: readonly string[];
   /** The quote that is open at the end of the line. */
   readonly quote: Quote;
-  /** The start of the last word that bash leaves in place: up to the open quote, or else to the last word break. */
+  /**
+   * The start of the last word, which bash does not replace. It ends at the open quote or, without one, at the last
+   * word break.
+   */
   readonly kept: string;
 }
 

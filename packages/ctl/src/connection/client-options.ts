@@ -1,4 +1,3 @@
-/** Reads the client's options from the flags. */
 import type { ClientOptions, TlsOptions } from "@kvorum/client";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -16,7 +15,6 @@ export function checkConnectionFlags(flags: FlagValues): void {
   }
 }
 
-/** Reports whether any flag enables TLS. */
 function isTlsEnabled(flags: FlagValues): boolean {
   const files = ["cert", "key", "cacert"].some((name) => flags.string(name) !== "");
   return files || !flags.bool("insecure-transport") || flags.bool("insecure-skip-tls-verify");
@@ -25,8 +23,8 @@ function isTlsEnabled(flags: FlagValues): boolean {
 export async function tlsOptions(flags: FlagValues): Promise<TlsOptions | undefined> {
   if (!isTlsEnabled(flags)) return undefined;
   const options = await (await import("./tls-files.ts")).readTlsOptions(flags);
-  // SRV records can be forged. Unless insecure ones are accepted, certificates must be valid for the
-  // domain.
+  // SRV records can be forged, so server certificates must be valid for the discovery domain unless
+  // --insecure-discovery is set.
   const domain = flags.bool("insecure-discovery") ? "" : flags.string("discovery-srv");
   return domain === "" ? options : { ...options, serverName: domain };
 }

@@ -21,8 +21,8 @@ async function lookUp(scheme: "https" | "http", flags: FlagValues): Promise<Look
 }
 
 /**
- * Looks up the endpoints for `--discovery-srv`. Unless insecure records are accepted, skips endpoints without
- * TLS and prints them. Throws if both service lookups fail.
+ * Looks up the endpoints for `--discovery-srv`. Without --insecure-discovery, endpoints without TLS are skipped with a
+ * warning. Throws if both lookups fail.
  */
 export async function discoveredEndpoints(
   flags: FlagValues,

@@ -1,6 +1,6 @@
 /**
- * Reports why a command is waiting: after one second on a TTY, and otherwise in a log line one second after
- * `--command-timeout`.
+ * Reports why a command is waiting. On a TTY, the notice is printed after one second. Otherwise it is logged one second
+ * after `--command-timeout` elapses.
  */
 import type { NoLeaderError, UnreachableError } from "@kvorum/client";
 import type { Host } from "../host/host.ts";

@@ -7,7 +7,9 @@ import type { FlagSpec } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
 import { type Context, contextNamed, contextsPath, readContexts } from "./context-file.ts";
 
-/** Maps a context setting to the related flags that also discard it when they are set. */
+/**
+ * Maps each context setting to the other flags that override it. For example, --key also discards the context's cert.
+ */
 const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
   endpoints: ["discovery-srv"],
   "discovery-srv": ["endpoints"],
@@ -38,7 +40,7 @@ export interface ContextSelection {
 
 const withoutScheme = (endpoint: string): string => endpoint.trim().replace(/^\w+:\/\//, "");
 
-/** Empty for a context that finds its cluster by discovery. */
+/** Returns an empty list if the context uses DNS discovery. */
 export function endpointsOf({ flags }: Context): readonly string[] {
   return (flags.get("endpoints") ?? []) as readonly string[];
 }

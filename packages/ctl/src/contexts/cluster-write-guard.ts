@@ -1,6 +1,6 @@
 /**
- * Prevents writes to the cluster of a read-only context by a client whose endpoints came from elsewhere. Each
- * endpoint is checked just before its first write, so neither reads nor members that are down add any cost.
+ * Blocks writes to the cluster of a read-only context when the client's endpoints come from another source, such as
+ * --endpoints. Each endpoint is checked just before its first write, so reads and unused endpoints cost nothing.
  */
 import type { Client, ClientOptions, Identity } from "@kvorum/client";
 import { CtlError } from "../ctl-error.ts";
@@ -34,7 +34,7 @@ export class ClusterWriteGuard implements WriteGuard {
   readonly #checks = new Map<string, Promise<void>>();
   #hasWarned = false;
 
-  /** `options` are those of the client to be guarded. */
+  /** `options` are the options of the guarded client. */
   constructor(contexts: ProtectedContexts, options: ClientOptions, flags: FlagValues, host: Host) {
     const clusterOf = (context: Context): ContextCluster =>
       new ContextCluster(context, flags, host);
@@ -93,7 +93,7 @@ export class ClusterWriteGuard implements WriteGuard {
     }
   }
 
-  /** The match with the writable context must be at least as certain as the match with the read-only one. */
+  /** Reports whether the target matches the writable context at least as certainly as it matches the read-only one. */
   async #isPermitted(target: Target, readOnly: ClusterMatch): Promise<boolean> {
     const match = await this.#permitted?.matches(target);
     return match === "yes" || match === readOnly;

@@ -1,8 +1,10 @@
 /**
- * An explicitly named context combined with endpoints that it does not list. This is allowed if the endpoints
- * are other members of its cluster. Endpoints from the environment are verified by querying only the
- * context's cluster, because any server can claim a cluster ID and unrelated clusters may share one.
- * `--endpoints` is deliberate and may be a tunnel, so it is rejected only if the cluster ID differs.
+ * A command that names a context but uses endpoints that the context does not list. This is allowed if the endpoints
+ * are other members of the context's cluster.
+ *
+ * Endpoints from the environment must appear in that cluster's member list. Their cluster ID is not enough, because any
+ * server can claim an ID and unrelated clusters may share one. Endpoints from `--endpoints` are deliberate and may be
+ * tunnels, so they are rejected only if their cluster ID differs.
  */
 import type { ClientOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
@@ -43,7 +45,7 @@ async function addressesOf(conflict: Conflict, host: Host): Promise<readonly str
   try {
     const members = await Promise.any(probes.map((probe) => probe.members(timeoutMs)));
     const urls = members.flatMap(({ clientURLs }) => clientURLs);
-    // The "localhost" of a cluster behind a tunnel or on another host is not this host.
+    // Trust advertised loopback URLs only if the cluster runs on this host, not behind a tunnel or on another host.
     const isOnThisHost = contextOptions.endpoints.some(
       (address) => isLocal(address) && hasAddress(urls, address),
     );

@@ -1,6 +1,6 @@
 /**
- * Determines whether an endpoint belongs to a context's cluster. The context's certificate is presented only
- * to its own endpoints, and its password is never used.
+ * Determines whether an endpoint belongs to a context's cluster. A context is a saved set of endpoints and credentials.
+ * Probes send its certificate only to the endpoints it lists, and never send its password.
  */
 import type { Identity } from "@kvorum/client";
 import type { FlagValues } from "../grammar/flag-values.ts";
@@ -12,12 +12,11 @@ import type { Context } from "./context-file.ts";
 import { knownId, saveKnownId } from "./known-ids.ts";
 import { Probe } from "./probe.ts";
 
-/** The maximum time that an unresponsive cluster may delay a write to another cluster. */
-const PROBE_TIMEOUT_MS = 2000;
 /**
- * The shorter timeout when the cluster ID is cached: the response matters only if a restore has changed the
- * ID.
+ * Timeout for probing the context's cluster. The probe delays the user's write, which may target a different cluster.
  */
+const PROBE_TIMEOUT_MS = 2000;
+/** The timeout if the cluster ID is cached. It is shorter, because a cached ID is stale only after a restore. */
 const CACHED_ID_PROBE_TIMEOUT_MS = 1000;
 
 /**
@@ -57,9 +56,9 @@ async function withTimeout<T>(milliseconds: number, promise: Promise<T>): Promis
 }
 
 /**
- * Reports whether two endpoints with the same cluster ID and member ID are provably different members. A
- * single member's revision and term never decrease, and it has one name and one set of URLs. Without a
- * response, the endpoints may be the same member.
+ * Reports whether two endpoints with equal cluster and member IDs are different servers. Reads A, B, then A again: on
+ * one server, B's revision and term lie between A's two readings, and the names and URLs match. Rejects if a probe
+ * fails.
  */
 async function areDifferentMembers(own: Probe, other: Probe, id: bigint): Promise<boolean> {
   const before = await own.identify(PROBE_TIMEOUT_MS);
@@ -89,7 +88,7 @@ export class ContextCluster {
   #id: Promise<bigint | undefined> | undefined;
   #isClosed = false;
 
-  /** Uses only the timeouts and limits of `flags`. */
+  /** Takes only the timeouts and size limits from `flags`. The connection settings come from the context. */
   constructor(context: Context, flags: FlagValues, host: Host) {
     this.context = context;
     this.#flags = withContextOnly(flags, context);
@@ -161,9 +160,8 @@ export class ContextCluster {
   }
 
   /**
-   * Reports whether the target's cluster has another member at one of the context's endpoints. The target's
-   * own URL is no evidence: the target responds and the context's endpoints do not, so they cannot be the
-   * same server.
+   * Reports whether another member of the target's cluster advertises one of the context's endpoints. Skips the target
+   * itself: it is reachable, and those endpoints are not.
    */
   async #hasListedPeer(target: Probe, { memberId }: Identity): Promise<boolean> {
     const members = (await orUndefined(target.members(PROBE_TIMEOUT_MS))) ?? [];

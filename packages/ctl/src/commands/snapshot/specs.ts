@@ -1,7 +1,4 @@
-/**
- * The snapshot commands: `save` is etcdctl's; `status` and `restore`, which work on files without a
- * server, are etcdutl's.
- */
+/** The snapshot commands. `save` comes from etcdctl. `status` and `restore` come from etcdutl and need no server. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
 const MEMORY_MAP_BYTES = 10_737_418_240n;

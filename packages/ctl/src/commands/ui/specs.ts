@@ -1,4 +1,3 @@
-/** The `ui` command. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { ALWAYS_PREFIX, SEPARATOR } from "../shared/flags.ts";
 

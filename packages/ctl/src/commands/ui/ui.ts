@@ -30,7 +30,7 @@ export const ui: Command = async ({ args, flags, host, path }) => {
   try {
     const collector = await openCollector(session);
     const collect = () => collector.collect();
-    // If the cluster does not respond, the write guard decides at the first write.
+    // If the cluster does not respond, start in writable mode. The write guard checks again before the first write.
     const isReadOnly =
       flags.bool("read-only") ||
       (await session.checkWritable().then(

@@ -1,4 +1,3 @@
-/** The `version`, `completion`, `options` and `help` commands. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { quote } from "../../go/quote.ts";
 

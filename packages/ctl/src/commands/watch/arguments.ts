@@ -1,4 +1,6 @@
-/** Parses the keys to watch and the command to run on each event from arguments, flags and the environment. */
+/**
+ * Parses the keys to watch and the command to run for each event. The keys come from the arguments or the environment.
+ */
 import type { WatchOptions } from "@kvorum/client";
 import { quote } from "../../go/quote.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";

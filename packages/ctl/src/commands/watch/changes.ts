@@ -23,12 +23,11 @@ class EventTimes {
     this.#store = store;
   }
 
-  /** `revision` is the store revision when the watch started. */
   setStartRevision(revision: number): void {
     this.#startRevision = revision;
   }
 
-  /** Milliseconds since the Unix epoch. */
+  /** Returns the time of a revision in Unix milliseconds. */
   async timeOf(revision: number): Promise<number | undefined> {
     if (this.#last?.revision !== revision) {
       const arrival = revision > this.#startRevision ? Date.now() : undefined;
@@ -51,7 +50,6 @@ class EventTimes {
   }
 }
 
-/** Returns the printer selected by `--diff` and `--time`. */
 export async function changePrinter(
   { flags, print }: CommandContext,
   store: Store,

@@ -49,7 +49,7 @@ function canceledResponse(error: unknown, header: ResponseHeader | undefined): W
 }
 
 export interface FollowOptions {
-  /** The program to run at each event; empty for none. */
+  /** The program to run for each event, or an empty array. */
   readonly command: readonly string[];
   /** Default: etcdctl's output. */
   readonly printer?: ResponsePrinter | undefined;

@@ -1,4 +1,3 @@
-/** The file in which a watch saves its position. */
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";

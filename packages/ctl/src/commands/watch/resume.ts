@@ -19,7 +19,7 @@ export interface ResumedWatchOptions {
 }
 
 type Responses = AsyncGenerator<WatchResponse, void, void>;
-/** Yields the changes since a revision. Returns the revision that it caught up to. */
+/** Yields the missed changes, and returns the revision that it caught up to. */
 type CatchUp = AsyncGenerator<WatchResponse, number, void>;
 
 function eventOf({ key, revision, before, after }: Change): Event {

@@ -1,4 +1,3 @@
-/** The `watch` command. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
 export const watch: CommandSpec = {
