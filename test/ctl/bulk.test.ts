@@ -33,7 +33,7 @@ function firstChange(prefix: string, revision: number): Promise<unknown> {
     .finally(() => watcher.cancel());
 }
 
-test("an oversized value is reported before anything is written, also in a dry run", async () => {
+test("an oversized value is rejected before any write, even with --dry-run", async () => {
   for (const [bytes, whose] of [
     [1_600_000, "the members"],
     [3_000_000, "kvorumctl and the members"],
@@ -161,7 +161,7 @@ test("a key prefix given without --prefix gets a hint about the flag", async () 
   }
 });
 
-test("previews show values on request", async () => {
+test("--dry-run --diff shows old and new values", async () => {
   await put("/show/a", "one\ntwo\n");
   const input = jsonLines([["/show/a", "one\n2\n"]]);
   const { stdout } = await ctl(["apply", "-", "--dry-run", "--diff"], input);
@@ -220,7 +220,7 @@ test("purged history is not mistaken for a key that did not exist", async () => 
   }
 });
 
-test("a compressed file is read from a pipe, and a map preserves its keys' leases", async () => {
+test("apply reads gzip from a pipe and keeps existing leases", async () => {
   const { ID: lease } = await client.lease.grant({ TTL: 600 });
   await client.kv.put({ key: "/map/a", value: "1", lease });
   const { stdout } = await bash("ctl apply <(echo 'a: 2' | gzip) --prefix /map/");

@@ -10,7 +10,7 @@ const health = [
   [/─+┴/g, "─┴"],
   [/ +TOOK +/, " TOOK "],
 ] as const;
-/** Databases grow a page at a time, and at different points on the two servers. */
+/** Masks database sizes, which grow a page at a time and differ between the two servers. */
 const sizes = [
   [/[\d.]+ [km]?B/gi, "N kB"],
   [/"(?:dbSize|dbSizeInUse|DBSize|DBSizeInUse)" ?: ?\d+/g, "SIZE"],

@@ -16,16 +16,15 @@ import {
 } from "../harness/run-command.ts";
 
 export interface Step {
-  /** The command line. `{lease}` and `{member}` are replaced by IDs captured in earlier steps. */
+  /** The arguments. Placeholders such as `{lease}` and `{member}` are replaced by captured values. */
   readonly args: readonly string[];
   readonly input?: string;
   readonly env?: NodeJS.ProcessEnv;
   readonly pty?: boolean;
-  /** Omits the harness's --endpoints flag. */
   readonly bare?: boolean;
-  /** Runs the command in the side's own directory, which holds the files of earlier steps. */
+  /** Runs the command in this CLI's working directory, which holds the files written by earlier steps. */
   readonly inWorkDir?: boolean;
-  /** Captures parts of the output by name for later steps: the first group of each regular expression. */
+  /** Maps placeholder names to patterns. Each pattern's first group in stdout is saved for later steps. */
   readonly capture?: Readonly<Record<string, RegExp>>;
   /** Sorts the lines before comparing, because their order depends on IDs. */
   readonly sorted?: boolean;
@@ -100,8 +99,8 @@ async function runStep(side: Side, step: Step): Promise<RunResult> {
 }
 
 /**
- * Starts a cluster whose IDs all have 16 hex digits, so that table columns have the same width. One cluster
- * in eight has a shorter ID.
+ * Starts a cluster whose member and cluster IDs have 16 hex digits, so that table widths match. About one cluster in
+ * eight has a shorter ID and is discarded.
  */
 async function startCluster(): Promise<Cluster> {
   for (;;) {
@@ -167,7 +166,7 @@ export function compare(
   test(title, async (t) => {
     const [ours, theirs] = await Promise.all([openSide("kvorumctl"), openSide("etcdctl")]);
     if (typeof ours === "string" || typeof theirs === "string") {
-      t.skip(typeof theirs === "string" ? theirs : "nothing to compare with");
+      t.skip(typeof theirs === "string" ? theirs : "kvorumctl is unavailable");
       return;
     }
     t.after(() => Promise.all([ours.cluster.dispose(), theirs.cluster.dispose()]));

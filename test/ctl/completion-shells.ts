@@ -89,7 +89,7 @@ export function testShell(shell: string, args: readonly string[], setup = ""): v
     await type(`kvorumctl get --user "${touch}" "${touch}/\t\u0015`);
     await type(`kvorumctl get ${touch}/\t\u0015`);
     await type(`kvorumctl get \`touch evaluated\`/\t\u0015`);
-    assert.ok(!existsSync(EVALUATED), "the line was evaluated");
+    assert.ok(!existsSync(EVALUATED), "completion executed a command substitution");
   });
 }
 
@@ -127,6 +127,6 @@ export function testPowerShell(): void {
       readFileSync(RECORD, "utf8"),
       cases.map(([, expected]) => `${expected}\n`).join(""),
     );
-    assert.ok(!existsSync(EVALUATED), "the line was evaluated");
+    assert.ok(!existsSync(EVALUATED), "completion executed a command substitution");
   });
 }

@@ -22,7 +22,7 @@ const cluster = await startCluster({ after }, { size: 1 });
 const ctl = kvorumctl(cluster.endpoints);
 for (const key of [...KEYS, "/app/bytes\n"]) await ctl.out("put", key, "x");
 
-/** Returns the candidates for the last word. */
+/** Returns the completion candidates for the last word. */
 async function complete(...words: string[]): Promise<string[]> {
   const env = { ETCDCTL_ENDPOINTS: ctl.endpoints };
   const result = await runInProcess({ args: ["__complete", "--", ...words], env });
@@ -73,7 +73,7 @@ test("an unresponsive cluster yields no candidates and no errors", async () => {
   assert.deepEqual(await complete("--cacert=/nonexistent", "get", "/"), []);
 });
 
-test("names that cannot be typed are omitted", async () => {
+test("names with control characters are omitted", async () => {
   await ctl.out("role", "add", "w\u001b]0;title\u0007\nforged");
   assert.deepEqual(await complete("role", "get", "w"), ["writer"]);
 });

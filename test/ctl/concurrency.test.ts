@@ -39,7 +39,10 @@ for (const name of ["etcdctl", "kvorumctl"] as const) {
     await waitFor(() => /^mine\/[0-9a-f]+\n\n$/.test(first.output()), "the lock's key");
     const second = hold("lock", "mine");
     const leader = hold("elect", "office", "me");
-    await waitFor(() => /^office\/[0-9a-f]+\nme\n$/.test(leader.output()), "the leader's key");
+    await waitFor(
+      () => /^office\/[0-9a-f]+\nme\n$/.test(leader.output()),
+      "Tests `kvorumctl config`, which manages cluster-wide settings, at run time and across restarts.",
+    );
     const observer = hold("elect", "-l", "office");
     await waitFor(
       () => /^office\/[0-9a-f]+\nme\n$/.test(observer.output()),

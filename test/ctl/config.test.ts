@@ -39,7 +39,7 @@ describe("cluster settings", { skip }, () => {
   });
   after(() => cluster.dispose());
 
-  /** This value alone exceeds the members' own quota. */
+  /** Writes a value that by itself exceeds the quota set by the members' flags. */
   const put = async (member: Member) =>
     cluster.clientOf(member).put(member.name).value("x".repeat(OWN_BYTES));
   const quotaOf = async (member: Member): Promise<number> => {
@@ -102,7 +102,7 @@ describe("cluster settings", { skip }, () => {
     await ctl.out("config", "unset", QUOTA);
     const quotas = async () => Promise.all(cluster.members.map(quotaOf));
     const isBack = async () => (await quotas()).join() === "500000,500000,600000";
-    await waitFor(isBack, "the members' own quotas");
+    await waitFor(isBack, "the quotas to revert to the flag values");
     const line = /^quota-backend-bytes +500000 \(m0, m1\), 600000 \(m2\) +flags, which differ$/m;
     assert.match(await ctl.out("config", "list"), line);
   });

@@ -1,4 +1,4 @@
-/** A read-only context protects its own cluster, however a command connects to it, and no other cluster. */
+/** A read-only context blocks writes to its cluster at any address, and does not affect other clusters. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -24,7 +24,7 @@ interface Tunnel {
   connections: number;
 }
 
-/** Opens a second address for a cluster, which comparing endpoint strings cannot detect. */
+/** Starts a TCP proxy that gives a cluster a second address, so that comparing endpoints cannot identify it. */
 async function tunnelTo(t: TestContext, target: Tunnel["target"]): Promise<Tunnel> {
   const sockets: Socket[] = [];
   const keep = (socket: Socket): Socket => {
@@ -50,7 +50,7 @@ async function tunnelTo(t: TestContext, target: Tunnel["target"]): Promise<Tunne
 
 const at = ({ endpoints }: Cluster): string => `--endpoints=${endpoints}`;
 
-test("every kind of write is rejected at another address of the cluster", async (t) => {
+test("writes through another address of a read-only cluster are rejected", async (t) => {
   const ctl = new ContextRunner();
   await ctl.out(`put /app/a 1 ${at(prod)}`);
   await ctl.out(`put /app/a 2 ${at(other)}`);
@@ -128,7 +128,7 @@ test("an unrelated cluster with the same ID is not protected", async () => {
   await ctl.out(`put a 1 ${at(sameId)}`);
 });
 
-test("the cluster ID is recorded when the cluster responds, and used while it is unreachable", async (t) => {
+test("the cluster ID is cached, and used while the context's endpoints are unreachable", async (t) => {
   const ctl = new ContextRunner();
   const tunnel = await tunnelTo(t, "refuse");
   await ctl.useProd(`--endpoints=${tunnel.endpoint}`);
@@ -145,7 +145,7 @@ test("the cluster ID is recorded when the cluster responds, and used while it is
   tunnel.target = other;
   await ctl.assertRejects(`put a 1 ${at(other)}`, READ_ONLY);
   await ctl.out(`put a 1 ${at(prod)}`);
-  // Release 0.2.0 rejects any other field.
+  // The ID must stay out of the contexts file, because release 0.2.0 rejects unknown fields.
   assert.deepEqual(JSON.parse(readFileSync(ctl.file, "utf8")), {
     current: "prod",
     contexts: { prod: { endpoints: [tunnel.endpoint], "read-only": true } },
@@ -185,7 +185,7 @@ test("an explicit context sends nothing to endpoints outside its cluster", async
   await ctl.out(`get a --context=up --endpoints=http://${prod.endpoints}/`);
 });
 
-test("--endpoints may be a tunnel to an explicit context's cluster, unless that is read-only", async (t) => {
+test("--context accepts a tunnel in --endpoints, but cannot bypass a read-only context", async (t) => {
   const ctl = new ContextRunner();
   await ctl.out(`context add up ${at(other)}`);
   await ctl.out(`context add down --endpoints=${(await tunnelTo(t, "refuse")).endpoint}`);

@@ -25,7 +25,7 @@ for (const line of ["user add root:secret", "user grant-role root root", "auth e
   await new ContextRunner().out(`${line} ${at(0)} ${tls}`);
 }
 
-test("a context without a saved password protects all members", async () => {
+test("a read-only context without a saved password blocks writes to all members", async () => {
   const ctl = new ContextRunner();
   await ctl.useProd(`${at(0)} ${tls} --user=root`);
   rmSync(`${ctl.file}.ids`);
@@ -44,7 +44,7 @@ test("an explicit context works with any member of its cluster", async () => {
   assert.equal(await ctl.out(`get a --print-value-only --context=prod ${at(1)}`), "2\n");
 });
 
-test("the other side of diff uses only its own context's user and certificates", async () => {
+test("diff --against uses only the named context's user and certificates", async () => {
   const ctl = new ContextRunner();
   await ctl.out(`context add full ${at(1)} ${root}`);
   await ctl.out(`context add no-user ${at(1)} ${tls}`);
@@ -54,7 +54,7 @@ test("the other side of diff uses only its own context's user and certificates",
   await ctl.assertRejects(`diff a --against no-certificate ${at(0)} ${root}`, /certificate/);
 });
 
-test("the other members stay protected while the context's endpoint is down", async () => {
+test("writes to other members stay blocked while the context's endpoint is down", async () => {
   const [early, late] = [new ContextRunner(), new ContextRunner()];
   await early.useProd(`${at(0)} ${tls}`);
   await cluster.member(0).stop();

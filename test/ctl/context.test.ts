@@ -107,7 +107,7 @@ test("a saved password is never sent to another cluster, and can be replaced", a
   assert.equal(await debug(elsewhere), "ETCDCTL_PASSWORD= ETCDCTL_USER=");
 });
 
-test("a contexts file that is corrupt or readable by others gets a one-sentence error", async () => {
+test("a corrupt or world-readable contexts file gets a one-line error", async () => {
   chmodSync(file, 0o644);
   const open = await rejection("get a");
   assert.equal(

@@ -20,10 +20,10 @@ async function start(
   return { cluster, ctl: kvorumctl(cluster.endpoints) };
 }
 
-test("a corrupt record that has not been read yet", async (t) => {
+test("doctor reports a corrupt record that has not been read yet", async (t) => {
   const { cluster, ctl } = await start(t);
   const member = cluster.member(0);
-  // Each value fills an engine block, so that none of the member's own metadata is corrupted.
+  // Each value fills an engine block, so corrupting one leaves the member's metadata intact.
   for (const key of ["filler", "lost", "other"]) await ctl.out("put", key, key.padEnd(5000, "."));
   await ctl.out("defrag");
   await member.stop();
@@ -32,7 +32,7 @@ test("a corrupt record that has not been read yet", async (t) => {
   assert.deepEqual(await found(cluster.endpoints), ["m0 damage"]);
 });
 
-test("members whose data differs", async (t) => {
+test("doctor reports a member whose data has diverged", async (t) => {
   const cluster = await Cluster.create({ size: 3, kind: "kvorum" });
   t.after(() => cluster.dispose());
   await Promise.all(
@@ -54,7 +54,7 @@ test("members whose data differs", async (t) => {
   for (const member of cluster.members) {
     await restore(member === odd ? "wrong" : "right", member, member.dataDir);
   }
-  // The WAL holds the cluster ID, so pairing it with the wrong store lets that store into the cluster.
+  // The cluster ID is in the WAL. With a WAL from the correct snapshot, the diverged member can join.
   const donor = join(cluster.dir, "donor");
   await restore("right", odd, donor);
   cpSync(join(donor, "member/wal"), join(odd.dataDir, "member/wal"), { recursive: true });
@@ -63,7 +63,7 @@ test("members whose data differs", async (t) => {
   assert.deepEqual(await found(cluster.endpoints), ["m2 hashes"]);
 });
 
-test("history that is never compacted", async (t) => {
+test("doctor reports history that is never compacted", async (t) => {
   const { cluster } = await start(t);
   const client = cluster.clientOf(cluster.member(0));
   for (let batch = 0; batch < 100; batch++) {
@@ -78,7 +78,7 @@ test("history that is never compacted", async (t) => {
   assert.deepEqual(await found(cluster.endpoints), []);
 });
 
-test("a database that is nearly full", async (t) => {
+test("doctor reports a nearly full database", async (t) => {
   const { cluster, ctl } = await start(t);
   const client = cluster.clientOf(cluster.member(0));
   for (let i = 0; i < 20; i++) await client.put(`key${i}`).value(randomBytes(1_000_000));
@@ -89,7 +89,7 @@ test("a database that is nearly full", async (t) => {
   assert.deepEqual(await found(cluster.endpoints), ["m0 space"]);
 });
 
-test("a certificate that expires soon", async (t) => {
+test("doctor reports a certificate that expires soon", async (t) => {
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   t.after(() => cluster.dispose());
   const testCa = new TestCa();
@@ -107,7 +107,7 @@ test("a certificate that expires soon", async (t) => {
   assert.deepEqual(await found(url, [`--cacert=${ca}`]), ["m0 certificates"]);
 });
 
-test("an unauthenticated caller on a cluster with auth enabled", async (t) => {
+test("doctor asks an unauthenticated caller to authenticate as root", async (t) => {
   const { cluster, ctl } = await start(t);
   await ctl.out("user", "add", "root:pw");
   await ctl.out("auth", "enable");

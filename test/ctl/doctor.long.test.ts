@@ -14,7 +14,7 @@ import { faultFlag, found, report, restartWith } from "./doctor-helpers.ts";
 
 const tools = await goTools("etcd");
 
-/** The data that each server kind does not report shortly after startup. */
+/** The checks that doctor skips shortly after startup, by server kind. */
 const UNKNOWN: Readonly<Record<ServerKind, string>> = {
   kvorum: "Not checked on m0, m1, m2 (known six hours after its start): growth\n",
   etcd: "Not checked on m0, m1, m2 (not in the metrics): damage, growth, memory\n",
@@ -28,7 +28,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await cluster.leader();
     });
     after(() => cluster.dispose());
-    /** One endpoint is enough to find the others. */
+    /** Doctor discovers the other members from one endpoint. */
     const runDoctor = () => found(cluster.member(0).endpoint);
 
     test("a healthy cluster has no findings", async () => {
@@ -36,13 +36,13 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.deepEqual([stdout, stderr, code], [`All is well.\n${UNKNOWN[kind]}`, "", 0]);
     });
 
-    test("a member that is down", async (t) => {
+    test("doctor reports a member that is down", async (t) => {
       await cluster.member(2).stop();
       t.after(() => cluster.member(2).start());
       assert.deepEqual(await runDoctor(), ["m2 down"]);
     });
 
-    test("a member with a different quota", async (t) => {
+    test("doctor reports a member with a different quota", async (t) => {
       t.after(
         await restartWith(cluster, cluster.member(2), { "quota-backend-bytes": "1000000000" }),
       );
@@ -53,20 +53,20 @@ for (const kind of ["kvorum", "etcd"] as const) {
       );
     });
 
-    test("a member with a low file descriptor limit", async (t) => {
+    test("doctor reports a low file descriptor limit", async (t) => {
       const limited = ["sh", "-c", 'ulimit -n 400; exec "$0" "$@"', ...cluster.member(2).command];
       t.after(await restartWith(cluster, cluster.member(2), {}, limited));
       assert.deepEqual(await runDoctor(), ["m2 files"]);
     });
 
-    test("a port on all interfaces without TLS or auth", async (t) => {
+    test("doctor reports a listener on all interfaces without TLS or auth", async (t) => {
       const all = `http://0.0.0.0:${cluster.member(2).clientPort}`;
       t.after(await restartWith(cluster, cluster.member(2), { "listen-client-urls": all }));
       assert.deepEqual(await runDoctor(), ["m2 access"]);
       assert.deepEqual(await found(cluster.endpoints, ["--skip=access"]), []);
     });
 
-    test("a watcher that does not read its events", async (t) => {
+    test("doctor reports a watcher that does not read its events", async (t) => {
       const session = connect(cluster.member(0).clientUrl);
       t.after(() => session.destroy());
       const stream = session.request({
@@ -88,7 +88,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.deepEqual(await runDoctor(), ["m0 watchers"]);
     });
 
-    test("unused leases", async (t) => {
+    test("doctor reports unused leases", async (t) => {
       const { leaseClient } = cluster.clientOf(cluster.member(0));
       const ids: string[] = [];
       t.after(async () => {
@@ -101,7 +101,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.deepEqual(await runDoctor(), ["cluster leases"]);
     });
 
-    test("a learner that was never promoted", async () => {
+    test("doctor reports a learner that was never promoted", async () => {
       const learner = await cluster.newMember("m3");
       const client = cluster.clientOf(cluster.member(0));
       await client.cluster.memberAdd({ peerURLs: [learner.peerUrl], isLearner: true });
@@ -125,7 +125,7 @@ describe("with host faults", () => {
   });
   after(() => cluster.dispose());
 
-  test("a clock that is ahead", async (t) => {
+  test("doctor reports a clock that is ahead", async (t) => {
     const member = cluster.member(2);
     const [node = "", ...rest] = member.command;
     const command = [node, faultFlag("fast-clock.mjs"), ...rest];
@@ -135,8 +135,8 @@ describe("with host faults", () => {
     assert.match(findings.map(({ problem }) => problem).join(), /^its clock is about 86\d s ahead/);
   });
 
-  test("a slow disk", async (t) => {
-    // A single member cannot respond until its own disk write completes.
+  test("doctor reports a slow disk", async (t) => {
+    // Use a single member, which cannot respond until its own disk write completes.
     const alone = await startCluster(t, { size: 1, kind: "kvorum" });
     const member = alone.member(0);
     const [node = "", ...rest] = member.command;
@@ -145,7 +145,7 @@ describe("with host faults", () => {
     assert.deepEqual(await found(alone.endpoints), ["m0 disk"]);
   });
 
-  test("no backup for a week", async () => {
+  test("doctor reports that the last backup is more than a week old", async () => {
     const env = {
       NODE_OPTIONS: faultFlag("fast-clock.mjs"),
       CLOCK_AHEAD_DAYS: "8",

@@ -72,7 +72,7 @@ compare("the command line", [
   line(`g ${at} a`),
   line(`w`, {}),
   line(`mem li ${at}`),
-  // Our own commands with the same prefix must not break etcdctl's abbreviations.
+  // kvorumctl-only commands with the same prefix must not break etcdctl's abbreviations.
   line("s save -h"),
   line("do validate -h"),
   line(`endp heal ${at}`),

@@ -31,7 +31,7 @@ describe("kvorumctl group", () => {
     assert.equal(await watch.interrupt(), 0);
   });
 
-  test("the child process gets its member name, and the command exits with it", async () => {
+  test("group join passes the member name to its child and returns the child's exit code", async () => {
     const script = 'echo "$ETCD_MEMBER_NAME $ETCD_MEMBER_KEY"; exit 7';
     const flags = ["--sequential", "jobs/worker", "--", "sh", "-c", script];
     const { code, stdout } = await ctl.run(["group", "join", ...flags]);

@@ -42,7 +42,8 @@ async function ctl(args: readonly string[], options: RunOptions = {}): Promise<s
   return `${stdout}${stderr}`;
 }
 
-const skip = serverKind() === "etcd" && "etcd forgets at each compaction, and knows no times";
+const skip =
+  serverKind() === "etcd" && "etcd records no timestamps and keeps no history after compaction";
 
 test("history survives compaction and records times and authors", { skip }, async () => {
   await put("kept/a", "1");
@@ -62,7 +63,9 @@ test("history survives compaction and records times and authors", { skip }, asyn
   assert.equal(await ctl(["undo", "kept/a", "--to", changed.time]), "+ kept/a\n1 created\n");
 });
 
-test("the keyspace is empty before a cluster's first write", { skip }, async () => {
+test("a time before the cluster's first write resolves to an empty keyspace", {
+  skip,
+}, async () => {
   await put("young/a", "1");
   assert.equal(await ctl(["get", "young/a", "--at", "1w"]), "");
   assert.match(
@@ -106,7 +109,7 @@ test("purging a prefix's history requires confirmation on a terminal", {
   assert.deepEqual(await contents("secret/"), { "secret/a": "x" });
 });
 
-test("undo does not revert a change made while it was looking up the latest one", async () => {
+test("undo fails if the key changes after the target revision is chosen", async () => {
   const revision = await put("race/a", "1");
   await put("race/a", "2");
   const range = oneKey("race/a");
@@ -157,7 +160,9 @@ test("a concurrently modified key is reported, and its batch is not written", as
   assert.deepEqual(await contents("shared/"), { "shared/a": "2", "shared/b": "theirs" });
 });
 
-test("a history that starts after the requested point is shown in full", { skip }, async () => {
+test("--since earlier than the retained history shows all of it, with a note", {
+  skip,
+}, async () => {
   await put("late/a", "1");
   const revision = await put("late/a", "2");
   await ctl(["config", "set", "history-retention", "0"]);

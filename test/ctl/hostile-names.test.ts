@@ -17,7 +17,7 @@ import { openCtl } from "../harness/ctl.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { Screen } from "./screen.ts";
 
-/** None of our own styles uses blink (5). */
+/** Uses the blink attribute (5), which kvorumctl's styles never emit. */
 const NAME = "evil\u001b[5m\u001b]0;t\u0007\r\nforged\u009b\u007f\u202e\u200f\t✅👨\u200d👩x";
 const KEY = `/k/${NAME}`;
 const OUR_COLORS = /\p{Cc}\[(?:1|2|22|31|32|39)m/gu;
@@ -132,8 +132,8 @@ test("values are printed exactly, and JSON and YAML are lossless", async () => {
   }
 });
 
-test("every command escapes names on a terminal and in our own formats", async () => {
-  // Changes have authors only while auth is enabled, and each login is slow.
+test("every command escapes names on a terminal and in kvorumctl-only formats", async () => {
+  // Authors are recorded only while auth is enabled. Enable it briefly, because authenticating is slow.
   await printed(["auth", "enable"]);
   await printed([`--user=${NAME}:p`, "put", "/authored", "v"]);
   await printed(["--user=root:r", "auth", "disable"]);
