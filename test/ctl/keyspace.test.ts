@@ -1,4 +1,4 @@
-/** Tests the guarantees of the everyday key commands, against both Kvorum and etcd. */
+/** Tests the key commands (mv, import, del, edit and others) against both Kvorum and etcd. */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { after, before, describe, test } from "node:test";

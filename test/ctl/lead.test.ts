@@ -7,9 +7,9 @@ import { waitFor } from "../harness/wait-for.ts";
 import { type BackgroundCommand, runInBackground } from "./background.ts";
 
 const WORK = 'echo "runs $$"; while :; do sleep 1; done';
-/** Runs until it is terminated, and prints a message when it is. */
+/** Runs until SIGTERM, then prints "ended". */
 const WORKER = `trap "echo ended; exit" TERM; ${WORK}`;
-/** Ignores SIGTERM, as do its children. */
+/** The shell and its children ignore SIGTERM. */
 const STUBBORN = `trap "" TERM; ${WORK}`;
 
 function isRunning(pid: number): boolean {
@@ -34,7 +34,7 @@ describe("kvorumctl lead", () => {
   const lead = (name: string, script: string, ...flags: string[]): BackgroundCommand =>
     runInBackground(ctl, "lead", name, "--grace=1", ...flags, "--", "sh", "-c", script);
 
-  test("when kvorumctl is killed, its child exits and the next host takes over", async () => {
+  test("when kvorumctl is killed, its child exits and the next candidate takes over", async () => {
     const first = lead("killed", WORKER, "--ttl=3");
     await program(first);
     const second = lead("killed", WORKER);
@@ -66,7 +66,7 @@ describe("kvorumctl lead", () => {
     assert.equal(await again.interrupt(), 0);
   });
 
-  test("the command exits with its child, which receives the leader key", async () => {
+  test("lead passes the leader key to its child and returns the child's exit code", async () => {
     const script = 'echo "$ETCD_LEADER_KEY $ETCD_LEADER_REV"; exit 7';
     const { code, stdout, stderr } = await ctl.run(["lead", "status", "--", "sh", "-c", script]);
     assert.deepEqual([code, stderr], [7, "Error: exit status 7\n"]);

@@ -1,4 +1,4 @@
-/** `member add` of a voter that would be needed for quorum prompts on a terminal, but not in a script. */
+/** `member add` asks for confirmation on a terminal if the new voter would be needed for quorum. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../client/connect.ts";

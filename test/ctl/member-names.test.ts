@@ -11,7 +11,6 @@ const ctl = kvorumctl(cluster.endpoints);
 const idOf = async (index: number): Promise<string> =>
   BigInt((await cluster.statusOf(cluster.member(index))).id).toString(16);
 
-/** Restarts a member under another name. */
 async function rename(index: number, name: string): Promise<void> {
   const member = cluster.member(index);
   await member.stop();
@@ -48,7 +47,7 @@ test("an unknown name lists the valid names before the error that scripts match"
   assert.match(promoted.stderr, /^Error: etcdserver: can only promote a learner member\n$/);
 });
 
-test("a hexadecimal name and an ambiguous name each get an explanation", async () => {
+test("a hexadecimal name is parsed as an ID, and a duplicate name is rejected", async () => {
   await rename(1, "cafe");
   const hex = await ctl.run(["member", "remove", "cafe"]);
   assert.match(

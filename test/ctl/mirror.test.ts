@@ -46,7 +46,7 @@ test("mirroring to an unresponsive destination fails within --command-timeout", 
   );
 });
 
-test("a different cluster with the same ID is treated as different", async (t) => {
+test("mirroring to another cluster with the same ID is allowed", async (t) => {
   const sameIdCluster = await Cluster.create({ size: 1 });
   t.after(() => sameIdCluster.dispose());
   const names = ["initial-advertise-peer-urls", "initial-cluster", "initial-cluster-token"];

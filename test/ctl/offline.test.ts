@@ -42,7 +42,7 @@ const lines = [
   "snapshot restore good.db --data-dir {new} --initial-advertise-peer-urls=http://127.0.0.1:1",
 ];
 
-/** Drops the log lines before the error, because their format differs. */
+/** Keeps only the error lines of stderr, because the two tools format their logs differently. */
 function comparable({ code, stdout, stderr }: RunResult): unknown {
   const error = stderr.split("\n").filter((line) => line.startsWith("Error: "));
   const text = error
@@ -146,7 +146,6 @@ test("files that root writes into another user's data directory are owned by tha
     const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
     return new Set(names.map((name) => lstatSync(join(directory, name)).uid));
   };
-  // Make the directory accessible to the service user.
   chmodSync(dir, 0o755);
   const [existing, created] = [join(dir, "existing"), join(dir, "home", "created")];
   for (const directory of [existing, join(dir, "home")]) {

@@ -1,4 +1,4 @@
-/** Distributed queues, locks and barriers keep working when a participant dies. */
+/** Distributed queues, locks and barriers keep working when a participant crashes. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "../client/connect.ts";

@@ -12,7 +12,7 @@ import { type BackgroundCommand, runInBackground } from "./background.ts";
 const WORKER =
   'trap "echo $0 ended >> $1; exit" TERM; echo $0 runs >> $1; while :; do sleep 0.1; done';
 
-/** The commands, each with the name that prefixes its keys. */
+/** Each command with its key prefix. */
 const COMMANDS = [
   ["lead job", "job"],
   ["semaphore slots 1", "slots"],
@@ -46,7 +46,7 @@ for (const [command, name] of COMMANDS) {
     const second = hold("second", elsewhere);
     const ctl = kvorumctl(elsewhere.join(","));
     const count = (): Promise<string> => ctl.out("count", `${name}/`);
-    await waitFor(async () => (await count()) === "2\n", "the second host to wait");
+    await waitFor(async () => (await count()) === "2\n", "the second host to join the queue");
     hung.pause();
     await shows("first runs\nfirst ended\nsecond runs\n");
     hung.resume();

@@ -20,7 +20,7 @@ const ca = testCa.writeFile(dir);
 let cluster: Cluster;
 const proxy = createServer();
 let proxyPort: number;
-/** The connections requested from the proxy, with their credentials. All are forwarded to the member. */
+/** The CONNECT targets that the proxy received, with their credentials. It forwards all of them to the member. */
 const requested: string[] = [];
 
 before(async () => {

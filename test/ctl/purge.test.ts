@@ -72,7 +72,7 @@ function contentOf(path: string): Buffer {
 /** Returns the names of the members that have the text in any file. */
 function holders(text: string): string[] {
   const has = (path: string): boolean => {
-    // Up to 64 MiB of random bytes.
+    // Skip the disk reserve file, which holds up to 64 MiB of random bytes.
     if (path.endsWith("reserve")) return false;
     try {
       return contentOf(path).includes(text);
@@ -175,7 +175,9 @@ test("--erase removes the value from every member's files under write load", {
   assert.ok(!cluster.members.some((one) => one.hasLogged("sending database snapshot")));
 });
 
-test("a user may purge, and root's purge of compacted versions erases them", { skip }, async () => {
+test("a non-root user can purge, but only root's purge erases compacted versions", {
+  skip,
+}, async () => {
   const { secret } = await leak("/ann/key");
   await compact();
   const { certFile, keyFile } = issue("ann");
@@ -192,7 +194,7 @@ test("a user may purge, and root's purge of compacted versions erases them", { s
   assert.deepEqual([result["removed"], result["erased"], holders(secret)], [0, true, []]);
 });
 
-test("a member that is down is reported, and rejoins with the history but without the value", {
+test("--erase reports a member that is down, which later backfills history without the value", {
   skip,
 }, async (t) => {
   const down = cluster.member(2);

@@ -62,7 +62,6 @@ export class Screen {
     });
   }
 
-  /** Kills the command if it is still running. */
   close(): void {
     this.#child.kill("SIGKILL");
   }
@@ -88,7 +87,7 @@ export class Screen {
     for (const key of keys) this.#child.stdin?.write(key);
   }
 
-  /** Resolves when the screen shows all of these. */
+  /** Waits until the screen matches every string and pattern. */
   async shows(...expected: readonly (string | RegExp)[]): Promise<void> {
     const isVisible = (one: string | RegExp): boolean =>
       typeof one === "string" ? this.text.includes(one) : one.test(this.text);
@@ -102,7 +101,6 @@ export class Screen {
     }
   }
 
-  /** Resolves when the screen no longer shows the text. */
   async waitWithout(text: string): Promise<void> {
     await waitFor(() => !this.text.includes(text), `a screen without "${text}"`);
   }
@@ -129,11 +127,15 @@ export class Screen {
     assert.equal(active, normal, "the alternate screen is still active");
     assert.match(this.text, new RegExp(`${BEFORE}\n${output}${SAME_MODES}`));
     const modes = this.written.match(/\[\?(25|7)[hl]/g)?.slice(-2);
-    assert.deepEqual(modes?.toSorted(), ["[?25h", "[?7h"], "cursor and line wrapping");
+    assert.deepEqual(
+      modes?.toSorted(),
+      ["[?25h", "[?7h"],
+      "the cursor or line wrapping was not restored",
+    );
   }
 }
 
-/** Compares a screen with the one in the file, or records it with `REWRITE=1`. */
+/** Compares a screen with a golden file. `REWRITE=1` updates the file. */
 export function assertGolden(text: string, file: string): void {
   const path = join(import.meta.dirname, "testdata", file);
   if (process.env["REWRITE"] !== undefined) writeFileSync(path, `${text}\n`);

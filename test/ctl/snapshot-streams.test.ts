@@ -39,7 +39,7 @@ describe("snapshots in pipelines", () => {
     cluster = await Cluster.start({ size: 1 });
     await cluster.clientOf(cluster.member(0)).put("key").value("PRECIOUS".repeat(150_000));
     await shell("k compaction 2 --physical; k snapshot save good.db; gzip <good.db >good.gz");
-    // Use a private symlink instead of /dev/stdout, which a regression would overwrite.
+    // Use a private symlink, because a regression could overwrite /dev/stdout itself.
     await shell("ln -s /dev/fd/1 stdout; mkfifo fifo");
   });
   after(() => cluster.dispose());
@@ -89,7 +89,7 @@ describe("snapshots in pipelines", () => {
     assert.match(stderr, /the output is incomplete/);
   });
 
-  test("export streams too", async () => {
+  test("export writes through a symlink to stdout", async () => {
     await shell("k export -o stdout | cmp - <(k export); test -L stdout");
   });
 

@@ -2,7 +2,7 @@ import { compare, type Step } from "./compare-with-etcdctl.ts";
 
 const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
 const inFolder = true;
-/** etcdctl's client logs more steps. Both write the same file, apart from IDs. */
+/** Masks etcdctl's extra log lines and the snapshot size. */
 const same = [
   [
     /^[^\n]*(?:opened snapshot stream|completed snapshot read|failed to create Client)[^\n]*\n/gm,

@@ -8,10 +8,10 @@ import { waitFor } from "../harness/wait-for.ts";
 
 const cluster = await startCluster({ after }, { size: 3 });
 await cluster.leader();
-// One endpoint is enough to find the others.
+// `status` discovers the other members from one endpoint.
 const ctl = kvorumctl(cluster.member(0).endpoint);
 
-/** Mask statistics and versions, which vary. */
+/** Masks the values that vary between runs. */
 const steady = (text: string): string =>
   text
     .replaceAll(/(?:kvorum|etcd) \d+\.\d+\.\d+/g, "RELEASE")
@@ -59,7 +59,7 @@ for (const [TERM, way] of [
   ["xterm", "on the whole screen"],
   ["dumb", "line by line"],
 ] as const) {
-  test(`--watch follows a change until q, ${way}`, async (t) => {
+  test(`--watch shows a change ${way} and exits on q`, async (t) => {
     const [node = "", ...program] = ctl.command;
     const words = [...program, `--endpoints=${ctl.endpoints}`, "status", "--watch"];
     const child = start(node, words, { pty: true, env: bareEnvironment({ TERM }) });

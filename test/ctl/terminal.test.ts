@@ -17,7 +17,7 @@ const plain = (text: string): string => text.replaceAll(/\p{Cc}\[\d+m/gu, "");
 const cluster = await startCluster({ after }, { size: 1 });
 const at = `--endpoints=${cluster.endpoints}`;
 
-test("it starts through a symlink from any directory", async () => {
+test("kvorumctl starts through a symlink from any directory", async () => {
   const link = join(directory, "ctl");
   symlinkSync(program, link);
   const env = bareEnvironment({ PATH: `${join(node, "..")}:${process.env["PATH"]}` });
@@ -25,7 +25,7 @@ test("it starts through a symlink from any directory", async () => {
   assert.deepEqual([result.code, result.stdout, result.stderr], [0, "OK\n", ""]);
 });
 
-test("a quiet command prints nothing, even on a terminal", async () => {
+test("a command without output prints nothing, even on a terminal", async () => {
   for (const pty of [false, true]) {
     const result = await runCommand(node, [program, at, "get", "missing"], { pty });
     assert.deepEqual([result.code, result.stdout, result.stderr], [0, "", ""]);
@@ -49,7 +49,7 @@ test("output is colored only on color terminals, and never with NO_COLOR", async
   assert.equal(await run(COLOR_TERMINAL, true, 'stty rows 0 cols 0; exec "$0" "$@"'), false);
 });
 
-test("a variable that conflicts with its flag is rejected: readably on a terminal, with etcdctl's log line in a pipe", async () => {
+test("a variable that conflicts with its flag gets a plain error on a terminal and etcdctl's log line in a pipe", async () => {
   const env = bareEnvironment({ ETCDCTL_ENDPOINTS: cluster.endpoints });
   const run = async (shell: string): Promise<string> => {
     const args = ["-c", `${shell} exec "$0" "$@"`, node, program, at, "get", "a"];
@@ -95,14 +95,14 @@ test("a slow reader gets the whole output", async () => {
   assert.equal(result.stdout.length, "slow\n".length + value.length + 1);
 });
 
-test("it exits silently when a pipe closes early", async () => {
+test("kvorumctl exits silently when a pipe closes early", async () => {
   await runCommand(node, [program, at, "put", "pipe"], { input: "x".repeat(500_000) });
   const shell = '"$0" "$1" "$2" get pipe | head -c 1';
   const result = await runCommand("sh", ["-c", shell, node, program, at]);
   assert.deepEqual([result.stdout, result.stderr], ["p", ""]);
 });
 
-test("saving a snapshot shows its progress on a terminal, and only there", async () => {
+test("snapshot save shows progress only on a terminal", async () => {
   mkdirSync(join(directory, "snapshots"));
   const path = join(directory, "snapshots", "s.db");
   const shell = `stty rows 24 cols 90; '${node}' '${program}' ${at} snapshot save ${path}`;
@@ -116,7 +116,7 @@ test("saving a snapshot shows its progress on a terminal, and only there", async
   assert.deepEqual(readdirSync(join(directory, "snapshots")), ["s.db"]);
 });
 
-test("watch --live follows the changes under a prefix until q, even with CI set", async () => {
+test("watch --live shows changes under a prefix and exits on q, even with CI set", async () => {
   const ctl = (...args: string[]): Promise<unknown> => runCommand(node, [program, at, ...args]);
   await ctl("put", "live/first", "one");
   const env = bareEnvironment({ CI: "true" });

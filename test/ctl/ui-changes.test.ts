@@ -35,7 +35,7 @@ test("u undoes a deletion without touching neighbors or later writes", async (t)
   await screen.shows(/> +b/);
   await confirm(screen, KEYS.ctrlD, "delete /u/b?", "u restores it");
   await screen.shows(/> +c/);
-  // The deletion stays on the undo stack after the help and after a declined confirmation.
+  // The deletion stays on the undo stack after opening the help page or declining the prompt.
   screen.press("?", "?", "u");
   await screen.shows("restore /u/b? y/n");
   screen.press("n");

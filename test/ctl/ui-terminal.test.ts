@@ -14,7 +14,7 @@ before(async () => {
 });
 after(() => ui.dispose());
 
-test("it adapts to a resize, and reports a terminal that is too small", async (context) => {
+test("the UI adapts to a resize, and reports a terminal that is too small", async (context) => {
   await ui.ctl("put", "/size/key", "v");
   const screen = ui.open(context, ["/size/"]);
   await screen.shows("/size/key");
@@ -27,7 +27,7 @@ test("it adapts to a resize, and reports a terminal that is too small", async (c
   await screen.shows("/size/key", "help");
 });
 
-test("SIGTERM terminates it and restores the terminal", async (context) => {
+test("SIGTERM terminates the UI and restores the terminal", async (context) => {
   const screen = ui.open(context, []);
   await screen.shows("[1 keys]");
   screen.signal("SIGTERM");
@@ -35,7 +35,7 @@ test("SIGTERM terminates it and restores the terminal", async (context) => {
   screen.assertRestored();
 });
 
-test("with CI set, it draws each frame and preserves the scrollback", async (context) => {
+test("with CI set, the UI draws each frame and preserves the scrollback", async (context) => {
   const screen = ui.open(context, [], { env: { CI: "true" } });
   await screen.shows("[1 keys]");
   screen.press("2");
@@ -46,7 +46,7 @@ test("with CI set, it draws each frame and preserves the scrollback", async (con
   assert.ok(!screen.written.includes("\u001b[3J"), "the scrollback was erased");
 });
 
-test("one chunk can hold many keys, and unbound keys are ignored", async (context) => {
+test("several keystrokes in one read are all handled, and unbound keys are ignored", async (context) => {
   const screen = ui.open(context);
   await screen.shows("[1 keys]");
   const [ctrlF1, menu, del, altX] = ["\u001b[1;5P", "\u001b[29~", "\u001b[3~", "\u001bx"];
@@ -56,7 +56,7 @@ test("one chunk can hold many keys, and unbound keys are ignored", async (contex
   await screen.shows("? help");
 });
 
-test("the editor receives the keyboard, and the UI resumes afterwards", async (context) => {
+test("the editor receives keyboard input, and the UI resumes afterward", async (context) => {
   await ui.ctl("put", "/editor/key", "old");
   const env = { EDITOR: "echo editing; head -n 1 >" };
   const screen = ui.open(context, ["/editor/"], { env });
@@ -84,7 +84,7 @@ test("a dumb terminal gets each frame below the previous one", async (context) =
   await screen.shows(/^\[1 keys\].*\nOn all pages/);
   screen.press("q", "q");
   assert.equal(await screen.ended, 0);
-  assert.ok(!screen.written.includes("\u001b"), "no escape sequence");
+  assert.ok(!screen.written.includes("\u001b"), "the output contains an escape sequence");
 });
 
 test("after a crash, the terminal is restored and shows the error", async (context) => {
@@ -101,12 +101,12 @@ test("Ctrl-Z without job control reopens the screen", async (context) => {
   const screen = ui.open(context);
   await screen.shows("[1 keys]");
   screen.press(KEYS.ctrlZ);
-  await waitFor(() => screen.written.split("[?1049h").length === 3, "the screen to come back");
+  await waitFor(() => screen.written.split("[?1049h").length === 3, "the screen to reopen");
   screen.press("2");
   await screen.shows("[2 cluster]");
 });
 
-test("without a terminal, it fails with a one-line error", async () => {
+test("without a terminal, ui fails with a one-line error", async () => {
   const [node = "", ...program] = launcher("kvorumctl");
   const result = await runCommand(node, [...program, "ui"]);
   assert.equal(result.code, 4);

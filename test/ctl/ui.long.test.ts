@@ -12,7 +12,7 @@ before(async () => {
 });
 after(() => ui.dispose());
 
-test("keys are a tree, with the selected key's value beside it", async (context) => {
+test("keys are shown as a tree, next to the selected key's value", async (context) => {
   await ui.ctl("put", "/shop/config", '{"port":8080,"host":"db.example","features":["a","b"]}');
   await ui.ctl("put", "/shop/db/host", "db1");
   await ui.ctl("put", "/shop/db/port", "5432");
@@ -29,7 +29,7 @@ test("keys are a tree, with the selected key's value beside it", async (context)
   screen.assertRestored();
 });
 
-test("a key is edited, its history shown, the change undone, and the key deleted and restored", async (context) => {
+test("the UI can edit a key, show its history, undo the edit, and delete and restore it", async (context) => {
   await ui.ctl("put", "/life/name", "first");
   await ui.ctl("put", "/life/name", "second");
   const screen = ui.open(context, ["/life/"], { env: { EDITOR: "sed -i s/second/third/" } });
@@ -93,7 +93,7 @@ test("a member that is down is reported with a remedy", async (context) => {
   await screen.shows("no leader: keys may be stale");
 });
 
-test("members, changes, leases and users have pages of their own", async (context) => {
+test("the UI has pages for members, changes, leases and users", async (context) => {
   const granted = await ui.ctl("lease", "grant", "600");
   const [, lease = ""] = /lease (\w+)/.exec(granted) ?? [];
   await ui.ctl("put", "--lease", lease, "/leased", "x");
@@ -135,7 +135,7 @@ test("with --read-only, no key binding writes", async (context) => {
   assert.equal(kvOf(await ui.ctl("get", "/safe/key", "-w", "json")), kvOf(before));
 });
 
-test("a filter finds keys anywhere, and : goes to one", async (context) => {
+test('"/" filters keys by substring, and ":" jumps to a key', async (context) => {
   for (const name of ["alpha", "beta", "gamma"]) await ui.ctl("put", `/find/${name}/port`, name);
   const screen = ui.open(context, ["/find/"]);
   await screen.shows("alpha/");
@@ -161,7 +161,7 @@ test("control characters and binary data are escaped", async (context) => {
   assert.doesNotMatch(screen.written, /\p{Cc}\[31m/u);
 });
 
-test("a lost connection is reported and recovers automatically", async (context) => {
+test("the UI reports a lost connection and reconnects", async (context) => {
   const alone = await UiCluster.start();
   context.after(() => alone.dispose());
   const member = alone.cluster.member(0);
@@ -175,7 +175,7 @@ test("a lost connection is reported and recovers automatically", async (context)
   await screen.shows(/> +back/, "again");
 });
 
-test("with etcd, the pages are the same, and a message explains its limited history", async (context) => {
+test("with etcd, all pages work, and the history page explains its limits", async (context) => {
   const tools = await goTools("etcd");
   if (tools.skip !== false) return context.skip(tools.skip);
   const etcd = await UiCluster.start({ kind: "etcd" });
