@@ -1,6 +1,6 @@
 /**
- * Tests kvorumctl's output when a member is unreachable or cannot serve: it prints the cause immediately, and
- * ends with the same last line as etcdctl. These commands would hang forever if they waited.
+ * Tests kvorumctl's output when a member is unreachable or cannot serve. It must print the cause immediately, followed
+ * by etcdctl's final error line. A one-hour timeout makes the test hang if kvorumctl waits instead.
  */
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
@@ -57,7 +57,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
   describe(`an unreachable ${kind} member is reported with the reason`, {
     skip,
   }, () => {
-    test("server certificates", async () => {
+    test("an expired or mismatched server certificate is reported", async () => {
       const expired = testCa.issueFiles(dir, "expired", { days: 0.5 });
       const elsewhere = testCa.issueFiles(dir, "elsewhere", { hosts: ["node1.example"] });
       const clusters = await Promise.all([
@@ -72,7 +72,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await assertCause(get(other, CA), other, wrongName);
     });
 
-    test("client certificates, CAs, and TLS on one side only", async () => {
+    test("an untrusted CA, a bad client certificate and a TLS mismatch are reported", async () => {
       const [plainPort = 0] = await freePorts(1);
       const cluster = await startSecure(kind, testCa.issueFiles(dir, "good"), plainPort);
       const ca = testCa.writeFile(dir);
@@ -103,7 +103,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       );
     });
 
-    test("no leader", async () => {
+    test("a lost leader is reported with the missing members", async () => {
       const cluster = await Cluster.start({ size: 3, kind });
       after(() => cluster.dispose());
       await Promise.all([cluster.member(1).kill(), cluster.member(2).kill()]);
@@ -122,7 +122,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
   });
 }
 
-test("files of the wrong type for their flags", async () => {
+test("swapped or mismatched --cert and --key files are explained", async () => {
   const { certFile, keyFile } = testCa.issueFiles(dir, "mistaken");
   const other = testCa.issueFiles(dir, "another").keyFile;
   const mistakes: [cert: string, key: string, explanation: string, message: RegExp][] = [
@@ -148,7 +148,6 @@ test("files of the wrong type for their flags", async () => {
   }
 });
 
-/** Returns the command's output on a terminal. */
 async function runOnTerminal(...words: string[]): Promise<RunResult> {
   const sized = ["-c", 'stty rows 24 cols 200; exec "$0" "$@"', node, program, ...words];
   return runCommand("sh", sized, { pty: true, env: bareEnvironment() });

@@ -8,7 +8,7 @@ export interface Difference {
   readonly scenario: string;
   /** The title of the entry. */
   readonly title: string;
-  /** The program that differs. */
+  /** The program that causes the difference. */
   readonly of: "kvorumctl" | "kvorum";
   /** The expected output, in the format of the golden files. */
   readonly says: string;

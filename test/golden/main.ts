@@ -12,7 +12,7 @@ import { invocationCount, type Scenario } from "./scenario.ts";
 import { type Combination, runScenario } from "./session.ts";
 
 const REFERENCE: Combination = { ctl: "etcdctl", server: "etcd" };
-/** kvorumctl runs as a subprocess only against Kvorum. Once is enough, and process startup is slow. */
+/** kvorumctl runs as a subprocess only against Kvorum, because process startup is slow. */
 const OTHERS: readonly Combination[] = [
   { ctl: "etcdctl", server: "kvorum" },
   { ctl: "kvorumctl", server: "etcd", inProcess: true },

@@ -3,11 +3,10 @@ import { CAUSE_LINES } from "../harness/ctl.ts";
 import type { Placeholders } from "./placeholders.ts";
 import type { Replacements } from "./scenario.ts";
 
-/** Failure logs of etcd's client library. The error itself follows on a separate line. */
+/** Matches the failure logs of etcd's client library. The error itself follows on a separate line. */
 const LIBRARY_LOG =
   /^\{"level":"(?:warn|error)",[^\n]*"msg":"(?:retrying of unary invoker failed|streamer failed to create ClientStream)"[^\n]*\n/gm;
 const LOG_LINE = /^\{"level":[^\n]*\}\r?$/gm;
-/** Log fields that hold the time and source location. */
 const VOLATILE_FIELDS = new Set(["ts", "caller", "logger", "stacktrace"]);
 
 /** Strips the time and source location from a log line. */

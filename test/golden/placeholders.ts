@@ -7,7 +7,7 @@ const ID_DIGITS = 16;
 
 export class Placeholders {
   readonly #values = new Map<string, string>();
-  /** The printed forms of the values, longest first. */
+  /** Each way that a value may be printed, with its placeholder name. Longest first. */
   #printedForms: (readonly [text: string, name: string])[] = [];
 
   set(name: string, text: string): void {

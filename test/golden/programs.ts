@@ -23,7 +23,6 @@ export interface RunOptions {
 
 const TIMEOUT_MS = 40_000;
 
-/** A background process. */
 export class RunningProcess {
   readonly #child: ChildProcess;
   readonly #stdout: Buffer[] = [];
@@ -86,7 +85,6 @@ export function runProcess(
   return running.outcome();
 }
 
-/** A kvorumctl host that captures output in memory. */
 class CapturingHost implements Host {
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
@@ -120,7 +118,6 @@ class CapturingHost implements Host {
   }
 }
 
-/** Runs kvorumctl in-process. */
 export async function runInProcess(command: CommandLine, input = ""): Promise<Outcome> {
   const host = new CapturingHost(command, input);
   let timer: NodeJS.Timeout | undefined;

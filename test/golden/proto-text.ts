@@ -49,7 +49,7 @@ function bytesText(bytes: Buffer): string {
   }
 }
 
-/** The fields of a message by number. Bytes that are not a message are printed in hexadecimal. */
+/** Formats a message's fields by number. Bytes that are not a valid message are printed in hexadecimal. */
 export function protoText(bytes: Buffer): string {
   try {
     return message(bytes);

@@ -27,7 +27,7 @@ describe("kvorumctl with Kvorum prints the same as etcdctl with etcd", { concurr
   }
 });
 
-test("there are enough invocations, and every intentional difference matches one and actually differs", () => {
+test("the scenarios have enough invocations, and no intentional difference is stale", () => {
   const counts = SCENARIOS.map(invocationCount);
   assert.ok(counts.reduce((sum, count) => sum + count, 0) >= INVOCATIONS_MIN);
   for (const { scenario, title, says } of DIFFERENCES) {

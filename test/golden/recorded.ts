@@ -1,4 +1,4 @@
-/** Golden files with the output of etcdctl against etcd, so that kvorumctl can be compared with it without Go. */
+/** Golden files hold the output of etcdctl against etcd, so that the comparison does not require Go. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Entry } from "./session.ts";

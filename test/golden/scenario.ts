@@ -28,7 +28,10 @@ export interface Invocation {
   readonly sorted?: true;
 }
 
-/** Starts a background command or interacts with one. */
+/**
+ * A step that manages a background command or writes a file. `begin` starts a command under the given name. `type`
+ * writes to the named command's stdin, and `until` waits for its output to match.
+ */
 export type Action =
   | {
       readonly begin: string;
@@ -49,7 +52,7 @@ export interface Scenario {
   readonly name: string;
   /** The cluster size, or 0 for commands that need no server. */
   readonly members: 0 | 1 | 3;
-  /** Does not add `--endpoints` to invocations without it. */
+  /** Disables the default `--endpoints` and timeout flags. */
   readonly bare?: true;
   /** Set when the reference is etcdutl instead of etcdctl. */
   readonly utl?: true;
@@ -78,7 +81,6 @@ export function parseCommandLine(text: string): CommandLine {
   return { env, args: words };
 }
 
-/** The number of invocations in a scenario. */
 export function invocationCount({ steps }: Scenario): number {
   return steps.filter((step) => typeof step === "string" || "run" in step).length;
 }

@@ -28,10 +28,7 @@ export interface Entry {
 }
 
 const ID_DIGITS = 16;
-/**
- * On a busy machine, a command may exceed the default timeouts, which allow only two seconds for
- * authentication.
- */
+/** On a busy host, a command may exceed the default timeouts, which allow only two seconds for authentication. */
 const LONG_TIMEOUTS = ["--command-timeout=30s", "--dial-timeout=30s"];
 
 /** Prefixes each line to distinguish stdout from stderr. `\` marks a missing final newline. */
@@ -46,7 +43,7 @@ function isProtobuf({ args, env }: CommandLine): boolean {
   return args.some((word) => word.endsWith("protobuf")) || env["ETCDCTL_WRITE_OUT"] === "protobuf";
 }
 
-/** Starts a cluster whose ids all have 16 digits, so that tables have the same width everywhere. */
+/** Starts a cluster whose member IDs all have 16 hex digits, so that table widths match across runs. */
 async function startCluster(kind: ServerKind, size: number): Promise<Cluster> {
   for (;;) {
     const cluster = await Cluster.start({ size, kind });
@@ -210,7 +207,6 @@ async function programOf(scenario: Scenario, { ctl }: Combination): Promise<read
   return [scenario.utl === true ? tools.path.etcdutl : tools.path.etcdctl];
 }
 
-/** Runs a scenario. Resolves to its recorded invocations. */
 export async function runScenario(
   scenario: Scenario,
   combination: Combination,

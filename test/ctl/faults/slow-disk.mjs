@@ -1,4 +1,4 @@
-/** Preloaded into a member to delay every file write by more than half a second. */
+/** Preloaded into a member to delay every file write. */
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 

@@ -3,7 +3,7 @@ import type { Scenario } from "../scenario.ts";
 const FORMATS = ["simple", "json", "fields", "protobuf", "table"];
 const inEach = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
 
-/** Sizes and log indexes differ between servers. */
+/** Matches a database size, which differs between servers. */
 const SIZE = String.raw`\d+(?:\.\d+)? [kM]?B`;
 export const STATUS = [
   // Details that only Kvorum members report.
@@ -21,7 +21,7 @@ const TABLE = [
   [/─+/g, "─"],
   [/ {2,}/g, " "],
 ] as const;
-/** Members are listed in ID order. */
+/** Moves the learner to the end of the member list, whose order otherwise depends on the IDs. */
 const LEARNER_LAST = [/="(l1=[^,"]*),([^"]*)"/g, '="$2,$1"'] as const;
 
 export const cluster: Scenario = {

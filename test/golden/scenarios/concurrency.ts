@@ -1,6 +1,6 @@
 import type { Scenario } from "../scenario.ts";
 
-/** Lock and election keys end with a lease ID that no output reveals. */
+/** Masks the lease ID at the end of lock and election keys, which cannot be captured beforehand. */
 const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
 const DECIMAL = [...LEASE, [/"Lease" : \d+/g, '"Lease" : <lease>']] as const;
 const JSON_KEY = [[/"(key|lease)":("[^"]*"|\d+)/g, '"$1":<$1>']] as const;

@@ -2,10 +2,10 @@ import type { Scenario } from "../scenario.ts";
 
 const AT = "ETCDCTL_ENDPOINTS={endpoint}";
 
-/** The size of a response depends on its ids. */
+/** Masks the response size, which varies with the cluster and member IDs. */
 const MESSAGE = [[/\(\d+ vs\. 5\)/g, "(<size> vs. 5)"]] as const;
 
-/** ETCDCTL_* variables, alone and in conflict with flags; positions of flags; abbreviations. */
+/** Covers ETCDCTL_* variables, their conflicts with flags, flag positions and command abbreviations. */
 export const environment: Scenario = {
   name: "environment",
   members: 1,

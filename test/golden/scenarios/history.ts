@@ -6,10 +6,10 @@ const SNAPSHOT = join(
   import.meta.dirname,
   "../../../packages/server/src/backup/testdata/etcd-3.7.1.db.gz",
 );
-/** The machine's time zone. */
+/** Masks the host's time zone. */
 const ZONE = [[/ [+-]\d\d:\d\d(?=")/g, " <zone>"]] as const;
 
-/** Timestamps and authors, which only Kvorum records. */
+/** Masks timestamps and authors, which only Kvorum records. */
 const REVISION_META = [
   [/ {2}\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}/g, ""],
   [/ {2}\(127\.0\.0\.1\)/g, ""],

@@ -1,4 +1,4 @@
-/** kvorumctl-only commands for everyday key operations. */
+/** kvorumctl-only commands that browse and modify keys. */
 import type { Scenario } from "../scenario.ts";
 
 const SEED_KEYS = [

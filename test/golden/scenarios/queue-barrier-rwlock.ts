@@ -1,7 +1,7 @@
 /** kvorumctl-only coordination commands: queue, barrier and rwlock. */
 import type { Scenario } from "../scenario.ts";
 
-/** Lock keys end with a lease ID that no output reveals. */
+/** Masks the lease ID at the end of lock keys, which cannot be captured beforehand. */
 const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
 
 export const queueBarrierRwlock: Scenario = {

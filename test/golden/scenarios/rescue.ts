@@ -1,4 +1,4 @@
-/** `cluster rescue` on data directories that are restored from a snapshot, so their content is deterministic. */
+/** Runs `cluster rescue` on data directories restored from a snapshot, so that their content is deterministic. */
 import { join } from "node:path";
 import type { Scenario } from "../scenario.ts";
 
