@@ -37,7 +37,7 @@ export class Ctl {
     });
   }
 
-  /** Runs a command that must succeed. Resolves to its output. */
+  /** Runs a command that must succeed. Resolves to its stdout. */
   async out(...args: string[]): Promise<string> {
     const result = await this.run(args);
     assert.equal(
@@ -58,7 +58,7 @@ export function kvorumctl(endpoints: string): Ctl {
   return new Ctl("kvorumctl", launcher("kvorumctl"), endpoints);
 }
 
-/** Returns the CLI with this name, or the reason why it is unavailable. */
+/** Returns the named CLI, or a skip reason if it is unavailable. */
 export async function openCtl(
   name: CtlName,
   endpoints: string,

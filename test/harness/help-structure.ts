@@ -13,7 +13,10 @@ const OWN_COMMANDS = new Set(
   ),
 );
 
-/** Only help output has a description and ends with the reference to `options`. */
+/**
+ * Matches the description at the start of a help page. Help pages, unlike usage errors, end with a reference to
+ * `options`.
+ */
 const DESCRIPTION = /^[\s\S]+?(?=\r?\n\r?\nUsage:[\s\S]*\n(?:Use|Run) "\w+ options")/;
 /** The closing lines that refer to other help pages. Only the quoted command is compared. */
 const FOOTER = /\b(?:Use|Run) ("\w+ (?:options|[\w -]*\[command\] --help)") .*/g;

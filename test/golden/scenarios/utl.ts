@@ -7,7 +7,7 @@ const SNAPSHOT = join(
 );
 const FORMATS = ["simple", "json", "fields", "table", "protobuf", "yaml"];
 
-/** All etcdutl commands have additional global flags, and repeat the error after the usage text. */
+/** Masks two differences in etcdutl's usage text: its extra global flags, and the error repeated at the end. */
 const GLOBAL = [
   [/Global Flags:\n(?: .*\n)+\n/g, ""],
   [/\n\nError: .*\n$/g, "\n\n"],
