@@ -1,4 +1,4 @@
-/** An append-only list of byte records that spills to a temporary file, so that memory does not grow with its length. */
+/** An append-only list of byte records. It spills to a temporary file to keep memory use bounded. */
 import { type FileHandle, open } from "node:fs/promises";
 import { createSpoolFile, type SpoolFile } from "./spool-file.ts";
 
@@ -11,7 +11,7 @@ const MEMORY_BYTES_MAX = 16 * MIB;
 
 export class Spool {
   readonly #memoryBytesMax: number;
-  /** The first blocks. Later ones are in the file. */
+  /** The blocks that fit within the memory limit. Later blocks are spilled to the file. */
   readonly #blocks: Buffer[] = [];
   #memoryBytes = 0;
   readonly #spilledLengths: number[] = [];
@@ -23,7 +23,7 @@ export class Spool {
     this.#memoryBytesMax = memoryBytesMax;
   }
 
-  /** Copies the parts as one record. Calls must not overlap. */
+  /** Appends a copy of the concatenated parts as one record. Must not be called concurrently. */
   async add(...parts: readonly Uint8Array[]): Promise<void> {
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     if (this.#used + LENGTH_BYTES + length > this.#block.length) {
@@ -38,8 +38,7 @@ export class Spool {
   }
 
   /**
-   * Yields all records in order, one block at a time. A record keeps its block alive, so copy records that
-   * are retained.
+   * Yields all records in order, one block at a time. Each record references its block, so copy any that you retain.
    */
   async *read(): AsyncGenerator<Buffer[], void, void> {
     for (const block of this.#blocks) yield recordsOf(block);
@@ -58,7 +57,6 @@ export class Spool {
     if (this.#used > 0) yield recordsOf(this.#block.subarray(0, this.#used));
   }
 
-  /** Yields all records in reverse order. */
   async *readBackward(): AsyncGenerator<Buffer[], void, void> {
     yield recordsOf(this.#block.subarray(0, this.#used)).reverse();
     if (this.#file !== undefined) {

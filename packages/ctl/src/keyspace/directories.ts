@@ -1,7 +1,4 @@
-/**
- * Presents keys as a tree, in which a separator ends a directory name like "/" in a path. A directory is just
- * the set of keys with its name as a prefix.
- */
+/** Presents keys as a tree. A directory is a key prefix that ends with the separator, like "/" in a path. */
 import type { KeyValue } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -9,16 +6,15 @@ import { toBytes } from "../go/byte-string.ts";
 import { type KeyRange, prefixEnd, startsWith, withPrefix } from "../input/key-range.ts";
 import { nextKey, PinnedReader, type Store } from "./pages.ts";
 
-/** A key, or a directory with its key count. */
 export interface Entry {
   /** The full key. A directory name ends with the separator. */
   readonly name: Uint8Array;
-  /** The name lengths of the ancestor directories, outermost first. */
+  /** The byte length of each ancestor directory's name, outermost first. */
   readonly parents: readonly number[];
   readonly isDirectory: boolean;
-  /** 1 for a key. */
+  /** The number of keys in a directory, or 1 for a key. */
   keys: number;
-  /** For a key, the revision of its last change. */
+  /** 0 for a directory. */
   readonly modRevision: number;
   readonly version: number;
 }
@@ -39,7 +35,7 @@ export class DirectorySplitter {
     this.#separator = toBytes(separator);
   }
 
-  /** Returns the name lengths of the key's ancestor directories, outermost first, up to `depthMax` of them. */
+  /** Returns the end offset in `key` of each ancestor directory, outermost first, up to `maxDepth` directories. */
   ends(key: Uint8Array, depthMax: number): number[] {
     const bytes = Buffer.from(key.buffer, key.byteOffset, key.byteLength);
     const { length } = this.#separator;
@@ -113,8 +109,8 @@ class EntryReader {
   }
 
   /**
-   * Returns the rest of the range after this key. Keys in an unexpanded directory are counted instead of
-   * read.
+   * Returns the remaining range after `key`. If `key` is in an unexpanded directory, counts the directory's remaining
+   * keys and skips them.
    */
   async #afterKey(key: Uint8Array): Promise<KeyRange | undefined> {
     const current = this.#entries.at(-1);

@@ -8,7 +8,7 @@ const KEYS_MAX = 50_000;
 const TARGET_BYTES = 4 * 1024 * 1024;
 const GROWTH = 4;
 const FAST_MS = 100;
-/** Half of the default request timeout. */
+/** Half the default request timeout. */
 const SLOW_MS = 2500;
 /** The minimum throughput gain that justifies a larger page. */
 const GAIN_MIN = 1.3;
@@ -22,7 +22,6 @@ export class PageSize {
     return this.#keys;
   }
 
-  /** Adjusts the page size from the size and latency of a completed page. */
   observe(keys: number, bytes: number, elapsedMs: number): void {
     if (keys === 0) return;
     const rate = keys / Math.max(elapsedMs, 1);

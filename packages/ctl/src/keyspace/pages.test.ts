@@ -51,15 +51,15 @@ test("a large page that times out is retried with smaller pages", async () => {
 test("pages grow while throughput improves, and shrink when they are large or slow", () => {
   const size = new PageSize();
   size.observe(1000, 50_000, 500);
-  assert.equal(size.keys, 4000, "the time may be that of counting the rest");
+  assert.equal(size.keys, 4000, "latency may be dominated by counting the remaining keys");
   size.observe(4000, 200_000, 1250);
-  assert.equal(size.keys, 8000, "twice as many may take twice the time, which is long enough");
+  assert.equal(size.keys, 8000, "growth is capped so that latency stays within half the timeout");
   size.observe(8000, 800_000, 600);
   assert.equal(size.keys, 32_000);
   size.observe(16_000, 800_000, 4700);
   assert.equal(size.keys, 16_000);
   size.observe(8000, 400_000, 2400);
-  assert.equal(size.keys, 16_000, "more keys would take more time");
+  assert.equal(size.keys, 16_000, "the page does not grow when throughput has not improved");
   size.observe(8000, 400_000_000, 10);
   assert.equal(size.keys, 83);
 });

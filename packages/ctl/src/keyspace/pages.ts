@@ -18,11 +18,10 @@ import { PageSize } from "./page-size.ts";
 /** The subset of a session that is needed to read and write keys. */
 export type Store = Pick<Session, "client" | "call">;
 
-/** The page owns the bytes of its keys and values. Copy any that must outlive it. */
+/** The keys and values share memory with the page. Copy any that you retain. */
 export interface Page {
   readonly revision: number;
   readonly kvs: readonly KeyValue[];
-  /** True if the range has more keys. */
   readonly more: boolean;
 }
 
@@ -32,7 +31,6 @@ export interface PageOptions {
   readonly keysOnly?: boolean;
 }
 
-/** The revision was compacted while a range was being read at it. */
 export class CompactedDuringReadError extends CtlError {
   override readonly name = "CompactedDuringReadError";
 
@@ -43,7 +41,7 @@ export class CompactedDuringReadError extends CtlError {
 }
 
 const ZERO_BYTE = Buffer.of(0);
-/** The first key after `key`. */
+/** Returns the smallest key greater than `key`. */
 export const nextKey = (key: Uint8Array): Uint8Array => Buffer.concat([key, ZERO_BYTE]);
 
 const sizeOf = (kvs: readonly KeyValue[]): number =>
@@ -51,7 +49,9 @@ const sizeOf = (kvs: readonly KeyValue[]): number =>
 
 type RangeResult = Pick<RangeResponse, "kvs" | "more" | "count">;
 
-/** Sends all requests at one revision: the given one, or that of the first response. */
+/**
+ * Sends all requests at one revision: the one passed to the constructor, or else the revision of the first response.
+ */
 export class PinnedReader {
   readonly #store: Store;
   readonly #size = new PageSize();
@@ -64,7 +64,6 @@ export class PinnedReader {
     this.#isPinnedByCaller = revision !== 0;
   }
 
-  /** Reads the next page of the range. */
   async page(range: KeyRange, keysOnly: boolean): Promise<Page> {
     const start = performance.now();
     const request = (): Promise<RangeResult> =>
@@ -78,7 +77,6 @@ export class PinnedReader {
     return { revision: this.revision, kvs, more: more && kvs.length > 0 };
   }
 
-  /** Counts the keys in the range without fetching them. */
   async count(range: KeyRange): Promise<number> {
     return (await this.#range({ ...range, countOnly: true })).count;
   }

@@ -16,7 +16,7 @@ export function countLines(text: string): number {
   return count;
 }
 
-/** Detects UTF-16 from the byte order mark, or else from two leading ASCII characters. */
+/** Detects UTF-16 from a byte order mark or from two leading ASCII characters. */
 function utf16Of(start: Buffer): string | undefined {
   const hex = start.toString("hex", 0, 4);
   if (/^fffe(?!0000)|^(?:(?!00)..00){2}/.test(hex)) return "utf-16le";
@@ -36,7 +36,7 @@ function binaryProblem(start: Buffer): string | undefined {
   return "this is binary data, not JSON, YAML or .env in UTF-8 or UTF-16; to store it as one value, use kvorumctl put KEY < FILE";
 }
 
-/** Returns the length excluding a trailing character that may continue in the next chunk. */
+/** Returns the length of `bytes` without a trailing multi-byte character, which may continue in the next chunk. */
 function completeLength(bytes: Buffer): number {
   for (let at = bytes.length - 1; at >= Math.max(0, bytes.length - 3); at--) {
     if (bytes[at]! >= 0xc0) return at;
@@ -58,7 +58,7 @@ function notUtf8(bytes: Buffer, firstLine: number): InputError {
   );
 }
 
-/** Called without a chunk at the end of the input. */
+/** `chunk` is undefined at the end of the input. */
 type Decoder = (chunk: Buffer | undefined, line: number) => string;
 
 function utf8Decoder(): Decoder {

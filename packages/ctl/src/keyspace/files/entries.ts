@@ -17,7 +17,7 @@ type Syntax = "json" | "yaml" | "env";
 
 /** Enough to get past leading comments. */
 const SNIFFED_LENGTH = 64 * 1024;
-/** Up to this size, text in brackets that is not JSON may be YAML in flow style, which is parsed as a whole. */
+/** Up to this size, bracketed input that is not valid JSON is tried as flow-style YAML, which cannot be streamed. */
 const FLOW_YAML_LENGTH_MAX = 4 * MIB;
 
 const loadYaml = () => import("./syntax/yaml-chunks.ts");

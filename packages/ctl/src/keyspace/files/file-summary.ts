@@ -21,7 +21,7 @@ export class FileSummary {
     this.#current = prefix;
     if (isFirst) this.prefix = prefix;
     if (this.prefix !== undefined && Buffer.compare(prefix, this.prefix) === 0) return;
-    // Exports of several prefixes cover no single range completely.
+    // A file that concatenates exports of different prefixes does not cover any single prefix.
     this.prefix = undefined;
     this.isPartial = true;
   }

@@ -1,4 +1,7 @@
-/** The values of `--format`. The command tree loads this module, so it must not import code. */
+/**
+ * The values of `--format`. This module is loaded at startup with the command tree, so it must have no static runtime
+ * imports.
+ */
 import type { Fields } from "../../plain-json.ts";
 
 /** The formats of `export`. */
@@ -6,8 +9,8 @@ export const FORMAT_NAMES = ["jsonl", "yaml"] as const;
 export type FormatName = (typeof FORMAT_NAMES)[number];
 
 /**
- * The formats of `import` and `apply`. The first three select only the syntax, and the structure is still
- * detected. The others select the structure, in JSON or YAML.
+ * The formats of `import` and `apply`. "jsonl", "json" and "yaml" select only the syntax; the structure is still
+ * detected. The others select the structure.
  */
 export const INPUT_FORMATS = [
   "jsonl",

@@ -58,7 +58,7 @@ test("entries may be spread over lines, in a sequence or in an array", async () 
   }
 });
 
-test("input without entries covers no prefix, regardless of flags", async () => {
+test("input without entries declares no prefix, even with --prefix", async () => {
   for (const [text, format] of [
     ["", "env"],
     ["# a\n", "env"],
@@ -92,7 +92,7 @@ test("UTF-16 and gzip are decoded, and other binary input is identified", async 
 });
 
 test("a named pipe is read to its end, and its records can be read again", {
-  skip: process.platform === "win32" && "no named pipes",
+  skip: process.platform === "win32" && "Windows has no FIFOs",
 }, async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "key-file-"));
   t.after(() => rm(directory, { recursive: true }));

@@ -48,14 +48,11 @@ export interface KeyFile {
    * prefixes.
    */
   readonly isPartial: boolean;
-  /** True if the keys are named relative to the given prefix. */
+  /** True if the keys in the file are relative to `--prefix`. */
   readonly isRelative: boolean;
   readonly leases: ReadonlySet<bigint>;
   has(key: Uint8Array): boolean;
-  /**
-   * Yields batches in file order. A record keeps its whole batch in memory, so copy records that are
-   * retained.
-   */
+  /** Yields batches in file order. Each record references its whole batch, so copy any that you retain. */
   records(): AsyncGenerator<readonly LocatedRecord[], void, void>;
   close(): Promise<void>;
 }
@@ -65,7 +62,7 @@ export interface KeyFileOptions extends ReadOptions {
   readonly onProgress?: OnProgress | undefined;
 }
 
-/** A spooled record is this header, the key, and the value. */
+/** Field offsets and total size of the record header. A spooled record is the header, the key and the value. */
 const HEADER = { lease: 0, line: 8, keyLength: 14, bytes: 18 } as const;
 const LINE_BYTES = HEADER.keyLength - HEADER.line;
 

@@ -6,7 +6,7 @@ import { KeyLog } from "./key-log.ts";
 
 const LOAD_MAX = 0.75;
 
-/** FNV-1a, then a mix, because its low bits alone are weak. */
+/** FNV-1a with a final mixing step, because FNV's low bits are poorly distributed. */
 function hashOf(key: Uint8Array): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key[i]!, 0x01000193);
@@ -61,7 +61,7 @@ export class KeyIndex {
   }
 
   #binarySearch(key: Uint8Array): boolean {
-    // Steps that are powers of two mostly land on the start of a group, which is cheapest to decode.
+    // Power-of-two steps mostly land on restart points, which are cheapest to decode.
     let found = 0;
     for (let step = 2 ** (31 - Math.clz32(this.size)); step >= 1; step /= 2) {
       const next = found + step;

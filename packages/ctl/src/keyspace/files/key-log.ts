@@ -1,17 +1,17 @@
 /** Stores keys in insertion order, each prefix-compressed against the previous key. */
 import { VarintReader, writeVarint } from "@kvorum/proto";
 
-/** Each group starts with a full key, so that it can be decoded independently. */
+/** As in an SSTable block, the key at each restart point is stored in full, so that decoding can start there. */
 const GROUP_KEYS = 16;
 const PAGE_BYTES = 256 * 1024;
-/** Two lengths of up to 5 bytes each. */
+/** Two varints of up to 5 bytes each: the shared and unshared key lengths. */
 const HEADER_BYTES_MAX = 10;
 
 export class KeyLog {
   length = 0;
-  /** The memory in use. */
+  /** Total size of the allocated pages. */
   bytes = 0;
-  /** Overwritten by the next `add`. */
+  /** The most recently added key. Overwritten by the next `add`. */
   last: Buffer = Buffer.alloc(0);
   readonly #pages: Buffer[] = [];
   readonly #pageLengths: number[] = [];
@@ -46,7 +46,7 @@ export class KeyLog {
     this.last = this.#lastBuffer.subarray(0, key.length);
   }
 
-  /** The key at a position. Its bytes are overwritten by the next call. */
+  /** The returned bytes are overwritten by the next call. */
   at(position: number): Buffer {
     const group = Math.floor(position / GROUP_KEYS);
     let index = this.#groupPages[group]!;

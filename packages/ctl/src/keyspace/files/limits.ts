@@ -8,7 +8,7 @@ export const KEYS_MAX = 20_000_000;
 export const KEY_NAME_BYTES_MAX: number = 512 * MIB;
 export const LEASES_MAX = 1_000_000;
 
-/** The limit for a unit that is parsed as a whole: one entry, or one nested map. */
+/** Applies to each unit that is parsed in memory: one entry, or one nested map. */
 export const ENTRY_BYTES_MAX: number = 32 * MIB;
 export const ENTRY_LINES_MAX = 1_000_000;
 export const JSON_VALUES_MAX = 250_000;
@@ -17,7 +17,7 @@ export const YAML_SCALARS_MAX = 50_000;
 export const DEPTH_MAX = 100;
 export const EMPTY_DOCUMENTS_MAX = 10_000;
 
-/** The limit for the expansion of all aliases of a YAML file. */
+/** Applies to the total expansion of all aliases in a YAML file. */
 export const ALIAS_VALUES_MAX = 1_000_000;
 export const ALIAS_BYTES_MAX: number = 256 * MIB;
 

@@ -1,6 +1,6 @@
 /**
- * The entries of a key file. The first may declare the prefix that the file covers, and each of the others is
- * a key. JSON and YAML use the same fields: text is stored as is, and binary data as base64 in a separate
+ * The entries of a key file. The first entry may declare the prefix that the file covers; every other entry is a
+ * key-value pair. JSON and YAML use the same fields: text is stored as is, and binary data as base64 in a separate
  * field.
  */
 import { hexId } from "../../printers/rows.ts";
@@ -10,7 +10,7 @@ import type { Fields } from "../../plain-json.ts";
 export interface KeyRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** 0 for none. */
+  /** 0 if the key has no lease. */
   readonly lease: bigint;
 }
 
@@ -22,7 +22,7 @@ export interface PrefixEntry {
   readonly prefix: Uint8Array;
   /** True at the start of a YAML document, where another export may begin. */
   readonly startsDocument: boolean;
-  /** True if it comes from `--prefix`, not from the file. */
+  /** True if the prefix comes from `--prefix` rather than from the file. */
   readonly isFromFlag?: true;
 }
 

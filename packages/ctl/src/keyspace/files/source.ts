@@ -28,7 +28,7 @@ async function* fileChunks(path: string, onSize: (bytes: number) => void): Async
   try {
     const stats = await file.stat();
     if (stats.isFile()) onSize(stats.size);
-    // Avoid a stream: it would read ahead, and a pending read on an idle pipe delays exit after an error.
+    // Do not use a stream: it reads ahead, and a pending read on an idle pipe delays exit after an error.
     for (;;) {
       const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
       const read = () => file.read(chunk, 0, CHUNK_BYTES, null);
@@ -60,7 +60,7 @@ async function* rawChunks(
     if (bytes > INPUT_BYTES_MAX) throw tooLarge();
     total = bytes;
   };
-  // Node.js gives its children a socket as stdin, which /dev/stdin cannot open.
+  // A process spawned by Node.js gets a socket as stdin, which cannot be opened through /dev/stdin.
   const isStdin = path === STDIN || path === "/dev/stdin";
   for await (const chunk of isStdin ? stdinChunks(host) : fileChunks(path, onSize)) {
     read += chunk.length;

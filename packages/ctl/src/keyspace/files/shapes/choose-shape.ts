@@ -1,7 +1,7 @@
 /**
- * Detects the structure of a JSON or YAML file from its first fragment. Almost anything is a valid nested
- * map, so input that resembles another shape is read as that shape: a typo must cause an error rather than
- * write different keys.
+ * Detects the structure (shape) of a JSON or YAML file from its first fragment. Almost any input is a valid nested map,
+ * so that shape is chosen last. Otherwise a typo in another format would write the wrong keys instead of causing an
+ * error.
  */
 import type { InputFormat } from "../formats.ts";
 import { InputError } from "../input-error.ts";

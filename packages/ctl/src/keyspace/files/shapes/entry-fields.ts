@@ -36,7 +36,7 @@ export class EntryFields {
     return this.get(name) !== undefined;
   }
 
-  /** Rejects unknown and duplicate fields. `advice` is appended to the message for an unknown field. */
+  /** Rejects unknown and duplicate fields. `hint` is appended to the message for an unknown field. */
   allowOnly(known: ReadonlySet<string>, advice = ""): void {
     for (const { name, value } of this.#members) {
       if (!known.has(name)) {
@@ -81,7 +81,7 @@ export class EntryFields {
     throw this.error(`${name} is not valid text; specify it in base64 as ${encoded}`);
   }
 
-  /** Accepts negative IDs in the unsigned form in which they are printed. */
+  /** A negative ID may be written in unsigned form, as etcdctl prints it. */
   hexLease(): bigint {
     const node = this.get("lease");
     if (node === undefined) return 0n;

@@ -1,4 +1,4 @@
-/** The entries that `export` writes. */
+/** Reads the output of `kvorumctl export`. */
 import { EntryFields } from "./entry-fields.ts";
 import { MAP_ADVICE, type Shape } from "./shape.ts";
 

@@ -33,8 +33,8 @@ function isSameJson(left: string, right: string): boolean {
 }
 
 /**
- * `get` embeds a JSON value as JSON, which loses its spacing and escapes; `valueText` then holds the exact
- * bytes.
+ * `get` prints a JSON value as nested JSON, which loses its whitespace and escapes. If `valueText` is present, it holds
+ * the exact bytes.
  */
 function embeddedValue(fields: EntryFields, value: Node): Buffer {
   const compact = compactJson(value);

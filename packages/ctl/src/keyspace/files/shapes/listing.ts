@@ -97,7 +97,7 @@ export class ListingShape implements Shape {
     this.end();
     const more = fields.get("more");
     const hasMore = more !== undefined && compactJson(more) !== "false";
-    // YAML has no closing bracket to reveal truncation, so check for the revisions, which follow the value.
+    // Truncated YAML is still valid. Detect truncation by checking for the revision fields, which follow the value.
     const last = this.#dialect === "get" && count >= this.#pairs ? this.#last : undefined;
     if (last !== undefined && dialectOf(last) === undefined && this.#format !== "get") {
       const text =

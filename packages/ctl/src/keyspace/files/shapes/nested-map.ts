@@ -50,8 +50,7 @@ export function nestedMapShape(prefix: Buffer): Shape {
           'expected a map of names and values, such as "name: value"',
         );
       }
-      // Like an empty file, an empty map covers no prefix, because it is often the output of a failed
-      // program.
+      // An empty map is often the output of a failed program, so like an empty file it declares no prefix.
       if (node.members.length === 0) return;
       if (isFirst) yield { line: node.line, prefix, startsDocument: false, isFromFlag: true };
       isFirst = false;

@@ -4,7 +4,6 @@ import { InputError } from "../input-error.ts";
 import type { LocatedRecord } from "../record.ts";
 import { utf8Of } from "./entry-fields.ts";
 
-/** `fileKind` describes the kind of file for error messages. */
 export function requirePrefix(prefix: Uint8Array | undefined, fileKind: string): Buffer {
   if (prefix === undefined) {
     throw new InputError(

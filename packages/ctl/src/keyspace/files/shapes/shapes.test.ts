@@ -24,7 +24,7 @@ test("a listing that omits keys is partial", async () => {
   }
 });
 
-test("a listing without values does not clear any value", async () => {
+test("a keys-only or count-only listing is rejected", async () => {
   const keysOnly = `{${HEADER},"kvs":[${EMPTY}],"count":1}`;
   await assertRejected(keysOnly, /--keys-only.*--format etcdctl-keys$/);
   await assertRejected(keysOnly, /--keys-only/, { format: "etcdctl" });
@@ -62,7 +62,7 @@ test("pairs that may be text or base64 need --format", async () => {
   await assertKeys(text, { "YQ==": "eA==" }, { format: "get" });
 });
 
-test("a Consul export is distinguished from export entries by its flags", async () => {
+test("a Consul export is detected by its flags field", async () => {
   const text = '[{"key":"app/","flags":0,"value":null},{"key":"app/a","flags":0,"value":"eA=="}]';
   await assertKeys(text, { "app/": "", "app/a": "x" });
   await assertKeys('[{"key":"a","value":"eA=="}]', { a: "eA==" });

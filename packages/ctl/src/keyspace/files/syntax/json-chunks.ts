@@ -1,4 +1,3 @@
-/** Reads a sequence of JSON values incrementally, regardless of line breaks. */
 import { ENTRY_BYTES_MAX } from "../limits.ts";
 import { INCOMPLETE, JsonParser } from "./json-parser.ts";
 import { pairsPlaceholder, type Member, type Node, PAIRS, type Fragment } from "./tree.ts";
@@ -29,7 +28,7 @@ class JsonStream {
     }
   }
 
-  /** Doubles the window, which keeps the repeated work linear. */
+  /** Doubles the buffered input, so that the total cost of reparsing stays linear. */
   async #extend(rest: string): Promise<void> {
     const parts = [rest];
     const minLength = Math.max(1, Math.min(rest.length, ENTRY_BYTES_MAX - rest.length));

@@ -1,4 +1,6 @@
-/** Parses JSON values from a window of the input. `JSON.parse` would round numbers and hide duplicate keys. */
+/**
+ * Parses JSON values from a sliding window over the input. `JSON.parse` would round numbers and hide duplicate keys.
+ */
 import { InputError } from "../input-error.ts";
 import { DEPTH_MAX, JSON_VALUES_MAX } from "../limits.ts";
 import { isJsonLiteral, type Member, type Node, tooDeep, tooManyElements } from "./tree.ts";
@@ -20,10 +22,7 @@ export class JsonParser {
   /** The line to report in errors while a single-line entry is being parsed. */
   #entryLine: number | undefined;
 
-  /**
-   * Starts an entry. A truncated JSON Lines entry is only detected on a later line, so record its own line
-   * for the error.
-   */
+  /** A truncated JSON Lines entry is detected only on a later line, so this records its starting line for the error. */
   startEntry(): void {
     this.#values = 0;
     this.#entryLine = undefined;
@@ -55,7 +54,7 @@ export class JsonParser {
     return true;
   }
 
-  /** True if another element follows in a list or map that `end` closes. */
+  /** Consumes a comma or the closing bracket `end`. Returns true if another element follows. */
   hasNext(end: string, isFirst: boolean): boolean {
     if (this.consume(end)) return false;
     if (isFirst || this.consume(",")) return true;

@@ -1,7 +1,7 @@
 /** In YAML and .env files, " #" after an unquoted value starts a comment, which would truncate `pass #word`. */
 import { InputError } from "../input-error.ts";
 
-/** A comment that is spaced as linters require (" # text") is assumed not to be part of the value. */
+/** A comment with the spacing that linters require (two spaces or a tab before "# ") is assumed to be intentional. */
 const SPACED_COMMENT = /^(?:[ \t]{2,}|\t)#[ \t]/;
 const NUMBER_OR_BOOLEAN = /^(?:true|false|-?\d+(?:\.\d+)?)$/;
 
