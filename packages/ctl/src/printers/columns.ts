@@ -6,7 +6,6 @@ export const GAP = "  ";
 
 type Row = readonly string[];
 
-/** The width of each column. */
 export function widthsOf(rows: readonly Row[]): readonly number[] {
   const widths: number[] = [];
   for (const row of rows) {

@@ -5,7 +5,7 @@ import { codePointsWidth, displayWidth, graphemesOf, truncate } from "./display-
 
 const FAMILY = "👨\u200d👩\u200d👧";
 
-test("text is as wide as a terminal draws it", () => {
+test("displayWidth matches terminal rendering", () => {
   const cases: readonly (readonly [string, number])[] = [
     ["abc", 3],
     ["日本ｱ", 5],
@@ -26,7 +26,7 @@ test("text is as wide as a terminal draws it", () => {
   for (const [text, width] of cases) assert.equal(displayWidth(text), width, text);
 });
 
-test("code points are as wide as in the tables of etcdctl 3.7", () => {
+test("code point widths match the tables of etcdctl 3.7", () => {
   const texts = ["🇩🇪", "\u3164", "\u1160", "\u2028", "\u00ad", "日本"];
   assert.deepEqual(texts.map(codePointsWidth), [4, 2, 1, 0, 0, 4]);
 });
@@ -40,7 +40,7 @@ test("text is truncated between graphemes", () => {
   assert.equal(truncate("🇩🇪🇫🇷", 3), "🇩🇪…");
 });
 
-test("long text has the same graphemes as its parts", () => {
+test("windowed segmentation never splits a grapheme", () => {
   const parts = [FAMILY, "🇩🇪", "🇫🇷", "x", `e${"\u0301".repeat(600)}`, "👍🏽"];
   const all = Array.from({ length: 900 }, (_, i) => parts[(i * i + (i >> 3)) % parts.length]);
   assert.deepEqual(

@@ -5,13 +5,13 @@
 import stringWidth from "string-width";
 import { withoutStyles } from "../host/escape.ts";
 
-/** True for printable ASCII, in which every character takes one column. It needs no segmenter. */
+/** True for printable ASCII, where every character is one column wide and no segmentation is needed. */
 export const isAscii = (text: string): boolean => /^[ -~]*$/.test(text);
 
 const CACHE_SIZE_MAX = 20_000;
 const clusterWidths = new Map<string, number>();
 
-/** Caches the widths, because each call of string-width starts a segmentation, which takes about 10 µs. */
+/** Cached, because each call to string-width runs the segmenter, which takes about 10 µs. */
 function clusterWidth(cluster: string): number {
   let width = clusterWidths.get(cluster);
   if (width === undefined) {
@@ -22,9 +22,9 @@ function clusterWidth(cluster: string): number {
   return width;
 }
 
-/** The only code points to which etcdctl gives no width. string-width also ignores fillers and lone surrogates. */
+/** The code points that etcdctl treats as zero-width. string-width also treats fillers and lone surrogates that way. */
 const ETCDCTL_ZERO_WIDTH = /[\p{Cc}\p{Cf}\p{Mn}\p{Me}\p{Zl}\p{Zp}]/u;
-/** Wide for etcdctl, but not for string-width: the halves of a flag, and two Hangul fillers. */
+/** Two columns wide in etcdctl but not in string-width: regional indicators (flag emoji) and two Hangul fillers. */
 const ETCDCTL_WIDE = /[\p{Regional_Indicator}\u115f\u3164]/u;
 
 /** Sums the widths of all code points, as etcdctl does. Each part of an emoji sequence counts. */
@@ -47,7 +47,6 @@ export interface Grapheme {
 const WINDOW = 256;
 let segmenter: Intl.Segmenter | undefined;
 
-/** Yields the grapheme clusters of a text. Text is truncated and wrapped only between them. */
 export function* graphemesOf(text: string): Generator<Grapheme, void, void> {
   // The locale is fixed because the default depends on LANG.
   segmenter ??= new Intl.Segmenter("en");
@@ -57,7 +56,8 @@ export function* graphemesOf(text: string): Generator<Grapheme, void, void> {
       segmenter.segment(text.slice(start, start + size)),
       ({ segment }) => segment,
     );
-    // The window may end within a surrogate pair that continues the cluster before it.
+    // Leave the last two clusters for the next window: this one may end inside a surrogate pair that extends the
+    // preceding cluster.
     const complete = isLast ? found : found.slice(0, -2);
     size = complete.length === 0 ? 2 * size : WINDOW;
     for (const cluster of complete) {
@@ -67,7 +67,7 @@ export function* graphemesOf(text: string): Generator<Grapheme, void, void> {
   }
 }
 
-/** Returns the number of columns that a text takes. Style markers take none. */
+/** Returns the width in terminal columns, ignoring style markers. */
 export function displayWidth(styled: string): number {
   if (isAscii(styled)) return styled.length;
   let width = 0;

@@ -1,7 +1,4 @@
-/**
- * Draws tables that fit the terminal. Pipes, files and programs always get the full table, as etcdctl draws
- * it.
- */
+/** Draws tables that fit the terminal. Redirected output always gets the full table, as with etcdctl. */
 import { escapeCell } from "../host/escape.ts";
 import { displayWidth, truncate } from "./display-width.ts";
 import { etcdctlTable } from "./etcdctl-table.ts";
@@ -9,7 +6,7 @@ import type { Output } from "./output.ts";
 import { columnWidths, type Grid, gridOf, renderGrid } from "./render-table.ts";
 import type { Rows } from "./rows.ts";
 
-/** Narrower columns are unreadable, so the table is printed vertically instead. */
+/** If a column would have to be narrower than this, the table is printed vertically instead. */
 const TRUNCATED_WIDTH_MIN = 12;
 /** Two spaces and a border per column. */
 const FRAME = 3;

@@ -18,7 +18,7 @@ import { hexId } from "./rows.ts";
 
 const PERMISSION_NAMES: readonly string[] = ["READ", "WRITE", "READWRITE"];
 
-/** Prints the fields of messages. With `hex`, cluster, member and lease IDs are hexadecimal. */
+/** With `hex`, cluster, member and lease IDs are printed in hexadecimal. */
 class FieldFormatter {
   readonly #hex: boolean;
 
@@ -30,7 +30,6 @@ class FieldFormatter {
     output.line(`"${name}" : ${value}`);
   }
 
-  /** Prints a member or cluster ID. */
   id(output: Output, name: string, id: bigint): void {
     this.field(output, name, this.#hex ? hexId(id) : id);
   }
@@ -39,7 +38,6 @@ class FieldFormatter {
     this.field(output, name, this.#hex ? hexId(id).padStart(16, "0") : id);
   }
 
-  /** Omits a revision of 0. */
   header(output: Output, header: ResponseHeader | undefined): void {
     this.id(output, "ClusterID", header?.clusterId ?? 0n);
     this.id(output, "MemberID", header?.memberId ?? 0n);

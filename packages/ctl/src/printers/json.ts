@@ -52,7 +52,7 @@ function header(value: ResponseHeader | undefined): string | undefined {
   return value === undefined ? undefined : jsonMessage(ResponseHeader, value);
 }
 
-/** The header's fields followed by others, in one object. */
+/** Returns one JSON object with the header's fields followed by `fields`. */
 function flattened(
   value: ResponseHeader | undefined,
   more: Readonly<Record<string, string | undefined>>,
@@ -113,7 +113,7 @@ function health(item: EndpointHealth): string {
   });
 }
 
-/** Go prints null for a slice to which nothing was appended. */
+/** Go encodes a nil slice as null. */
 const listOf = (items: readonly string[]): string =>
   items.length === 0 ? "null" : jsonArray(items);
 

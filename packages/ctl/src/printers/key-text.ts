@@ -18,10 +18,7 @@ export function formatKey(bytes: Uint8Array): string {
   return isUtf8(buffer) && PRINTABLE.test(text) && !text.startsWith('"') ? text : quote(bytes);
 }
 
-/**
- * Returns bytes as a JSON field: text under `name`, and binary data as base64 under `name` plus the suffix
- * "Base64".
- */
+/** Returns `{ [name]: text }` for valid UTF-8, and `{ [name + "Base64"]: base64 }` otherwise. */
 export function textField(name: string, bytes: Uint8Array): Readonly<Record<string, string>> {
   const buffer = asBuffer(bytes);
   return isUtf8(buffer)
@@ -29,7 +26,6 @@ export function textField(name: string, bytes: Uint8Array): Readonly<Record<stri
     : { [`${name}Base64`]: buffer.toString("base64") };
 }
 
-/** "1 key", "12 keys". */
 export function keyCount(count: number): string {
   return count === 1 ? "1 key" : `${count} keys`;
 }

@@ -7,7 +7,7 @@ export type Part = string | Uint8Array;
 
 export class Output {
   readonly style: Style;
-  /** The terminal width, or undefined for pipes, files and programs. */
+  /** The terminal width, or undefined if stdout is not a terminal. */
   readonly columns: number | undefined;
   /** False only where programs expect etcdctl's exact bytes. */
   readonly isEscaped: boolean;
@@ -43,7 +43,7 @@ export class Output {
       .join("\n");
   }
 
-  /** Writes data without escaping: requested values and binary formats. */
+  /** Writes without escaping. Used for values that the user requested and for binary formats. */
   writeRaw(part: Part): void {
     if (typeof part === "string") {
       this.#pending += part;
@@ -53,7 +53,7 @@ export class Output {
     }
   }
 
-  /** The line is escaped when it reaches the host. */
+  /** The line is escaped later, when it is written to stderr. */
   errorLine(text: string): void {
     this.#errorLines.push(`${text}\n`);
   }

@@ -1,6 +1,5 @@
 /**
- * The common interface of all output formats. A printer converts a report to text, independently of servers
- * and flags.
+ * The common interface of all output formats. A report is the result of a command, and a printer converts it to text.
  */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -12,7 +11,7 @@ export type Format = (typeof FORMATS)[number];
 
 export interface Printer {
   readonly format: Format;
-  /** True for the `--output` formats, which accept every kind of report as plain data. */
+  /** True for the `--output` formats, which can print every kind of report. */
   readonly isPlain?: boolean;
   /** Throws CtlError if the format does not support this kind of report. */
   print(report: Report, output: Output): void;
@@ -28,7 +27,6 @@ export type Formatters = {
 /** Informational reports, which all formats except `simple` omit. */
 export const SIMPLE_ONLY: ReadonlySet<ReportKind> = new Set(["leaseLost"]);
 
-/** The error for a report that a format cannot print. */
 export function unsupportedFormatError(format: Format): CtlError {
   return new CtlError(ExitCode.badFeature, `${format} not supported as output format`);
 }

@@ -96,7 +96,7 @@ test("a format rejects reports that it does not support", async () => {
   );
 });
 
-test("only the simple format prints that a lease is lost", async () => {
+test("only the simple format reports a lost lease", async () => {
   const report: Report = { kind: "leaseLost", id: 255n };
   for (const format of FORMATS) {
     const expected = format === "simple" ? "lease 00000000000000ff expired or revoked.\n" : "";

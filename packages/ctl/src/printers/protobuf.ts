@@ -1,6 +1,6 @@
 /**
- * Prints responses in protobuf encoding. Go's client wraps most lease responses in structs of its own, in
- * which only the header is a protobuf message. Like etcdctl, this format prints only their header.
+ * Prints responses in protobuf encoding. etcd's Go client wraps most lease responses in structs in which only the
+ * header is a protobuf message, so etcdctl prints only the header. This format does the same.
  */
 import {
   AlarmResponse,

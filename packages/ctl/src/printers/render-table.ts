@@ -8,7 +8,6 @@ export interface Grid {
   readonly titles: readonly (readonly string[])[];
   readonly cells: readonly (readonly string[])[];
   readonly isLeftAligned: boolean;
-  /** Returns the display width of a cell. */
   readonly measure: (cell: string) => number;
 }
 

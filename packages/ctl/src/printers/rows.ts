@@ -1,4 +1,4 @@
-/** The rows that the simple and the table format share. */
+/** Tabular data shared by the simple and table formats. */
 import type { Member, StatusResponse } from "@kvorum/proto";
 import { humanizeBytes } from "../go/humanize.ts";
 import type { FileHash, Report, ReportOf, SnapshotStatus } from "../report.ts";
@@ -12,7 +12,6 @@ export interface Rows {
   readonly isLeftAligned?: boolean;
 }
 
-/** Formats an ID like etcd's tools. */
 export const hexId = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
 
 /** Formats a lease ID zero-padded to 16 digits, like etcdctl. */
@@ -129,7 +128,7 @@ export function fileHashRows({ hash, hashRevision, compactRevision }: FileHash):
   return { header: ["hash", "hash revision", "compact revision"], rows };
 }
 
-/** Undefined for reports that do not consist of rows. */
+/** Returns undefined if the report is not tabular. */
 export function reportRows(report: Report): Rows | undefined {
   switch (report.kind) {
     case "listing":

@@ -77,12 +77,11 @@ function rowLines({ rows }: Rows, output: Output): void {
   for (const row of rows) output.line(row.join(", "));
 }
 
-/** Bytes as `\x66\x6f`. */
+/** Formats bytes as `\x66\x6f`. */
 function escapedHex(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("hex").replaceAll(/../g, "\\x$&");
 }
 
-/** Prints responses that hold key-value pairs. With `hex`, keys and values are escaped as `\x66\x6f`. */
 class KeyValueFormatter {
   readonly #bytes: (bytes: Uint8Array) => Part;
 

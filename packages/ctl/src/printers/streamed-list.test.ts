@@ -8,7 +8,7 @@ import { printStreamed } from "./streamed-list.ts";
 const ITEMS = [{ key: "a" }, { key: "b\u202e", after: "x\n\n" }, { key: "c", after: " \n" }];
 
 for (const format of ["json", "yaml"] as const) {
-  test(`a streamed list in ${format} equals the whole document`, async () => {
+  test(`streamed ${format} output matches the regular printer`, async () => {
     for (const batches of [[], [[]], [ITEMS], [[], ITEMS.slice(0, 2), [], ITEMS.slice(2)]]) {
       const head = { dryRun: true, created: 3 };
       const host = new MemoryHost([]);

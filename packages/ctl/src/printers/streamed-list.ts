@@ -1,4 +1,4 @@
-/** Prints a document whose last field is a list of any length, without holding the list in memory. */
+/** Prints a document whose last field is an arbitrarily long list, without holding the list in memory. */
 import type { Host } from "../host/host.ts";
 import { plainJson } from "../plain-json.ts";
 

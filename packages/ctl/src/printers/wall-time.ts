@@ -20,7 +20,6 @@ const MINUTE_MS = 60_000;
 /** The process's time zone, from TZ or the system. */
 export const localZone: Zone = (timestamp) => -new Date(timestamp).getTimezoneOffset();
 
-/** Returns the wall-clock time at a timestamp. */
 export function wallTimeAt(timestamp: number, zone: Zone): WallTime {
   const date = new Date(timestamp + zone(timestamp) * MINUTE_MS);
   return {
@@ -65,7 +64,7 @@ export function timestampsOf(wall: WallTime, zone: Zone): readonly number[] {
 
 const padded = (value: number, digits = 2): string => String(value).padStart(digits, "0");
 
-/** `2026-12-21 14:00:03`. */
+/** Formats a timestamp as `2026-12-21 14:00:03`. */
 export function timeText(timestamp: number, zone: Zone = localZone): string {
   const { year, month, day, hour, minute, second } = wallTimeAt(timestamp, zone);
   const date = `${padded(year, 4)}-${padded(month)}-${padded(day)}`;
@@ -88,7 +87,7 @@ export function timestampText(timestamp: number, zone: Zone = localZone): string
   return `${timeText(timestamp, zone)}.${padded(wall.millisecond, 3)}${offset}`;
 }
 
-/** `2026-12-21 14:00:03 +01:00`, with milliseconds if there are any. */
+/** Formats a timestamp as `2026-12-21 14:00:03 +01:00`, with milliseconds if they are nonzero. */
 export function zonedTimeText(timestamp: number, zone: Zone = localZone): string {
   const { millisecond } = wallTimeAt(timestamp, zone);
   const fraction = millisecond === 0 ? "" : `.${padded(millisecond, 3)}`;

@@ -16,14 +16,12 @@ export class MemoryStore {
   /** Requests with a higher limit time out. */
   limitMax = Infinity;
   readonly requests: Partial<RangeRequest>[] = [];
-  /** Called after each response. */
   onResponse: (requests: number) => void = () => undefined;
 
   constructor(keys: Iterable<string>) {
     this.keys = [...keys].toSorted();
   }
 
-  /** The `Store` to pass to commands. */
   get session(): Store {
     const range = (input: Partial<RangeRequest>): Promise<RangeResponse> => this.#range(input);
     const client = { kv: { range } } as unknown as Store["client"];

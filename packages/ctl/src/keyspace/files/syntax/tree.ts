@@ -32,22 +32,24 @@ export interface MapNode {
 
 export type Node = ScalarNode | ListNode | MapNode;
 
-/** The field in which `get` and etcdctl list their keys. */
+/** The field that holds the key-value pairs in the output of `kvorumctl get` and `etcdctl get`. */
 export const PAIRS = "kvs";
 
 /**
- * A part of the input that is parsed as a unit. The two lists that grow with the number of keys are streamed
- * item by item.
+ * A part of the input that is parsed as a unit. Top-level lists and `kvs` lists grow with the number of keys, so they
+ * are streamed item by item.
  */
 export type Fragment =
   /** An item of a top-level list. */
   | { readonly kind: "item"; readonly node: Node; readonly startsDocument: boolean }
   /** An item of the list `kvs` in a top-level map, with the members that precede the list. */
   | { readonly kind: "pair"; readonly node: Node; readonly head: readonly Member[] }
-  /** Any other top-level value. A map is yielded after its pairs and does not include them. */
+  /**
+   * Any other top-level value. A map with a `kvs` list is yielded after the list's items, with an empty placeholder
+   * list.
+   */
   | { readonly kind: "document"; readonly node: Node };
 
-/** A placeholder for the list whose items were yielded as separate fragments. */
 export const pairsPlaceholder = (line: number): Member => ({
   name: PAIRS,
   line,

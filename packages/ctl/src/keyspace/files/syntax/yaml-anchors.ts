@@ -12,7 +12,9 @@ import { isScalar, type Node, tooDeep } from "./tree.ts";
 
 interface Anchor {
   readonly node: Node;
-  /** False for a scalar that no alias has referenced yet, whose "&word" may be meant as part of the value. */
+  /**
+   * False for a scalar value that no alias has referenced yet: the user may have meant "&word" as part of the value.
+   */
   isIntended: boolean;
 }
 
@@ -55,7 +57,7 @@ export class Anchors {
     this.#retainedLength = 0;
   }
 
-  /** Counts an expansion against the limits. The walk stops at the limit, however large the expansion is. */
+  /** Counts an alias expansion against the limits, and throws as soon as one is exceeded. */
   #charge(node: Node, line: number, depth: number): void {
     if (depth > DEPTH_MAX) throw tooDeep(line);
     if (isScalar(node)) this.#bytes += node.text.length;

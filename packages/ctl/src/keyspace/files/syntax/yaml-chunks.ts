@@ -32,7 +32,7 @@ export async function* yamlFragments(
   splitsPairs: boolean,
 ): AsyncGenerator<Fragment> {
   const anchors = new Anchors();
-  /** The map whose pairs are being read. */
+  /** The top-level map whose `kvs` list is being streamed. */
   let outer: MapNode | undefined;
   let startsDocument = true;
   let emptyDocuments = 0;

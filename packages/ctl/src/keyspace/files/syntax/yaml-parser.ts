@@ -1,4 +1,4 @@
-/** Runs the YAML library on one section, within limits and without quoting the input in errors. */
+/** Parses one section with the YAML library. Enforces size limits and keeps the input out of error messages. */
 import { Composer, CST, Lexer, LineCounter, type ParsedNode, Parser, type YAMLError } from "yaml";
 import { InputError } from "../input-error.ts";
 import { DEPTH_MAX, YAML_SCALARS_MAX } from "../limits.ts";
@@ -17,7 +17,7 @@ export interface ParsedYaml {
  */
 const OPTIONS = { schema: "failsafe", uniqueKeys: false, merge: false } as const;
 
-/** Comments and indentation take memory too. A member on a line of its own has two scalars in eight tokens. */
+/** Comments and indentation also use memory. A `name: value` line has about four tokens per scalar. */
 const TOKENS_MAX = 5 * YAML_SCALARS_MAX;
 
 /** Replacements for library messages that would leak part of the value. */

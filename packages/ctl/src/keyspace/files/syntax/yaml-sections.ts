@@ -8,8 +8,10 @@ import { wholeLines } from "./whole-lines.ts";
 
 export interface Section {
   /**
-   * "items" and "pairs" are some items of a top-level list and of `kvs`. "head" and "tail" are the members before and
-   * after `kvs`. "whole" is an entire document.
+   * - "whole": an entire document
+   * - "items": consecutive items of a top-level list
+   * - "pairs": consecutive items of the `kvs` list
+   * - "head", "tail": the map members before and after `kvs`
    */
   readonly kind: "whole" | "items" | "head" | "pairs" | "tail";
   readonly text: string;
@@ -19,7 +21,7 @@ export interface Section {
 
 type Boundary = Pick<Section, "kind" | "endsDocument">;
 
-/** Small enough for the parser's garbage to die young. */
+/** Small enough that the parser's temporary objects are collected in the young generation. */
 const SECTION_LENGTH = 8 * 1024;
 
 const MARKER = /(?:---|\.\.\.)(?=[ \t\r\n]|$)/y;
@@ -44,7 +46,10 @@ class Splitter {
     this.#splitsPairs = splitsPairs;
   }
 
-  /** Reports whether the current section, which has `length` characters so far, ends before the line at `at`. */
+  /**
+   * Returns a boundary if the current section ends before the line at `offset`. `length` is the section's length so
+   * far.
+   */
   boundaryBefore(text: string, at: number, length: number): Boundary | undefined {
     let indent = 0;
     while (text[at + indent] === " ") indent++;
@@ -73,7 +78,7 @@ class Splitter {
     const isStarted = this.kind !== undefined || this.#hasMarker;
     const boundary = { kind: this.kind ?? "whole", endsDocument: true };
     this.kind = matches(NO_CONTENT, text, at + 3) ? undefined : "whole";
-    // Directives may follow an end marker, and belong to the start marker after them.
+    // Directives after an end marker ("...") belong to the next document, so only "---" counts as a start.
     this.#hasMarker = text[at] === "-";
     this.#followsPairsLine = false;
     return isStarted ? boundary : undefined;

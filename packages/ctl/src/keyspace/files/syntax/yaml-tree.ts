@@ -14,7 +14,7 @@ const COMMENT_BELOW = /[^\n]*\n(?:[ \t\r]*\n)*( *)#(.?)/y;
 
 type YamlPair = YAMLMap.Parsed["items"][number];
 
-/** The sources of a merge, `<<: *a` or `<<: [*a, *b]`. Undefined for other members. */
+/** Returns the sources of a merge key (`<<: *a` or `<<: [*a, *b]`), or undefined if the pair is not a merge. */
 function mergeSources({ key, value }: YamlPair): readonly ParsedNode[] | undefined {
   if (!isScalar(key) || key.type !== Scalar.PLAIN || key.source !== "<<") return undefined;
   if (value === null) return [];
@@ -85,7 +85,7 @@ export class TreeBuilder {
     for (const from of lineEnds) {
       COMMENT_BELOW.lastIndex = from;
       const [, indent = "", after] = COMMENT_BELOW.exec(text) ?? [];
-      // "# " continues the trailing comment of a single-line value.
+      // After a plain value, an indented "# " line is taken as a continuation of its trailing comment.
       if (indent.length <= column || (isPlain && source !== "" && after === " ")) continue;
       const problem =
         "YAML would drop this line as a comment; put the value in quotes, or indent the comment less";

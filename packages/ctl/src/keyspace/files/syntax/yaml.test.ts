@@ -80,7 +80,7 @@ test("every document is read", async () => {
   await assertKeys(text, { a: "no", b: "2", c: "3" });
 });
 
-test("concatenated exports of different prefixes cover neither prefix", async () => {
+test("concatenated exports of different prefixes are partial and declare no prefix", async () => {
   const exported = (prefix: string, name: string): string =>
     `---\n- prefix: ${prefix}\n- key: ${prefix}${name}\n  value: x\n`;
   const same = await readInput(exported("/a/", "1") + exported("/a/", "2"));
@@ -89,7 +89,7 @@ test("concatenated exports of different prefixes cover neither prefix", async ()
   assert.deepEqual([mixed.keys, mixed.prefix, mixed.isPartial], [2, undefined, true]);
 });
 
-test("merges keep the map's own members", async () => {
+test("a map's own members override merged ones", async () => {
   const text = "base: &base\n  a: 1\n  b: 2\ntest:\n  b: 3\n  <<: *base\n";
   await assertKeys(
     text,

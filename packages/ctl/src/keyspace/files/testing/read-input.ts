@@ -1,4 +1,3 @@
-/** Runs `readKeyFile` on input in memory. */
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { CtlError } from "../../../ctl-error.ts";
@@ -13,7 +12,6 @@ export type Input = string | Buffer | Generator<Buffer>;
 export interface Flags {
   readonly format?: InputFormat;
   readonly prefix?: string;
-  /** The input arrives in chunks of this many bytes. */
   readonly chunkBytes?: number;
 }
 
