@@ -33,8 +33,8 @@ export const SECRETS: ReadonlySet<string> = new Set(["password", "auth-jwt-token
 const GROUP_OTHER_BITS = 0o077;
 const OWNER_ONLY = 0o700;
 /**
- * Errors treated as "no file": it does not exist, or its directory is inaccessible to a service account
- * without a home.
+ * Errors that mean there is no contexts file. EACCES is included because a service account may have no accessible home
+ * directory.
  */
 const NO_FILE_ERRORS: ReadonlySet<unknown> = new Set(["ENOENT", "ENOTDIR", "EACCES"]);
 

@@ -1,10 +1,9 @@
 /**
- * Caches the cluster IDs last seen at the endpoints of read-only contexts, for use when those endpoints do
- * not respond.
+ * Caches the cluster IDs last seen at the endpoints of read-only contexts, for use when those endpoints do not respond.
  *
- * The IDs are stored in a separate file next to the contexts: release 0.2.0 rejects unknown fields in a
- * context, and any command may update an ID, which must never undo a concurrent `context add`. The file is a
- * cache, so errors are ignored.
+ * The IDs are stored in a separate file next to the contexts, for two reasons: release 0.2.0 rejects unknown fields in
+ * a context, and a command that rewrote the contexts file to update an ID could undo a concurrent `context add`. The
+ * file is a cache, so errors are ignored.
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { ENDPOINT_FLAGS } from "./choose-context.ts";

@@ -73,7 +73,7 @@ test("without a leader, the number of missing voters is reported", () => {
   );
 });
 
-test("an alarm is one finding, though every member reports it", () => {
+test("an alarm that every member reports produces one finding", () => {
   const errors = ["memberID:2  alarm:NOSPACE "];
   const lastStep = (more: Partial<MemberState>): unknown => {
     const status = (id: number) => ({ status: { value: statusOf(id, { errors }) } });
@@ -85,7 +85,7 @@ test("an alarm is one finding, though every member reports it", () => {
   assert.deepEqual(lastStep({ about: undefined }), [["m2", "kvorumctl alarm disarm"]]);
 });
 
-test("garbage does not count toward the quota of a member that reclaims it", () => {
+test("free space does not count toward the quota of a member that reclaims it", () => {
   const about = { version: "0.3.0", clusterVersion: "0.3.0", certificates: [] };
   const findingsAt = (dbSizeInUse: number) => {
     const status = { value: statusOf(1, { dbSize: 990, dbSizeInUse, dbSizeQuota: 1000 }) };

@@ -68,7 +68,6 @@ export class Collector {
     };
   }
 
-  /** Returns the observations of `collect` plus the more expensive ones. */
   async collectDeep(): Promise<ClusterState> {
     const { collectDeepObservations } = await import("./deep-observations.ts");
     return collectDeepObservations(await this.collect(), this.#prober, this.#pages);

@@ -81,19 +81,27 @@ test("reports uncompacted history, unless a compaction may still happen", () => 
   const problem = /^cluster, compaction: .* not being compacted: 20,000 revisions of 100 keys/;
   assert.match(busy("0", -1, 0).join(), problem);
   assert.deepEqual(busy("1h", -1, 2 * DAY_MS), []);
-  assert.deepEqual(busy(undefined, -1, 0), [], "a variable may say that etcd compacts");
+  assert.deepEqual(
+    busy(undefined, -1, 0),
+    [],
+    "an environment variable may enable auto-compaction",
+  );
   assert.match(busy(undefined, -1, 2 * DAY_MS).join(), problem);
   assert.deepEqual(busy("0", 5, DAY_MS / 2), []);
   assert.match(busy("0", 5, 2 * DAY_MS).join(), /19,995 revisions/);
 });
 
-test("reports a week without a backup, as far as all members can tell", () => {
+test("reports a week without a backup, unless a member may have served one", () => {
   const old = (overrides: Parameters<typeof metrics>[0] = {}): MemberState =>
     member(1, { metrics: metrics({ process_start_time_seconds: 0, ...overrides }) });
   assert.match(findingsOf(cluster([old()])).join(), /^cluster, backups: no snapshot/);
   const yesterday = (NOW - DAY_MS) / 1000;
   assert.deepEqual(findingsOf(cluster([old({ kvorum_last_backup_time_seconds: yesterday })])), []);
-  assert.deepEqual(findingsOf(cluster([old(), member(2), member(3)])), [], "m2 may have made one");
+  assert.deepEqual(
+    findingsOf(cluster([old(), member(2), member(3)])),
+    [],
+    "m2 started recently and may have served a backup before that",
+  );
   const etcd = old({ etcd_disk_backend_snapshot_duration_seconds_count: 1 });
   const { findings, gaps } = diagnose(cluster([etcd]), CHECKS);
   assert.deepEqual([findings, gaps.map(({ check }) => check)], [[], ["backups"]]);
@@ -127,7 +135,7 @@ test("reports slow disks and peers from their histogram buckets", () => {
   );
   assert.deepEqual(withText(series(sync, "", 9)), []);
   assert.match(withText(series(trip, 'To="2",', 20)).join(), /^m3, peers: 20 of 220 .* to m2 took/);
-  assert.deepEqual(withText(series(trip, 'To="99",', 20)), [], "a member that was removed");
+  assert.deepEqual(withText(series(trip, 'To="99",', 20)), [], "removed members are ignored");
 });
 
 test("reports clock skew that exceeds the round-trip time", () => {
@@ -146,7 +154,11 @@ test("reports mismatched settings and releases", () => {
   assert.deepEqual(withDeep({ settings: other }), [
     "cluster, settings: --auto-compaction-retention differs between members: 0 (m1, m2), 1h (m3)",
   ]);
-  assert.deepEqual(withDeep({ settings: settings({ "max-txn-ops": "9" }) }), [], "may be equal");
+  assert.deepEqual(
+    withDeep({ settings: settings({ "max-txn-ops": "9" }) }),
+    [],
+    "the other members' values are unknown and may be equal",
+  );
   const kept = (bytes: string) => deep({ settings: settings({ "history-max-bytes": bytes }) });
   const two = cluster([member(1, { deep: kept("5") }), member(2, { deep: kept("6") })]);
   assert.match(

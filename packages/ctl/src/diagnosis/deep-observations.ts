@@ -15,10 +15,7 @@ import { parseMetrics, type Page } from "./member-http.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Prober } from "./prober.ts";
 
-/**
- * The maximum number of samples of the slow watcher count, taken a second apart because most watchers catch
- * up.
- */
+/** The slow watcher count is sampled up to this many times, because most slow watchers catch up within seconds. */
 const SAMPLES_MAX = 5;
 const SAMPLE_INTERVAL_MS = 1_000;
 

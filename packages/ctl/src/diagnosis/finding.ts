@@ -1,10 +1,8 @@
-/** The results of checks. */
 import type { ClusterState, Observation, MemberState } from "./observations.ts";
 import type { Metrics } from "./metrics.ts";
 
 export type Severity = "critical" | "warning";
 
-/** A problem that needs attention. */
 export interface Finding {
   /** The name of a member, or "cluster". */
   readonly where: string;

@@ -1,4 +1,3 @@
-/** Evaluates Prometheus histograms. */
 import type { Metrics, Sample } from "./metrics.ts";
 
 /** The minimum number of slow samples, so that a few outliers are not reported. */
@@ -7,7 +6,7 @@ const FRACTION_MIN = 0.01;
 
 export interface SlowSeries {
   readonly labels: Sample["labels"];
-  /** The bucket bound that `slow` of the `total` samples exceeded. */
+  /** The bucket bound. `slow` of the `total` samples exceeded it. */
   readonly seconds: number;
   readonly slow: number;
   readonly total: number;

@@ -12,7 +12,7 @@ export interface Page {
   readonly text: string;
   /** The member's clock in Unix milliseconds, with one-second resolution. */
   readonly clock: number | undefined;
-  /** The local time at which the request was sent; `receivedAt` is when the response arrived. */
+  /** The local times, in Unix milliseconds, at which the request was sent and the response arrived. */
   readonly sentAt: number;
   readonly receivedAt: number;
   /** The expiry time of the certificate that the member presented. */

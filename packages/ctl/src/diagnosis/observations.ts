@@ -75,7 +75,6 @@ export interface ClusterState {
   readonly unknownEndpoints: readonly { readonly endpoint: string; readonly problem: string }[];
   /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
   readonly isAuthEnabled: Observation<boolean>;
-  /** The number of keys. */
   readonly keys: Observation<number>;
   readonly leases: Observation<LeaseSample>;
 }
@@ -94,7 +93,6 @@ export const NO_CLUSTER_OBSERVATIONS: Pick<ClusterState, "isAuthEnabled" | "keys
   leases: NOT_COLLECTED,
 };
 
-/** Returns the responsive members with their status responses. */
 export function responsiveMembers({
   members,
 }: ClusterState): readonly (readonly [MemberState, StatusResponse])[] {

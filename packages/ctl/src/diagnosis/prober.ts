@@ -1,4 +1,7 @@
-/** Sends RPCs whose failure is recorded as an observation, and aborts them as soon as the cause is known. */
+/**
+ * Sends RPCs and returns their results or failures as observations. An RPC is aborted as soon as its endpoints are
+ * known to be unreachable.
+ */
 import { setMaxListeners } from "node:events";
 import {
   type CallOptions,

@@ -29,8 +29,7 @@ function describeAlarm(
 ): Pick<Finding, "problem" | "next"> {
   if (kind === "NOSPACE") {
     const problem = "alarm NOSPACE: its database is full, so the cluster rejects writes";
-    // etcd and the first Kvorum release, neither of which sends `about`, do not clear the alarm
-    // automatically.
+    // etcd and Kvorum 0.1.0, which send no member details, do not clear the alarm automatically.
     const disarm = member?.about === undefined ? ["kvorumctl alarm disarm"] : [];
     return { problem, next: [...freeSpaceSteps(state), ...disarm] };
   }

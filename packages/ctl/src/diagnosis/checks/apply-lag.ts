@@ -2,7 +2,7 @@
 import { responsiveMembers, type ClusterState } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
 
-/** A member that lags this far behind the commit index rejects requests. */
+/** A member whose applied index is this far behind the commit index rejects requests. */
 const ENTRIES_MAX = 5_000;
 
 /** Returns the number of log entries that each responsive member has yet to apply, keyed by member ID. */

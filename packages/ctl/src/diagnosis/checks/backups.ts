@@ -22,7 +22,7 @@ function examine(state: ClusterState): readonly (Finding | Gap)[] {
   }
   const starts = all.map(({ metrics }) => processStartTime(valueOf(metrics)));
   if (starts.includes(undefined)) return [gap("not all members report their start time")];
-  // A member may have served a backup before it started, so its start time counts as a possible backup.
+  // A member may have served a backup just before its last restart, so treat its start time as a possible backup time.
   const latestPossible = Math.max(...starts.map(Number), ...all.map(lastBackupTime));
   if (all.length === 0 || state.now - latestPossible < DAYS_MAX * DAY_MS) return [];
   if (all.some(hasUndatedBackup)) {

@@ -56,8 +56,8 @@ function compactRevisionOf({ deep: { hash }, metrics }: MemberState): number | u
 }
 
 /**
- * Returns false if a client or a member may still be compacting. `last` is 0 if there has never been a
- * compaction.
+ * Reports whether neither a client nor a member appears to be compacting. `lastCompactRevision` is 0 if there has never
+ * been a compaction.
  */
 function isCompactionInactive({ members, now }: ClusterState, last: number): boolean {
   const up = members.filter(({ status }) => "value" in status);

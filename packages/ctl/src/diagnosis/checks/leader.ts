@@ -36,7 +36,7 @@ function examine(state: ClusterState): readonly Finding[] {
   ];
 }
 
-/** Returns the recovery steps for the case that the unreachable members have lost their data. */
+/** Returns the steps to take if the unreachable members have lost their data. */
 function recoverySteps(up: ReturnType<typeof responsiveMembers>): readonly string[] {
   if (up.some(([{ about }]) => about === undefined)) {
     return ["if their data is lost, restore a snapshot"];
