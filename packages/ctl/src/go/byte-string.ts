@@ -42,7 +42,7 @@ export function fromBytes(bytes: Uint8Array): string {
   return parts.join("");
 }
 
-/** Restores the bytes from a string of `fromBytes`, or encodes other text in UTF-8. */
+/** Reverses `fromBytes`. Any other text is encoded as UTF-8. */
 export function toBytes(text: string): Buffer {
   if (!ESCAPED.test(text)) return Buffer.from(text, "utf8");
   const parts: Buffer[] = [];

@@ -16,7 +16,8 @@ const printed: readonly (readonly [number, string])[] = [
 ];
 
 for (const [nanoseconds, text] of printed) {
-  test(`${nanoseconds} ns is ${text}`, () => assert.equal(formatDuration(nanoseconds), text));
+  test(`formats ${nanoseconds} ns as ${text}`, () =>
+    assert.equal(formatDuration(nanoseconds), text));
 }
 
 const read: readonly (readonly [string, number])[] = [

@@ -6,7 +6,7 @@ const MICROSECOND = 1e3;
 export const MILLISECOND = 1e6;
 export const SECOND = 1e9;
 
-/** `value / unit`, without trailing zeros: 1500 µs is "1.5" ms. */
+/** Formats `value / unit` without trailing zeros: 1500 µs is "1.5" ms. */
 function inUnit(value: number, unit: number): string {
   const digits = String(unit).length - 1;
   const whole = Math.floor(value / unit);

@@ -18,5 +18,5 @@ const cases: readonly (readonly [number, string])[] = [
 ];
 
 for (const [bytes, text] of cases) {
-  test(`${bytes} bytes are ${text}`, () => assert.equal(humanizeBytes(bytes), text));
+  test(`formats ${bytes} bytes as ${text}`, () => assert.equal(humanizeBytes(bytes), text));
 }

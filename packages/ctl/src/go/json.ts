@@ -58,7 +58,6 @@ function jsonScalar(info: FieldInfo, value: unknown): string {
   return typeof value === "string" ? jsonString(value) : String(value);
 }
 
-/** Encodes a message. `value` must be of the given type. */
 export function jsonMessage<T>(type: MessageType<T>, value: T): string {
   const record = value as Readonly<Record<string, unknown>>;
   const parts: string[] = [];

@@ -5,7 +5,7 @@ import { parseBool, parseInt64, parseUint64, toSafeNumber } from "./strconv.ts";
 const syntax = (name: string, text: string): string =>
   `strconv.${name}: parsing "${text}": invalid syntax`;
 
-test("integers in base ten", () => {
+test("parseInt64 accepts only signed decimal digits in base 10", () => {
   assert.deepEqual(parseInt64("-12", 10), { value: -12n });
   assert.deepEqual(parseInt64("+12", 10), { value: 12n });
   assert.deepEqual(parseInt64("9223372036854775807", 10), { value: 2n ** 63n - 1n });
@@ -15,7 +15,7 @@ test("integers in base ten", () => {
   assert.deepEqual(parseInt64("--1", 10), { error: syntax("ParseInt", "--1") });
 });
 
-test("hexadecimal ids", () => {
+test("hexadecimal IDs are parsed and range-checked", () => {
   assert.deepEqual(parseInt64("694d", 16), { value: 0x694dn });
   assert.deepEqual(parseUint64("ffffffffffffffff", 16), { value: 2n ** 64n - 1n });
   assert.deepEqual(parseUint64("-1", 16), { error: syntax("ParseUint", "-1") });
@@ -41,7 +41,7 @@ test("base 0 infers the base from the prefix", () => {
   }
 });
 
-test("booleans", () => {
+test("parseBool accepts only Go's spellings", () => {
   assert.deepEqual(parseBool("T"), { value: true });
   assert.deepEqual(parseBool("False"), { value: false });
   assert.deepEqual(parseBool("yes"), { error: syntax("ParseBool", "yes") });

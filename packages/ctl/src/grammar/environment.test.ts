@@ -20,7 +20,7 @@ test("a variable sets its flag", () => {
   assert.deepEqual(unrecognized, []);
 });
 
-test("a flag that is given both ways is a conflict", () => {
+test("setting both a flag and its variable is a conflict", () => {
   const { conflict } = read(["--write-out=json"], { ETCDCTL_WRITE_OUT: "json" });
   assert.equal(conflict, "ETCDCTL_WRITE_OUT");
 });
@@ -31,7 +31,7 @@ test("a value that cannot be parsed is ignored", () => {
   assert.deepEqual(unrecognized, []);
 });
 
-test("variables without a flag, and empty ones, are reported", () => {
+test("empty variables and variables that match no flag are reported as unrecognized", () => {
   assert.deepEqual(read([], { ETCDCTL_HEX: "" }).unrecognized, ["ETCDCTL_HEX="]);
   assert.deepEqual(read([], { ETCDCTL_PREFIX: "1" }).unrecognized, ["ETCDCTL_PREFIX=1"]);
 });

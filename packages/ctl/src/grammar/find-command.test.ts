@@ -23,7 +23,7 @@ const found: readonly (readonly [string, string, string])[] = [
 ];
 
 for (const [line, path, args] of found) {
-  test(`"${line}" is ${path}`, () => {
+  test(`"${line}" resolves to ${path}`, () => {
     const result = findCommand(
       ROOT,
       line.split(" ").filter((word) => word !== ""),
@@ -34,7 +34,7 @@ for (const [line, path, args] of found) {
   });
 }
 
-test("an abbreviation that etcdctl understands means the same here", () => {
+test("abbreviations resolve to the same commands as in etcdctl", () => {
   const known = (ROOT.commands ?? [])
     .filter(({ extension }) => extension !== true)
     .map(({ name }) => name);
@@ -61,7 +61,7 @@ test("a typo gets suggestions", () => {
     findCommand(ROOT, ["gett"]).error,
     'unknown command "gett" for "kvorumctl"\n\nDid you mean this?\n\tget\n',
   );
-  // Where etcdctl has suggestions, ours are the same.
+  // If etcdctl has suggestions for a typo, kvorumctl gives the same ones.
   assert.equal(
     findCommand(ROOT, ["dele"]).error,
     'unknown command "dele" for "kvorumctl"\n\nDid you mean this?\n\tdel\n\trole\n',

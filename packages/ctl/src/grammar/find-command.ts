@@ -48,8 +48,8 @@ function firstPositional(path: CommandPath, args: readonly string[]): number {
 }
 
 /**
- * Finds a subcommand by its name or an unambiguous abbreviation. A command that also takes arguments has no
- * abbreviated subcommands, because they could be arguments.
+ * Finds a subcommand by its name or an unambiguous abbreviation. If the parent is itself runnable, only exact names
+ * match, because an abbreviation could be its argument.
  */
 function matchCommand(parent: CommandSpec, name: string): CommandSpec | undefined {
   const commands = parent.commands ?? [];

@@ -42,7 +42,7 @@ test("a boolean never takes the next argument", () => {
   ]);
 });
 
-test("short booleans may share a dash", () => {
+test("boolean shorthands can be grouped", () => {
   assert.deepEqual(given("-abfx"), [
     ["all", true],
     ["bare", true],
@@ -50,7 +50,7 @@ test("short booleans may share a dash", () => {
   ]);
 });
 
-test("everything after two dashes is an argument, and so is one dash", () => {
+test("a single dash and everything after -- are positional arguments", () => {
   const scanned = scanArguments(FLAGS, ["k", "-", "--", "--all", "--"]);
   assert.deepEqual(scanned.args, ["k", "-", "--all", "--"]);
   assert.equal(scanned.dashAt, 2);
@@ -129,7 +129,7 @@ test("positionals and values are not converted, unquoted or trimmed", () => {
   }
 });
 
-test("an argument that looks like a flag is unchanged as a value and after two dashes", () => {
+test("an argument that looks like a flag is preserved as a flag value and after --", () => {
   const texts = [
     "--all",
     "--all=true",
@@ -172,7 +172,7 @@ test("a repeated flag keeps its order across spellings", () => {
   );
 });
 
-test("trailing dashes are recorded, unless they are a value", () => {
+test("a trailing -- is recorded unless it is a flag's value", () => {
   assert.equal(scanArguments(FLAGS, ["k", "--"]).dashAt, 1);
   assert.equal(scanArguments(FLAGS, ["k", "--format", "--"]).dashAt, undefined);
 });

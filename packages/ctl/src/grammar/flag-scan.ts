@@ -25,9 +25,9 @@ export interface ScannedArguments {
   readonly given: readonly GivenFlag[];
   /** The positional arguments, in order, without the `--`. */
   readonly args: readonly string[];
-  /** Number of `args` before the `--`; undefined without a `--`. */
+  /** The number of `args` before `--`, or undefined if there is no `--`. */
   readonly dashAt?: number;
-  /** The leftmost error. `given` and `args` then cover only the arguments before it. */
+  /** The leftmost error. If it is set, the other fields cover only the arguments before it. */
   readonly error?: string;
 }
 
@@ -47,7 +47,10 @@ const CONFIGURATION = {
   "populate--": true,
 };
 
-/** Never accepted as a value, even in commands without the flag: a user who types it expects no changes. */
+/**
+ * `--dry-run` is never consumed as a flag's value, even in commands that lack it, because a user who types it expects
+ * no changes.
+ */
 const DRY_RUN = /^--?dry[-_]?run(?:=|$)/i;
 
 /** Returns an error if `next`, the argument after `flag`, is more likely another flag than a value. */

@@ -1,4 +1,4 @@
-/** The flags that every command takes. Help does not list them; `options` does. */
+/** The flags that every command accepts. They are listed by `kvorumctl options`, not by `--help`. */
 import { SECOND } from "../go/duration.ts";
 import type { FlagSpec } from "./command-spec.ts";
 
@@ -15,13 +15,14 @@ const connection: readonly FlagSpec[] = [
     name: "dial-timeout",
     kind: "duration",
     default: 2 * SECOND,
-    usage: "time limit for connecting to authenticate or to verify a context",
+    usage:
+      "connection timeout; applies only when authenticating or checking a context's cluster ID",
   },
   {
     name: "command-timeout",
     kind: "duration",
     default: 5 * SECOND,
-    usage: "time limit for each request; does not apply to streams such as watch",
+    usage: "timeout for each request; does not apply to streams such as watch",
   },
   {
     name: "keepalive-time",
@@ -86,12 +87,12 @@ const security: readonly FlagSpec[] = [
   {
     name: "user",
     kind: "string",
-    usage: "user to authenticate as, as name or name:password (prompts for a missing password)",
+    usage: "user to authenticate as: name or name:password (prompts for a missing password)",
   },
   {
     name: "password",
     kind: "string",
-    usage: "password for --user, which must then be only a name",
+    usage: "password for --user; do not combine with name:password",
   },
   {
     name: "discovery-srv",
@@ -123,7 +124,7 @@ const output: readonly FlagSpec[] = [
     extension: true,
     kind: "string",
     usage:
-      "output format without base64 for text: json, yaml, table, raw (values only) or template='{{.key}}'",
+      "output format that prints keys and values as text, not base64: json, yaml, table, raw (values only) or template='{{.key}}'",
     choices: ["json", "yaml", "table", "raw", "template="],
   },
 ];

@@ -29,7 +29,10 @@ export interface Tokens {
   readonly errors: ReadonlyMap<string, string>;
 }
 
-/** Marks rewritten text. No argument starts with this lone surrogate: invalid UTF-8 maps to U+DC80 and above. */
+/**
+ * Marks rewritten text. No real argument starts with this lone surrogate, because invalid UTF-8 maps to U+DC80 and
+ * above.
+ */
 const MARK = "\udc00";
 
 /** Always the last token. Its place in the result reveals a trailing `--` or a flag without a value. */
@@ -86,7 +89,8 @@ export function tokenize(grammar: Grammar, words: readonly string[]): Tokens {
     if ("error" in found) return reject(found.error);
     const { flag, head, value = flag.kind === "bool" ? "true" : undefined } = found;
     if (value === undefined) return word;
-    // `--prefix` takes a value in some commands and none in others, so Kvorum's accept `--prefix=/app/` in both.
+    // `--prefix` takes a value in some commands and is a boolean in others, so extension commands accept
+    // `--prefix=/app/` either way.
     const isPrefixSwitch =
       grammar.isExtensionCommand && head === "--prefix" && flag.kind === "bool";
     if (!isPrefixSwitch || parseBool(value).error === undefined || (dash >= 0 && index > dash)) {

@@ -46,7 +46,7 @@ test("no flag consumes another flag as its value if either is Kvorum-specific", 
   }
 });
 
-test("flags before the name of the command follow the same rules", () => {
+test("a flag before the command name does not consume --dry-run", () => {
   for (const line of [
     "--prefix --dry-run apply f --prune",
     "--context --dry-run del a",
@@ -61,7 +61,7 @@ test("the error omits an argument that may be a password", () => {
   assert.doesNotMatch(scan("ls --password -secret").error ?? "secret", /secret/);
 });
 
-test("values may still begin with a dash", () => {
+test("flag values may start with a dash", () => {
   assert.deepEqual(valuesOf("ls --separator=--x"), { separator: "--x" });
   assert.deepEqual(valuesOf("ls --separator -"), { separator: "-" });
   assert.deepEqual(valuesOf("ls --separator ->"), { separator: "->" });
@@ -71,7 +71,7 @@ test("values may still begin with a dash", () => {
   assert.deepEqual(valuesOf("del a --password -one"), { password: "-one" });
 });
 
-test("the boolean --prefix of a Kvorum command takes the prefix after an equals sign", () => {
+test("a boolean --prefix of an extension command accepts --prefix=VALUE", () => {
   for (const command of ["history", "undo", "cp", "mv", "diff"]) {
     assert.deepEqual(scan(`${command} --prefix=/a/ /b/`), scan(`${command} --prefix /a/ /b/`));
   }
@@ -95,7 +95,7 @@ test("sizes and durations take units", () => {
   assert.match(scan("lock x --ttl 1500ms").error ?? "", /parsing "1500ms": invalid syntax$/);
 });
 
-test("with --exit-code, a usage error does not use the exit code that means differences", () => {
+test("with --exit-code, a usage error exits with 128 instead of 1", () => {
   assert.throws(() => scan("diff /a/ --nosuch --exit-code"), { exitCode: 128 });
   assert.equal(scan("diff /a/ --nosuch").error, "unknown flag: --nosuch");
 });

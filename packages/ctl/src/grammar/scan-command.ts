@@ -4,8 +4,8 @@ import { allFlags, type CommandPath, isExtensionCommand } from "./command-spec.t
 import { type ScannedArguments, scanArguments } from "./flag-scan.ts";
 
 /**
- * Parses the arguments of a command. A usage error normally exits with code 1. With `--exit-code`, 1 reports the
- * command's result, so the error is thrown with a different code.
+ * Parses the arguments of a command. A usage error normally exits with code 1. With `--exit-code`, 1 means that
+ * differences were found, so the error is thrown with `ExitCode.badArgs` instead.
  */
 export function scanCommand(path: CommandPath, args: readonly string[]): ScannedArguments {
   const flags = allFlags(path);

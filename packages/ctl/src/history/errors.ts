@@ -1,4 +1,3 @@
-/** Errors for a time or revision that predates the available history. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { HistoryPoint } from "./history.ts";
@@ -24,7 +23,7 @@ export class HistoryUnavailableError extends CtlError {
 }
 
 /**
- * No revision timestamps exist for that time: the cluster was later restored from a backup or upgraded from
+ * No revision timestamps exist for the requested time, because it precedes a restore from backup or an upgrade from
  * 0.1.0.
  */
 export class NoTimestampsError extends CtlError {

@@ -83,7 +83,7 @@ export class EtcdHistory implements History {
       await addEvents(from ?? 1);
       if (from === undefined) this.#compacted = 0;
     } catch (error) {
-      // Resuming after a compaction that overtook the watch would leave a gap.
+      // If the watch was compacted after it delivered events, resuming would leave a gap.
       if (!(error instanceof WatchCompactedError) || hasAny) throw error;
       const [requested, revision] = [from ?? to, error.compactRevision];
       if (requested < revision) {

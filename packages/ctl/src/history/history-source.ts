@@ -1,6 +1,6 @@
 /**
- * Selects the member with the longest history. A member that joined from a snapshot may still be backfilling
- * its own.
+ * Selects the member with the longest history. A member that joined from a snapshot may still be backfilling its
+ * history.
  */
 import type { Reach } from "@kvorum/proto";
 import type { Store } from "../keyspace/pages.ts";

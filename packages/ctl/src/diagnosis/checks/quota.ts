@@ -1,4 +1,4 @@
-/** Detects databases that are close to their quota, at which the cluster rejects writes. */
+/** Detects databases that are close to their quota. At the quota, the cluster rejects writes. */
 import { humanizeBytes } from "../../go/humanize.ts";
 import {
   responsiveMembers,
@@ -14,12 +14,15 @@ const WARNING_RATIO = 0.75;
 const CRITICAL_RATIO = 0.9;
 
 export interface QuotaUsage {
-  /** The bytes that count towards the quota. */
+  /** The bytes that count toward the quota. */
   readonly size: number;
   readonly quota: number;
 }
 
-/** False for etcd and for Kvorum before 0.3, whose free space counts towards the quota until a defragmentation. */
+/**
+ * Returns false for etcd and for Kvorum before 0.3, where free space counts toward the quota until the next
+ * defragmentation.
+ */
 function reclaimsSpace({ about }: Pick<MemberState, "about">): boolean {
   return about !== undefined && !/^0\.[12]\./.test(about.version);
 }

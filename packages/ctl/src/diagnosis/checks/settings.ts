@@ -6,7 +6,7 @@ import { groupBy } from "../group-by.ts";
 import { quotaUsage } from "./quota.ts";
 
 const QUOTA = "quota-backend-bytes";
-/** This setting can only be changed cluster-wide together with the retention. */
+/** `config set` accepts this setting only together with the retention. */
 const MODE = "auto-compaction-mode";
 
 export const settings: Check = {
@@ -22,8 +22,8 @@ export const settings: Check = {
 };
 
 /**
- * Returns undefined if the value is unknown. It may be a default or come from an environment variable, so it
- * is not compared.
+ * Returns undefined if the member does not report the setting, which may then have its default or come from an
+ * environment variable.
  */
 function settingValue(member: MemberState, name: string): string | undefined {
   // Members report their quota even if their settings are unknown.
