@@ -27,8 +27,8 @@ export class Probe {
   }
 
   /**
-   * A fallback for learners and proxies. `identify` reads the IDs from a watch response, in which they report none.
-   * Requires credentials if auth is enabled.
+   * A fallback for learners and proxies, which report no IDs in the watch response that `identify` reads. Requires
+   * credentials if auth is enabled.
    */
   async identifyByStatus(timeoutMs: number): Promise<Identity | undefined> {
     const { header } = await this.#client.maintenance.status(this.endpoint, { timeoutMs });
