@@ -20,7 +20,7 @@ const replace: CommandSpec = {
 with the resulting quorum, prints the command that starts the new member, and waits until that member has
 caught up and is a voter. It rejects steps that could cost the cluster its quorum.
 
-Progress is derived from the cluster's membership, so an interrupted replacement resumes when you rerun it.`,
+If the command is interrupted, rerun it to resume.`,
   example: `  # Replace m3 on the same host after a disk failure
   kvorumctl member replace m3
 
@@ -78,8 +78,9 @@ export const member: CommandSpec = {
       use: "invite [options]",
       short: "Create an invitation for a new member to join",
       long: `Create an invitation and print the command that starts a new member on another host. The member is promoted
-to voter as soon as it has caught up. The invitation admits one member, so keep it secret. Not supported by
-etcd servers.`,
+to voter as soon as it has caught up. Not supported by etcd servers.
+
+Anyone with the invitation can join the cluster, so keep it secret. It can be used once.`,
       example: `  # Invite a third member, which must start within ten minutes
   kvorumctl member invite --name m3 --ttl 10m`,
       extension: true,

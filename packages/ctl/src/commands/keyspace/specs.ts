@@ -221,9 +221,16 @@ const INPUT_FORMAT: FlagSpec = {
   choices: INPUT_FORMATS,
 };
 
-const INPUT_FILES_HELP = `Accepted inputs are the output of "export", "get -o json", "get -o yaml", "etcdctl get -w json" and
-"consul kv export", and, with --prefix, a nested JSON or YAML map or a .env file. The file may be a pipe, or
-"-" for stdin. The whole input is validated before the first write.`;
+const INPUT_FILES_HELP = `The file may be a pipe, or "-" for stdin. The whole input is validated before the first write.
+The format is detected automatically, or set with --format:
+
+  jsonl, json, yaml   the syntax only, as for the output of "export"; the structure is still detected
+  get                 the output of "get -o json" or "get -o yaml"
+  etcdctl             the output of "etcdctl get -w json"
+  etcdctl-keys        etcdctl JSON whose values are all empty
+  consul              the output of "consul kv export"
+  map                 a nested JSON or YAML map (requires --prefix)
+  env                 a .env file (requires --prefix)`;
 
 export const importKeys: CommandSpec = {
   name: "import",
@@ -268,7 +275,8 @@ export const apply: CommandSpec = {
 
 ${INPUT_FILES_HELP}
 
-With --prune, keys missing from the file are deleted, but only under the prefix that the file records.`,
+With --prune, keys missing from the file are deleted, but only under the exported prefix, which "export"
+writes in the file's first entry.`,
   example: `  # Preview the changes, then apply them
   kvorumctl apply app.yaml --prune --dry-run --diff
   kvorumctl apply app.yaml --prune`,

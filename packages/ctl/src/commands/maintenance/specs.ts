@@ -141,8 +141,8 @@ export const downgrade: CommandSpec = {
   name: "downgrade",
   use: "downgrade <TARGET_VERSION>",
   short: "Manage the downgrade of an etcd cluster",
-  long: `Manage the downgrade of an etcd cluster to an older minor version. Kvorum clusters need no such preparation,
-and their members reject validate and enable.`,
+  long: `Manage the downgrade of an etcd cluster to an older minor version. Kvorum needs no such preparation, and
+rejects "downgrade validate" and "downgrade enable".`,
   group,
   commands: [
     {
