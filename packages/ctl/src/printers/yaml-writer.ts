@@ -1,4 +1,4 @@
-/** Writes readable YAML, with multi-line values as blocks, that every parser reads back exactly. */
+/** Writes readable YAML that round-trips exactly through any parser. Multi-line values are written as block scalars. */
 import { parse, Scalar, type ScalarTag, stringify } from "yaml";
 import { CONTROL_CHARACTERS, escapeControl, type Fields } from "../plain-json.ts";
 
@@ -33,8 +33,8 @@ const BLANK_LINE = /^[ \t]+$/m;
 /** Characters that YAML forbids unless they are escaped. */
 const NONCHARACTERS = /[\ufffe\uffff]/;
 /**
- * PyYAML rejects an unquoted tab and parses the other patterns as operators or timestamps. The library does
- * not quote all of them.
+ * PyYAML rejects an unquoted tab, and parses "=", "<<" and timestamps as special values. The yaml library does not
+ * quote all of these.
  */
 const NEEDS_QUOTES =
   /\t|^(?:=|<<|\d{4}-\d\d?-\d\d?(?:[Tt]| +)\d\d?:\d\d:\d\d(?:\.\d*)?(?: *(?:Z|[-+]\d\d?(?::\d\d)?))?)$/;
@@ -62,7 +62,7 @@ function roundTrips(text: string): boolean {
   }
 }
 
-/** Returns a node in the library's style if that round-trips exactly, and an escaped node otherwise. */
+/** Returns a scalar in the library's default style if it round-trips exactly, and an escaped scalar otherwise. */
 export function exactScalar(text: string): Scalar {
   const isSuspect = BLANK_LINE.test(text) || NEEDS_QUOTES.test(text);
   const isExact = !NONCHARACTERS.test(text) && (!isSuspect || roundTrips(text));

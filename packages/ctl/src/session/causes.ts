@@ -6,14 +6,13 @@ import { NoLeaderError, UnreachableError, type UnreachableReason } from "@kvorum
 import { Explanation } from "../ctl-error.ts";
 import type { Host } from "../host/host.ts";
 
-/** CLI advice, by failure reason. */
 const ADVICE: Partial<Record<UnreachableReason, string>> = {
   authorityUnknown: "specify the CA certificate with --cacert",
   clientCertificateRequired: "specify one with --cert and --key",
   connectionRefused: "start the member, or correct --endpoints",
 };
 
-/** Returns advice on which flags to change, or undefined if the flags are not the problem. */
+/** Returns advice on which TLS flags to set, or undefined for other failures. */
 export function connectionAdvice(reason: UnreachableReason): string | undefined {
   return reason === "connectionRefused" ? undefined : ADVICE[reason];
 }

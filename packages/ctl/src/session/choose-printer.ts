@@ -6,8 +6,8 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Printer } from "../printers/printer.ts";
 
 /**
- * `cliFlags` has only the command-line flags, and `flags` also has those from the environment. Throws
- * CtlError for an unknown format, so commands that read files call this first.
+ * `cliFlags` holds only the command-line flags; `flags` also includes those from the environment. Throws CtlError for
+ * an unknown format, so call this before reading any input files.
  */
 export async function choosePrinter(
   path: CommandPath,

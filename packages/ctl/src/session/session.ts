@@ -40,10 +40,7 @@ const CONFLICT =
 export interface Session {
   /** The merged flags from the command line, the environment and the context. */
   readonly flags: FlagValues;
-  /**
-   * Rejects with the error that the first write would get in a read-only context. Call it before prompting or
-   * starting work.
-   */
+  /** Rejects if a read-only context would block a write. Call it before prompting or starting work. */
   readonly checkWritable: () => Promise<void>;
   readonly printer: Printer;
   readonly endpoints: readonly string[];
@@ -106,8 +103,8 @@ function showFlags(path: CommandPath, flags: FlagValues, host: Host): void {
 }
 
 /**
- * Creates a client and authenticates before the first RPC, because a wrong password must fail the command as
- * a bad connection. The client requests a new token when a server rejects the old one.
+ * Creates a client and authenticates before the first RPC, so that a wrong password exits with
+ * `ExitCode.badConnection`. The client requests a new token when a server rejects the old one.
  */
 async function createAuthenticatedClient(options: ClientOptions): Promise<Client> {
   const { authToken: source } = options;
@@ -147,7 +144,7 @@ export async function withDestination<T>(
 ): Promise<T> {
   const contexts = chooseContexts(flags, host.env);
   const options = await clientOptions(flags, host, await authTokenSource(flags, host, prompt));
-  // The current context belongs to the source, so any context may refer to the destination.
+  // The current context describes the source cluster, so check every saved context against the destination.
   const writes = await guardExplicitEndpoints(
     { ...contexts, others: contexts.all ?? [] },
     options,
@@ -157,7 +154,8 @@ export async function withDestination<T>(
   const client = await createAuthenticatedClient({ ...options, guard: writes.guard });
   try {
     await writes.checkWritable(client).catch((error: unknown) => {
-      // `work` may wait for a cluster that is down. In that case, the guard checks its first write.
+      // Ignore connection errors: `work` may wait for the cluster to come up, and the guard then checks its first
+      // write.
       if (error instanceof CtlError) throw error;
     });
     return await work(client);
@@ -191,7 +189,7 @@ export async function openSession(
     const { checkConflict } = await import("../contexts/conflict.ts");
     await checkConflict({ context, cliFlags, flags, options: unguarded }, host);
   }
-  // Unconfirmed endpoints may lead to the cluster of a read-only context.
+  // The overriding endpoints may belong to a cluster that a read-only context protects.
   const guardOf = isRedirected && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
   const writes = await guardOf(contexts, unguarded, flags, host);
   const options = { ...unguarded, guard: writes.guard };

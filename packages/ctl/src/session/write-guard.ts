@@ -1,6 +1,6 @@
 /**
- * Selects the guard that blocks writes to a read-only cluster. Without a read-only context, nothing is loaded
- * or queried.
+ * Selects the guard that blocks writes to the cluster of a read-only context. If there is no such context, no guard is
+ * loaded and no RPC is sent.
  */
 import type { Client, ClientOptions } from "@kvorum/client";
 import type { ContextSelection } from "../contexts/choose-context.ts";
@@ -54,8 +54,8 @@ export async function guardSession(
 const IDENTIFY_TIMEOUT_MS = 1000;
 
 /**
- * Records the cluster ID of a read-only context while a command uses it, because the cluster may have been
- * down when the context was added, or restored since. The command does not wait for the response.
+ * Records the cluster ID of a read-only context in the background. The saved ID may be missing or stale: the cluster
+ * may have been down when the context was added, or restored from a snapshot since.
  */
 export async function recordClusterId(context: Context, client: Client, host: Host): Promise<void> {
   const { saveKnownId } = await import("../contexts/known-ids.ts");

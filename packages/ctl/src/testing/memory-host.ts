@@ -1,4 +1,3 @@
-/** A host that captures its output in memory. */
 import { Readable } from "node:stream";
 import type { Host } from "../host/host.ts";
 import { unstyled } from "../host/style.ts";

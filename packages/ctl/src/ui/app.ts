@@ -50,7 +50,7 @@ const GLOBAL_KEYS: readonly Hint[] = [
 ];
 const HELP_KEY_WIDTH = 14;
 const [COLUMNS_MIN, ROWS_MIN] = [60, 12];
-/** The title bar and the status bar. */
+/** For the title bar and the status bar. */
 const RESERVED_ROWS = 2;
 
 export class App {
@@ -163,7 +163,7 @@ export class App {
     return { cells: [...tabs, this.#indicators()] };
   }
 
-  /** The cluster warning if there is one; otherwise the filter and the read-only mode. */
+  /** Returns the cluster warning if there is one, and otherwise the filter and read-only indicators. */
   #indicators(): Cell {
     const { warning } = this.#cluster;
     if (warning !== undefined) return { text: warning, style: "bad" };

@@ -27,7 +27,6 @@ export interface UiContext {
   watch(prefix: string): void;
 }
 
-/** The message for an attempt to write in read-only mode. */
 export const READ_ONLY = "cannot modify anything with --read-only";
 
 /** A key binding, as listed in the status bar and the help. */

@@ -45,14 +45,13 @@ export function listLine(cells: readonly Cell[], isSelected: boolean): Line {
   return { cells: [{ text: isSelected ? ">" : " ", width: 1 }, ...cells], isSelected };
 }
 
-/** A frame that consists of these lines only. */
 export function frameOf(lines: readonly Line[], columns: number): Frame {
   return { columns, rows: lines.length, panes: [{ row: 0, column: 0, width: columns, lines }] };
 }
 
 /**
- * Escapes control characters and resolves style markers. The renderer cannot do this: the package bundles it
- * separately, and the markers differ between bundles.
+ * Escapes control characters and resolves style markers. The renderer cannot do this itself: it is bundled separately,
+ * so its copy of the random marker prefix differs.
  */
 export function escapeFrame(frame: Frame): Frame {
   const escapeLine = (line: Line): Line => ({

@@ -1,6 +1,6 @@
 /**
- * Runs one task at a time and queues only the most recent one. A read for a row that the user has already left is
- * skipped.
+ * Runs one task at a time and queues only the most recent one, which skips reads for rows that the user has already
+ * scrolled past.
  */
 export class LatestTaskRunner {
   #isBusy = false;

@@ -4,7 +4,7 @@ import { App, type AppOptions } from "./app.ts";
 import { Terminal, terminalSize } from "./terminal/terminal.ts";
 
 const [POLL_INTERVAL_MS, POLL_INTERVAL_MAX_MS] = [1000, 5000];
-/** Page refreshes sleep five times as long as they ran, so that they do not slow down a busy cluster. */
+/** After a page refresh, sleep this many times its duration, to limit the load on a busy cluster. */
 const PAGE_SLEEP_FACTOR = 5;
 /** Changes within this interval are drawn as one frame. */
 const FRAME_INTERVAL_MS = 20;

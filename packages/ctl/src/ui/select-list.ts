@@ -45,7 +45,6 @@ export class SelectList<T> {
     return this.#cursor.onKey(key, this.items.length);
   }
 
-  /** Returns the items that are visible in `height` rows. */
   visible(height: number): readonly T[] {
     const { items } = this;
     this.#cursor.fit(items.length, height);

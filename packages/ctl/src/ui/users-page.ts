@@ -29,7 +29,7 @@ export class UsersPage implements Page {
     cells: (name) => [{ text: normalizeWidth(name) }],
   });
   #details: UserDetails | undefined;
-  /** Says whether authentication is enabled; empty if unknown. */
+  /** Status text that says whether authentication is enabled; empty if unknown. */
   #authStatus = "";
   #errorMessage = "";
 

@@ -1,4 +1,3 @@
-/** Line wrapping. */
 import { graphemesOf, isAscii } from "../printers/display-width.ts";
 
 function wrapGraphemes(line: string, width: number): readonly string[] {

@@ -5,18 +5,18 @@ import { JsonText, jsonText } from "./json-text.ts";
 import { StoredValue } from "./stored-value.ts";
 
 /**
- * Values are JSON-serializable, or bytes for keys, StoredValue for values, and bigints for IDs. Undefined
- * marks an optional field that this response does not have.
+ * Each value is JSON-serializable, a Uint8Array (a key), a StoredValue, or a bigint (an ID). An optional field that is
+ * absent is undefined.
  */
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface Document {
   readonly fields: Fields;
-  /** The field that lists the results. Templates and tables print one line per entry. */
+  /** The name of the field that holds the list of results. Templates and tables print one line per entry. */
   readonly each?: string;
 }
 
-/** Returns the entries, or the whole response if it describes a single item. */
+/** Returns the entries of the list field, or the whole document as one entry if it has no list. */
 export function entriesOf({ fields, each }: Document): readonly Fields[] {
   return each === undefined ? [fields] : ((fields[each] ?? []) as readonly Fields[]);
 }

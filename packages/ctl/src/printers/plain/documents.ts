@@ -28,7 +28,7 @@ function permission({ permType, key, rangeEnd }: Permission): Fields {
   return { permission: type, key, rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd };
 }
 
-/** A listing supplies its own data: an object that may contain one list of objects. */
+/** A listing supplies its own data. Its first array of objects, if any, becomes the list field. */
 function listing({ json }: ReportOf<"listing">): Document {
   const fields = json() as Fields;
   const isObject = (value: unknown): boolean => typeof value === "object" && value !== null;

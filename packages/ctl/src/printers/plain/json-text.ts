@@ -1,4 +1,4 @@
-/** JSON that is kept as text. It is never rebuilt from JavaScript numbers, which would round long ones. */
+/** JSON kept in its original text form, because parsing it would round large numbers. */
 import { CONTROL_CHARACTERS, escapeControl } from "../../plain-json.ts";
 
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}:,]|[^\s"[\]{}:,]+/g;
@@ -39,7 +39,6 @@ function compact(value: unknown): string {
   return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${compact(member)}`).join(",")}}`;
 }
 
-/** Puts each member on its own line. */
 function indented(json: string): string {
   let [text, indent, previous] = ["", "\n", ""];
   for (const token of json.match(TOKENS) ?? []) {

@@ -28,7 +28,7 @@ function range({ count, kvs, more }: RangeResponse): Fields {
   return { count, more, kvs: kvs.map((kv) => keyFields(kv)) };
 }
 
-/** The revisions stay last, so that `import` can detect a truncated file. */
+/** Adds `valueText` before the revision fields, which must come last so that `import` can detect a truncated file. */
 function withExactValue(row: Fields): Fields {
   const { key, value } = row;
   return value instanceof StoredValue ? { key, value, ...value.exactFields, ...row } : row;
@@ -47,8 +47,7 @@ export function getDocument({ response, holds = "pairs" }: ReportOf<"get">): Doc
       return rows.map(withExactValue);
     },
   };
-  // Tables and templates get the entries without the exact-value fields. JSON and YAML skip non-enumerable
-  // properties.
+  // Tables and templates read `rows`, which lacks `valueText`. It is non-enumerable, so JSON and YAML omit it.
   return { fields: Object.defineProperty(fields, "rows", { value: rows }), each: "rows" };
 }
 

@@ -1,6 +1,6 @@
 /**
- * Objects that Kubernetes stores in protobuf: `k8s\0`, then a runtime.Unknown with the type and the object, whose
- * first field is its metadata. Custom resources are stored as JSON and need none of this.
+ * Identifies objects that Kubernetes stores as protobuf. The format is `k8s\0` followed by a runtime.Unknown, which
+ * holds the type and the object. The object's first field is its metadata. Custom resources are stored as JSON instead.
  */
 import { BinaryReader } from "@kvorum/proto";
 
@@ -34,7 +34,6 @@ function parts(message: Uint8Array): ReadonlyMap<number, Buffer> {
   return found;
 }
 
-/** Returns undefined if the value is not a Kubernetes object. */
 export function kubernetesObject(value: Buffer): KubernetesObject | undefined {
   if (!value.subarray(0, MAGIC.length).equals(MAGIC)) return undefined;
   try {

@@ -34,7 +34,7 @@ function message(fields: Readonly<Record<number, string | Uint8Array>>): Buffer 
   return writer.finish();
 }
 
-test("a value is JSON if it contains an object or array, and text otherwise", async () => {
+test("a value is embedded as JSON if it is an object or array, and as text otherwise", async () => {
   assert.equal(
     await valueIn(' {"b": 1.10, "a": [ ], "b": 12345678901234567890}'),
     '"value":{"b":1.10,"a":[],"b":12345678901234567890},"valueText":" {\\"b\\": 1.10, \\"a\\": [ ], \\"b\\": 12345678901234567890}"',
@@ -78,7 +78,7 @@ test("a template preserves the bytes of keys and values and the digits of long n
   );
 });
 
-test("columns keep their order when the first entry lacks one", async () => {
+test("columns keep their order when the first entry lacks a field", async () => {
   const printer = await loadPlainPrinter("table");
   const output = new Output();
   for (const before of [undefined, "old"]) {

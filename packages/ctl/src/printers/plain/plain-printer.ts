@@ -9,7 +9,9 @@ import { toJsonData } from "./document.ts";
 import { documentsOf } from "./documents.ts";
 import { jsonText } from "./json-text.ts";
 
-/** Commands treat these printers like the `--write-out=json` printer: they pass data, one document per result. */
+/**
+ * Reports its format as "json", so that commands emit one structured document per result, as for `--write-out=json`.
+ */
 function plainPrinter(
   print: (report: Report, output: Output) => void,
   end?: (output: Output) => void,

@@ -17,7 +17,7 @@ function isCompact(json: string): boolean {
   }
 }
 
-/** The response owns the bytes, so print them before the next response arrives. */
+/** The bytes alias the response buffer, so print the value before the next response arrives. */
 export class StoredValue {
   readonly bytes: Buffer;
 
@@ -41,8 +41,8 @@ export class StoredValue {
   }
 
   /**
-   * Embedded JSON loses its whitespace, its escapes and, in YAML, its number formatting. If that changes the
-   * value, this field gives `import` the exact bytes.
+   * Embedded JSON loses its whitespace, its escapes and, in YAML, its number formatting. If that would change the
+   * value, returns a `valueText` field with the exact text for `import`.
    */
   get exactFields(): Readonly<Record<string, unknown>> {
     const text = this.json?.text;

@@ -1,7 +1,4 @@
-/**
- * `--output=table`: collects all results of a command into one table, even if `--write-out` has no table for
- * it.
- */
+/** Implements `--output=table`, which also handles reports that `--write-out=table` does not support. */
 import { formatKey } from "../key-text.ts";
 import type { Report } from "../../report.ts";
 import { truncate } from "../display-width.ts";
@@ -15,7 +12,6 @@ import { StoredValue } from "./stored-value.ts";
 
 const VALUE_MAX = 60;
 
-/** Formats a value for one cell. */
 function valueCell({ bytes, text }: StoredValue): string {
   const object = kubernetesObject(bytes);
   if (object !== undefined) {
@@ -40,7 +36,7 @@ const isNested = (value: unknown): boolean =>
 const title = (name: string): string =>
   name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
-/** Key columns that are omitted first on a narrow terminal. */
+/** Columns that may be omitted on a narrow terminal, least important first. */
 const OPTIONAL = ["create revision", "lease", "version", "mod revision"];
 
 function rowsOf(entries: readonly Fields[]): Rows {

@@ -72,7 +72,7 @@ export class Template {
     }
   }
 
-  /** Empty for a field that only other entries have. */
+  /** Returns an empty string if this entry lacks a field that other entries have. */
   #field(entry: Fields, [name = "", ...rest]: readonly string[], known: ReadonlySet<string>): Part {
     const encoded = entry[name + BASE64];
     if (typeof encoded === "string") return Buffer.from(encoded, "base64");

@@ -66,7 +66,7 @@ const COLUMNS: readonly Column[] = [
     },
   },
 ];
-/** The terminal width from which all columns are displayed. */
+/** The minimum terminal width for showing all columns. */
 const WIDE_COLUMNS = 76;
 
 export class ClusterPage implements Page {

@@ -6,7 +6,7 @@ import {
   valueOf,
 } from "../../diagnosis/observations.ts";
 
-/** Without metrics, only the write rate is known: each write is a Raft log entry. */
+/** Without metrics, only the write rate is available. It is derived from the Raft applied index. */
 export type RateKind = "requests" | "writes";
 
 const HISTORY_MAX = 300;
