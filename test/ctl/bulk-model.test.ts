@@ -44,7 +44,7 @@ async function interrupt(args: readonly string[], revision: number, signal: Node
   await closed;
 }
 
-/** Runs the command without --dry-run, in one of several ways that an operator might. */
+/** Runs the command for real, in a randomly chosen way: directly, through a pipe, or interrupted and rerun. */
 async function execute(
   model: Model,
   { args, input = "" }: Command,

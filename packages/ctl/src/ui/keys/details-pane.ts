@@ -27,7 +27,6 @@ export class DetailsPane {
   isFocused = false;
   /** The scroll position of the value or diff. */
   #scroll = new ListCursor();
-  /** The selected history entry. */
   #historyCursor = new ListCursor();
 
   constructor(context: UiContext) {
@@ -63,11 +62,10 @@ export class DetailsPane {
     this.isFocused = false;
     this.#view = "value";
     this.#scroll = new ListCursor();
-    // Refreshes reload the history only while it is displayed.
+    // Clear the history so that refreshes stop reloading it.
     if (this.#details !== undefined) this.#details.history = undefined;
   }
 
-  /** Returns true if the key press was handled. */
   onKey(key: Key): boolean {
     const isHistory = this.#view === "history";
     if ((isHistory ? this.#historyCursor : this.#scroll).onKey(key, Infinity)) return true;
@@ -172,7 +170,6 @@ function diffLines({ diff }: HistoryEntry, columns: number): readonly Line[] {
   });
 }
 
-/** Formats the history list, followed by the diff of the selected change. */
 function historyLines(
   history: readonly HistoryEntry[],
   cursor: ListCursor,

@@ -1,6 +1,6 @@
 /**
- * An expanded directory whose entries are loaded on demand. It reads no values, and only the first keys of each
- * subdirectory, so a subdirectory with a million keys adds no cost.
+ * An expanded directory whose entries are loaded on demand. It reads no values and skips over each subdirectory after
+ * its first keys, so the cost does not depend on the size of the subdirectories.
  */
 import type { KeyValue, RangeResponse } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
@@ -74,7 +74,6 @@ export class Directory {
     return this.#opened;
   }
 
-  /** Loads the next page of entries. */
   async readMore(): Promise<void> {
     const from = this.#next;
     if (from === undefined) return;
@@ -210,7 +209,7 @@ export class Directory {
     return found;
   }
 
-  /** The server counts all keys up to `end`, so pass the nearest possible end. */
+  /** The server counts all keys up to `end`, so pass the tightest possible bound. */
   async #read(from: Uint8Array, limit: number, end: Uint8Array = this.#end): Promise<Batch> {
     const { kvs, more } = await this.#readKeys(from, limit, end);
     const items: Item[] = [];

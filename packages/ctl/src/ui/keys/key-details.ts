@@ -23,7 +23,7 @@ export class KeyDetails {
   readonly #store: Store;
   kv: KeyValue | undefined;
   #lines: readonly string[] = [];
-  /** Caches `#lines` wrapLine to the last requested width. */
+  /** Caches `#lines`, wrapped to the last requested width. */
   #rows: { readonly width: number; readonly lines: readonly string[] } | undefined;
   /** Undefined until `readHistory` is called. */
   history: readonly HistoryEntry[] | undefined;
@@ -37,7 +37,7 @@ export class KeyDetails {
     this.name = name;
   }
 
-  /** Returns the value wrapLine to `width` columns. */
+  /** Returns the value, wrapped to `width` columns. */
   lines(width: number): readonly string[] {
     if (this.#rows?.width !== width) {
       this.#rows = { width, lines: this.#lines.flatMap((line) => wrapLine(line, width)) };

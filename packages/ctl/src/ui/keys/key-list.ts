@@ -12,7 +12,6 @@ export interface KeyList {
   readonly selected: SelectedKey | undefined;
   /** Returns true if the key press was handled. */
   onKey(key: Key): boolean;
-  /** Returns the visible rows. */
   lines(size: Size): readonly Line[];
   /** Reloads the visible rows. */
   refresh(): Promise<void>;

@@ -9,7 +9,6 @@ import type { Key } from "../terminal/ink-renderer.tsx";
 import type { KeyList, SelectedKey } from "./key-list.ts";
 import { normalizeWidth } from "./value-lines.ts";
 
-/** The scan stops after this many matches. */
 const MATCHES_MAX = 1000;
 
 export class KeySearch implements KeyList {

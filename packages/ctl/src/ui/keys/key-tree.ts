@@ -139,8 +139,8 @@ export class KeyTree implements KeyList {
   }
 
   /**
-   * Counts the keys of visible directories, and loads the next page of partially loaded directories that end at or
-   * below the selected row.
+   * Counts the keys of visible directories. Also loads the next page of each directory whose "more keys" placeholder is
+   * at or below the selected row.
    */
   #loadVisible(below: readonly Row[]): void {
     const unread = below.filter(({ kind, directory }) => kind === "after" && directory.canReadMore);
@@ -210,7 +210,6 @@ function rowCount(directory: Directory): number {
   return inside.reduce((sum, count) => sum + count, own);
 }
 
-/** Returns the row at a zero-based index. */
 function rowAt(directory: Directory, index: number, depth = 0): Row | undefined {
   if (index < leadingRows(directory)) return { kind: "before", directory, depth };
   let skipped = leadingRows(directory);

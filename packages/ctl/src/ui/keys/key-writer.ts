@@ -1,4 +1,4 @@
-/** All key writes of the UI. It is not instantiated with `--read-only`. */
+/** Performs all of the UI's key writes. Not instantiated with `--read-only`. */
 import { deleteOp, putOp } from "@kvorum/client";
 import type { RequestOp } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
@@ -23,7 +23,7 @@ import type { SelectedKey } from "./key-list.ts";
 /** A write that awaits the user's confirmation. */
 export interface PendingWrite<Result = string> {
   readonly question: string;
-  /** Performs the write. By default, resolves to a status message. */
+  /** Performs the write. With the default `Result` type, resolves to a status message. */
   readonly run: () => Promise<Result>;
 }
 
@@ -40,7 +40,7 @@ export type EditKey = (key: string) => Promise<string>;
 export class KeyWriter {
   readonly #store: Store;
   readonly #editKey: EditKey;
-  /** The plan behind the last confirmation. It stays open if the user declines, until the next plan replaces it. */
+  /** The most recent undo plan. If the user declines it, it stays open until the next plan replaces it. */
   #plan: Plan | undefined;
 
   constructor(store: Store, editKey: EditKey) {
@@ -128,7 +128,8 @@ export class KeyWriter {
   }
 
   /**
-   * Prepares to delete all keys in a directory, or one key provided that it does not change before the confirmation.
+   * Prepares to delete a directory or a single key. Deleting a single key fails if it is modified before the user
+   * confirms.
    */
   async prepareDelete(target: SelectedKey): Promise<PendingWrite<Deletion>> {
     const { client, call } = this.#store;

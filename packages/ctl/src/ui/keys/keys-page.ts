@@ -37,8 +37,8 @@ export class KeysPage implements Page {
   readonly #searchRunner = new LatestTaskRunner();
   #search: KeySearch | undefined;
   /**
-   * The stack of deletions that `u` undoes. After a deletion the cursor lands on a neighbor that the user did not
-   * select, so the stack is retained until the user moves the cursor or writes a key.
+   * The stack of deletions that `u` undoes. After a deletion, the cursor lands on a neighboring key, but `u` should
+   * still undo the deletion. The stack is cleared when the user moves the cursor or writes a key.
    */
   #deletions: Deletion[] = [];
   /** Settles when the last deletion has been pushed onto the stack or has failed. */
@@ -110,7 +110,7 @@ export class KeysPage implements Page {
     return true;
   }
 
-  /** Handles the action keys. Returns true if the key press was one of them. */
+  /** Returns true if the key press was an action key. */
   #onAction(key: Key): boolean {
     const { selected } = this.#list;
     if (key === "n") {
@@ -192,8 +192,8 @@ export class KeysPage implements Page {
   }
 
   /**
-   * Prompts for a key and then for its value. The second prompt opens without waiting for the cluster, so that typed-
-   * ahead text is never interpreted as commands.
+   * Prompts for a key and then for its value. The second prompt opens without waiting for the cluster, so that
+   * type-ahead is never interpreted as commands.
    */
   #promptForNewKey(): void {
     const context = this.#context;

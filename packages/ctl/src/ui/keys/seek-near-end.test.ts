@@ -27,7 +27,7 @@ test("finds a position near the end with few requests, for any naming scheme", a
   ];
   for (const keys of names) {
     const { following, requests } = await search(keys);
-    assert.ok(following >= 100 && following <= 2000, `${following} follow`);
+    assert.ok(following >= 100 && following <= 2000, `${following} keys follow the position`);
     assert.ok(requests < 100, `${requests} requests`);
   }
 });

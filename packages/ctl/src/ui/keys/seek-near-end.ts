@@ -4,7 +4,7 @@
  */
 import { startsWith } from "../../input/key-range.ts";
 
-/** The target range for the number of keys after the position. */
+/** Target bounds for the number of keys that follow the returned position. */
 const [FOLLOWING_MIN, FOLLOWING_MAX] = [100, 2000];
 
 export interface RangeQueries {
@@ -34,7 +34,8 @@ export async function seekNearEnd(
     }
     position = Buffer.concat([position, Buffer.of(low)]);
     if (following <= FOLLOWING_MAX) break;
-    // A key can also be a prefix of all keys after it.
+    // Resample if the position has diverged from the sample key or has consumed all of it: the sample may be a prefix
+    // of later keys.
     if (low !== sampleByte || sample.length === position.length) sample = await next(position);
   }
   return position;

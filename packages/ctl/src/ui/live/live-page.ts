@@ -26,7 +26,7 @@ interface RecentChange {
   readonly time: number;
 }
 
-/** The latest change of each of the most recently changed keys. Older keys are evicted. */
+/** Holds the latest change for each recently changed key, and evicts the least recently changed keys. */
 class RecentChanges {
   readonly #byKey = new Map<string, RecentChange>();
   /** The total number of changes received. */

@@ -1,4 +1,4 @@
-/** The table of `watch --live`. It is drawn below the prompt, and stays there after the command exits. */
+/** The table of `watch --live`. It is drawn below the shell prompt and stays on screen after the command exits. */
 import type { WatchResponse } from "@kvorum/proto";
 import { escapeCell } from "../../host/escape.ts";
 import { ageText } from "../../printers/age-text.ts";
@@ -17,7 +17,7 @@ const [KEY_FRACTION, KEY_WIDTH_MIN] = [0.45, 10];
 const HIGHLIGHT_MS = 3_000;
 /** The minimum interval between frames. */
 const FRAME_INTERVAL_MS = 100;
-/** The interval between frames without changes, which keeps the ages current. */
+/** The redraw interval when nothing changes, which keeps the displayed ages current. */
 const IDLE_INTERVAL_MS = 1_000;
 
 export interface LiveTableOptions {
@@ -71,7 +71,7 @@ function tableFrame({ title, rows }: LiveTableOptions, now: number): Frame {
 
 /** Displays the table until the user quits or the stream ends. Rejects if the stream fails. */
 export async function showLiveTable(options: LiveTableOptions): Promise<void> {
-  // If one of these is set when ink is loaded, it draws nothing until exit.
+  // If either variable is set when ink loads, ink draws nothing until exit.
   delete process.env["CI"];
   delete process.env["CONTINUOUS_INTEGRATION"];
   const { mount } = await import("../terminal/ink-renderer.tsx");

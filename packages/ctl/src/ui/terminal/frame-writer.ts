@@ -12,11 +12,14 @@ import { DIVIDER } from "../frame.ts";
 const CSI = "\u001b[";
 /** Synchronized output: a terminal that supports it displays the update atomically. */
 const [BEGIN_UPDATE, END_UPDATE] = [`${CSI}?2026h`, `${CSI}?2026l`];
-/** Spaces that are followed only by styles. */
+/** Matches trailing spaces, which may be followed by SGR sequences. */
 // oxlint-disable-next-line no-control-regex -- matches escape sequences
 const TRAILING_PADDING = / +(?=(?:\x1b\[\d+m)*$)/;
 
-/** Positions the divider absolutely, so that a character that the terminal measures differently cannot shift it. */
+/**
+ * Moves the cursor to the divider's column explicitly, so that the divider stays aligned even if the terminal disagrees
+ * about a character's width.
+ */
 function alignDivider(row: string): string {
   const index = row.indexOf(DIVIDER);
   if (index < 0) return row;

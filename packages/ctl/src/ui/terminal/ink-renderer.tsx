@@ -90,7 +90,7 @@ function FrameView({ columns, rows, panes }: Frame): ReactNode {
 }
 
 export interface ViewEvents {
-  /** Without it, stdin is not read. */
+  /** If undefined, stdin is not read. */
   readonly onKey?: ((key: Key) => void) | undefined;
   /** Called synchronously. ink also unmounts when the process exits, crashes or receives a fatal signal. */
   readonly onUnmount?: () => void;

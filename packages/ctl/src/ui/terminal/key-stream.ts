@@ -9,8 +9,8 @@ const ESCAPE_TIMEOUT_MS = 50;
 // oxlint-disable-next-line no-control-regex -- matches escape sequences
 const INCOMPLETE_SEQUENCE = /\x1b(?:O|\[[\d;]*)?$/;
 /**
- * Sequences with parameters, except Home, End, PgUp, PgDn and Shift with an arrow. The UI binds none of them. ink 6
- * throws on some (Ctrl-F1), and cannot tell Delete from Backspace.
+ * Matches CSI sequences with parameters, except Home, End, PgUp, PgDn and Shift+arrow. They are dropped because the UI
+ * does not bind them, and ink 6 throws on some (Ctrl-F1) and confuses Delete with Backspace.
  */
 // oxlint-disable-next-line no-control-regex -- matches escape sequences
 const UNBOUND_SEQUENCES = /\x1b\[(?![145678]~|1;2[A-D])[\d;]+[@-~]/g;
@@ -36,7 +36,7 @@ export class KeyStream extends Readable {
     this.#pending = "";
   }
 
-  // ink calls these three on its stdin. `Terminal` controls the real one.
+  // No-ops that ink calls on its stdin. `Terminal` controls the real stdin.
   setRawMode(): void {}
   ref(): void {}
   unref(): void {}

@@ -11,7 +11,7 @@ const ENTER = `${CSI}?1049h${CSI}?25l${CSI}?7l`;
 const LEAVE = `${CSI}?7h${CSI}?25h${CSI}?1049l`;
 /** Puts the shell prompt on a new line. */
 const LEAVE_DUMB = "\r\n";
-/** A process that is still running this long after SIGTSTP has not been stopped. */
+/** If the process is still running this long after SIGTSTP, the signal was ignored. */
 const STOP_TIMEOUT_MS = 100;
 
 /** True if the terminal may not support escape sequences: TERM is "dumb" or unset. */
@@ -37,7 +37,6 @@ export interface TerminalOptions {
 export class Terminal {
   readonly #options: TerminalOptions;
   readonly #mount: typeof mount;
-  /** Set while the terminal is open. */
   #active: { keys: KeyStream; writer: FrameWriter; view: View } | undefined;
   #lastFrame: Frame | undefined;
 
