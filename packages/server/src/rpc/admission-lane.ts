@@ -44,8 +44,8 @@ export class Lane {
   readonly #clientBytes = new Map<CallClient, number>();
   readonly #queues = new Map<CallClient, Map<Holder, Waiter>>();
   /**
-   * Set once a large read has started in this event-loop iteration. Transactions read synchronously, so the
-   * next read waits.
+   * Set once a large read has started in this event-loop iteration. Transactions read synchronously and block the event
+   * loop, so further reads wait for the next iteration.
    */
   #hasStartedLargeRead = false;
   #isAdmissionScheduled = false;
@@ -97,7 +97,7 @@ export class Lane {
     this.set(holder, 0);
   }
 
-  /** A read larger than the whole lane runs alone. */
+  /** A read larger than the whole lane is admitted only when no other read holds memory. */
   #fitsLane(holder: Holder, bytes: number): boolean {
     const others = this.reservedBytes - this.heldBy(holder);
     return others === 0 || others + bytes <= this.#options.bytesMax;

@@ -10,7 +10,6 @@ import { RpcError, StatusCode } from "./status.ts";
 const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
 const EXPIRED = new RpcError(StatusCode.DeadlineExceeded, "context deadline exceeded");
 
-/** The server dependencies that every call needs. */
 export interface BaseCallContext {
   readonly clock: Clock;
   readonly interceptors: readonly Interceptor[];
@@ -49,7 +48,7 @@ export abstract class BaseCall implements Call {
   abstract setTrailer(key: string, value: string | Uint8Array): void;
   abstract sendInitialMetadata(): void;
   abstract abort(status: RpcError): void;
-  /** Called however the call ends, to release its resources. */
+  /** Releases the call's resources. Runs whether the call completed or was canceled. */
   protected abstract closed(durationMs: number): void;
   /** The transport releases the reservation once it has sent or discarded the response. */
   protected abstract openReservation(reads: ReadAdmission): Reservation;

@@ -29,7 +29,6 @@ export interface CallContext extends BaseCallContext {
   readonly messageBytesMax: number;
   /** High-water mark of a sink, in unsent bytes. Above it, the handler gets backpressure. */
   readonly sinkBytesMax: number;
-  /** The number of calls in flight. */
   openCalls: number;
 }
 

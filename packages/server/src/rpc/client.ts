@@ -11,7 +11,10 @@ export class Client {
   readonly #socket: Socket;
   /** `host:port`, or `unknown`. */
   readonly address: string;
-  /** Empty if there is none. Cached, because parsing a certificate costs more than a small call. */
+  /**
+   * Empty if the client has no verified certificate. Cached, because parsing a certificate costs more than a small
+   * call.
+   */
   #certificateName: string | undefined = undefined;
 
   constructor(socket: Socket) {
@@ -20,7 +23,6 @@ export class Client {
     this.address = clientAddress(socket);
   }
 
-  /** True if the client is connected over TLS. */
   get isSecure(): boolean {
     return this.#socket instanceof TLSSocket;
   }

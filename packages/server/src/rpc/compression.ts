@@ -5,7 +5,6 @@
 import { constants, gunzipSync, gzipSync } from "node:zlib";
 import { RpcError, StatusCode } from "./status.ts";
 
-/** The encodings that the server advertises. */
 export const ACCEPTED_ENCODINGS = "identity,gzip";
 
 const PREFIX_BYTES = 5;

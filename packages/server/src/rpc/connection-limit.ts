@@ -1,7 +1,7 @@
 /**
- * Limits the number of connections, and thus file descriptors, for a group of listeners. A new connection is
- * always accepted, because it may be the operator's. At the limit, the least useful connections are evicted
- * instead.
+ * Limits the number of connections, and thus file descriptors, for a group of listeners. A new connection is always
+ * accepted, because it may be the operator's. At the limit, existing connections are evicted instead: first those that
+ * never sent a request, then idle ones, then busy ones. Ties go against the host with the most connections.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -9,8 +9,8 @@ import { clientAddress, clientHost } from "./client-address.ts";
 import { rawSocketOf } from "./tls.ts";
 
 /**
- * The fraction of connections protected at each end: the newest need time to handshake, and the oldest were
- * in use before the flood.
+ * The newest quarter of the connections is never evicted, so that they have time to handshake. The oldest quarter is
+ * evicted late, because those connections predate any flood.
  */
 const PROTECTED_FRACTION = 1 / 4;
 /** Connections are evicted in batches, because selecting them requires a full sort. */
@@ -27,7 +27,7 @@ export class ConnectionUsage {
 
 const USAGES = new WeakMap<Socket, ConnectionUsage>();
 
-/** Accepts a plain or a TLS socket. */
+/** `socket` may be plain or TLS. */
 export function usageOf(socket: Socket): ConnectionUsage {
   const raw = rawSocketOf(socket);
   const usage = USAGES.get(raw) ?? new ConnectionUsage();
@@ -58,7 +58,7 @@ function rankOf(usage: ConnectionUsage, isOld: boolean): number {
 export class ConnectionLimit {
   readonly max: number;
   readonly #onEvicted: (address: string) => void;
-  /** The host of each socket, oldest first. */
+  /** Maps each socket to its remote IP address, in accept order. */
   readonly #sockets = new Map<Socket, string | undefined>();
 
   constructor(max: number, onEvicted: (address: string) => void) {

@@ -4,7 +4,7 @@ import { ManualClock } from "../env/testing/manual-clock.ts";
 import { Connections } from "./connections.ts";
 import type { Http2Connection } from "./http2/connection.ts";
 
-test("when many connections have output in one event-loop iteration, the first are flushed early and all are flushed at the end", async () => {
+test("when many connections have output, the oldest are flushed early and all are flushed at the end of the iteration", async () => {
   const connection = {
     concurrentStreamsMax: 1,
     messageBytesMax: 1,
@@ -13,7 +13,7 @@ test("when many connections have output in one event-loop iteration, the first a
     keepaliveTimeoutMs: 0,
   };
   const clock = new ManualClock();
-  const openStream = (): never => assert.fail("no stream is opened");
+  const openStream = (): never => assert.fail("unexpected stream");
   const connections = new Connections({ clock, connection, onHttp1: undefined, openStream });
   const events: string[] = [];
   const writing = Array.from({ length: 10 }, (_none, id) => {

@@ -119,7 +119,6 @@ export class Connections implements ConnectionServer {
     });
   }
 
-  /** True if there is an HTTP/1 server. */
   get hasHttp1(): boolean {
     return this.#http1 !== undefined;
   }
@@ -161,7 +160,6 @@ export class Connections implements ConnectionServer {
     this.#open.delete(connection);
   }
 
-  /** The owners of all open streams. */
   owners(): StreamOwner[] {
     return [...this.#open].flatMap((connection) => connection.owners());
   }
@@ -183,7 +181,7 @@ export class Connections implements ConnectionServer {
     });
   }
 
-  /** Sends pending output, then closes every connection. */
+  /** Flushes pending output, then closes every connection. */
   closeAll(): void {
     for (const connection of this.#open) connection.flush();
     for (const socket of [...this.#sockets]) socket.destroySoon();

@@ -20,7 +20,10 @@ const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
 const ACCOUNTS = new WeakMap<Duplex, MemoryAccount>();
 
-/** Registers the socket with the budget, which closes it if it needs the memory that `countUnsent` reports. */
+/**
+ * Registers the socket with the memory budget. Under memory pressure, the budget closes the socket to free the bytes
+ * that `trackUnsentBytes` reported.
+ */
 export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: OnRejection): void {
   const close = (): void => {
     if (!socket.destroyed) onRejection?.("unread_response", clientOf(socket).address);
@@ -36,7 +39,7 @@ export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: 
   });
 }
 
-/** Call after any write that may be large. */
+/** Charges the response's unsent bytes to the memory budget. Call it after any write that may be large. */
 export function countUnsent({ socket }: ServerResponse): void {
   // Without a later `drain` or `close` event, the bytes would never be released.
   if (socket?.writableNeedDrain !== true) return;

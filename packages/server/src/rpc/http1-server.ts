@@ -36,8 +36,8 @@ function responseOn(socket: Duplex): ServerResponse | undefined {
 }
 
 /**
- * Responds to an unparsable request and closes the connection gracefully, because a TCP reset could discard
- * the response while the client is still sending. Data that arrives in the meantime triggers further calls.
+ * Responds to an unparsable request and closes the connection gracefully, because a TCP reset could discard the
+ * response while the client is still sending. Node calls this again for any data that arrives in the meantime.
  */
 function handleClientError(error: NodeJS.ErrnoException, socket: Duplex, clock: Clock): void {
   if (socket.writableEnded) return;

@@ -55,7 +55,6 @@ export class ProgressTracker implements AckedIndexer {
     return this.#progress.get(id);
   }
 
-  /** True if there is only one voter, which can then decide alone. */
   isSingleton(): boolean {
     const { incoming, outgoing } = this.#config.voters;
     return incoming.size === 1 && outgoing.size === 0;

@@ -10,7 +10,7 @@ import type { Inflights } from "./inflights.ts";
  *     StateSnapshot   no appends until the in-flight snapshot is installed or lost
  *
  *     Probe --accepted append--> Replicate --rejection, unreachable--> Probe
- *     Probe, Replicate --entries needed are compacted--> Snapshot --reported, appended--> Probe
+ *     Probe, Replicate --entries needed are compacted--> Snapshot --status reported, or append accepted--> Probe
  */
 export type ProgressState = "StateProbe" | "StateReplicate" | "StateSnapshot";
 
@@ -149,7 +149,7 @@ export class Progress {
   }
 }
 
-/** One line for logs and status output. */
+/** Formats the progress on one line, as etcd-io/raft does. */
 export function formatProgress(progress: Progress): string {
   const { state, match, next, inflights } = progress;
   const inflight = inflights.count === 0 ? "" : ` inflight=${inflights.count}`;

@@ -114,7 +114,11 @@ test("a commit index is sent only if it can advance the follower's", () => {
     [false, false, true, true],
   );
   progress.sentCommit(9);
-  assert.equal(progress.canBumpCommit(12), false, "it has been told all that it can use");
+  assert.equal(
+    progress.canBumpCommit(12),
+    false,
+    "the follower already has the highest commit index it can use",
+  );
 });
 
 test("nothing is sent to a member that is waiting for a snapshot", () => {

@@ -4,7 +4,7 @@ import { firstId, value, values } from "../command-args.ts";
 import type { ScriptCommand } from "../datadriven.ts";
 import type { InteractionEnv } from "../interaction-env.ts";
 
-/** `add-nodes <count> voters=(1,2,3) learners=(4) index=2 content=foo async-storage-writes=true` */
+/** Usage: `add-nodes <count> voters=(1,2,3) learners=(4) index=2 content=foo async-storage-writes=true` */
 export function addNodes(env: InteractionEnv, command: ScriptCommand): void {
   const index = Number(value(command, "index") ?? 0);
   const snapshot: Snapshot = {

@@ -36,8 +36,8 @@ export function deliver(env: InteractionEnv, messages: readonly Message[]): numb
 }
 
 /**
- * Removes and returns the in-flight messages to a member, in order. Messages of a member's own storage are
- * never dropped.
+ * Removes and returns the in-flight messages to a member, in order. If `drop` is set, local messages are left in
+ * flight, because they cannot be lost.
  */
 export function takeMessages(
   env: InteractionEnv,

@@ -4,7 +4,7 @@ import type { ScriptCommand } from "../datadriven.ts";
 import { describeMessage } from "../describe.ts";
 import type { InteractionEnv } from "../interaction-env.ts";
 
-/** `send-snapshot <from> <to>`: sends a MsgSnap that bypasses the sender's core. */
+/** `send-snapshot <from> <to>`: sends a MsgSnap directly, without stepping the sender's state machine. */
 export function sendSnapshot(env: InteractionEnv, command: ScriptCommand): void {
   const [from, to] = nodeIds(command);
   const { raw, storage } = env.node(from!);
