@@ -5,7 +5,6 @@ import { formatTimestamp, parseOpensslTime } from "../env/timestamp.ts";
 /** `server`: presented to clients. `client`: presented to other members. `authority`: a trusted CA. */
 export type CertificateUse = "server" | "client" | "authority";
 
-/** The validity periods of the certificates in a file. */
 export interface CertificateDates {
   readonly use: CertificateUse;
   readonly file: string;

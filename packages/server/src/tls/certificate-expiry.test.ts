@@ -1,4 +1,3 @@
-/** Certificate expiry, tested with a manual clock. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogFields } from "../env/env.ts";
@@ -98,7 +97,7 @@ test("an expired or not yet valid certificate does not replace a valid one", asy
   assert.match((await advanceDays(0)).join(), /\/cert is not valid before 2030-01-21T00:00:00/);
   assert.equal(served(), good.cert);
   await advanceDays(15);
-  assert.equal(served(), early.cert, "it is taken on its first day");
+  assert.equal(served(), early.cert, "the certificate is loaded once it becomes valid");
 
   await put(next);
   await advanceDays(0);

@@ -82,7 +82,7 @@ for (const [files, message] of rejected) {
   });
 }
 
-test("accepts matching files, and dials with the server certificate unless another one is configured", async () => {
+test("accepts a matching pair, and dials with the server certificate by default", async () => {
   const fs = await createFiles();
   const files = { ...PAIR, trustedCaFile: "/two-authorities", crlFile: "/crl" };
   const certificates = toCertificates(await readContents(fs, files), files);

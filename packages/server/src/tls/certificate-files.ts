@@ -12,7 +12,7 @@ import { readRevokedSerials } from "./revocation-list.ts";
 export interface CertificateFiles {
   readonly certFile: string;
   readonly keyFile: string;
-  /** The pair to present on outgoing connections, instead of the pair above. */
+  /** The certificate and key for outgoing connections. If unset, `certFile` and `keyFile` are used. */
   readonly dialCertFile: string;
   readonly dialKeyFile: string;
   readonly trustedCaFile: string;
@@ -44,7 +44,6 @@ export interface Certificates {
   readonly dialed: CertificatePair | undefined;
   /** The trusted CA bundle, in PEM. */
   readonly ca: Buffer | undefined;
-  /** The same CA certificates, parsed. */
   readonly caCertificates: readonly X509Certificate[];
   /** Revoked serial numbers, formatted like `X509Certificate.serialNumber`. */
   readonly revoked: ReadonlySet<string>;
@@ -69,7 +68,7 @@ async function readOne(fs: FileSystem, path: string): Promise<Buffer | undefined
   }
 }
 
-/** Reads only the files in `names`. Rejects with `CertificateError` when one of them cannot be read. */
+/** Rejects with `CertificateError` if one of the named files cannot be read. */
 export async function readSome<Name extends FileName>(
   fs: FileSystem,
   files: CertificateFiles,

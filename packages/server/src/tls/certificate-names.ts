@@ -10,7 +10,10 @@ export interface CertificateHosts {
 
 const PTR_TIMEOUT_MS = 2_000;
 
-/** Node quotes a name that contains a comma and could be mistaken for several. No valid host name does. */
+/**
+ * Node quotes a name that contains a comma, since it could be mistaken for several names. Valid host names are never
+ * quoted.
+ */
 const QUOTED = /"(?:[^"\\]|\\.)*"/g;
 
 /** Returns the subject alternative names. */

@@ -72,12 +72,10 @@ export class CertificateReloader {
     };
   }
 
-  /** The dates of the certificates in use. */
   get dates(): readonly CertificateDates[] {
     return this.#current.dates;
   }
 
-  /** Stops polling the files. */
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();

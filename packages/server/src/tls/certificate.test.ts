@@ -30,7 +30,7 @@ test("a certificate has the requested fields and a valid signature from its CA",
   assert.equal(certificate.checkHost("a.b.db.example"), undefined);
 });
 
-test("a name that looks like several names is ignored", () => {
+test("a subject alternative name that contains commas is ignored", () => {
   const hosts = ["a.example", "x, DNS:victim.example, y", "10.0.0.1"];
   const certificate = new X509Certificate(new TestCa().issue({ hosts }).cert);
   assert.deepEqual(hostsOf(certificate), { addresses: ["10.0.0.1"], dnsNames: ["a.example"] });
@@ -43,7 +43,7 @@ test("certificates can be valid beyond 2050", () => {
   assert.equal(days, 20_000);
 });
 
-test("a member creates its certificate only once", async () => {
+test("a self-signed certificate is created once and then reused", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const env = { clock: nodeClock, random: nodeRandom, log: silentLog, fs };
   const options = { directory: "/d/fixtures/client", hosts: ["127.0.0.1", "localhost"] };

@@ -17,7 +17,6 @@ export interface CertificateFields {
   /** IP addresses and DNS names that the certificate is valid for. */
   readonly hosts: readonly string[];
   readonly usages: readonly CertificateUsage[];
-  /** True for a CA certificate. */
   readonly isCa: boolean;
   /** Additional extensions, each built with `encodeExtension`. */
   readonly extensions?: readonly Buffer[];

@@ -20,7 +20,6 @@ export class ExpiryLog {
     this.#env = env;
   }
 
-  /** Call periodically. */
   check(certificates: readonly CertificateDates[]): void {
     const nowMs = this.#env.clock.wallMs();
     for (const dates of certificates) {

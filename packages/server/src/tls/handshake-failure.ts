@@ -28,7 +28,7 @@ const REASONS: Readonly<Record<string, string>> = {
   INVALID_PURPOSE: "x509: certificate specifies an incompatible key usage",
 };
 
-/** Returns undefined when the client simply disconnected. */
+/** Returns the reason to log, or undefined if the client simply disconnected. */
 export function failureReason(socket: TLSSocket, error: Error): string | undefined {
   // When Node rejects a client's certificate, it closes the connection and stores the code in this property.
   const verifyError = socket.authorizationError as unknown;

@@ -8,12 +8,11 @@ import { failureReason } from "./handshake-failure.ts";
 const BURST = 10;
 const LINES_PER_SECOND = 1;
 
-/** Logs rejected clients, with a rate limit. The number of suppressed rejections is reported in the next line. */
+/** Logs rejected clients, with a rate limit. Each line reports how many rejections were suppressed before it. */
 export class RejectionLog {
   readonly #message: string;
   readonly #env: Pick<Env, "clock" | "log">;
   readonly #lines = new TokenBucket(BURST, LINES_PER_SECOND);
-  /** Rejections suppressed since the last log line. */
   #suppressed = 0;
 
   constructor(message: string, env: Pick<Env, "clock" | "log">) {

@@ -29,7 +29,7 @@ test("a list may be empty", () => {
   assert.deepEqual(readRevokedSerials(Buffer.from(ca.revoke([]))), new Set());
 });
 
-test("any other data in the file is rejected", () => {
+test("a file that is truncated or is not a CRL is rejected", () => {
   assert.throws(() => readRevokedSerials(Buffer.from(ca.cert)), RangeError);
   const whole = toDer(ca.revoke([Buffer.of(1)]));
   fc.assert(

@@ -1,4 +1,3 @@
-/** Checks whether a certificate or one of its intermediate certificates was revoked. */
 import { X509Certificate } from "node:crypto";
 
 /**

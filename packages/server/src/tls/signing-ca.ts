@@ -102,9 +102,8 @@ const NO_FILES = {
 };
 
 /**
- * Rejects only an operator-supplied key that all users can access; other loose modes get a warning.
- * Kubernetes' `fsGroup` grants group access to every secret, and the member's own copy gets whatever mode is
- * applied to its volume.
+ * Rejects an operator-supplied key that is accessible to all users. Other permissive modes only log a warning, because
+ * Kubernetes' `fsGroup` grants group access to every secret, and the member's own copy inherits the mode of its volume.
  */
 async function checkPermissions(
   keyFile: string,

@@ -1,4 +1,4 @@
-/** Which clients a TLS port admits, and what it logs about the others. */
+/** Tests which clients a TLS listener accepts, and how it logs rejections. */
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
@@ -76,7 +76,7 @@ interface Port {
   readonly clock: ManualClock;
   readonly rejections: LogFields[];
   readonly number: number;
-  /** How many clients were passed to the listener. */
+  /** Returns the number of connections passed to the listener. */
   admitted(): number;
   /** True if a client with these options receives the greeting. */
   greets(options?: ConnectionOptions): Promise<boolean>;
@@ -184,7 +184,7 @@ for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
 }
 
 const RSA_PORT = { certFile: "/rsa", keyFile: "/rsa-key" };
-/** Makes the server decrypt bytes that the client has chosen. */
+/** RSA key exchange, in which the server decrypts bytes chosen by the client. */
 const RSA_EXCHANGE = { maxVersion: "TLSv1.2", ciphers: "AES128-GCM-SHA256" } as const;
 
 const restrictions: [Partial<TlsSettings>, options: ConnectionOptions, isServed: boolean][] = [
@@ -242,7 +242,7 @@ for (const [what, settings, isGreeted] of dials) {
   });
 }
 
-test("a member does not connect to one whose intermediate certificate is revoked", async () => {
+test("a member does not connect to a peer whose intermediate certificate is revoked", async () => {
   const port = await open({ certFile: "/below-branch", keyFile: "/below-branch-key" });
   const env = { clock: new ManualClock(), fs: await createFiles(), log: silentLog };
   for (const [crlFile, isGreeted] of [
@@ -289,7 +289,10 @@ for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
   });
 }
 
-/** A connection that sends only its first write immediately. `sendAndReset` sends the rest and resets it. */
+/**
+ * Opens a connection that sends its first write and buffers the rest. `sendAndReset` flushes the buffer and resets the
+ * connection.
+ */
 function holdBack(port: number): { readonly pipe: Duplex; readonly sendAndReset: () => void } {
   const raw = connectTcp(port, "127.0.0.1");
   const held: Buffer[] = [];

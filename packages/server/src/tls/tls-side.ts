@@ -43,7 +43,6 @@ export class TlsSide implements SecurePort {
   readonly #certificates: CertificateReloader;
   readonly #rejections: RejectionLog;
   readonly #checkRevocation: (certificate: ChainLink) => Error | undefined;
-  /** Options for listeners. */
   readonly options: () => TlsOptions;
   /** Options for outgoing connections to members. */
   readonly dialOptions: () => ConnectionOptions;
@@ -86,7 +85,6 @@ export class TlsSide implements SecurePort {
     this.#rejections.add(rejection);
   }
 
-  /** Returns the days until expiry for each certificate in use. */
   certificateExpiries(): CertificateExpiry[] {
     const { side } = this.#settings;
     const nowMs = this.clock.wallMs();

@@ -7,7 +7,7 @@ export interface V2Request {
   /** Decoded, without the query: `/v2/keys/app`. */
   readonly path: string;
   readonly query: URLSearchParams;
-  /** The headers of the request, with lower-case names. */
+  /** Header names are lower case. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: string;
   /** The member, with this client's credentials applied. */
@@ -24,7 +24,6 @@ export interface V2Response {
   readonly events?: EventSource;
 }
 
-/** A stream of events. */
 export interface EventSource extends AsyncIterable<object> {
   /** Ends the stream, including for a reader that is waiting for the next event. Idempotent. */
   close(): void;

@@ -54,7 +54,6 @@ export class TreeError extends Error {
     return STATUSES[this.code] ?? 400;
   }
 
-  /** The JSON form that clients receive. */
   toJSON(): object {
     const { code, subject, index } = this;
     const cause = subject === "" ? {} : { cause: subject };

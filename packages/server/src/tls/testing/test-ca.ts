@@ -35,7 +35,7 @@ export interface IssueOptions {
   readonly commonName?: string;
   /** Default 127.0.0.1 and localhost. */
   readonly hosts?: readonly string[];
-  /** Default both. */
+  /** Defaults to both server and client. */
   readonly usages?: readonly CertificateUsage[];
   /** Defaults to a new P-256 pair. */
   readonly keys?: KeyPairKeyObjectResult;
@@ -58,7 +58,6 @@ function constraint(domain: string): Buffer {
 export class TestCa {
   /** The CA certificate, in PEM. */
   readonly cert: string;
-  /** The serial number of the CA certificate. */
   readonly serial: Buffer = randomBytes(8);
   readonly #name: { readonly commonName: string };
   readonly #privateKey: KeyObject;
