@@ -22,7 +22,7 @@ const { values: options, positionals: filters } = parseArgs({
 const tiers = options.tiers.split(",");
 const isCoreOnly = options.tiers === "core" && filters.length === 0;
 const isLong = tiers.includes("long");
-/** Core suites mostly wait for elections and lease expiry, so more of them than cores can run at once. */
+/** Core suites mostly wait for elections and lease expiry, so concurrency can exceed the CPU count. */
 const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? (isCoreOnly ? 3 : 2));
 
 const outcomes: Outcome[] = [];
@@ -55,7 +55,7 @@ async function runAll(suites: readonly Suite[], concurrency: number): Promise<vo
 
 const matchesFilter = ({ name }: Suite): boolean => filters.some((part) => name.includes(part));
 
-/** The suites for another release of Node.js. They count as skipped when that release is not available. */
+/** Returns the suites set up to run on another Node.js release, or reports them as skipped if it is unavailable. */
 async function onNode(major: number, suites: readonly Suite[]): Promise<Suite[]> {
   const chosen = suites.map((suite) => ({ ...suite, name: `${suite.name} (Node ${major})` }));
   const needed = filters.length === 0 ? chosen : chosen.filter(matchesFilter);

@@ -222,7 +222,7 @@ test("an `if` body is on the same line if it fits, and in braces otherwise", () 
   assert.deepEqual(violations, []);
 });
 
-test("banned calls", () => {
+test("no file uses a banned API or pattern", () => {
   const violations: string[] = [];
   const files = ["packages", "test", "scripts"].flatMap((one) =>
     filesBelow(join(root, one), /\.tsx?$/),
@@ -255,7 +255,7 @@ test("unit test hooks are inside a `describe`, because top-level hooks run for e
   assert.deepEqual(violations.map(named), []);
 });
 
-test("no file is an orphan", () => {
+test("every file is imported or is an entry point", () => {
   const files = ["packages", "test", "scripts"].flatMap((one) =>
     filesBelow(join(root, one), /\.tsx?$/),
   );
@@ -308,7 +308,7 @@ test("documents have one title and no dead link", () => {
 test("every path that CONTRIBUTING names exists", () => {
   const text = readFileSync(join(root, "CONTRIBUTING.md"), "utf8");
   const paths = [...text.matchAll(/`([\w./-]+\/[\w.-]+)`/g)].map(([, path = ""]) => path);
-  assert.ok(paths.length > 20, "the guides name files");
+  assert.ok(paths.length > 20, "expected CONTRIBUTING.md to name more than 20 paths");
   const missing = paths.filter(
     (path) => !existsSync(join(root, path)) && !existsSync(join(root, "packages/server/src", path)),
   );
@@ -321,5 +321,5 @@ test("the executables report the version in package.json", () => {
   };
   assert.deepEqual({ KVORUM_VERSION, VERSION }, { KVORUM_VERSION: version, VERSION: version });
   const changelog = readFileSync(join(root, "CHANGELOG.md"), "utf8");
-  assert.ok(changelog.includes(`\n## ${version}`), `CHANGELOG.md says nothing of ${version}`);
+  assert.ok(changelog.includes(`\n## ${version}`), `CHANGELOG.md has no section for ${version}`);
 });

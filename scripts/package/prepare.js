@@ -1,7 +1,7 @@
 /**
- * Builds the package before it is packed, or installed from the repository's URL. Both `prepare` and `prepack`
- * run this script. npm runs `prepare` whenever it packs, so that is when it builds. pnpm, which developers use,
- * runs `prepare` after each install, so it builds in `prepack`.
+ * Builds the package before it is packed, or installed from the repository's URL. Both `prepare` and `prepack` run this
+ * script. Under npm it builds in `prepare`, which npm runs whenever it packs. Under pnpm it builds in `prepack`,
+ * because pnpm runs `prepare` after every install.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";

@@ -56,7 +56,6 @@ export async function buildDaemon(root: string, target: string): Promise<string[
   return [...inputsOf(daemon.metafile), ...inputsOf(libraries.metafile)];
 }
 
-/** Bundles `kvorumctl` into one file. */
 export async function buildCli(root: string, target: string): Promise<string[]> {
   const options = commonOptions(root);
   const { metafile, outputFiles } = await bundle({
@@ -93,7 +92,6 @@ function escaped(unit: string): string {
   return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
-/** Loads rarely used libraries from their own file on first use. */
 const lazyLibraries: Plugin = {
   name: "rarely",
   setup(build) {

@@ -66,7 +66,6 @@ function drawShape(text: string, column: number, row: number): string {
   return `M${x} ${Number(y) + HEIGHT - height}h${WIDTH}v${height}h-${WIDTH}z`;
 }
 
-/** Draws the current contents of a terminal buffer. */
 export function drawScreen(buffer: IBuffer, rows: number): string {
   const lines = Array.from({ length: rows }, (_, row) => buffer.getLine(buffer.baseY + row));
   const words = lines.flatMap((line, row) =>

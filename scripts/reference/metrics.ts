@@ -1,7 +1,7 @@
 /**
- * Renders metrics.md. Names, types and help texts come from the definitions in the server's source, because
- * /metrics omits a metric that has no samples. Label names are assembled at run time, so they come from
- * scraping an in-process cluster. No sample value reaches the page.
+ * Renders metrics.md. Names, types and help texts come from the definitions in the server's source, because /metrics
+ * omits a metric that has no samples. Label names are assembled at run time, so they come from scraping an in-process
+ * cluster. The page contains no sample values.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -176,7 +176,7 @@ async function hashOf(member: Member): Promise<unknown> {
   return { hash, hash_revision, compact_revision };
 }
 
-test("etcd and Kvorum hash alike after a revision bump, as does a later snapshot", {
+test("etcd and Kvorum report the same HashKV after a revision bump and in later snapshots", {
   skip,
 }, async () => {
   const old = await Cluster.start({ size: 1, kind: "etcd" });

@@ -90,7 +90,6 @@ test("etcdutl reads large keys, branch overflow and alarms in our files", { skip
   assert.deepEqual(await etcdStatusOf(file), await statusOf(file));
 });
 
-/** The number of keys in the store. */
 async function countKeys(ctl: Ctl): Promise<number> {
   const response = await ctl.out("get", "", "--prefix", "--count-only", "-w", "fields");
   return Number(/"Count" : (\d+)/.exec(response)?.[1]);

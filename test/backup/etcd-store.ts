@@ -67,7 +67,7 @@ export function etcdBuckets(shape: StoreShape): BucketSource[] {
   ];
 }
 
-/** Returns an alarm key, for files that are never used to start etcd. Alarms have their own bucket. */
+/** Returns an alarm bucket key. Use it only in files that etcd never starts from. */
 export function alarmKey(): Buffer {
   return AlarmMember.encode({ memberID: MEMBER_ID, alarm: 1 });
 }

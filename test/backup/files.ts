@@ -9,7 +9,6 @@ import {
 import { openSnapshotStream } from "../../packages/server/src/backup/snapshot-stream.ts";
 import { NodeFileSystem } from "../../packages/server/src/env/node-file-system.ts";
 
-/** Saves the buckets as a snapshot file. */
 export async function saveSnapshot(buckets: readonly BucketSource[], path: string): Promise<void> {
   const stream = await openSnapshotStream(buckets);
   await pipeline(stream.chunks, createWriteStream(path));

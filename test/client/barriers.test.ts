@@ -79,7 +79,7 @@ describe("a double barrier", () => {
     await Promise.all([first?.enter(), second?.enter()]);
     await assert.rejects(async () => third?.enter(), /the double barrier is in use/);
     await Promise.all([first?.leave(), second?.leave()]);
-    await waitFor(async () => (await countOf("full/")) === 0, "the barrier to be free");
+    await waitFor(async () => (await countOf("full/")) === 0, "the barrier keys to be deleted");
   });
 
   test("does not let a late participant replace one that has already left", async (t) => {
@@ -93,17 +93,20 @@ describe("a double barrier", () => {
     );
     assert.ok(first !== undefined && second !== undefined && third !== undefined);
     const entering = first.barrier.enter();
-    await waitFor(async () => (await countOf("swap/")) === 1, "the first to come");
-    const complete = second.delay(2); // The participant has registered and has seen that it is the last one.
+    await waitFor(async () => (await countOf("swap/")) === 1, "the first participant to register");
+    const complete = second.delay(2); // Paused after it registers and sees that it is the last participant.
     const last = second.barrier.enter();
-    await waitFor(async () => (await countOf("swap/")) === 2, "the second to come");
-    const look = third.delay(1); // The participant has registered.
+    await waitFor(async () => (await countOf("swap/")) === 2, "the second participant to register");
+    const look = third.delay(1); // Paused after it registers.
     const late = third.barrier.enter();
-    await waitFor(async () => (await countOf("swap/")) === 3, "the third to come");
+    await waitFor(async () => (await countOf("swap/")) === 3, "the third participant to register");
     complete();
     await Promise.all([entering, last]);
     const leaving = first.barrier.leave();
-    await waitFor(async () => (await countOf("swap/waiters/")) === 2, "the first to go");
+    await waitFor(
+      async () => (await countOf("swap/waiters/")) === 2,
+      "the first participant to leave",
+    );
     look();
     await assert.rejects(late, /the double barrier is in use/);
     await Promise.all([leaving, second.barrier.leave()]);
@@ -113,10 +116,16 @@ describe("a double barrier", () => {
     const [first, second] = await Promise.all([1, 2].map(() => join("crash", 2)));
     const late = first?.enter({ timeoutMs: 100 });
     await assert.rejects(async () => late, is(EtcdErrors.contextDeadlineExceeded));
-    await waitFor(async () => (await countOf("crash/")) === 0, "the key to go");
+    await waitFor(
+      async () => (await countOf("crash/")) === 0,
+      "the canceled participant's key to be deleted",
+    );
     const lost = await client.session({ ttlSeconds: 5 });
     const dying = new DoubleBarrier(lost, "crash", 2).enter();
-    await waitFor(async () => (await countOf("crash/")) === 1, "the one who dies to come");
+    await waitFor(
+      async () => (await countOf("crash/")) === 1,
+      "the participant that will crash to register",
+    );
     await client.lease.revoke(lost.leaseId);
     await assert.rejects(dying, is(EtcdErrors.sessionExpired));
     await Promise.all([first?.enter(), second?.enter()]);
@@ -129,11 +138,11 @@ describe("a double barrier", () => {
     const dead = await client.session({ ttlSeconds: 5 });
     const waiting = await join("room", 2);
     const first = waiting.enter();
-    await waitFor(async () => (await countOf("room/")) === 1, "the first to come");
+    await waitFor(async () => (await countOf("room/")) === 1, "the first participant to register");
     // The key of a process that crashed before it could signal that all participants had arrived.
     await client.kv.put({ key: "room/waiters/dead", lease: dead.leaseId });
     const replacement = (await join("room", 2)).enter();
-    await waitFor(async () => (await countOf("room/")) === 3, "the successor to come");
+    await waitFor(async () => (await countOf("room/")) === 3, "the replacement to register");
     await dead.close();
     await Promise.all([first, replacement]);
   });
