@@ -22,7 +22,7 @@ test("the first write to an empty store creates revision 2", async () => {
   assert.deepEqual(describe(t.range("a").kvs), ["a=1@2,2,1"]);
 });
 
-test("a put of the same value still creates a revision; a delete starts a new generation", async () => {
+test("putting the same value creates a revision, and a delete starts a new generation", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   t.put("a", "1");
@@ -53,7 +53,7 @@ test("all deletes of one request share the main revision", async () => {
   assert.equal(t.store.keysTotal, 1);
 });
 
-test("range_end: empty selects one key, \\0 has no upper bound, and an end below the start selects nothing", async () => {
+test("an empty range_end selects one key, \\0 is unbounded, and an inverted range is empty", async () => {
   const t = await TestStore.open();
   for (const key of ["a", "b", "c", "\u00ff"]) {
     const txn = t.store.beginWrite();
@@ -86,7 +86,7 @@ test("count ignores limit and filters; more reports that the limit truncated the
   assert.deepEqual([counted.kvs.length, counted.count, counted.more], [0, 4, false]);
 });
 
-test("keys_only omits value and lease, but only the value when sorting by value", async () => {
+test("keys_only omits the value and lease, but keeps the lease when sorting by value", async () => {
   const t = await TestStore.open();
   t.put("a", "1", 7n);
   assert.deepEqual(describe(t.range("a", "z", { keysOnly: true }).kvs), ["a=@2,2,1"]);
@@ -214,7 +214,7 @@ test("a key with only a tombstone stays in the index across a restart", async ()
   assert.deepEqual(describe(t.range("a").kvs), ["a=2@4,4,1"]);
 });
 
-test("a sliced read sees its revision even if everything is deleted and compacted concurrently", async () => {
+test("a long read keeps its revision while all keys are deleted and compacted", async () => {
   const t = await TestStore.open({ cacheBytesMax: 0, clock: alwaysYieldClock() });
   for (let i = 0; i < 3000; i++) {
     t.put(`k${String(i).padStart(5, "0")}`, String(i));

@@ -59,7 +59,7 @@ export interface StoreOptions {
   /** The foreground requests that large reads and compactions yield to. */
   readonly foreground?: Foreground;
   readonly leases: LeaseHooks;
-  /** Takes a checkpoint and returns a view of it: `backend.frozenView` with the member's applied state. */
+  /** Takes a checkpoint and returns a read-only view of it (see `backend.frozenView`). */
   readonly freeze: () => Promise<FrozenView>;
   readonly log?: Log | undefined;
   /** Called when background work fails because of an engine error or a bug. The process must exit. */
@@ -101,7 +101,7 @@ export class Store {
   /** The tail of the compaction queue. */
   #compactions: Promise<void> = Promise.resolve();
   #images: PeriodicImages | undefined = undefined;
-  /** True until the last compaction before startup has been reapplied to an index loaded from an older image. */
+  /** True if the index was loaded from an image that predates the last compaction and has not been compacted since. */
   #isImageUncompacted = false;
 
   private constructor(options: StoreOptions, state: StoreState) {
@@ -148,7 +148,7 @@ export class Store {
     return this.#removedTotal;
   }
 
-  /** The known corrupt records that have not been compacted yet. */
+  /** The known corrupt records that compaction has not removed yet. */
   get corruptRecords(): CorruptRecords {
     return this.#state.corruptRecords;
   }
@@ -172,7 +172,7 @@ export class Store {
     return this.#isClosed;
   }
 
-  /** For readers within mvcc. A restore replaces the object. */
+  /** Internal to mvcc. `restore` replaces this object. */
   get state(): StoreState {
     return this.#state;
   }
@@ -228,7 +228,6 @@ export class Store {
     return readRangeSync(this.#state, plan);
   }
 
-  /** True if the key currently exists. */
   hasKey(key: Uint8Array): boolean {
     return this.#state.index.get(bytesToKey(key))?.isDeleted === false;
   }
@@ -275,12 +274,11 @@ export class Store {
   }
 
   /**
-   * Computes HashKV at `revision`. 0 means the current revision, and a negative one gives the empty hash.
-   * Returns the stored hash if a recent compaction was to this revision. Rejects with the compacted or
-   * future-revision error.
+   * Computes HashKV at `revision`. 0 means the current revision, and a negative one gives the empty hash. Returns the
+   * stored hash if a recent compaction was to this revision. Rejects with the compacted or future-revision error.
    *
-   * `toCompare` requests the hash that a compaction to this revision would compute, because a peer may have
-   * compacted to it already. As in etcd, that differs from HashKV if the revision deleted the last key.
+   * With `forPeerCheck`, returns the hash that a compaction to this revision would compute, because a peer may have
+   * compacted to it already. As in etcd, the two hashes differ if the revision deleted the last key.
    */
   async hashByRevision(revision: number, toCompare = false): Promise<HashResult> {
     const stored = this.#hashes.find((hash) => hash.revision === revision);
@@ -426,7 +424,7 @@ export class Store {
     );
   }
 
-  /** Serializes background work that modifies metadata pages. */
+  /** Runs background tasks that modify metadata pages, one at a time. */
   async #queue(work: (state: StoreState) => Promise<unknown>): Promise<void> {
     const state = this.#state;
     const before = this.#compactions;

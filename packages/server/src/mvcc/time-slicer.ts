@@ -3,14 +3,13 @@
  *
  *   slice │ yield │ sleep 1 ms │ wait for in-flight writes, 3 ms at most │ yield │ slice
  *
- * A put takes four or five event-loop iterations from arrival to response, and a slice in each would delay it
- * five times. Background work therefore waits for in-flight puts, but only for a few milliseconds, so that it
- * still gets a fifth of the time under constant load. While requests keep arriving, it also sleeps for a
- * millisecond between slices even if none is in flight, because clients, the disk driver and LevelDB need CPU
- * time too. Urgent work may use longer slices when event-loop iterations are slow.
+ * A put spans four or five event-loop iterations, so running a slice in every iteration would delay it by up to five
+ * slices. Background work therefore waits for in-flight puts, but only for a few milliseconds, so that it still gets a
+ * fifth of the time under constant load. While requests keep arriving, it also sleeps for a millisecond between slices
+ * even if none is in flight, because clients, the disk driver and LevelDB need CPU time too. Urgent work may use longer
+ * slices when event-loop iterations are slow.
  *
- * A fifth is not enough if clients write faster than compactions remove. Background work then gets half of
- * the time.
+ * If clients write faster than compactions can remove old versions, background work gets half of the time instead.
  */
 import type { Clock } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
@@ -41,7 +40,9 @@ interface Waiter extends QueueItem {
 
 /** Counts in-flight requests and wakes waiting background tasks when there are none. */
 export class Foreground {
-  /** True while writes outpace compactions. Long reads catch up too, because compactions wait for them. */
+  /**
+   * True while writes outpace compactions. Long reads then get longer slices too, because compactions wait for them.
+   */
   hasCompactionDebt = false;
   #inFlight = 0;
   /** Number of completed requests; wraps around at 2^32. Other threads may read it. */

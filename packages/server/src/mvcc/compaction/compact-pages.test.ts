@@ -10,7 +10,7 @@ import { describe, alwaysYieldClock, TestStore } from "../testing/test-store.ts"
 interface Stored {
   /** Number of entries in each page, in order. */
   readonly pages: number[];
-  /** The `main.sub` revisions of the puts in the pages and of the records. */
+  /** The `main.sub` revisions of the put entries in the pages. `records` lists those of the stored records. */
   readonly puts: string[];
   readonly records: string[];
 }
@@ -109,7 +109,7 @@ test("a page that loses only tombstones is rewritten too", async () => {
   await t.close();
 });
 
-test("a compaction that drops almost everything removes only a few thousand records per event-loop iteration", async () => {
+test("a large compaction removes at most a few thousand records per event-loop iteration", async () => {
   const clock = alwaysYieldClock();
   const t = await TestStore.open({ clock });
   const pending: number[] = [];
@@ -124,7 +124,7 @@ test("a compaction that drops almost everything removes only a few thousand reco
   }
   const growth = pending.map((bytes, at) => bytes - (pending[at - 1] ?? 0));
   assert.ok(pending.at(-1)! > 10_000 * 17, "all are removed");
-  assert.ok(Math.max(...growth) < 3500 * 100, `${Math.max(...growth)} bytes in one turn`);
+  assert.ok(Math.max(...growth) < 3500 * 100, `${Math.max(...growth)} bytes in one iteration`);
   await t.close();
 });
 
@@ -148,7 +148,6 @@ const stepArb = fc.oneof(
   },
 );
 
-/** Lets background work run for `count` event-loop iterations. */
 async function runEventLoop(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }
@@ -169,7 +168,7 @@ test("pages, records and index stay consistent when crashes interrupt compaction
           await t.restart();
         }
       }
-      // Create something to compact; that compaction waits for those in progress.
+      // Force one more compaction, which waits for those in progress.
       t.put("last", "v");
       const before = describe(t.range("", "\0").kvs);
       await t.store.compact(t.store.currentRevision);

@@ -20,7 +20,7 @@ import { TimeSlicer } from "../time-slicer.ts";
 const READ_PAGES = 16;
 /** Pages are merged up to this size. An unchanged page larger than half of it is not rewritten. */
 const PAGE_BYTES_MAX = 8 * 1024;
-/** Records removed per synchronous step, about a millisecond of work. The last page may exceed it. */
+/** Limits the records removed in one synchronous step to about 1 ms of work. The last page added may exceed it. */
 const DROPPED_MAX = 512;
 /**
  * Removal waits for a checkpoint while the backend has more pending bytes than this. That is about 50,000
@@ -69,14 +69,12 @@ async function walk(
   if (!ctx.isCanceled()) merger.finish();
 }
 
-/** Applies backpressure while the backend has too many pending bytes. */
 async function waitForCheckpoint({ backend }: StoreState, ctx: CompactionContext): Promise<void> {
   while (backend.pendingBytes > PENDING_BYTES_MAX && !ctx.isCanceled()) {
     await sleep(ctx.clock, PENDING_RETRY_MS);
   }
 }
 
-/** The result of compacting one page. */
 interface FilteredPage {
   /** The surviving entries. Adjacent entries share a chunk. */
   readonly chunks: readonly Uint8Array[];
@@ -97,7 +95,7 @@ class PageMerger {
   #replaced: Uint8Array[] = [];
   #pages: FilteredPage[] = [];
   #bytes = 0;
-  /** Number of records to delete along with those pages. */
+  /** Number of records to delete when the pages are replaced. */
   #dropped = 0;
 
   constructor(state: StoreState, revision: number) {
@@ -118,7 +116,6 @@ class PageMerger {
     }
   }
 
-  /** Writes the collected entries. */
   finish(): void {
     const pages = this.#pages;
     if (pages.length > 1 || pages.some(({ isChanged }) => isChanged)) this.#write(pages);

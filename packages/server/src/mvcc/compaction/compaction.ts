@@ -76,7 +76,6 @@ export interface CompactionContext {
 
 export interface CompactionResult {
   readonly hash: CompactionHash | undefined;
-  /** Number of removed revisions. */
   readonly removed: number;
 }
 
@@ -123,7 +122,6 @@ async function hashBefore(
 }
 
 interface IndexCompaction {
-  /** Number of removed revisions. */
   readonly removed: number;
   /** The highest revision of any key that was removed entirely. */
   readonly maxRemovedKeyRevision: number;
@@ -167,7 +165,7 @@ async function reportDropped(
   }
 }
 
-/** Removes the revisions that are invisible to readers at `revision` or above from the index. */
+/** Removes from the index all revisions that readers at `revision` or above cannot see. */
 export async function compactIndex(
   state: StoreState,
   revision: number,

@@ -1,6 +1,6 @@
 /**
- * Measures the live data of a store, range by range. An LSM engine only knows its table sizes; the difference
- * between the two is garbage. No records are read, because the key-meta bucket has their sizes.
+ * Measures the live data of a store, range by range. An LSM engine reports only its table sizes, and whatever exceeds
+ * the live size is garbage. No records are read, because the key-meta bucket has their sizes.
  */
 import type { BucketSpan, FrozenView } from "../../storage/backend.ts";
 import { RECORD_OVERHEAD_BYTES } from "../../storage/blocks/record-block.ts";

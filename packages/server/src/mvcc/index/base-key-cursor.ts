@@ -14,7 +14,7 @@ export class BaseKeyCursor {
   readonly #merged: LeafWriter;
   /** Index of the next leaf. */
   #next = 0;
-  /** The open leaf's entries, how many remain, and whether any of its keys may have a lease. */
+  /** Reads the open leaf's entries. `#remaining` counts the unread ones. */
   readonly #entries = new EntryReader();
   #remaining = 0;
   #hasLeases = false;
@@ -80,7 +80,7 @@ export class BaseKeyCursor {
     return keyIndex;
   }
 
-  /** True if all keys of the next leaf are known to be below `key`, without reading each one. */
+  /** True if all keys of the next leaf are known to be below `key`. Does not scan the leaf. */
   #isNextBelow(key: string): boolean {
     const leaf = this.#leaves[this.#next]!;
     if (!(leaf instanceof FrozenBlock)) return leaf.keys[0]! < key;

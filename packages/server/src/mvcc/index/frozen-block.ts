@@ -27,11 +27,9 @@ export const REVISIONS_MAX = 100_000;
 
 /** Block statistics that are available without decoding it. */
 export interface BlockStats {
-  /** Number of keys. */
   readonly size: number;
   /** Number of keys that are not deleted. */
   readonly live: number;
-  /** True if any key has a lease. */
   readonly hasLeases: boolean;
 }
 
@@ -80,13 +78,11 @@ export class FrozenBlock implements BlockStats {
   }
 }
 
-/** The location of a block in a writer's buffer. */
 export interface BlockExtent extends BlockStats {
   readonly start: number;
   readonly end: number;
 }
 
-/** A run of encoded entries. */
 export interface PackedEntries extends BlockStats {
   readonly bytes: Buffer;
   readonly start: number;
@@ -109,7 +105,6 @@ export class BlockWriter {
     this.#bytes = Buffer.allocUnsafeSlow(expectedBytes);
   }
 
-  /** Bytes written. */
   get length(): number {
     return this.#at;
   }
@@ -121,7 +116,6 @@ export class BlockWriter {
     this.#endKey(revisions, keyIndex.isDeleted, lease !== 0n);
   }
 
-  /** Adds a key that has a single version. */
   addSingleVersion(key: KeySpan, version: StoredVersion): void {
     this.#reserve(entryBytesMax(key.end - key.start, 1));
     this.#at = writeSingleVersionEntry(this.#bytes, this.#at, key, version);

@@ -1,4 +1,3 @@
-/** The header of an index image: the store state that it was taken from, and a checksum of the whole image. */
 import { getUint32, putUint32, putUint64, tryGetUint64 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import { ImageError } from "./image-error.ts";

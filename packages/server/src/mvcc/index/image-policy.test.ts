@@ -45,7 +45,7 @@ test("startup loads the image of a clean shutdown and removes it", async () => {
   assert.deepEqual(everything(t), before);
 });
 
-test("count-only ranges return the correct count", async () => {
+test("limited and count-only ranges return the same result after loading an image", async () => {
   const t = await TestStore.open({ images: true });
   for (let i = 0; i < 5000; i++) t.put(`k${i}`, "v");
   t.delete("k2", "k3");

@@ -30,7 +30,6 @@ import {
 import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 
-/** Configures where the index image is stored and how often it is written. */
 export interface IndexImageOptions {
   readonly env: Pick<Env, "fs" | "log">;
   /** The directory of the live store. It changes when the store is replaced. */

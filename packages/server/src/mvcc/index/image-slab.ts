@@ -45,7 +45,7 @@ export function encodeSlab(writer: BlockWriter, slabIndex: number): EncodedSlab 
   return { parts: [table, bytes], crc, keys };
 }
 
-/** Returns the total size of a slab, including the header, given its header. */
+/** Returns the total size of a slab, including its header. */
 export function slabBytes(header: Uint8Array): number {
   return SLAB_HEADER_BYTES + getUint32(header, 8) * BLOCK_ENTRY_BYTES + getUint32(header, 12);
 }

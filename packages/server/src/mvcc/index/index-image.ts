@@ -188,7 +188,6 @@ class ImageWriter {
 class ImageReader {
   readonly #file: File;
   readonly #pause: Pause;
-  /** The file size. */
   #end = 0;
   #position = IMAGE_HEADER_BYTES;
   #content = 0;
