@@ -157,7 +157,6 @@ interface SubcommandEntry {
   readonly load: () => Promise<Subcommand>;
 }
 
-/** Subcommands, keyed by the first command-line argument. */
 const SUBCOMMANDS: Readonly<Record<string, SubcommandEntry>> = {
   dev: {
     logLevel: "warn",
@@ -189,6 +188,5 @@ async function runSubcommand(
 
 const argv = process.argv.slice(2);
 const program = SUBCOMMANDS[argv[0] ?? ""];
-// No top-level await: this module is bundled as CommonJS, which lacks it, so that compiled code can be
-// cached.
+// No top-level await: this module is bundled as CommonJS so that its compiled code can be cached.
 void stayAlive(program === undefined ? run() : runSubcommand(program, argv));

@@ -56,7 +56,7 @@ const header = (revision: number): ResponseHeader => ({
   raftTerm: 7,
 });
 
-test("response headers keep the member's revision and have their other fields filled in", () =>
+test("a response header keeps its revision and gets the cluster ID, member ID and term", () =>
   withApi(
     {
       put: () =>
@@ -102,7 +102,7 @@ test("Cluster service response headers have no revision", () => {
   );
 });
 
-test("peer URLs of a new member must parse", () =>
+test("MemberAdd rejects invalid peer URLs", () =>
   withApi({}, async (api) => {
     for (const peerURLs of [
       [],
@@ -216,7 +216,7 @@ test("slow unary requests are logged", () =>
     { slowRequestMs: -1 },
   ));
 
-test("the request log counts the executed operations of a slow transaction, and zero for a failed one", () => {
+test("the request log counts only the executed operations of a transaction", () => {
   let succeeded: boolean | undefined = true;
   const txn = (): Promise<TxnResponse> =>
     succeeded === undefined
@@ -262,7 +262,7 @@ test("a streamed range carries its header, with the read revision, in the last m
     },
   ));
 
-test("keep-alives on a stream run concurrently and get responses in order, with TTL 0 for an unknown lease", () => {
+test("keep-alives run concurrently, respond in order, and return TTL 0 for an unknown lease", () => {
   const first = new Reply<number>();
   const requested: bigint[] = [];
   const last = createDeferred<void>();
@@ -299,7 +299,7 @@ test("keep-alives on a stream run concurrently and get responses in order, with 
   );
 });
 
-test("any other keep-alive error closes the stream", () =>
+test("a keep-alive error other than lease-not-found closes the stream", () =>
   withApi({ leaseRenew: () => Promise.reject(EtcdError.from(EtcdErrors.timeout)) }, async (api) => {
     const stream = api.stream(Lease.leaseKeepAlive);
     stream.send(LeaseKeepAliveRequest.create({ ID: 1n }));
@@ -403,7 +403,7 @@ test("an unread snapshot stream blocks, and is released when the client disconne
   );
 });
 
-test("a downgrade is validated and rejected, and canceling one always succeeds", () =>
+test("a downgrade is validated and then rejected, but CANCEL always succeeds", () =>
   withApi({}, async (api) => {
     const { VALIDATE, ENABLE, CANCEL } = DowngradeRequest_DowngradeAction;
     const table: [number, string, number, string][] = [
@@ -437,7 +437,7 @@ test("a downgrade is validated and rejected, and canceling one always succeeds",
     assert.deepEqual(canceled.header, header(42));
   }));
 
-test("a call runs with the credentials in its metadata, after the member has verified them", async () => {
+test("a call runs with the verified credentials from its metadata", async () => {
   const requested: (Credentials | string)[] = [];
   const as = (credentials: Credentials): ScriptedMember => {
     requested.push(credentials);

@@ -28,7 +28,7 @@ export interface ApiOptions {
   readonly log: Log;
   /** Unary requests slower than this are logged as warnings. */
   readonly slowRequestMs: number;
-  /** Returns extra member details for clients that request them in a `Status` call. */
+  /** Returns the extra details that a client can request in a `Status` call. */
   readonly about: () => MemberDetails;
   readonly joinConfig: JoinConfig;
   /** Called when a handler throws an `InvariantError`. Must terminate the process. */

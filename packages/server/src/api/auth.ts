@@ -9,7 +9,6 @@ type Change<K extends AuthChangeKind> = UnaryMethod<
   AuthChanges[K]["response"]
 >;
 
-/** The Auth service. */
 export function authMethods(member: MemberPort): MethodRegistration[] {
   const { complete } = new Headers(member);
   const change = <K extends AuthChangeKind>(method: Change<K>, kind: K): MethodRegistration =>

@@ -12,7 +12,7 @@ import { Headers } from "./header.ts";
 import { unaryFor } from "./caller-scope.ts";
 import { checkedPeerUrls } from "./validate.ts";
 
-/** The Cluster service. Its headers carry no revision. */
+/** The Cluster service. Its response headers carry no revision. */
 export function clusterMethods(member: MemberPort): MethodRegistration[] {
   const headers = new Headers(member);
   return [

@@ -16,7 +16,7 @@ async function purge(release: string): Promise<unknown> {
   return handler(PurgeRequest.create(), { client: {} } as Call);
 }
 
-test("a purge is rejected while any member would ignore it and could restore the purged data", async () => {
+test("a purge is rejected while any member's release does not support it", async () => {
   await assert.rejects(
     purge("0.1.0"),
     /runs Kvorum 0\.1\.0, which does not support history: upgrade/,

@@ -1,4 +1,3 @@
-/** Checks that run before a request is handled. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { MemberPort } from "../member/ports.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";

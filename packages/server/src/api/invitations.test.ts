@@ -21,7 +21,7 @@ async function join(release: string, isConnected: boolean): Promise<bigint> {
   return (await handler(JoinRequest.create(), {} as Call)).memberId;
 }
 
-test("joining by invitation is rejected while any member would ignore the entry", async () => {
+test("a join is rejected while any member's release does not support invitations", async () => {
   const rejected = (text: RegExp) => (error: unknown) => {
     assert.ok(error instanceof EtcdError);
     assert.match(error.message, text);

@@ -1,4 +1,3 @@
-/** One LeaseKeepAlive stream. Each request on it renews a lease. */
 import {
   EtcdError,
   EtcdErrors,
@@ -18,7 +17,7 @@ const RENEWALS_MAX = 64;
 
 type Sink = ResponseSink<LeaseKeepAliveResponse>;
 
-/** Processes renewals concurrently and responds in request order. */
+/** Serves one LeaseKeepAlive stream. Processes renewals concurrently and responds in request order. */
 export class KeepAliveStream implements RequestReceiver<LeaseKeepAliveRequest> {
   readonly concurrency: number = RENEWALS_MAX;
   readonly #member: MemberPort;
@@ -34,8 +33,7 @@ export class KeepAliveStream implements RequestReceiver<LeaseKeepAliveRequest> {
   }
 
   /**
-   * Creates the header before renewing, so that its revision is no later than one at which the lease is known
-   * to have existed.
+   * Creates the header before renewing, so that the lease is known to have existed at or after the header's revision.
    */
   onMessage({ ID }: LeaseKeepAliveRequest): Reply<void> {
     const header = this.#headers.create(this.#member.currentRevision);

@@ -34,7 +34,7 @@ test("keys are formatted on one line, as text where possible", () => {
   assert.equal(show(Buffer.of(0x61, 0xff, 0xe9)), 'key:"a\\xff\\xe9"');
 });
 
-test("of 350 events in a second, the first 100 and two more are sampled, and the count resets in the next second", () => {
+test("the sampler passes the first 100 events of each second, then every 100th", () => {
   const sampler = new Sampler();
   const passed = (atMs: number): number =>
     Array.from({ length: 350 }, () => sampler.sample(atMs)).filter(Boolean).length;

@@ -74,7 +74,7 @@ function kind<Request, Response>(
   return [method.path, { type: method.requestType, count } as Kind];
 }
 
-/** The methods for which etcd counts request and response contents, and how it counts them. */
+/** Per-method counters for the `request count` and `response count` fields, matching etcd's. */
 const KINDS: ReadonlyMap<string, Kind> = new Map([
   kind(KV.range, (_request, response) => ({ request: 0, response: response?.count ?? 0 })),
   kind(KV.put, () => ({ request: 1, response: 0 })),
@@ -152,7 +152,7 @@ export class Sampler {
   #second = 0;
   #count = 0;
 
-  /** Counts an event at this time, and reports whether it is sampled. */
+  /** Counts an event and reports whether to log it. */
   sample(nowMs: number): boolean {
     const second = Math.floor(nowMs / SECOND_MS);
     if (second !== this.#second) {

@@ -18,7 +18,7 @@ async function change(release: string): Promise<unknown> {
   return handler(SettingsChangeRequest.create(), { client: {} } as Call);
 }
 
-test("a cluster setting change is rejected while any member would ignore it", async () => {
+test("a settings change is rejected while any member's release does not support it", async () => {
   await assert.rejects(change("0.1.0"), (error) => {
     assert.ok(error instanceof EtcdError);
     assert.match(error.message, /^member "m3" .* runs Kvorum 0\.1\.0, .*: upgrade it first$/);

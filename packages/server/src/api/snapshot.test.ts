@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PartsMessage } from "./snapshot.ts";
 
-test("the parts read as one message at any step size, and completion is reported once", () => {
+test("PartsMessage yields the same bytes at any read size and reports completion once", () => {
   const parts = ["", "abc", "", "d", "efghij", ""].map((text) => Buffer.from(text));
   for (let step = 1; step <= 10; step++) {
     let ends = 0;

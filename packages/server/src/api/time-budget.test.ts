@@ -31,7 +31,7 @@ test("requests run until the budget is spent, then all wait for the next event-l
   assert.equal(budget.spend(), undefined);
 });
 
-test("the budget starts at the first request of an iteration, regardless of idle time before it", () => {
+test("idle time before an iteration's first request does not count against the budget", () => {
   const { budget, nextIteration } = slowBudget();
   for (let i = 0; i < 5; i++) {
     assert.equal(budget.spend(), undefined);

@@ -17,7 +17,7 @@ export class TimeBudget {
     this.#clock = clock;
   }
 
-  /** Call after each request, and await the result before handling the next one. */
+  /** Call after each request. If it returns a promise, await it before handling the next request. */
   spend(): Promise<void> | undefined {
     const nowMs = this.#clock.monotonicMs();
     if (!this.#isOpen) {

@@ -32,7 +32,6 @@ export function watchMethods(member: MemberPort, clock: Clock): MethodRegistrati
   return [bidi(Watch.watch, (call, sink) => new WatchSession(shared, { call, sink }))];
 }
 
-/** State shared by all sessions. */
 interface Shared {
   readonly member: MemberPort;
   readonly headers: Headers;
@@ -51,7 +50,6 @@ function reasonOf(error: unknown): string {
   throw error;
 }
 
-/** One Watch RPC. */
 class WatchSession implements RequestReceiver<WatchRequest> {
   readonly #member: MemberPort;
   readonly #headers: Headers;
@@ -78,8 +76,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   /**
-   * Responses to requests are written even if the sink is full, so further requests are blocked until the
-   * client reads them.
+   * The response to a request is written even if the sink is full. Further requests are then blocked until the sink
+   * drains.
    */
   onMessage(request: WatchRequest): void | Promise<void> {
     const verified = this.#member.verifyCredentials();

@@ -20,7 +20,7 @@ import { findLeader, type ObservedLeader, observeLeader } from "./leaders.ts";
 import { type Held, WaitQueue } from "./wait-queue.ts";
 import { throwWithoutCode, withoutErrorCodes } from "./without-error-codes.ts";
 
-/** The Election service. `campaign` returns a key whose owner is the leader for as long as the key exists. */
+/** The Election service. `campaign` returns a key; the caller is the leader for as long as that key exists. */
 export function electionMethods(member: MemberPort): MethodRegistration[] {
   const headers = new Headers(member);
   const { complete } = headers;
@@ -86,7 +86,7 @@ async function proclaim(
   return ProclaimResponse.create({ header });
 }
 
-/** Resigning is not an error for a caller that is not the leader. */
+/** Resigning succeeds even if the caller is not the leader. */
 async function resign(member: KvPort, leader: LeaderKey | undefined): Promise<ResignResponse> {
   const { key, rev } = requireLeaderKey(leader);
   const { header } = await member.txn(leaveQueue(key, rev));

@@ -42,7 +42,7 @@ test("every leader and value is observed in order, even by a slow reader", async
   assert.equal(watch.watchable.counts.streams, 0);
 });
 
-test("leaders compacted before they are read are skipped, except the latest", async () => {
+test("observing skips compacted leaders and resumes at the current one", async () => {
   const { member, watch } = await openLocalMember();
   const leaders = observeLeader(member, name, new AbortController().signal);
   watch.t.put("e/1", "a");
@@ -56,7 +56,7 @@ test("leaders compacted before they are read are skipped, except the latest", as
   await leaders.return();
 });
 
-test("observing stops when the call is canceled, at any stage", async () => {
+test("observing stops when the call is canceled", async () => {
   const { member, watch } = await openLocalMember();
   const controller = new AbortController();
   const leaders = observeLeader(member, name, controller.signal);

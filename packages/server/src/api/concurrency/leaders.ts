@@ -20,7 +20,7 @@ export interface ObservedLeader {
   readonly kv: KeyValue;
 }
 
-/** The head of the queue at a given revision. */
+/** The head of the queue as of `readRevision`. `revision` is the store revision at the time of the read. */
 interface QueueHead {
   readonly at: number;
   readonly revision: number;
@@ -37,9 +37,9 @@ export async function findLeader(
 }
 
 /**
- * Yields the current leader's key, then every value of every leader in order, until aborted. The next leader
- * is looked up at the revision at which the previous one's key was deleted. Revisions are skipped only if
- * they are compacted before they can be sent. Propagates read errors.
+ * Yields the current leader's key-value, then every later value and leader in order, until aborted. When a leader's key
+ * is deleted, its successor is looked up at the revision of the deletion. Only compacted revisions are skipped.
+ * Propagates read errors.
  */
 export async function* observeLeader(
   member: MemberPort,
@@ -55,7 +55,7 @@ export async function* observeLeader(
   }
 }
 
-/** Historical revisions use a serializable read. Falls back to the latest revision if `at` is compacted. */
+/** Historical revisions use a serializable read. Falls back to the latest revision if `readRevision` is compacted. */
 async function readHead(member: KvPort, prefix: Uint8Array, at: number): Promise<QueueHead> {
   const requestRange = { ...queueHead(prefix), revision: at, serializable: at !== LATEST };
   const success = [RequestOp.create({ requestRange })];

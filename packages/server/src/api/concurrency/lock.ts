@@ -14,7 +14,7 @@ import { unaryFor } from "../caller-scope.ts";
 import { WaitQueue } from "./wait-queue.ts";
 import { withoutErrorCodes } from "./without-error-codes.ts";
 
-/** The Lock service. `lock` returns a key whose owner holds the lock for as long as the key exists. */
+/** The Lock service. `lock` returns a key; the caller holds the lock for as long as that key exists. */
 export function lockMethods(member: MemberPort): MethodRegistration[] {
   const { complete } = new Headers(member);
   return [
