@@ -30,7 +30,7 @@ export function encodeAuth({ enabled, revision }: AuthState): AuthRecord[] {
   ];
 }
 
-/** `get` returns the value of a key of the bucket. */
+/** `get` reads a key from the `auth` bucket. */
 export function decodeAuth(get: (key: Uint8Array) => Uint8Array | undefined): AuthState {
   const revision = get(REVISION_KEY);
   return {

@@ -1,7 +1,7 @@
 /**
- * Users, roles and the auth-enabled flag. This is replicated state that changes only when entries are
- * applied, and decisions depend on nothing else, so all members decide identically. A rejected change or
- * caller throws an `EtcdError` and leaves the state unchanged.
+ * Users, roles and the auth-enabled flag. This state is replicated and changes only when entries are applied.
+ * Permission checks depend on nothing else, so all members reach the same result. A rejected change or a failed check
+ * throws an `EtcdError` and leaves the state unchanged.
  */
 import {
   EtcdError,
@@ -110,7 +110,6 @@ export class AuthStore {
     this.isRoot(caller);
   }
 
-  /** Throws if the caller does not have the root role. */
   checkRoot(caller: Caller): void {
     if (!this.isRoot(caller)) throw EtcdError.from(EtcdErrors.permissionDenied);
   }
@@ -303,7 +302,7 @@ function orThrow<T>(value: T | undefined, status: EtcdStatus): T {
   return value;
 }
 
-/** A longer name would crash etcd. */
+/** Rejects a name over `NAME_BYTES_MAX`, which would crash etcd. */
 function checkLength(name: string): void {
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) {
     throw EtcdError.from(EtcdErrors.invalidAuthManagement);

@@ -13,7 +13,10 @@ const range: fc.Arbitrary<KeyInterval> = fc
   .tuple(key, fc.oneof(fc.constantFrom("", "\0"), key))
   .map(([start, end]) => toKeyRange(Buffer.from(start), Buffer.from(end)));
 
-/** Keys between those also matter, so `points` includes the immediate successor of each key. */
+/**
+ * True if the range contains the point. Test points include each key's immediate successor, to cover the gaps between
+ * keys.
+ */
 const contains = ({ start, end }: KeyInterval, at: string): boolean =>
   start <= at && (end === undefined || at < end);
 const points = KEYS.flatMap((one) => [one, `${one}\0`]);

@@ -15,7 +15,7 @@ export class GrantedKeys {
     this.#spans = merged(ranges);
   }
 
-  /** True if every key in the range is granted. An empty range requires its start key. */
+  /** True if every key in the range is granted. An empty range counts as its start key. */
   covers({ start, end }: KeyInterval): boolean {
     const span = this.#spanAt(start);
     if (span === undefined) return false;
@@ -27,7 +27,6 @@ export class GrantedKeys {
     return this.#spanAt(key) !== undefined;
   }
 
-  /** Returns the span that contains the key, if any. */
   #spanAt(key: string): Span | undefined {
     let low = 0;
     let high = this.#spans.length;

@@ -15,7 +15,7 @@ test("a password that bcrypt would truncate is rejected", async () => {
   assert.ok(await passwords.matches("ann", "é".repeat(36), await passwords.hash("é".repeat(36))));
 });
 
-test("a long password is compared on every byte that its hash covers", async () => {
+test("a long password matches only if all hashed bytes match", async () => {
   const known = "🔑".padStart(73, "k");
   const hash = await hashing.hash(known);
   for (const length of [0, 1, 181, 182, 183, 1000]) {

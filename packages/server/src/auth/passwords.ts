@@ -17,7 +17,6 @@ const GRPC_UNKNOWN = 2;
 
 /** Maximum queued password operations per user. Further requests are rejected. */
 const WAITING_MAX = 128;
-/** Queue key for hashing new passwords. */
 const NEW = Symbol("new passwords");
 
 /**
@@ -43,8 +42,8 @@ export class Passwords {
   }
 
   /**
-   * `user` is empty for all unknown users. Old etcd versions hashed passwords longer than bcrypt's limit, so
-   * a longer password is truncated at or just past the limit instead of being rejected.
+   * Pass an empty `user` for any unknown user. An overlong password is truncated just past bcrypt's limit instead of
+   * being rejected, because old etcd versions accepted such passwords.
    */
   async matches(user: string, password: string, hash: string): Promise<boolean> {
     const truncated = password.slice(0, PASSWORD_BYTES_MAX + 1);

@@ -5,7 +5,6 @@ import type { TokenProvider } from "./token-provider.ts";
 /** Size of the verified-token cache. An evicted token is verified again on its next use. */
 const CACHE_SIZE_MAX = 4096;
 
-/** Signs and verifies tokens. */
 export interface TokenSigner {
   sign(caller: Caller): Promise<string>;
   /** Resolves to undefined for an invalid token. */

@@ -9,7 +9,6 @@ import type { Clock, Random } from "../env/env.ts";
 
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const LETTERS_COUNT = 16;
-/** Number of expiry sweeps per token TTL. */
 const SWEEPS = 8;
 
 interface Bearer {

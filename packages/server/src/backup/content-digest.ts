@@ -8,8 +8,8 @@ import type { EntrySlice } from "../lib/entry-slice.ts";
 export class ContentDigest {
   readonly #data = createHash("sha256");
   /**
-   * Bucket names and entry lengths are hashed separately, so that adjacent entries need only one `update`
-   * call.
+   * Bucket names and entry lengths are hashed separately from the data, so that entries adjacent in memory need only
+   * one `update` call.
    */
   readonly #framing = createHash("sha256");
   #bucket = "";

@@ -63,7 +63,6 @@ export class FileSource implements RandomAccessSource {
   }
 }
 
-/** A source over bytes in memory. */
 export function bytesSource(name: string, bytes: Uint8Array): RandomAccessSource {
   return {
     name,

@@ -55,7 +55,7 @@ const invalidEntries: { what: string; entry: BucketEntry; message: RegExp }[] = 
 ];
 
 for (const { what, entry, message } of invalidEntries) {
-  test(`reports ${what}`, async () => {
+  test(`snapshot status rejects ${what}`, async () => {
     const image = await imageOf([memoryBucket("key", [entry])]);
     await assert.rejects(statusOf(image), (error: unknown) => {
       assert.ok(error instanceof CorruptionError);

@@ -43,7 +43,7 @@ test("released chunks are reused without changing the file's content", async () 
   assert.ok(memory.size < copies.length, `${memory.size} of ${copies.length}`);
 });
 
-test("a saved file passes the digest check, an altered one does not", async () => {
+test("the digest check accepts an intact file and rejects a corrupt one", async () => {
   const file = await collect((await openSnapshotStream(buckets)).chunks);
   await new DigestSource(bytesSource("file", file)).verify();
   file[5000]! ^= 1;

@@ -29,7 +29,7 @@ class Contender {
   }
 }
 
-test("one call at a time is at the head, in order of arrival", async () => {
+test("waiters reach the head one at a time, in arrival order", async () => {
   const local = await openLocalMember(1n, 2n, 3n);
   const contenders = [1n, 2n, 3n].map((lease) => new Contender(local, lease));
   for (const [index, { held }] of contenders.entries()) {

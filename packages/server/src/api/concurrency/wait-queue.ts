@@ -46,7 +46,7 @@ export interface Held {
   readonly key: Uint8Array;
   readonly lease: bigint;
   readonly entry: QueueEntry;
-  /** Header of the response in which the key was at the head. */
+  /** The header of the response that showed the key at the head. */
   readonly header: ResponseHeader | undefined;
 }
 
@@ -101,8 +101,8 @@ export class WaitQueue {
       return { name, key, lease, entry, header };
     } catch (error) {
       await ignoreFailure(this.#member.txn(leaveQueue(key, entry.createRevision)));
-      // The key belonged to an earlier call, which has since deleted it. Clients may retry immediately after
-      // canceling, so enqueue this call again.
+      // This call shared its key with an earlier call, whose cleanup has deleted it. That happens when a client retries
+      // right after canceling, so enqueue this call again.
       const wasSharedKey = entry.before !== undefined && this.#isLost(error);
       if (wasSharedKey && !signal.aborted) return this.#acquire(params, signal);
       throw error;
@@ -154,7 +154,7 @@ export class WaitQueue {
     return undefined;
   }
 
-  /** Resolves when the queue must be read again. */
+  /** Resolves when one of the keys is deleted, `startRevision` is compacted, or the call is aborted. */
   async #untilOneIsDeleted(
     keys: readonly Uint8Array[],
     startRevision: number,

@@ -1,4 +1,4 @@
-/** A stub member whose responses the test defines. Undefined methods fail with "not scripted". */
+/** A stub member. Methods that the test does not override throw "not scripted". */
 import { EtcdError, type WatchCreateRequest, WatchResponse } from "@kvorum/proto";
 import type { MemberPort, WatchSink, WatchStreamPort } from "../../member/ports.ts";
 

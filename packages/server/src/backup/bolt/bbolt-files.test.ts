@@ -1,7 +1,7 @@
 /**
- * Files written by bbolt 1.5, with freed and reused pages: `testdata/bbolt-<page size>-<freelist stored or
- * not>.db.gz`. Bucket `key` was written in six rounds, each with 150 keys `key-<n>-<round>` and one large
- * key. The keys below 130 of the first five rounds were deleted.
+ * Loads a file written by bbolt 1.5 that has freed and reused pages. Files are named
+ * `bbolt-<page size>-<freelist|none>.db.gz`. Bucket `key` was written in six rounds, each with 150 keys
+ * `key-<n>-<round>` and one large key. Keys with n < 130 were deleted from the first five rounds.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -35,7 +35,7 @@ const files = [
 ];
 
 for (const { name, pageSize, storesFreelist } of files) {
-  test(`reads all of ${name}`, async () => {
+  test(`the reader returns every bucket and key of ${name}`, async () => {
     const image = fixture(name);
     const { meta } = await ImageReader.open(bytesSource(name, image));
     assert.equal(meta.pageSize, pageSize);

@@ -15,7 +15,7 @@ async function sample(): Promise<Buffer> {
   ]);
 }
 
-/** Returns the first page with these flags. */
+/** Returns the offset of the first page with these flags. */
 function pageOf(image: Buffer, flags: number): number {
   for (let id = 2; id < image.length / PAGE; id++) {
     if (readPageHeader(image, id * PAGE).flags === flags) return id * PAGE;

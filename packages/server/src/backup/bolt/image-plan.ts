@@ -1,7 +1,7 @@
 /**
- * Plans an image before its first byte is written, because the meta pages at the start record the root page
- * and the high water mark, and a sender reports the total size first. Reads the lengths of every entry once,
- * and buffers one page's worth of them per tree level.
+ * The layout of an image. It is computed before the first byte is written, because the leading meta pages record the
+ * root page and the high water mark, and a sender reports the total size first. Planning reads the lengths of every
+ * entry once, and buffers one page's worth per tree level.
  */
 import type { BucketSource } from "./bucket-source.ts";
 import { PageAllocator } from "./page-allocator.ts";

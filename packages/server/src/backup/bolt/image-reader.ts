@@ -79,7 +79,6 @@ export class ImageReader {
     return { name: key.toString(), element: { key, value, offset, offsetOfValue } };
   }
 
-  /** Returns the bucket with this name, or undefined. */
   async bucket(name: string): Promise<BucketReference | undefined> {
     for await (const bucket of this.buckets()) {
       if (bucket.name === name) return bucket;
