@@ -19,7 +19,7 @@ const ACTIVE_LISTED_MAX = 20;
 
 interface CallRecord {
   readonly call: Pick<Call, "path" | "peer">;
-  /** Undefined while the RPC is in flight. */
+  /** The gRPC status code, or undefined while the RPC is in flight. */
   readonly code: number | undefined;
   readonly durationMs: number;
   readonly startedAtMs: number;
@@ -69,7 +69,10 @@ export class RecentRequests implements Interceptor {
     }
   }
 
-  /** Lists the RPCs of a service (`fam`) and bucket (`b`), newest first. Without `fam`, lists the counts. */
+  /**
+   * Lists the RPCs of the service and bucket in the `fam` and `b` parameters, newest first. Without `fam`, lists the
+   * counts per service.
+   */
   read(query: URLSearchParams): HttpDocument {
     const family = this.#families.get(query.get("fam") ?? "");
     const lines = family === undefined ? this.#overview() : this.#calls(family, query.get("b"));

@@ -1,7 +1,6 @@
 /** Converts V8 profiles to stack samples. */
 import type { CpuProfile, HeapProfile } from "../env/profiler.ts";
 
-/** A function on a stack. */
 export interface Frame {
   readonly functionName: string;
   readonly url: string;

@@ -22,7 +22,7 @@ async function fixture() {
   return { backend, invitations, learners, change };
 }
 
-test("an invitation is single-use, and the member that used it survives a restart", async () => {
+test("an invitation is single-use, even after a restart", async () => {
   const { backend, change } = await fixture();
   change({ id: "a", memberId: 7n, time: 5 });
   change({ id: "a", memberId: 7n, time: 6 });

@@ -8,7 +8,7 @@ import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 
 const KEY = Buffer.from("invitations");
-/** How long an expired invitation is retained, so that its holder can be told why it is rejected. */
+/** How long an expired invitation is retained, so that a late join fails with an expiry error. */
 const RETENTION_MS = 24 * 60 * 60 * 1000;
 /** The list is bounded because every change rewrites all of it. */
 const COUNT_MAX = 500;

@@ -34,7 +34,7 @@ export interface GatewayOptions {
   readonly methods: readonly MethodRegistration[];
   readonly interceptors: readonly Interceptor[];
   readonly errorToStatus: (error: unknown) => RpcError;
-  /** The status that open-ended calls get when the server stops. */
+  /** The status with which open-ended (long-running) calls are aborted when the server stops. */
   readonly stopStatus: RpcError;
   readonly clock: Clock;
   readonly reads?: ReadAdmission;
@@ -49,7 +49,6 @@ const CERTIFICATE_IGNORED = new RpcError(
   "CommonName of client sending a request against gateway will be ignored and not used as expected",
 );
 
-/** The state of one in-flight request. */
 interface Exchange {
   readonly request: IncomingMessage;
   readonly call: HttpCall;
@@ -88,7 +87,6 @@ export class Gateway {
     this.#run(registration, this.#open(registration, method, request, response));
   }
 
-  /** Aborts all open-ended calls. */
   stop(): void {
     const { stopStatus } = this.#options;
     for (const call of [...this.#calls]) if (call.isOpenEnded) call.abort(stopStatus);

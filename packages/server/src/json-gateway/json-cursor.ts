@@ -14,7 +14,7 @@ import {
   QUOTE,
 } from "./json-syntax.ts";
 
-/** A bracket, a string (`text`), a number, or a literal such as `true` (`word`). */
+/** `start` and `end` are byte offsets. A literal is `true`, `false` or `null`. */
 export interface Token {
   readonly kind: "{" | "}" | "[" | "]" | "string" | "number" | "literal" | "end";
   readonly start: number;
@@ -43,14 +43,12 @@ export class JsonCursor {
     this.#start = this.#offset;
   }
 
-  /** Skips whitespace, commas and colons. */
   #skipSeparators(): void {
     for (let byte = this.#bytes[this.#offset]; ; byte = this.#bytes[++this.#offset]) {
       if (!isSpace(byte) && byte !== COMMA && byte !== COLON) return;
     }
   }
 
-  /** Returns the next token without consuming it. */
   peek(): Token {
     this.#lookahead ??= this.#read();
     return this.#lookahead;
@@ -103,7 +101,6 @@ export class JsonCursor {
     } while (depth > 0);
   }
 
-  /** Decodes a string token. */
   stringOf(token: Token): string {
     const bytes = this.#bytes.subarray(token.start + 1, token.end - 1);
     if (!isUtf8(bytes)) throw this.syntaxError(token, "invalid UTF-8 in string");

@@ -1,6 +1,6 @@
 /** Parses scalar JSON values following the rules of Go's `protojson`. Invalid values yield undefined. */
 
-/** Node.js silently skips invalid characters, so they are detected by a result that is too short. */
+/** Node.js silently skips invalid base64 characters, so this detects them by checking the decoded length. */
 function decodeDigits(digits: string): Buffer | undefined {
   const bytes = Buffer.from(digits, "base64");
   const isComplete =
@@ -22,7 +22,7 @@ export function parseBase64(text: string): Buffer | undefined {
 }
 
 const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
-/** No 64-bit integer has more digits, and no reasonable notation needs more characters. */
+/** A 64-bit integer has at most 20 digits. The length limit leaves ample room for other notations. */
 const [DIGITS_MAX, LENGTH_MAX] = [20, 100];
 
 /** Parses a JSON number with an integer value, in any notation, such as `1e3` or `5.0`. */
@@ -39,7 +39,6 @@ function parseIntegral(text: string): bigint | undefined {
   return /^0+$/.test(digits.slice(shift)) ? BigInt(sign + digits.slice(0, shift)) : undefined;
 }
 
-/** Minimum and maximum value of each integer type. */
 const BOUNDS: Readonly<Record<string, readonly [bigint, bigint]>> = {
   int32: [-(2n ** 31n), 2n ** 31n - 1n],
   uint32: [0n, 2n ** 32n - 1n],

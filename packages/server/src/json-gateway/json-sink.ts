@@ -62,7 +62,6 @@ export class JsonSink implements ResponseSink<unknown> {
     this.#drained = listener;
   }
 
-  /** Ends a stream. */
   end(status?: RpcError): void {
     if (this.#response.writableEnded) return;
     this.#options.onEnd(status);

@@ -79,7 +79,6 @@ const ROUTES: Readonly<Record<string, unknown>> = {
   "/v3/kvorum/settings/list": Settings.list,
 };
 
-/** Returns the gRPC method that `path` maps to. */
 export function methodAt(path: string): AnyMethod | undefined {
   return Object.hasOwn(ROUTES, path) ? (ROUTES[path] as AnyMethod) : undefined;
 }

@@ -31,7 +31,7 @@ test("a stall and the grace period after it are excluded", () => {
   stall(60_000);
   assert.equal(elapsed(), 1_000);
   run(1_000);
-  assert.equal(elapsed(), 1_000, "clients have a moment to keep their leases alive");
+  assert.equal(elapsed(), 1_000, "the grace period is excluded");
   run(3_000);
   assert.equal(elapsed(), 4_000);
 });

@@ -7,11 +7,10 @@ import type { Clock } from "../env/env.ts";
 
 export interface LeaseClockOptions {
   readonly clock: Clock;
-  /** The minimum lease TTL. */
   readonly minTtlSeconds: number;
 }
 
-/** A longer gap between clock reads counts as a stall. A fraction of the minimum TTL. */
+/** A gap between clock reads counts as a stall if it exceeds this fraction of the minimum TTL. */
 const STALL_THRESHOLD = 1 / 4;
 /** The grace period after a stall, as a fraction of the minimum TTL. */
 const GRACE = 1 / 2;

@@ -33,7 +33,7 @@ function writeLease(lease: Lease, writer: BinaryWriter): void {
   }
 }
 
-/** A TTL below `minTtlSeconds` is raised to it. Throws `DecodeError`. */
+/** Decodes a lease, raising its TTL to at least `minTtlSeconds`. Throws `DecodeError`. */
 export function decodeLease(bytes: Uint8Array, minTtlSeconds: number): Lease {
   const reader = new BinaryReader(bytes);
   let id = 0n;

@@ -11,7 +11,7 @@ export class Lease {
   isCheckpointPending = false;
   /** The expiry time. Valid only on the primary lessor, for the promotion identified by `epoch`. */
   expiryMs: number = Number.POSITIVE_INFINITY;
-  /** The promotion under which `expiryMs` was set, or 0 if it never was. */
+  /** The lessor's promotion count when `expiryMs` was set, or 0 if it was never set. */
   epoch = 0;
   /** The lease's entries, if any, in the primary's expiry and checkpoint queues. */
   expiryDue: Due<Lease> | undefined = undefined;
@@ -32,7 +32,7 @@ export class Lease {
     return this.#keys?.size ?? 0;
   }
 
-  /** In no particular order. */
+  /** The attached keys, in no particular order. */
   get keys(): Iterable<string> {
     return this.#keys ?? [];
   }
@@ -58,7 +58,9 @@ export class Lease {
     this.expiryMs = Math.max(this.expiryMs, nowMs + this.ttlSeconds * 1000);
   }
 
-  /** Sets the expiry to now, plus `extendMs`, plus the checkpointed remaining TTL or else the full TTL. */
+  /**
+   * Sets the expiry to now + `extendMs` + the remaining TTL. Without a checkpoint, the remaining TTL is the full TTL.
+   */
   refresh(nowMs: number, extendMs: number): void {
     const seconds = this.remainingTtlSeconds > 0 ? this.remainingTtlSeconds : this.ttlSeconds;
     this.expiryMs = nowMs + extendMs + seconds * 1000;

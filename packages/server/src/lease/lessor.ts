@@ -24,7 +24,7 @@ const EXPIRED_RETRY_MS = 3000;
 /** Maximum number of leases revoked per second. */
 const REVOKE_RATE = 1000;
 const CHECKPOINT_INTERVAL_MS = 5 * 60 * 1000;
-/** Leases that a new primary refreshes per event-loop iteration. This takes a few milliseconds. */
+/** The number of leases that a new primary refreshes per event-loop iteration, which takes a few milliseconds. */
 const SLICE_LEASES = 2048;
 
 export interface LessorOptions {
@@ -56,7 +56,7 @@ interface Promotion {
 }
 
 export class Lessor {
-  /** Counts of leases granted, renewed and revoked since startup. */
+  /** Totals since startup. */
   readonly counts: LeaseCounts = { granted: 0, renewed: 0, revoked: 0 };
   readonly #options: LessorOptions;
   readonly #clock: LessorOptions["clock"];
@@ -177,8 +177,8 @@ export class Lessor {
   }
 
   /**
-   * Renews the lease and returns its TTL in seconds. Throws `notPrimaryLessor` or `leaseNotFound`, the latter
-   * also for an expired lease that is awaiting revocation.
+   * Renews the lease and returns its TTL in seconds. Throws `notPrimaryLessor` or `leaseNotFound`. An expired lease
+   * that is awaiting revocation counts as not found.
    */
   renew(id: bigint): number {
     if (!this.#isPrimary) throw EtcdError.from(EtcdErrors.notPrimaryLessor);
@@ -294,9 +294,8 @@ export class Lessor {
   }
 
   /**
-   * The previous primary may have cleared the checkpoint and promised the client the full TTL. If this lessor
-   * was promoted before applying that entry, it is counting down from the stale checkpoint, so restore the
-   * full TTL.
+   * Restores the full TTL after a checkpoint is cleared. The previous primary may have promised the client the full
+   * TTL, while this lessor, promoted before it applied the clearing entry, counts down from the stale checkpoint.
    */
   #renewCleared(lease: Lease): void {
     const nowMs = this.#clock.monotonicMs();
