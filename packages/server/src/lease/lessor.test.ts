@@ -107,7 +107,7 @@ test("an expired lease is reported again if its revocation was lost, but never a
   assert.deepEqual(t.lessor.expired(), []);
 });
 
-test("the number of expired leases reported respects the limit", async () => {
+test("expired() returns at most the given number of leases", async () => {
   const t = await TestLessor.open();
   t.lessor.promote(0);
   for (let id = 1n; id <= 25n; id++) {
@@ -224,7 +224,7 @@ test("a new primary spreads out the expiry of thousands of leases", async () => 
     ids.forEach((id) => t.lessor.revoke(id));
     const count = ids.length;
     assert.ok(count <= 751, `${count} leases expire in one second`);
-    assert.ok(second < 10, "the last lease expires in time");
+    assert.ok(second < 10, "the last lease expires within 10 seconds");
     total += count;
   }
 });
@@ -233,7 +233,7 @@ test("a new primary refreshes thousands of leases in batches, and renewed ones i
   const t = await TestLessor.open();
   for (let id = 1n; id <= 5000n; id++) t.lessor.grant(id, id % 2n === 0n ? 10 : 1000);
   t.lessor.promote(0);
-  assert.equal(t.lessor.remainingSeconds(5000n), 10, "its time has not begun");
+  assert.equal(t.lessor.remainingSeconds(5000n), 10, "the countdown has not started");
   assert.equal(t.lessor.renew(4000n), 10);
   t.nowMs = 30_000;
   assert.ok(!t.lessor.expired(10_000).includes(5000n));
@@ -248,7 +248,7 @@ test("a new primary refreshes thousands of leases in batches, and renewed ones i
   t.nowMs = 60_000;
   const all = [...early, ...t.lessor.expired(10_000)];
   assert.equal(new Set(all).size, 2501);
-  assert.equal(new Set(all).size, all.length, "none is reported twice");
+  assert.equal(new Set(all).size, all.length, "no lease is reported twice");
 });
 
 test("an interrupted promotion leaves no lease queued for the next one", async () => {
@@ -302,7 +302,7 @@ test("a lease never expires within its TTL of the last grant, renewal or promoti
       t.lessor.revoke(each);
     }
     for (const [each, until] of aliveUntil) {
-      assert.ok(until > t.nowMs || !t.lessor.has(each), `lease ${each} outlived its time`);
+      assert.ok(until > t.nowMs || !t.lessor.has(each), `lease ${each} outlived its TTL`);
     }
   }
 });
@@ -331,7 +331,7 @@ test("a lease has at most one checkpoint queue entry, however often it is checkp
   t.nowMs = 5 * 60 * 1000;
   assert.deepEqual(t.lessor.dueCheckpoints(10), [{ id: 1n, remainingTtlSeconds: 9700 }]);
   t.lessor.checkpoint(1n, 100);
-  assert.equal(t.lessor.queued, 1, "it will be gone before the next");
+  assert.equal(t.lessor.queued, 1, "the lease expires before its next checkpoint");
 });
 
 test("renewals do not change the queue", async () => {

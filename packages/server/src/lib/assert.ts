@@ -11,7 +11,6 @@ export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) fail(message);
 }
 
-/** Reports a broken invariant that the caller has already detected. Never returns. */
 export function fail(message: string): never {
   throw new InvariantError(message);
 }

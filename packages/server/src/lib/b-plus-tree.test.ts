@@ -53,7 +53,7 @@ test("the tree matches a sorted map after any sequence of inserts and removals",
   );
 });
 
-test("ascending and descending loads, then removal of everything, leave an empty tree", () => {
+test("removing all keys empties the tree, in ascending and descending order", () => {
   for (const direction of [1, -1]) {
     const tree = new BPlusTree<number>();
     const keys = Array.from({ length: 20_000 }, (_, i) => String(i).padStart(6, "0"));

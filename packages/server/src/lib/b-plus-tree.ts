@@ -61,7 +61,6 @@ export class BPlusTree<V> {
     return higherOf(this.#root, key);
   }
 
-  /** Inserts or replaces the value of a key. */
   set(key: string, value: V): void {
     this.#grow(this.#set(this.#root, key, value));
   }
@@ -152,7 +151,7 @@ function higherOf<V>(node: Node<V>, key: string): V | undefined {
   return undefined;
 }
 
-/** Inserts the new sibling that resulted from splitting the child at `at`. */
+/** Inserts the new sibling that resulted from splitting the child at `index`. */
 function insertSplit<V>(
   parent: Inner<V>,
   at: number,
@@ -216,7 +215,7 @@ function nodeSize<V>(node: Node<V>): number {
   return node.leaf ? node.keys.length : node.children.length;
 }
 
-/** Removes the child at `at` if it is empty, or merges it with a sibling if both are small. */
+/** Removes the child at `index` if it is empty, or merges it with a sibling if both are small. */
 function shrinkChild<V>(parent: Inner<V>, at: number): void {
   const size = nodeSize(parent.children[at] as Node<V>);
   if (parent.children.length === 1 || size > MERGED_SIZE_MAX) return;

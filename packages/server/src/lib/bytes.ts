@@ -61,10 +61,7 @@ export function getBigUint64(bytes: Uint8Array, at: number): bigint {
   return (BigInt(getUint32(bytes, at)) << 32n) | BigInt(getUint32(bytes, at + 4));
 }
 
-/**
- * A byte string as a string of code points 0–255, for use as a `Map` key. Equal bytes give equal
- * strings and `<` on them is the order of `compareBytes`.
- */
+/** Converts bytes to a latin1 string for use as a `Map` key. The strings compare in the same order as the bytes. */
 export function bytesToKey(bytes: Uint8Array): string {
   return asBuffer(bytes).toString("latin1");
 }

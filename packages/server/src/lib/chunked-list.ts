@@ -1,4 +1,3 @@
-/** The number of items per chunk. */
 const CHUNK = 8192;
 
 /**

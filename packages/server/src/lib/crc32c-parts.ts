@@ -11,7 +11,7 @@ import { CRC32C_POLYNOMIAL, crc32c } from "./crc32c.ts";
 const STEP_BYTES = 64;
 const ONE = 0x8000_0000;
 
-/** x^(2^k) for every k that a length in bits can need. Bits are reversed, as everywhere in this checksum. */
+/** x^(2^k) for every k up to the largest supported bit length. Bit order is reversed, as usual in CRC-32C. */
 const squares: readonly number[] = buildSquares();
 
 function buildSquares(): number[] {
@@ -34,8 +34,8 @@ function multiply(a: number, b: number): number {
 }
 
 /**
- * Combines two checksums: returns the checksum of data with checksum `first` followed by `bytes` bytes with
- * checksum `second`.
+ * Returns the checksum of A followed by B, given the checksums of A (`first`) and B (`second`) and the length of B
+ * (`bytes`).
  */
 export function combineCrc32c(first: number, second: number, bytes: number): number {
   let power = ONE;

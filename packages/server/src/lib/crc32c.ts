@@ -46,7 +46,7 @@ function buildTable(): Int32Array {
   return result;
 }
 
-/** Uses `faster` for long inputs, provided that its results match this implementation on a sample. */
+/** Uses `candidate` for long inputs, provided that its results match this implementation on a sample. */
 export function setNativeCrc32c(faster: NativeCrc32c): void {
   native = undefined;
   const sample = Uint8Array.from({ length: 4099 }, (_none, at) => (at * 167) >>> 3);

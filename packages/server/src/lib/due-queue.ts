@@ -1,6 +1,5 @@
 import { Heap, type HeapItem } from "./heap.ts";
 
-/** A queued item and its deadline. */
 export interface Due<T> extends HeapItem {
   readonly item: T;
   readonly atMs: number;
@@ -26,7 +25,6 @@ export class DueQueue<T> {
     this.#heap.delete(due);
   }
 
-  /** True if an item is due. */
   isDue(nowMs: number): boolean {
     const first = this.#heap.peek();
     return first !== undefined && first.atMs <= nowMs;

@@ -30,7 +30,7 @@ export class EntrySlice {
     return this.end - this.valueStart;
   }
 
-  /** Like `value`, allocates a new view on every access. */
+  /** `key` and `value` allocate a new view on every access. */
   get key(): Uint8Array {
     return this.bytes.subarray(this.start, this.valueStart);
   }
@@ -39,7 +39,6 @@ export class EntrySlice {
     return this.bytes.subarray(this.valueStart, this.end);
   }
 
-  /** Returns a slice of the key only. */
   withoutValue(): EntrySlice {
     return new EntrySlice(this.bytes, this.start, this.valueStart, this.valueStart);
   }
@@ -56,7 +55,7 @@ export class EntrySlice {
     return this.keyLength - other.keyLength;
   }
 
-  /** Copies the key and value to `into` at offset `at`, and returns the offset after them. */
+  /** Copies the key and value to `target` at `offset`, and returns the offset after them. */
   copyTo(into: Uint8Array, at: number): number {
     into.set(this.bytes.subarray(this.start, this.end), at);
     return at + this.end - this.start;

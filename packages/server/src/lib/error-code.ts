@@ -6,7 +6,6 @@ export function errorCode(error: unknown): string | undefined {
   return undefined;
 }
 
-/** Converts any thrown value to an `Error`. */
 export function toError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }

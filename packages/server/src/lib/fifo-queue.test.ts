@@ -61,7 +61,7 @@ test("deleting an item of another queue changes nothing", () => {
   assert.deepEqual([inOrder(queueA), inOrder(queueB)], [[1], [2]]);
 });
 
-test("visited items may be removed", () => {
+test("forEach allows the visited item to be deleted", () => {
   const queue = new FifoQueue<Item>();
   for (let id = 0; id < 40; id++) queue.push(new Item(id));
   const visited: number[] = [];

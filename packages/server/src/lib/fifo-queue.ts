@@ -33,14 +33,13 @@ export class FifoQueue<T extends QueueItem> {
     this.#size += 1;
   }
 
-  /** Removes an item. Does nothing if it is not in this queue. */
+  /** Does nothing if the item is not in this queue. */
   delete(item: T): void {
     if (this.#slots[item.queueIndex] !== item) return;
     this.#slots[item.queueIndex] = undefined;
     this.#onRemoved();
   }
 
-  /** Removes and returns the first item, or undefined if the queue is empty. */
   shift(): T | undefined {
     while (this.#start < this.#end) {
       const item = this.#slots[this.#start];

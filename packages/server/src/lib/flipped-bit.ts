@@ -8,9 +8,9 @@ export interface FlippedBit {
 }
 
 /**
- * Finds the single bit in `length` bytes whose flip explains this XOR difference in their CRC-32C, or returns
- * undefined. Each bit produces a distinct difference. Other corruption is mistaken for a bit flip with
- * probability (number of bits) / 2^32.
+ * Finds the single flipped bit that explains `difference`, the XOR of the expected and actual CRC-32C of `length`
+ * bytes. Returns undefined if there is none. Each bit produces a distinct difference. Other corruption is mistaken for
+ * a bit flip with probability (number of bits) / 2^32.
  */
 export function findFlippedBit(difference: number, length: number): FlippedBit | undefined {
   // Start with the effect of the last bit. Each earlier bit takes one more CRC step.

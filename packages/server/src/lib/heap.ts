@@ -20,7 +20,6 @@ export class Heap<T extends HeapItem> {
     return this.#items.length;
   }
 
-  /** Returns the first item without removing it; `undefined` if empty. */
   peek(): T | undefined {
     return this.#items[0];
   }
@@ -31,7 +30,6 @@ export class Heap<T extends HeapItem> {
     this.#siftUp(item, this.#items.length - 1);
   }
 
-  /** Removes and returns the first item; `undefined` if empty. */
   pop(): T | undefined {
     const first = this.#items[0];
     if (first !== undefined) this.delete(first);

@@ -14,4 +14,5 @@ test("initial cluster: rejects a name without a URL", () => {
   assert.throws(() => parseInitialCluster("a=http://a"), /host:port/);
 });
 
-test("initial cluster: may be empty", () => assert.deepEqual(parseInitialCluster(""), []));
+test("initial cluster: accepts an empty string", () =>
+  assert.deepEqual(parseInitialCluster(""), []));

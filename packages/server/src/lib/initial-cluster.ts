@@ -1,6 +1,5 @@
 import { parseUrlList } from "./member-url.ts";
 
-/** An initial member of a new cluster. */
 export interface InitialMember {
   readonly name: string;
   readonly peerURLs: readonly string[];

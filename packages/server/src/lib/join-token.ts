@@ -11,7 +11,6 @@ export interface JoinToken {
   readonly invitation: string;
   readonly secret: Uint8Array;
   readonly expiresMs: number;
-  /** The new member's name. */
   readonly name: string;
   /** The SHA-256 of the CA certificate in hexadecimal. Empty if the cluster does not use TLS. */
   readonly caFingerprint: string;

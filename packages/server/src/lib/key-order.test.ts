@@ -49,7 +49,7 @@ test("keys are sorted in byte order", async () => {
   );
 });
 
-test("any number of keys that each extend the previous key are sorted", async () => {
+test("a long chain of keys that are prefixes of each other is sorted", async () => {
   const keys = Array.from({ length: 7000 }, (_none, at) => Buffer.alloc(at + 1, "a"));
   const bytes = Buffer.concat(keys.toReversed());
   let end = 0;
@@ -64,7 +64,7 @@ test("any number of keys that each extend the previous key are sorted", async ()
     [...order],
     keys.map((_key, at) => keys.length - 1 - at),
   );
-  assert.ok(pauses > 100, `${pauses} pauses`);
+  assert.ok(pauses > 100, `${pauses} yields`);
 });
 
 test("the memory needed for sorting does not depend on key length", async () => {
@@ -89,7 +89,7 @@ test("inputs larger than one chunk are sorted, yielding in between", async () =>
     Array.from(order, (at) => keys[at]),
     [...keys].sort(),
   );
-  assert.ok(pauses > 4, `${pauses} pauses`);
+  assert.ok(pauses > 4, `${pauses} yields`);
 });
 
 test("many duplicates of a few keys are sorted stably among the other keys", async () => {

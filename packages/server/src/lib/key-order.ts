@@ -79,7 +79,7 @@ class KeySorter {
     addBuckets(runs, ends, start, depth);
   }
 
-  /** Skips the next bytes that all keys share, which is typical of the keys of one application. */
+  /** Advances `depth` past the bytes that all keys in the run share. Long common prefixes are typical. */
   async #skipCommonPrefix(run: Run, pause: Pause): Promise<Run> {
     const { start, end, depth } = run;
     let common = COMMON_PREFIX_BYTES_MAX;

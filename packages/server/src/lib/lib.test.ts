@@ -176,7 +176,7 @@ test("a due queue returns the due items, except for deleted ones", () => {
   assert.equal(queue.takeDue(99), undefined);
 });
 
-test("a ring buffer is a bounded queue", () => {
+test("a ring buffer behaves like a bounded queue", () => {
   fc.assert(
     fc.property(
       fc.array(fc.option(fc.integer(), { nil: undefined }), { maxLength: 200 }),
@@ -230,7 +230,7 @@ test("the generator is approximately uniform", () => {
   assert.ok(prng.nextUint64() < 1n << 64n);
 });
 
-test("a deferred is settled from outside", async () => {
+test("a deferred can be resolved or rejected", async () => {
   const good = createDeferred<number>();
   good.resolve(5);
   assert.equal(await good.promise, 5);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseUrl, parseUrlList } from "./member-url.ts";
 
-test("URLs: are split into the parts that a listener needs", () => {
+test("parseUrl returns the scheme, host, port and socket path", () => {
   assert.deepEqual(parseUrl(" http://127.0.0.1:2379 "), {
     scheme: "http",
     hostname: "127.0.0.1",
@@ -26,10 +26,11 @@ const bad: [string, RegExp][] = [
   ["://a:1", /missing protocol scheme/],
 ];
 for (const [text, error] of bad) {
-  test(`URLs: reject ${JSON.stringify(text)}`, () => assert.throws(() => parseUrl(text), error));
+  test(`parseUrl rejects ${JSON.stringify(text)}`, () =>
+    assert.throws(() => parseUrl(text), error));
 }
 
-test("URLs: are sorted and deduplicated", () => {
+test("parseUrlList sorts and deduplicates", () => {
   const urls = parseUrlList("http://b:1,http://a:1,http://b:1");
   assert.deepEqual(
     urls.map((url) => url.text),

@@ -101,7 +101,7 @@ export function isSecureUrl(url: MemberUrl): boolean {
   return url.scheme === "https" || url.scheme === "unixs";
 }
 
-/** The address to listen on or to dial, which is the same for a plain and a secure URL. */
+/** Identifies the network address of a URL. An http and an https URL with the same host and port have the same key. */
 export function addressKey({ hostname, port, socketPath }: MemberUrl): string {
   return `${hostname}:${port}:${socketPath}`;
 }

@@ -43,7 +43,6 @@ export class Prng {
     return (BigInt(this.nextUint32()) << 32n) | BigInt(this.nextUint32());
   }
 
-  /** True with the given probability. */
   chance(probability: number): boolean {
     return this.nextFloat() < probability;
   }

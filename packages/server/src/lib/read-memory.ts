@@ -11,8 +11,8 @@ export interface ReadMemory {
   readonly readBytesMax: number;
   /**
    * Reserves `bytes` in total for the next response. Throws `ReadQueued`, or the status of a canceled call.
-   * `measuredBytes` is the part that is measured rather than estimated; above `readBytesMax` the read is
-   * rejected.
+   * `measuredBytes` is the part of `bytes` that is measured rather than estimated. The read is rejected if that part
+   * exceeds `readBytesMax`.
    */
   reserve(bytes: number, measuredBytes?: number): void;
 }
