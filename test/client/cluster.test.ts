@@ -4,7 +4,7 @@ import { type EtcdError, EtcdErrors } from "@kvorum/proto";
 import { bytes, connect, startCluster, text } from "./connect.ts";
 
 describe("members", () => {
-  test("are listed with their URLs", async (t) => {
+  test("memberList returns every member with its URLs", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const { members } = await connect(t, cluster).cluster.memberList();
     const listed = members.map((member) => [member.name, [member.peerURLs, member.isLearner]]);

@@ -2,12 +2,12 @@ import { after } from "node:test";
 import { allKeys, type Client, type ClientOptions, createClient } from "@kvorum/client";
 import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 
-/** A test context, or a whole file when `after` comes from node:test. */
+/** A test context, or `{ after }` from node:test to clean up at the end of the file. */
 interface Scope {
   readonly after: (release: () => Promise<void> | void) => void;
 }
 
-/** A running cluster for one test, or for all tests of a file. */
+/** Starts a cluster that is disposed when the scope ends. */
 export async function startCluster(context: Scope, options: ClusterOptions): Promise<Cluster> {
   const cluster = await Cluster.create(options);
   context.after(() => cluster.dispose());

@@ -14,7 +14,7 @@ const ROUNDS_EACH = 5;
 async function killEach(cluster: Cluster, progress: () => number): Promise<void> {
   const hasProgressed = (): Promise<boolean> => {
     const before = progress();
-    return waitFor(() => progress() >= before + ROUNDS_EACH, "the work to go on");
+    return waitFor(() => progress() >= before + ROUNDS_EACH, "the workload to make progress");
   };
   for (const member of cluster.members) {
     await hasProgressed();
@@ -48,7 +48,7 @@ test("a semaphore has as many holders as its limit, and no more", async (t) => {
   assert.ok(sessions.every(({ isAlive }) => isAlive));
 });
 
-test("latches pass leadership on and never share it", async (t) => {
+test("leader latches take turns, and only one leads at a time", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const state = { leaders: 0, reigns: 0, isOver: false };
   const holdLeadership = async (client: Client): Promise<void> => {
@@ -92,7 +92,7 @@ test("a group's sequence numbers are unique and increasing, and its watch sees e
   await killEach(cluster, () => joined.length);
   state.isOver = true;
   await Promise.all(joining);
-  await waitFor(() => seen.left.length >= joined.length, "the last one to leave");
+  await waitFor(() => seen.left.length >= joined.length, "the last member to leave");
   stop.abort();
   await watching;
   assert.deepEqual(seen.joined, seen.joined.toSorted());

@@ -16,7 +16,10 @@ async function responders(client: Client, count: number): Promise<Set<bigint>> {
 }
 
 function allResponders(client: Client, count: number): Promise<boolean> {
-  return waitFor(async () => (await responders(client, 6)).size === count, `${count} to answer`);
+  return waitFor(
+    async () => (await responders(client, 6)).size === count,
+    `${count} members to respond`,
+  );
 }
 
 function urls(cluster: Cluster): string[] {

@@ -19,13 +19,10 @@ function runContender(program: string, cluster: Cluster, kind: Kind): Promise<Ru
   return runCommand(program, [...args, `-rounds=${ROUNDS}`], { timeoutMs: 60_000 });
 }
 
-/**
- * Fails if another program is in the critical section. The guard key exists while any client, Go or ours, is
- * in it.
- */
+/** Fails if another client is in the critical section. Each client holds the guard key while inside. */
 async function assertExclusive(client: Client): Promise<void> {
   const guard = client.txn().if(keyMissing("guard")).success(putOp("guard", "ours"));
-  assert.equal((await guard.commit()).succeeded, true, "somebody else is inside too");
+  assert.equal((await guard.commit()).succeeded, true, "mutual exclusion violated");
   await client.kv.deleteRange({ key: "guard" });
 }
 
@@ -33,7 +30,7 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
   if (tools.skip !== false) return;
   const program = tools.path.contender;
 
-  test("locks", async (t) => {
+  test("only one client holds the lock at a time", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     const mutex = new Mutex(await client.session({ ttlSeconds: 30 }), "shared");
@@ -49,7 +46,7 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
     assert.deepEqual(await outcome(running), `entered ${ROUNDS} times\n`);
   });
 
-  test("elections", async (t) => {
+  test("only one client is the leader at a time", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     const election = new Election(await client.session({ ttlSeconds: 30 }), "shared");
@@ -67,11 +64,11 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
   });
 });
 
-/** Waits until both programs are in the queue, so that the Go program has to wait at least once. */
+/** Waits until both clients are queued, so that the Go client has to wait at least once. */
 function waitForTwo(client: Client): Promise<boolean> {
   const range = { key: "shared/", rangeEnd: "shared0", countOnly: true };
   const condition = async (): Promise<boolean> => (await client.kv.range(range)).count === 2;
-  return waitFor(condition, "the Go program to come");
+  return waitFor(condition, "the Go client to queue");
 }
 
 async function outcome(running: Promise<RunResult>): Promise<string> {

@@ -8,7 +8,6 @@ import { connect, startCluster } from "./connect.ts";
 const named = (members: readonly GroupMember[]): string[] =>
   members.map(({ name, value }) => `${name}=${toText(value)}`);
 
-/** Formats a change as one line. */
 function formatChange({ joined, left, changed }: GroupChange): string {
   const parts = { joined, left, changed };
   return Object.entries(parts)
@@ -25,7 +24,7 @@ async function next(changes: AsyncGenerator<GroupChange, void, void>): Promise<G
 const client = connect({ after }, await startCluster({ after }, { size: 1 }));
 
 describe("groups", () => {
-  test("list their members in join order, with their values", async () => {
+  test("members() returns members in join order, with their values", async () => {
     const group = new Group(client, "/web");
     const b = await group.join("b", { value: "1" });
     const a = await group.join("a", { value: "2" });
@@ -39,7 +38,7 @@ describe("groups", () => {
     for (const name of ["", "x/y"]) await assert.rejects(group.join(name), RangeError);
   });
 
-  test("allow one member per name; a second one waits, or cancels and leaves no keys", async () => {
+  test("a join with a taken name waits, and leaves no keys if it times out", async () => {
     const group = new Group(client, "names");
     const first = await group.join("a", { value: "first" });
     const { leases } = await client.lease.leases();
@@ -53,7 +52,7 @@ describe("groups", () => {
     assert.deepEqual(named(await group.members()), ["a=2nd"]);
   });
 
-  test("assign unique sequence numbers in join order on request", async () => {
+  test("a sequential join appends a unique, increasing number", async () => {
     const group = new Group(client, "jobs");
     const join = (name: string) => group.join(name, { sequential: true });
     const joined = await Promise.all(Array.from({ length: 12 }, () => join("worker")));
@@ -69,13 +68,13 @@ describe("groups", () => {
     const [oldest, ...others] = joined.toSorted((a, b) => (a.name < b.name ? -1 : 1));
     await Promise.all(others.map((member) => member.leave()));
     assert.equal((await join("other")).name, "other-0000000013");
-    // Delete the counter as well.
+    // Delete the sequence counter, stored at `jobs/`.
     await client.kv.deleteRange({ key: "jobs/" });
     assert.equal((await join("worker")).name, "worker-0000000002");
     assert.equal(oldest?.isMember, true);
   });
 
-  test("report joins, leaves and changes, revision by revision", async () => {
+  test("a watch reports joins, leaves and updates, one revision at a time", async () => {
     const group = new Group(client, "news");
     const a = await group.join("a", { value: "1" });
     const stop = new AbortController();
@@ -102,7 +101,7 @@ describe("groups", () => {
     assert.equal((await end).done, true);
   });
 
-  test("rejoin a member whose session was lost, with its name and latest value", async () => {
+  test("a member rejoins with its name and latest value after losing its session", async () => {
     const group = new Group(client, "again");
     const member = await group.join("a", { value: "1", sequential: true, ttlSeconds: 6 });
     const observed: boolean[] = [];
@@ -110,7 +109,7 @@ describe("groups", () => {
     await member.update("2");
     const [before] = await group.members();
     await client.lease.revoke(before?.leaseId ?? 0n);
-    await waitFor(() => observed.length === 2, "the member to join again");
+    await waitFor(() => observed.length === 2, "the member to rejoin");
     const [now] = await group.members();
     assert.deepEqual(
       [observed, member.name, now?.name],
@@ -124,7 +123,7 @@ describe("groups", () => {
   });
 });
 
-test("a group watch misses no changes that are compacted while its cluster member is down", async (t) => {
+test("a group watch delivers changes that were compacted while its server was down", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const [first, ...others] = cluster.members;
   assert.ok(first !== undefined);

@@ -76,7 +76,7 @@ async function enableAuth(client: Client): Promise<void> {
   await client.call(Auth.authEnable, {});
 }
 
-test("history requires the same permissions as current keys, including open ranges, and purge requires those of a delete", async (t) => {
+test("history reads require read permission on the whole range, and purge requires delete permission", async (t) => {
   const cluster = await startCluster(t, { size: 1 });
   const anonymous = connect(t, cluster);
   await anonymous.kv.put({ key: "a/1", value: "one" });

@@ -217,7 +217,7 @@ describe("keys and values", () => {
       let at = 0;
       for await (const { kvs } of client.kv.rangeStream(range)) {
         for (const kv of kvs) {
-          assert.ok(value(at).equals(kv.value), `the value of ${key(at)}`);
+          assert.ok(value(at).equals(kv.value), `wrong value for ${key(at)}`);
           at++;
         }
         // A slow reader, whose responses are queued in the server while others are read and sent.

@@ -60,11 +60,11 @@ test("a delayed delete does not release a lock that the session has since acquir
   await other.lock();
   const stop = new AbortController();
   const waiting = mutex.lock({ signal: stop.signal });
-  await waitFor(async () => (await countOf("again/")) === 2, "the lock to be wanted");
+  await waitFor(async () => (await countOf("again/")) === 2, "the second session to queue");
   const member = stall(slow);
   stop.abort();
   await assert.rejects(waiting);
-  await waitFor(() => member.received.length > 0, "the deletion to be sent");
+  await waitFor(() => member.received.length > 0, "the delete to be sent");
   member.replace();
   const again = mutex.lock();
   await other.unlock();
@@ -89,7 +89,7 @@ test("a delayed hold does not block a released barrier", async (t) => {
   const barrier = new Barrier(slow, "gate");
   const member = stall(slow);
   const holding = barrier.hold();
-  await waitFor(() => member.received.length > 0, "the barrier to be held");
+  await waitFor(() => member.received.length > 0, "the hold request to be sent");
   member.replace();
   await holding;
   assert.equal(await countOf("gate"), 1);
@@ -103,12 +103,12 @@ test("a delayed request does not open a double barrier", async (t) => {
   const first = new DoubleBarrier(await client.session(), "meet", 2);
   const last = new DoubleBarrier(await slow.session(), "meet", 2);
   const entering = first.enter();
-  await waitFor(async () => (await countOf("meet/")) === 1, "the first to come");
+  await waitFor(async () => (await countOf("meet/")) === 1, "the first participant to register");
   // The member responds while the last participant registers and counts the others, then stalls when that
   // participant opens the barrier.
   const member = stall(slow, 2);
   const both = Promise.all([entering, last.enter()]);
-  await waitFor(() => member.received.length > 0, "the barrier to be opened");
+  await waitFor(() => member.received.length > 0, "the request that opens the barrier to be sent");
   member.replace();
   await both;
   await Promise.all([first.leave(), last.leave()]);
@@ -129,7 +129,7 @@ const PUBLISHERS = {
   },
 };
 for (const [who, publish] of Object.entries(PUBLISHERS)) {
-  test(`a delayed value of a ${who} does not overwrite a newer one`, async (t) => {
+  test(`a delayed update from a ${who} does not overwrite a newer one`, async (t) => {
     const slow = connect(t, cluster);
     const { key, say } = await publish(slow, `${who} before`);
     const stalled = stall(slow);
@@ -140,7 +140,7 @@ for (const [who, publish] of Object.entries(PUBLISHERS)) {
     assert.equal(toText((await client.kv.get(key))?.value), "new");
   });
 
-  test(`a new value of a ${who} overwrites a delayed one`, async (t) => {
+  test(`a new update from a ${who} overwrites a delayed one`, async (t) => {
     const slow = connect(t, cluster);
     const { key, say } = await publish(slow, `${who} after`);
     const stalled = stall(slow);

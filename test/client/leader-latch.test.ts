@@ -20,7 +20,7 @@ describe("leader latches", () => {
     return waitFor(condition, `${count} candidates`);
   }
 
-  test("there is one leader among latches and elections, and the next candidate succeeds it", async () => {
+  test("latches and elections share one leader, and the next candidate succeeds it", async () => {
     const first = new LeaderLatch(client, "office", { value: "first" });
     const lead = await first.lead();
     const election = new Election(await client.session(), "office");
@@ -61,7 +61,7 @@ describe("leader latches", () => {
       const other = new LeaderLatch(client, "loss");
       await candidates("loss", 2);
       await lose();
-      await waitFor(() => lead.aborted, "the news of the loss");
+      await waitFor(() => lead.aborted, "the leadership signal to abort");
       await other.close();
     }
     await latch.lead();
@@ -75,7 +75,7 @@ describe("leader latches", () => {
       async (lead, election) => {
         if (++runs === 2) return toText((await election.leader())?.value);
         await client.kv.deleteRange({ key: election.key });
-        await waitFor(() => lead.aborted, "the loss");
+        await waitFor(() => lead.aborted, "the leadership signal to abort");
         throw new Error("no longer the leader");
       },
       { value: "me", requeue: true },
@@ -93,7 +93,7 @@ describe("leader latches", () => {
     const work: LeaderWork<void> = async (lead, election) => {
       if (++runs === 2) return;
       await client.kv.deleteRange({ key: election.key });
-      await waitFor(() => lead.aborted, "the loss");
+      await waitFor(() => lead.aborted, "the leadership signal to abort");
     };
     const options: LeadOptions = { again: true };
     await client.withLead("deprecated", work, options);

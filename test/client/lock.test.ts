@@ -16,7 +16,7 @@ function openSession(client: Client, ttlSeconds = 30): Promise<Session> {
 function waiters(client: Client, count: number): Promise<boolean> {
   const condition = async (): Promise<boolean> =>
     (await client.kv.range({ ...prefixRange("lock/"), countOnly: true })).count === count;
-  return waitFor(condition, `${count} keys of the lock`);
+  return waitFor(condition, `${count} lock keys`);
 }
 
 const singleMember = sharedCluster({ size: 1 });
@@ -170,10 +170,13 @@ async function enterOnce(mutex: Mutex, session: Session, state: State): Promise<
 async function killEach(cluster: Cluster, state: State): Promise<void> {
   for (const member of cluster.members) {
     const before = state.entered;
-    await waitFor(() => state.entered > before + 3, "the work to go on");
+    await waitFor(() => state.entered > before + 3, "the workload to make progress");
     await member.kill();
     const without = state.entered;
-    await waitFor(() => state.entered > without + 3, "the work to go on without a member");
+    await waitFor(
+      () => state.entered > without + 3,
+      "the workload to make progress with a member down",
+    );
     await cluster.startAll();
   }
 }

@@ -66,7 +66,7 @@ describe("maintenance", () => {
     assert.equal(remaining, 0);
   });
 
-  test("a defragmentation right after a compaction frees its space, on every member", async (t) => {
+  test("defragmenting right after a compaction frees space on every member", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     let revision = 0;
@@ -81,7 +81,7 @@ describe("maintenance", () => {
     for (const { endpoint } of cluster.members) {
       await client.maintenance.defragment(endpoint);
       const { dbSize } = await client.maintenance.status(endpoint);
-      assert.ok(dbSize < 2_500_000, `${endpoint} keeps ${dbSize} bytes`);
+      assert.ok(dbSize < 2_500_000, `${endpoint} still uses ${dbSize} bytes`);
     }
   });
 
@@ -125,7 +125,7 @@ describe("maintenance", () => {
     await client.kv.put({ key: bytes("k") });
   });
 
-  test("defragment and health respond", async (t) => {
+  test("Defragment and the health check succeed", async (t) => {
     const cluster = await startCluster(t, { size: 1 });
     const client = connect(t, cluster);
     await client.maintenance.defragment(cluster.endpoints);

@@ -23,7 +23,10 @@ async function onlyItemsLeft(name: string, items: number): Promise<void> {
     );
     return (await Promise.all(all)).map(({ count }) => count);
   };
-  await waitFor(async () => String(await counts()) === `${items},0,0`, `${items} items alone`);
+  await waitFor(
+    async () => String(await counts()) === `${items},0,0`,
+    `${items} items and no held or done keys`,
+  );
 }
 
 describe("a queue", () => {
@@ -51,7 +54,7 @@ describe("a queue", () => {
     assert.deepEqual(taken, values.slice(0, 5));
   });
 
-  test("with priorities delivers the lowest number first", async () => {
+  test("delivers the item with the lowest priority number first", async () => {
     const queue = await open("urgent");
     await queue.add("later", { priority: 300 });
     await queue.add("second", { priority: 7 });
@@ -121,7 +124,7 @@ describe("processing an item", () => {
     const dying = new Queue(doomed, "failing").process(async (_item, signal) => {
       next = other.take();
       await client.lease.revoke(doomed.leaseId);
-      await waitFor(() => signal.aborted, "the signal");
+      await waitFor(() => signal.aborted, "the signal to abort");
     });
     await assert.rejects(dying, (error: EtcdError) => error.is(EtcdErrors.sessionExpired));
     assert.equal(valueOf(await next), "again");

@@ -28,14 +28,17 @@ async function fullStore(t: TestContext) {
     for (; taken < PUTS_MAX; taken++) await put();
   };
   await assert.rejects(fill, isFull);
-  assert.ok(taken > 0 && taken * VALUE_BYTES <= QUOTA_BYTES, `took ${taken} puts`);
+  assert.ok(taken > 0 && taken * VALUE_BYTES <= QUOTA_BYTES, `accepted ${taken} puts`);
   return { cluster, kv, maintenance, put, revision: taken + 1 };
 }
 
 test("a full store accepts writes again after a compaction", async (t) => {
   const { kv, maintenance, put, revision } = await fullStore(t);
   await kv.compact({ revision, physical: true });
-  await waitFor(async () => (await maintenance.alarm({})).alarms.length === 0, "the alarm's end");
+  await waitFor(
+    async () => (await maintenance.alarm({})).alarms.length === 0,
+    "the alarm to clear",
+  );
   await put();
 });
 

@@ -23,14 +23,14 @@ const OUTPUTS: Readonly<Record<string, string>> = {
   Namespaces: "1\n",
 };
 
-describe("the examples of the README", () => {
+describe("README examples", () => {
   let cluster: Cluster;
   before(async () => {
     cluster = await Cluster.start({ size: 1 });
   });
   after(() => cluster.dispose());
 
-  test("are all covered by this test", () => {
+  test("every example has an expected output", () => {
     assert.deepEqual(
       examples.map(([, title]) => title),
       Object.keys(OUTPUTS),

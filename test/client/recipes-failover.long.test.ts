@@ -44,7 +44,7 @@ for (const isKilled of [true, false]) {
       for (let i = 0; !isDone; i++) {
         await queue.add(`${producer}-${i}`, { timeoutMs: 0 });
         added.push(`${producer}-${i}`);
-        await waitFor(() => taken.length > added.length - 5, "the takers to keep up");
+        await waitFor(() => taken.length > added.length - 5, "the consumers to keep up");
       }
     });
     const taking = [1, 2, 3].map(async (consumer) => {

@@ -37,7 +37,7 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
     await cluster.dispose();
   });
 
-  /** Runs a Go program to completion. Resolves to its output lines. */
+  /** Runs a Go program and returns its output lines: `recipes` for barriers and queues (-do), `contender` for locks. */
   async function go(
     flags: Readonly<Record<string, string | number>>,
     ...values: readonly string[]
@@ -54,10 +54,10 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
   function untilCount(prefix: string, count: number): Promise<boolean> {
     const range = { ...prefixRange(prefix), countOnly: true };
     const condition = async (): Promise<boolean> => (await client.kv.range(range)).count === count;
-    return waitFor(condition, `${count} keys below ${prefix}`);
+    return waitFor(condition, `${count} keys under ${prefix}`);
   }
 
-  test("a barrier", async () => {
+  test("either client can hold a barrier that the other waits on", async () => {
     const barrier = new Barrier(client, "gate");
     await barrier.hold();
     const waiting = go({ do: "wait", name: "gate" });
@@ -69,7 +69,7 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
     await ours;
   });
 
-  test("a double barrier, regardless of which client enters or leaves last", async () => {
+  test("a double barrier works whichever client enters or leaves last", async () => {
     const barrier = new DoubleBarrier(await client.session({ ttlSeconds: 20 }), "meet", 3);
     for (const isFirst of [true, false]) {
       const flags = { do: "enter", name: "meet", count: 3 };
@@ -87,7 +87,7 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
     }
   });
 
-  test("a queue and a priority queue", async () => {
+  test("both clients see the same order in a queue and a priority queue", async () => {
     const session = await client.session({ ttlSeconds: 20 });
     const plain = new Queue(session, "jobs");
     await go({ do: "add", name: "jobs" }, "a", "b");
@@ -120,7 +120,7 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
     assert.equal(taken.length, values.length);
   });
 
-  test("a read-write lock", async () => {
+  test("a read-write lock excludes writers across both clients", async () => {
     const lock = new RwLock(await client.session({ ttlSeconds: 20 }), "shared");
     await lock.read.lock();
     const flags = { kind: "writer", name: "shared", guard: "guard", rounds: ROUNDS };
@@ -130,7 +130,7 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
     for (let round = 0; round < ROUNDS; round++) {
       await lock.write.lock();
       const guard = client.txn().if(keyMissing("guard")).success(putOp("guard", "ours"));
-      assert.equal((await guard.commit()).succeeded, true, "somebody else is inside too");
+      assert.equal((await guard.commit()).succeeded, true, "mutual exclusion violated");
       await client.kv.deleteRange({ key: "guard" });
       await lock.write.unlock();
     }

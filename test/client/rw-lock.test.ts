@@ -15,7 +15,7 @@ async function enqueue(name: string): Promise<RwLock> {
 function waiters(name: string, count: number): Promise<boolean> {
   const range = { ...prefixRange(`${name}/`), countOnly: true };
   const condition = async (): Promise<boolean> => (await client.kv.range(range)).count === count;
-  return waitFor(condition, `${count} keys of the lock`);
+  return waitFor(condition, `${count} lock keys`);
 }
 
 test("many readers or one writer hold the lock, in FIFO order", async () => {

@@ -15,7 +15,7 @@ describe("semaphores", () => {
   function queued(name: string, count: number): Promise<boolean> {
     const condition = async (): Promise<boolean> =>
       (await client.kv.range({ ...prefixRange(`${name}/`), countOnly: true })).count === count;
-    return waitFor(condition, `${count} keys of ${name}`);
+    return waitFor(condition, `${count} keys under ${name}`);
   }
 
   /** Queues sessions in order, and tracks the indexes of those that have acquired a permit. */
@@ -42,9 +42,9 @@ describe("semaphores", () => {
     await waitFor(() => inside.length === 2, "two holders");
     assert.equal(await (await open("order")).tryLock(), false);
     await all[1]?.unlock();
-    await waitFor(() => inside.length === 3, "the third");
+    await waitFor(() => inside.length === 3, "the third session to acquire a permit");
     await Promise.all([all[0]?.unlock(), all[2]?.unlock()]);
-    await waitFor(() => inside.length === 5, "the others");
+    await waitFor(() => inside.length === 5, "the remaining sessions to acquire permits");
     assert.deepEqual(inside.slice(0, 3), [0, 1, 2]);
     assert.deepEqual(
       all.map(({ isLocked }) => isLocked),
@@ -72,7 +72,7 @@ describe("semaphores", () => {
     await waiting;
   });
 
-  test("a lost holder frees its permit, even if all earlier revisions are compacted", async () => {
+  test("a crashed holder's permit is released, even after a compaction", async () => {
     const session = await client.session({ ttlSeconds: 2 });
     await new Semaphore(session, "loss", 1).lock();
     const mutex = new Mutex(await client.session(), "loss");
@@ -94,7 +94,7 @@ describe("semaphores", () => {
       inside--;
     };
     await Promise.all(Array.from({ length: 7 }, () => client.withSemaphore("calls", 3, work)));
-    assert.ok(maxConcurrent <= 3, `${maxConcurrent} at a time`);
+    assert.ok(maxConcurrent <= 3, `${maxConcurrent} concurrent holders`);
     await queued("calls", 0);
     await assert.rejects(client.withSemaphore("calls", 0, work), RangeError);
     await queued("calls", 0);
