@@ -172,7 +172,7 @@ test("a rejected request changes nothing and reports the reason", async () => {
   assert.equal(state.auth.revision, before);
 });
 
-test("enabling authentication requires a root user, and then only root can read or change users and roles", async () => {
+test("enabling auth requires a root user; afterwards only root can access users and roles", async () => {
   const { call, member, state } = await open();
   const none = [409, "auth: No root user available, please create one"];
   assert.deepEqual(messageOf(await call("PUT", "enable")), none);

@@ -12,7 +12,7 @@ import { INSUFFICIENT_CREDENTIALS } from "./v2-auth-error.ts";
 
 const SCHEME = /^Basic +([\w+/=-]+) *$/i;
 const DIGEST_KEY_BYTES = 32;
-/** Maximum number of cached tokens. The least recently used one is evicted. */
+/** The least recently used token is evicted beyond this count. */
 const TOKENS_MAX = 1_000;
 
 const BAD_CREDENTIALS: readonly EtcdStatus[] = [

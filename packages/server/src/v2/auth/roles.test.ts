@@ -58,5 +58,5 @@ test("a range that is neither a key nor a prefix has no pattern", () => {
   ] as const) {
     assert.equal(patternOf(range(key, end)), undefined);
   }
-  assert.equal(patternOf(range("", "\0")), "/*", "the permission of the role root");
+  assert.equal(patternOf(range("", "\0")), "/*", "the root role's permission covers all keys");
 });

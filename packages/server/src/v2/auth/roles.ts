@@ -166,7 +166,7 @@ function checkPaths(paths: Paths): void {
   throw new V2AuthError(400, "auth: A path is empty. Use /* for all keys.");
 }
 
-/** Ranges that have no path pattern are omitted. */
+/** Omits ranges that cannot be expressed as a path pattern. */
 function pathsOf(permissions: readonly Permission[]): Paths {
   const pathsWith = (access: Access): string[] => {
     const types = [TYPES[access], Permission_Type.READWRITE];
@@ -192,7 +192,7 @@ function applyChange(access: Access, before: Paths, grant: Paths, revoke: Paths)
   return [...after].sort();
 }
 
-/** Returns the paths in the form in which they are later listed. */
+/** Gives each path exactly one leading slash, which is how paths are listed. */
 function normalize(paths: readonly string[]): string[] {
   return paths.map((path) => `/${path.replace(/^\/+/, "")}`);
 }
@@ -215,7 +215,7 @@ export function rangesOf(pattern: string): KeyRange[] {
   return [`/${start}`, start].map((key) => (isPrefix ? prefixRange(key) : toKeyRange(key)));
 }
 
-/** Returns the pattern for a range, or undefined if there is none, as for the keys from `a` to `c`. */
+/** Returns undefined if no pattern matches exactly this range, such as the range from `a` to `c`. */
 export function patternOf(range: KeyRange): string | undefined {
   const start = Buffer.from(range.key).toString();
   const path = start.replace(LEADING_SLASHES, "");

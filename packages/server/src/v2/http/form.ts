@@ -10,7 +10,6 @@ export function parseForm(text: string): URLSearchParams {
   return new URLSearchParams(text);
 }
 
-/** Returns false if the percent-encoded bytes are not valid UTF-8. */
 function isValidUtf8(escaped: string): boolean {
   try {
     decodeURIComponent(escaped);

@@ -31,7 +31,10 @@ export interface KeyRequest {
   readonly noValueOnSuccess: boolean;
 }
 
-/** Throws a `TreeError`. If several parameters are invalid, it is the same error that etcd reports. */
+/**
+ * Throws a `TreeError`. Parameters are checked in etcd's order, so that the same error is reported if several are
+ * invalid.
+ */
 export function readKeyRequest(request: V2Request): KeyRequest {
   const form = new Form(parametersOf(request));
   const prevIndex = form.number("prevIndex", 203) || undefined;

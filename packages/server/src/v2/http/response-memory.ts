@@ -16,7 +16,7 @@ export class ResponseMemory implements ReadMemory {
   readonly #socket: Socket;
   readonly #delivery: Delivery;
   #reservation: Reservation | undefined;
-  /** The memory that the result retains. */
+  /** The number of bytes that the result retains. */
   bytes = 0;
 
   constructor(reads: ReadAdmission, response: ServerResponse, delivery: Delivery) {

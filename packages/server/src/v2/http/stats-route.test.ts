@@ -37,7 +37,7 @@ async function ask(statistics: MemberStatistics, name: string): Promise<unknown[
   return [status, body];
 }
 
-test("a member reports its leader and since when it has known it", async () => {
+test("stats/self reports the leader and its uptime", async () => {
   const self = {
     name: "m1",
     id: "ab",

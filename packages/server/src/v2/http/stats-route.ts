@@ -15,7 +15,7 @@ export interface MemberStatistics {
   readonly startedMs: number;
   readonly nowMs: number;
   readonly isLeader: boolean;
-  /** The current leader, and since when this member has known it. */
+  /** The current leader, and the time when this member first saw it as leader. */
   readonly leader: { readonly id: bigint; readonly sinceMs: number } | undefined;
   readonly peers: readonly PeerStatistics[];
 }
@@ -40,7 +40,6 @@ export interface PeerStatistics {
 export interface StatsOptions {
   readonly statistics: () => MemberStatistics;
   readonly counts: StoreCounts;
-  /** Returns the number of active watchers. */
   readonly watchers: () => number;
 }
 

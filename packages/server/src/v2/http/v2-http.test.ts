@@ -155,7 +155,7 @@ test("unknown methods, unknown paths and oversized bodies are rejected without c
   assert.deepEqual([head.status, await head.text()], [200, ""]);
 });
 
-/** Events that the test sends. */
+/** An event source that the test controls. */
 class ScriptedEvents implements EventSource {
   readonly closed = createDeferred<undefined>();
   readonly event = createDeferred<object>();

@@ -56,7 +56,6 @@ export class V2Http {
     this.#options = options;
   }
 
-  /** The number of active watchers. */
   get watchers(): number {
     return this.#streams.size;
   }
@@ -90,8 +89,8 @@ export class V2Http {
     const wasAuthDisabled = !member.isAuthEnabled;
     const body = readBody(request, bodyBytesMax);
     const result = await this.#attempt(request, body, memory);
-    // Authentication was enabled through another member, and this member applied that only after it had
-    // skipped authenticating the client. Retry with the client's credentials.
+    // Auth was enabled through another member, and this member applied the change only after it had skipped
+    // authenticating the client. Retry with the client's credentials.
     const didAuthRace = result.status === 401 && wasAuthDisabled && member.isAuthEnabled;
     const hasCredentials = request.headers.authorization !== undefined;
     return didAuthRace && hasCredentials ? this.#attempt(request, body, memory) : result;

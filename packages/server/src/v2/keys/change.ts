@@ -38,7 +38,7 @@ export interface Change {
    */
   readonly bulkDeletes?: readonly KeyRange[];
   /**
-   * Build the node as it is after and before the change. `replaced` is the previous key-value, if a put
+   * `node` and `prevNode` build the node after and before the change. `replaced` is the previous key-value, if a put
    * requested it.
    */
   readonly node: (revision: number, replaced?: KeyValue) => TreeNode;

@@ -1,11 +1,14 @@
-/** The preconditions that a request can set on the file it replaces or deletes. */
+/** The prevValue and prevIndex preconditions of a write or delete. */
 import { type KeyValue, toText } from "@kvorum/proto";
 import { TreeError } from "../tree-error.ts";
 import type { Conditions } from "../tree.ts";
 
 type Compared = Omit<Conditions, "prevExist">;
 
-/** No file has index 0, and a client cannot compare against an empty value, so both mean "no condition". */
+/**
+ * An index of 0 and an empty value both mean "no condition": no file has index 0, and clients cannot compare against an
+ * empty value.
+ */
 export function hasConditions({ prevValue = "", prevIndex = 0 }: Compared): boolean {
   return prevValue !== "" || prevIndex !== 0;
 }

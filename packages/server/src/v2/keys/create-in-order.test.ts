@@ -11,7 +11,7 @@ describe("in-order nodes", () => {
     client = await TreeClient.start();
   });
 
-  test("a node is named after the index that creates it", async () => {
+  test("a node is named after its creation index", async () => {
     const { action, node, index } = await client.createInOrder("/q", "a");
     assert.deepEqual([action, node.key], ["create", `/q/${String(index).padStart(20, "0")}`]);
   });

@@ -1,7 +1,7 @@
 /**
- * Creates nodes whose names are 20-digit sequence numbers in creation order. The number is the revision that
- * the change is expected to get, or one more than the highest number in the directory if that is greater, as
- * it can be in data from another cluster.
+ * Creates nodes whose names are 20-digit sequence numbers in creation order. The number is the revision that the change
+ * is expected to get. If the directory already holds that number or a higher one, as data from another cluster can, it
+ * is the highest number plus one.
  */
 import { type Compare, compare, type KeyRange, keyRange } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
@@ -16,7 +16,7 @@ const DIGITS = 20;
 const NUMBER = new RegExp(`^\\d{${DIGITS}}(?=/|$)`);
 /** Sorts after every safe JavaScript integer. */
 const UPPER_BOUND = "00001";
-/** How many keys are scanned for a number, since keys with other names may sort among them. */
+/** The number of keys to scan for a sequence number, because keys with other names may sort among the numbered ones. */
 const SCAN_KEYS_MAX = 16;
 
 export async function createInOrder(

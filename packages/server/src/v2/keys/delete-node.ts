@@ -29,7 +29,9 @@ interface Deletion extends Omit<Change, "writes"> {
   readonly deleted: readonly Span[];
 }
 
-/** A directory with more keys is deleted by a separate DeleteRange, which spans many event-loop iterations. */
+/**
+ * A directory with more keys than this is deleted by a separate DeleteRange, which spans many event-loop iterations.
+ */
 const KEYS_MAX = 2000;
 
 export async function deleteNode(

@@ -1,7 +1,6 @@
 /**
- * Changes the TTL of a directory. Everything in it expires with the directory, unless it has a shorter TTL of
- * its own. Its keys therefore move to the new lease together with the marker, so that the directory expires
- * atomically.
+ * Changes the TTL of a directory. Its contents expire with it, unless they have a shorter TTL. The directory's marker
+ * and keys therefore move to the new lease together, so that they expire atomically.
  */
 import {
   type Compare,
@@ -23,7 +22,7 @@ import type { NodeLease } from "./request-lease.ts";
 import { leaseId } from "./lease-id.ts";
 import { type FoundNode, isMarkerOf, isUnchanged, readablePrefixes } from "./stored-node.ts";
 
-/** Maximum operations per transaction. More are split into nested transactions. */
+/** Larger transactions are split into nested ones. */
 const OPS_PER_TXN = 16;
 /** Moving keys blocks the member, so their number is limited. */
 const KEYS_MAX = 10_000;

@@ -37,7 +37,7 @@ export class KeyTree implements Tree {
   readonly #lifetimes: Lifetimes;
   readonly #numbers: SequenceNumbers;
 
-  /** All trees of a member share `numbers`. */
+  /** `numbers` must be shared by all trees of a member. */
   constructor(member: KeyPort, clock: KeyClock, numbers: SequenceNumbers = new SequenceNumbers()) {
     this.#member = member;
     this.#clock = clock;

@@ -21,7 +21,6 @@ import { openBackend } from "../../../storage/open-backend.ts";
 export interface MemberWithUsers {
   readonly member: MemberPort;
   readonly state: StateMachine;
-  /** Returns the number of password comparisons so far. */
   readonly compared: () => number;
 }
 
