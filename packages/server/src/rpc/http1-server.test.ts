@@ -11,7 +11,7 @@ const echoTarget: RequestListener = ({ url, headers }, response) => {
   response.end(`${url} at ${headers.host}`);
 };
 
-/** Starts a server on its own port; `open` connects to it. */
+/** Runs `body` against a server on an ephemeral port. `open` returns a new client connection. */
 async function serve(
   body: (open: () => Promise<Socket>, close: () => void) => Promise<void>,
   listener = echoTarget,

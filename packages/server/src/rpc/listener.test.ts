@@ -8,8 +8,11 @@ import { createDeferred } from "../lib/deferred.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
 import { listen } from "./listener.ts";
 
-const skip = process.platform !== "linux" && "only Linux shows a socket's timers";
-/** The timer kind for keep-alive in /proc/net/tcp, where times are in hundredths of a second. */
+const skip = process.platform !== "linux" && "needs /proc/net/tcp";
+/**
+ * The value of the timer field in /proc/net/tcp that means keep-alive. Times in that file are in hundredths of a
+ * second.
+ */
 const KEEP_ALIVE = "02";
 const TICK_MS = 10;
 

@@ -14,7 +14,7 @@ export interface ListenAddress {
   readonly socketPath: string;
   /** Removes a stale socket file left by a killed process. If omitted, listening on such a path fails. */
   readonly removeSocket?: (path: string) => Promise<void>;
-  /** Set for TLS connections. */
+  /** The TLS settings; undefined for a plaintext listener. */
   readonly secure?: SecurePort | undefined;
   /** ALPN protocols in order of preference. Defaults to HTTP/2 and HTTP/1.1. */
   readonly protocols?: readonly string[] | undefined;

@@ -12,7 +12,7 @@ import { RpcError, StatusCode } from "./status.ts";
 export const PREFIX_BYTES = 5;
 const COMPRESSED = 1;
 const FIRST_BUFFER_BYTES = 16 * 1024;
-/** Flow-control windows are limited to 31 bits. */
+/** Cap on the extra window requested for one message, because flow-control windows are limited to 31 bits. */
 const EXPECT_BYTES_MAX = 2 ** 30;
 
 export interface MessageSink {

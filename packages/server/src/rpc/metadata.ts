@@ -3,7 +3,10 @@ import { OutgoingField } from "./http2/hpack/encoder.ts";
 import { type RpcError, StatusCode } from "./status.ts";
 
 const STATUS_CODES = 17;
-/** Pin 0 is content-type; the status codes follow. */
+/**
+ * The third argument is the field's pin, its slot in the HPACK encoder's cache. Content-type has pin 0, and the status
+ * codes follow.
+ */
 const CONTENT_TYPE = new OutgoingField("content-type", "application/grpc", 0);
 const HTTP_OK = new OutgoingField(":status", "200");
 const STATUS: readonly OutgoingField[] = Array.from(
@@ -40,7 +43,6 @@ function statusField(code: number): OutgoingField {
   return STATUS[code] ?? new OutgoingField("grpc-status", String(code));
 }
 
-/** The trailers of a call that ends with an error. */
 export function errorTrailers(error: RpcError): OutgoingField[] {
   const fields = [statusField(error.code)];
   if (error.message !== "") {

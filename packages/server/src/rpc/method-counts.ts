@@ -10,6 +10,5 @@ export class MethodCounts {
   requestBytes = 0;
   responses = 0;
   responseBytes = 0;
-  /** Called with the duration of each call, if set. */
   onHandled: ((seconds: number) => void) | undefined = undefined;
 }

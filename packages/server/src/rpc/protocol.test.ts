@@ -137,7 +137,7 @@ for (const [what, headers, expected] of REJECTED) {
         expected,
       );
       assert.equal(await client.resetCode(1), Http2Code.NO_ERROR);
-      // Data that was already in flight is not an error.
+      // DATA frames that were in flight when the stream was reset must not break the connection.
       client.data(1, grpcMessage("late"));
       client.call(3, "next");
       assert.equal((await client.trailers(3))["grpc-status"], "0");
@@ -160,7 +160,7 @@ for (const [what, headers] of MALFORMED) {
     }));
 }
 
-test("a status sent before the request has ended closes the stream without an error", () =>
+test("a status sent before the client half-closes resets the stream with NO_ERROR", () =>
   roundTrip(
     async (client) => {
       client.headers(1);
@@ -201,7 +201,7 @@ test("padding is not part of the message, and its window is restored", () =>
     }
   }));
 
-test("gzip: requests are inflated, within the limit", () =>
+test("gzip: requests are decompressed, and oversized or invalid ones are rejected", () =>
   roundTrip(
     async (client) => {
       const gzipped = { ...GRPC_HEADERS, "grpc-encoding": "gzip" };
@@ -301,7 +301,7 @@ const MANY =
   "cardinality violation: received multiple request messages for non-client-streaming RPC";
 const ONE = grpcMessage("1234");
 
-/** The responses of grpc-go 1.82. */
+/** The expected statuses are those of grpc-go 1.82. */
 const CARDINALITY: [what: string, path: string, body: Buffer, status: [string, string?]][] = [
   ["unary without a request", Toy.echo.path, Buffer.alloc(0), ["2", "EOF"]],
   ["unary with two", Toy.echo.path, Buffer.concat([ONE, ONE]), ["0"]],
@@ -321,7 +321,7 @@ const CARDINALITY: [what: string, path: string, body: Buffer, status: [string, s
 ];
 
 for (const [what, path, body, [status, text]] of CARDINALITY) {
-  test(`cardinality violation: ${what}`, () =>
+  test(`a wrong number of request messages is handled as in grpc-go: ${what}`, () =>
     roundTrip(async (client) => {
       client.headers(1, { ...GRPC_HEADERS, ":path": path });
       client.data(1, body);
@@ -358,7 +358,7 @@ test("a server stream resumes after every period of backpressure", () =>
     { sinkBytesMax: 50_000 },
   ));
 
-test("data that follows a request that ended its call is not retained", () =>
+test("data that follows a malformed message is not retained", () =>
   roundTrip(
     async (client, toy) => {
       client.headers(1, CHAT);
@@ -510,12 +510,12 @@ async function maxBytesPerIteration(iterationMs: number): Promise<number> {
 
 test("one event-loop iteration sends only part of the queued data, even if the windows allow more", async () => {
   const most = await maxBytesPerIteration(1);
-  assert.ok(most < MIB / 2, `${most} bytes in a turn`);
+  assert.ok(most < MIB / 2, `${most} bytes in one iteration`);
 });
 
 test("slow event-loop iterations send more data, up to a limit", async () => {
   const most = await maxBytesPerIteration(50);
-  assert.ok(most > MIB / 2 && most < 2 * MIB, `${most} bytes in a turn`);
+  assert.ok(most > MIB / 2 && most < 2 * MIB, `${most} bytes in one iteration`);
 });
 
 test("a long message arrives while many short requests are being handled", () => {

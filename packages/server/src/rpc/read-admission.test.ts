@@ -54,7 +54,7 @@ async function statesOf(...reads: readonly { state: string }[]): Promise<string>
   return reads.map(({ state }) => state).join();
 }
 
-test("a read larger than the budget runs alone, and only medium reads overtake it", async () => {
+test("a read larger than the budget runs alone in its lane, and does not block smaller lanes", async () => {
   const { start } = setUp();
   const [first, huge, later] = [await start(50), await start(500), await start(10)];
   assert.equal(await statesOf(huge, later, await start(1)), "queued,queued,sending");
@@ -99,7 +99,7 @@ test("a read is rejected based on its measured size, never on an estimate", () =
   assert.deepEqual(rejections, ["read_too_large"]);
 });
 
-test("a long-running call holds its memory across messages, and stalls only while waiting for its client", async () => {
+test("a long-running call keeps its reservation across messages, and is canceled only if its client stalls", async () => {
   const { admission, clock, start } = setUp();
   const delivery = idleDelivery();
   const running = admission.open(newClient(), delivery);

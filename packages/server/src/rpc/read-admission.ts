@@ -16,7 +16,7 @@ import { RpcError, StatusCode } from "./status.ts";
 const MIB = 1024 * 1024;
 /** Reads up to this size need no reservation. */
 export const SMALL_READ_BYTES: number = 64 * 1024;
-/** A read uses the first lane that accepts it. */
+/** A read uses the first lane whose `readBytesMax` it fits. Only streaming calls use the lane marked `isForStreams`. */
 const LANES = [
   { share: 2 / 16, readBytesMax: MEDIUM_READ_BYTES, isForStreams: true },
   { share: 1 / 16, readBytesMax: 512 * 1024, isForStreams: false },
@@ -25,7 +25,10 @@ const LANES = [
 ] as const;
 /** Each kind of long-running call has its own additional lane, because it may hold memory for minutes. */
 const LONG_LANE_FRACTION = 1 / 4;
-/** Enough for a client that merges several history streams, which would otherwise block each other. */
+/**
+ * Minimum size of those lanes. A client that merges several history streams needs them all admitted at once, or they
+ * would block each other.
+ */
 const LONG_LANE_BYTES_MIN = 32 * MIB;
 
 /** A call is stalled if its client transfers less than `STALL_BYTES` in `STALL_MS`. */
@@ -34,7 +37,7 @@ const STALL_BYTES = 128 * 1024;
 
 /** The transfer of a call's data to or from its client. */
 export interface Delivery {
-  /** Returns the bytes transferred since the previous invocation. */
+  /** Returns the bytes transferred since the previous call to this method. */
   progress(): number;
   /** Reports whether the transfer is waiting on the client rather than on the handler. */
   waitsForClient(): boolean;
@@ -110,7 +113,7 @@ export class Reservation implements Holder {
   #isSending = false;
   /** True for a long-running call, whose reservation is independent of its message sizes. */
   #isHeld = false;
-  /** Time elapsed and bytes transferred since the client last made sufficient progress. */
+  /** Time elapsed and bytes transferred since the client last transferred `STALL_BYTES`. */
   #slowMs = 0;
   #slowBytes = 0;
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { LOG_INTERVAL_MS, Rejections } from "./rejections.ts";
 
-test("the log accounts for every rejection, in one line per reason and interval", () => {
+test("rejections are logged at most once per reason and interval, with a count", () => {
   const clock = new ManualClock();
   const counts: unknown[] = [];
   const rejections = new Rejections(clock, {

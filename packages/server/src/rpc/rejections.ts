@@ -49,7 +49,6 @@ const REASONS = {
 
 export type RejectionReason = keyof typeof REASONS;
 
-/** Reports one rejection. `address` is the client's address. */
 export type OnRejection = (reason: RejectionReason, address: string, cause?: string) => void;
 
 /** The minimum time between two log lines with the same reason. */

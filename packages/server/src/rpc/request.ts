@@ -45,7 +45,7 @@ export class GrpcRequest {
     this.responseHeaders = this.isGzip ? GZIP_RESPONSE_HEADERS : RESPONSE_HEADERS;
   }
 
-  /** A client that may compress its requests gets compressed responses. */
+  /** True if the client set `grpc-encoding: gzip`, in which case responses are compressed too. */
   get isGzip(): boolean {
     return this.encoding === "gzip";
   }
@@ -55,7 +55,6 @@ function errorResponse(code: number, message: string, httpStatus = 200): Fields 
   return trailersOnly(new RpcError(code, message), httpStatus);
 }
 
-/** The methods of a server, by path. */
 export class MethodTable {
   readonly #methods = new Map<string, MethodRegistration>();
   readonly #services = new Set<string>();
@@ -68,7 +67,7 @@ export class MethodTable {
     }
   }
 
-  /** Returns the interpreted request, computing it on first use. */
+  /** Returns the parsed request, which is cached on `head`. */
   prepare(head: RequestHead): GrpcRequest {
     const { prepared } = head;
     if (prepared instanceof GrpcRequest) return prepared;
@@ -127,7 +126,7 @@ function checkContentType(head: RequestHead): Fields | undefined {
   return errorResponse(INVALID_ARGUMENT, text, 415);
 }
 
-/** gRPC clients read the gRPC status, all others the HTTP status. */
+/** Rejects oversized headers. gRPC clients get HTTP 200 with a gRPC status; other clients get HTTP 431. */
 function tooLarge(head: RequestHead): Fields {
   const text = `received metadata larger than max (${HEADER_LIST_BYTES_MAX} bytes, ${HEADER_FIELDS_MAX} fields)`;
   return errorResponse(StatusCode.ResourceExhausted, text, isGrpc(head) ? 200 : 431);

@@ -19,7 +19,7 @@ import { closeAfterTest } from "../testing/close-after-test.ts";
 
 const echo = unary(Toy.echo, (request) => request);
 
-test("unary calls: respond synchronously or asynchronously", async () => {
+test("a unary handler can respond synchronously or asynchronously", async () => {
   const slow = unary({ ...Toy.echo, path: "/toy.Toy/Later" }, async (request) => {
     await Promise.resolve();
     return request;
@@ -30,7 +30,7 @@ test("unary calls: respond synchronously or asynchronously", async () => {
   assert.equal((await callUnary(toy.client, Toy.echo.path, "")).response, "");
 });
 
-test("unary calls: end with the status a handler throws, or with Unknown and the message for any other error", async () => {
+test("a unary call fails with the thrown status, or with Unknown for any other error", async () => {
   const toy = await startToy([
     unary(Toy.echo, (request) => {
       if (request === "status") throw new RpcError(5, "etcdserver: 100% ü not found");
@@ -51,7 +51,7 @@ test("unary calls: end with the status a handler throws, or with Unknown and the
   }
 });
 
-test("unary calls: reject malformed messages", async () => {
+test("a unary call with a malformed message fails with Internal", async () => {
   const toy = await startToy([echo]);
   const result = await callUnary(toy.client, Toy.echo.path, Buffer.from([0xff]));
   assert.equal(result.code, StatusCode.Internal);
@@ -61,7 +61,7 @@ test("unary calls: reject malformed messages", async () => {
   );
 });
 
-test("unary calls: reject messages over the limit, and accept those at the limit", async () => {
+test("a unary request is accepted at the size limit and rejected above it", async () => {
   const toy = await startToy([echo], { receiveBytesMax: 1000 });
   assert.equal((await callUnary(toy.client, Toy.echo.path, "x".repeat(1000))).code, 0);
   const result = await callUnary(toy.client, Toy.echo.path, "x".repeat(1001));
@@ -69,13 +69,13 @@ test("unary calls: reject messages over the limit, and accept those at the limit
   assert.equal(result.details, "grpc: received message larger than max (1001 vs. 1000)");
 });
 
-test("unary calls: an unknown method is unimplemented", async () => {
+test("a call to an unknown method fails with Unimplemented", async () => {
   const toy = await startToy([echo]);
   const result = await callUnary(toy.client, "/toy.Toy/Nope", "");
   assert.equal(result.code, StatusCode.Unimplemented);
 });
 
-test("unary calls: expose their metadata, peer, path and deadline", async () => {
+test("a unary handler sees the call's metadata, peer, path and deadline", async () => {
   let seen: (Pick<Call, "path" | "peer" | "isStream"> & { left: number }) | undefined;
   const toy = await startToy([
     unary(Toy.echo, (request, call) => {
@@ -92,7 +92,7 @@ test("unary calls: expose their metadata, peer, path and deadline", async () => 
   assert.equal(seen.isStream, false);
 });
 
-test("unary calls: notify their handler when the client cancels", async () => {
+test("a unary handler is notified when the client cancels", async () => {
   const canceled = createDeferred<boolean>();
   const started = createDeferred<void>();
   const toy = await startToy([
@@ -116,7 +116,7 @@ test("unary calls: notify their handler when the client cancels", async () => {
   assert.equal(toy.server.openCalls, 0);
 });
 
-test("interceptors: run in order, can reject calls, and see each call end exactly once", async () => {
+test("interceptors run in order, can reject calls, and see each call end exactly once", async () => {
   const log: string[] = [];
   const first: Interceptor = {
     begin: (call) => void log.push(`start ${call.path}`),
@@ -136,7 +136,7 @@ test("interceptors: run in order, can reject calls, and see each call end exactl
   assert.deepEqual(log, [start, "end 0 ", "second saw 0", start, "end 14 no leader"]);
 });
 
-test("interceptors: can reject streams too", async () => {
+test("an interceptor can reject a stream", async () => {
   const rejecting: Interceptor = {
     begin() {
       throw new RpcError(14, "no leader");
@@ -151,7 +151,7 @@ test("interceptors: can reject streams too", async () => {
   assert.deepEqual([error.code, error.details], [14, "no leader"]);
 });
 
-test("server streams: deliver messages in order, including pre-encoded ones, and then the status", async () => {
+test("a server stream delivers messages in order, including pre-encoded ones, and then the status", async () => {
   const toy = await startToy([
     serverStream(Toy.count, (request, _call, sink) => {
       sink.write(`${request}1`);
@@ -169,7 +169,7 @@ test("server streams: deliver messages in order, including pre-encoded ones, and
   assert.deepEqual([error.code, error.details], [11, "compacted"]);
 });
 
-test("server streams: end with the error that their handler rejects with", async () => {
+test("a server stream fails with its handler's error", async () => {
   const toy = await startToy([
     serverStream(Toy.count, () => Promise.reject(new Error("disk on fire"))),
   ]);
@@ -179,7 +179,7 @@ test("server streams: end with the error that their handler rejects with", async
   assert.deepEqual([error.code, error.details], [2, "disk on fire"]);
 });
 
-test("server streams: apply backpressure at the high-water mark without losing messages", async () => {
+test("a server stream applies backpressure at the high-water mark without losing messages", async () => {
   const total = 200;
   const chunk = "x".repeat(10_000);
   let bufferedMax = 0;
@@ -215,7 +215,7 @@ test("server streams: apply backpressure at the high-water mark without losing m
   assert.ok(bufferedMax <= 60_000, `${bufferedMax} bytes were buffered`);
 });
 
-test("bidi streams: deliver requests in order, one at a time while a promise is pending", async () => {
+test("a bidi stream delivers requests in order, one at a time", async () => {
   const seen: string[] = [];
   const toy = await startToy([
     bidi(Toy.chat, (_call, sink) => ({
@@ -238,7 +238,7 @@ test("bidi streams: deliver requests in order, one at a time while a promise is 
   assert.deepEqual(seen, ["begin a", "end a", "begin b", "end b", "begin c", "end c"]);
 });
 
-test("bidi streams: deliver requests up to the handler's concurrency, and the end of the stream last", async () => {
+test("a bidi stream respects the handler's concurrency, and calls onEnd last", async () => {
   const replies: Reply<void>[] = [];
   const notified = createDeferred<void>();
   let hasEnded = false;
@@ -264,7 +264,7 @@ test("bidi streams: deliver requests up to the handler's concurrency, and the en
   await callUnary(toy.client, "/toy.Toy/Nope", "");
   assert.equal(replies.length, 2);
   replies[1]!.resolve();
-  assert.equal(replies.length, 3, "in the same turn");
+  assert.equal(replies.length, 3, "the next request is delivered synchronously");
   replies[0]!.resolve();
   assert.ok(!hasEnded);
   replies[2]!.resolve();
@@ -272,7 +272,7 @@ test("bidi streams: deliver requests up to the handler's concurrency, and the en
   await once(chat, "end");
 });
 
-test("bidi streams: requests with immediate replies are handled sequentially", async () => {
+test("a bidi stream drains a long queue of requests that complete immediately", async () => {
   const total = 10_000;
   let count = 0;
   const first = new Reply<void>();
@@ -304,7 +304,7 @@ test("bidi streams: requests with immediate replies are handled sequentially", a
   assert.equal(count, total);
 });
 
-test("bidi streams: are canceled when a request is malformed or the handler throws", async () => {
+test("a bidi stream is canceled when a request is malformed or the handler throws", async () => {
   let canceled = 0;
   const toy = await startToy([
     bidi(Toy.chat, (call) => {
@@ -336,7 +336,7 @@ test("bidi streams: are canceled when a request is malformed or the handler thro
   assert.equal(canceled, table.length);
 });
 
-test("bidi streams: notify their handler when the client disconnects", async () => {
+test("a bidi handler is notified when the client cancels", async () => {
   const canceled = createDeferred<void>();
   const toy = await startToy([
     bidi(Toy.chat, (call) => {
@@ -352,7 +352,7 @@ test("bidi streams: notify their handler when the client disconnects", async () 
   await canceled.promise;
 });
 
-test("stopping: ends open streams with the stop status and waits for unary calls", async () => {
+test("stop() ends open streams with the stop status and waits for unary calls", async () => {
   const release = createDeferred<string>();
   const started = createDeferred<void>();
   const toy = await startToy([
@@ -380,7 +380,7 @@ test("stopping: ends open streams with the stop status and waits for unary calls
   await stopped;
 });
 
-test("stopping: aborts the remaining calls after the grace period", async () => {
+test("stop() aborts the remaining calls after the grace period", async () => {
   const started = createDeferred<void>();
   const toy = await startToy([
     unary(Toy.echo, () => {
@@ -396,7 +396,7 @@ test("stopping: aborts the remaining calls after the grace period", async () => 
   toy.client.close();
 });
 
-test("listening: reports the address that is in use", async () => {
+test("listen() reports the address that is in use", async () => {
   const other = createServer();
   closeAfterTest(() => other.close());
   other.listen(0, "127.0.0.1");
@@ -417,7 +417,7 @@ test("listening: reports the address that is in use", async () => {
   });
 });
 
-test("listening: serves unix sockets alongside TCP", async () => {
+test("the server listens on unix sockets alongside TCP", async () => {
   const directory = mkdtempSync(join(tmpdir(), "kvorum-"));
   const socketPath = join(directory, "s");
   const toy = await startToy([echo]);
@@ -430,7 +430,7 @@ test("listening: serves unix sockets alongside TCP", async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("listening: replaces the socket file of a dead process, but not of a live one", async () => {
+test("listen() replaces the socket file of a dead process, but not of a live one", async () => {
   const directory = mkdtempSync(join(tmpdir(), "kvorum-"));
   const socketPath = join(directory, "s");
   const removed: string[] = [];
@@ -462,7 +462,7 @@ test("a client that disconnected before it was served does not block shutdown", 
   await toy.close();
 });
 
-test("listening: survives connections that do not speak HTTP/2", async () => {
+test("the server survives a connection that does not speak HTTP/2", async () => {
   const toy = await startToy([echo]);
   const { connect } = await import("node:net");
   const socket = connect(toy.port, "127.0.0.1");

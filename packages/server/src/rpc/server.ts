@@ -57,7 +57,7 @@ export interface RpcServerOptions {
   readonly onHttp1?: RequestListener;
 }
 
-/** The owner of a stream whose response was sent as soon as it was opened. */
+/** Stream owner for requests that are rejected immediately. */
 const NOOP_OWNER: StreamOwner = {
   onData: () => undefined,
   onEnd: () => undefined,
@@ -117,7 +117,6 @@ export class RpcServer {
     });
   }
 
-  /** The number of calls in flight. */
   get openCalls(): number {
     return this.#context.openCalls;
   }
@@ -127,7 +126,7 @@ export class RpcServer {
     return this.#connections.retainedBytes;
   }
 
-  /** Rejects with `ListenError`. Several addresses may be added, at any time before `stop`. */
+  /** May be called once for each address, at any time before `stop`. Rejects with `ListenError`. */
   async listen(address: ListenAddress): Promise<Listener> {
     const listener = await listen(address, (socket) => this.accept(socket));
     this.#listeners.push(listener);

@@ -21,7 +21,7 @@ export interface RpcMethod<Request, Response, Encoded = Uint8Array> {
   readonly responseStream: boolean;
 }
 
-/** A method with a single, possibly large, response. */
+/** A method with a single response, which may be a `LongMessage` that is encoded incrementally. */
 export type UnaryMethod<Request, Response> = RpcMethod<Request, Response, Uint8Array | LongMessage>;
 
 /** Request and response of a unary call, for logs. */
@@ -52,8 +52,8 @@ export interface Call extends ReadMemory {
   /** True if the call streams requests or responses. */
   readonly isStream: boolean;
   /**
-   * True for a stream, or a unary call that blocks on other clients. Such calls are aborted when the server
-   * stops.
+   * True for a stream, or for a unary call that waits for other clients, such as Lock. Such calls are aborted when the
+   * server stops.
    */
   readonly isOpenEnded: boolean;
   /** Address of the client, as `host:port`, or `unknown`. */
@@ -87,7 +87,7 @@ export interface Call extends ReadMemory {
   abort(status: RpcError): void;
   /** Waits until `bytes` of working memory are reserved for the rest of the call. Rejects if the call ends first. */
   hold(kind: LongCall, bytes: number): Promise<void>;
-  /** Set once the request of a unary call has arrived, unless the call is open-ended. */
+  /** The request and response of a unary call. Undefined until the request arrives, and always for open-ended calls. */
   readonly exchange: Exchange | undefined;
   /** An interceptor sets this to see each request before the handler does. */
   onRequest: ((request: unknown) => void) | undefined;
@@ -172,7 +172,6 @@ export interface BidiRegistration<Request = unknown, Response = unknown> {
   readonly handler: BidiHandler<Request, Response>;
 }
 
-/** A method and its handler. */
 export type MethodRegistration = UnaryRegistration | ServerStreamRegistration | BidiRegistration;
 
 export function unary<Request, Response>(
