@@ -27,7 +27,7 @@ async function read(client: Client, key: string): Promise<string> {
   return toText((await client.kv.get(key))?.value);
 }
 
-/** Runs `between` after the first attempt has read, then lets the attempt continue. */
+/** Runs an STM transaction, calling `between` after the first attempt's read. Returns the number of attempts. */
 async function interfere(
   client: Client,
   options: StmOptions,
@@ -142,7 +142,7 @@ describe("software transactional memory", () => {
     assert.deepEqual([attempts, await read(client, "sum")], [2, "1"]);
   });
 
-  test("prefetched keys need no further request; attempts, timeout and signal limit retries", async (t) => {
+  test("prefetch reads keys up front, and attemptsMax and an aborted signal stop retries", async (t) => {
     const client = connect(t, await singleMember());
     await client.kv.put({ key: "a", value: "1" });
     const options = { prefetch: ["a", "b"], attemptsMax: 2 };
@@ -178,7 +178,7 @@ describe("software transactional memory", () => {
       await waitFor(() => state.done > before + 5, "transfers");
       await member.kill();
       const without = state.done;
-      await waitFor(() => state.done > without + 5, "transfers without a member");
+      await waitFor(() => state.done > without + 5, "transfers with a member down");
       await cluster.startAll();
     }
     state.isOver = true;
@@ -192,7 +192,7 @@ describe("software transactional memory", () => {
   });
 });
 
-/** A commit with an unknown result may or may not have been applied. The sum is the same either way. */
+/** Returns false if the commit's result is unknown. The sum is the same whether or not it was applied. */
 async function isTransferred(
   client: Client,
   from: string,

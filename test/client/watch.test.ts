@@ -15,7 +15,6 @@ function describeEvent(event: Event): string {
   return `${kind} ${text(event.kv?.key)}=${text(event.kv?.value)}`;
 }
 
-/** Reads until `count` events have arrived. */
 async function take(watcher: Watcher, count: number): Promise<Event[]> {
   const events: Event[] = [];
   while (events.length < count) {

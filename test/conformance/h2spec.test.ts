@@ -43,7 +43,7 @@ async function run(port: number, more: readonly string[]): Promise<Report> {
 }
 
 function check({ cases, failed }: Report): void {
-  assert.ok(cases >= CASES_MIN, `${cases} cases`);
+  assert.ok(cases >= CASES_MIN, `only ${cases} cases ran`);
   assert.deepEqual(failed, []);
 }
 

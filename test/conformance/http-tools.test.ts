@@ -9,7 +9,7 @@ import { createCertificate } from "./certificate.ts";
 import { startInteropService } from "./interop-service.ts";
 
 const dir = makeTempDir("http-tools");
-/** An empty message, and a method that accepts it. */
+/** An empty gRPC message, and a method that accepts it. */
 const MESSAGE = Buffer.alloc(5);
 const message = join(dir, "message");
 writeFileSync(message, MESSAGE);

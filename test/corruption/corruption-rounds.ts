@@ -1,8 +1,9 @@
 /**
- * Starts a real member on corrupted copies of a data directory. Two outcomes are acceptable. Either the
- * member serves correct data and rejects reads of lost keys with an error that names them, including after a
- * compaction, a defragmentation and a restart. Or it refuses to start, names the corrupt file, and leaves the
- * copy unchanged.
+ * Starts a real member on corrupted copies of a data directory. Two outcomes are acceptable:
+ *
+ * - The member serves correct data and rejects reads of lost keys with an error that names them, including after a
+ *   compaction, a defragmentation and a restart.
+ * - It refuses to start, names the corrupt file, and leaves the copy unchanged.
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -24,8 +25,7 @@ export interface RoundOptions {
 }
 
 /**
- * Resolves to the count of each outcome. Rejects with a list of all cases of lost or changed data and
- * unexplained failures.
+ * Returns the count of each outcome. Throws one error that lists every data loss, data change and unexplained failure.
  */
 export async function runCorruptionRounds(
   store: PreparedStore,

@@ -6,7 +6,7 @@ import { runCorruptionRounds } from "./corruption-rounds.ts";
 import { truncations, bitFlips, removals } from "./corruptions.ts";
 import { prepareStore } from "./prepared-store.ts";
 
-const skip = serverKind() !== "kvorum" && "etcd has other files";
+const skip = serverKind() !== "kvorum" && "etcd uses a different data directory layout";
 
 test("a corrupt data directory is either served correctly, or rejected and left unchanged", {
   skip,

@@ -41,7 +41,7 @@ test("a member starts with torn tails on all its append-only files", async (t) =
   assert.ok(member.hasLogged("ignoring a torn write"));
 });
 
-test("an unreadable LevelDB log tail is replayed from the WAL, or rejected if the WAL is compacted", async (t) => {
+test("a corrupt LevelDB log is recovered from the WAL, and startup fails if the WAL is compacted", async (t) => {
   const member = await stoppedMember(t);
   const overwriteLog = (): void => {
     for (const file of filesOf(member, /\.log$/)) writeFileSync(file, readFileSync(file).fill(7));

@@ -33,7 +33,7 @@ export interface PreparedStore {
   readonly cluster: Cluster;
   readonly dataDir: string;
   readonly content: Content;
-  /** How many revisions older `content.before` is. */
+  /** The number of revisions between `content.before` and `content.revision`. */
   readonly history: number;
   /** The store and WAL files, relative to the data directory. */
   readonly files: readonly string[];
@@ -104,7 +104,7 @@ async function write(client: Etcd3, { round, keys, valueBytes, deleted }: Round)
   await client.delete().prefix("gone/");
 }
 
-/** Reads the member's content. `before` is read `history` revisions in the past. */
+/** Reads the member's content. `before` is read `history` revisions earlier. */
 export async function contentOf(client: Etcd3, history: number): Promise<Content> {
   const now = await client.getAll().exec();
   const revision = String(Number(now.header.revision) - history);

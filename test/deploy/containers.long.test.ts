@@ -6,6 +6,6 @@ import { hostAsImage } from "./images.ts";
 import { checkKubernetes } from "./kubernetes.ts";
 
 describe("a three-member cluster", { skip: (await containersUnavailable()) ?? false }, () => {
-  test("as configured in deploy/compose.yaml", () => checkCompose(hostAsImage()));
-  test("as configured in deploy/kubernetes.yaml", () => checkKubernetes(hostAsImage()));
+  test("runs as configured in deploy/compose.yaml", () => checkCompose(hostAsImage()));
+  test("runs as configured in deploy/kubernetes.yaml", () => checkKubernetes(hostAsImage()));
 });

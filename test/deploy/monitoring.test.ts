@@ -13,7 +13,7 @@ test("members export every metric that the alerts and dashboard use", async () =
   const exprs = [...alertRules(), ...dashboardQueries()].map(({ expr }) => withoutSelectors(expr));
   const queried = new Set(exprs.flatMap((expr) => expr.match(/\b[a-z]+(?:_[a-z]+){2,}\b/g) ?? []));
   for (const metric of CONDITIONAL_METRICS) queried.delete(metric);
-  assert.ok(queried.size > 30, `${queried.size} metrics`);
+  assert.ok(queried.size > 30, `only ${queried.size} metrics found`);
   const cluster = await Cluster.start({ size: 3 });
   try {
     await waitFor(async () => {
