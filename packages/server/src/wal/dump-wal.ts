@@ -6,7 +6,6 @@ import { decodeHeader } from "./segment-header.ts";
 import type { SegmentHeader } from "./segment-header.ts";
 import { readSegment } from "./segment-reader.ts";
 
-/** One item found in the files of a log. */
 export type WalDumpItem =
   | { readonly kind: "segment"; readonly path: string; readonly header: SegmentHeader }
   | {

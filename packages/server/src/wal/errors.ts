@@ -24,7 +24,7 @@ export class WalError extends Error {
   }
 }
 
-/** Awaits a file operation and adds the file's path to its error, because the system's message lacks it. */
+/** Awaits a file operation and adds the file's path to its error, because the OS error message lacks it. */
 export async function withPathInError<T>(
   path: string,
   kind: "read" | "written",

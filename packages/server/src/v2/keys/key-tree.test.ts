@@ -11,7 +11,7 @@ describe("the v2 tree over v3 keys", () => {
   });
 
   describe("files", () => {
-    test("are set, read and deleted", async () => {
+    test("a file can be set, read and deleted", async () => {
       const created = await client.set("/greeting", { value: "hello" });
       const { index } = created;
       const hello = { key: "/greeting", value: "hello", modifiedIndex: index, createdIndex: index };
@@ -33,7 +33,7 @@ describe("the v2 tree over v3 keys", () => {
       await assert.rejects(client.get("/greeting"), isTreeError(100, "/greeting"));
     });
 
-    test("are v3 keys, with or without the leading slash", async () => {
+    test("a file is a v3 key, with or without the leading slash", async () => {
       await client.member.put("greeting", "hello");
       await client.member.put("app/x", "1");
       assert.equal(await client.list("/greeting"), "/greeting=hello");
@@ -75,7 +75,7 @@ describe("the v2 tree over v3 keys", () => {
   });
 
   describe("directories", () => {
-    test("exist while they contain keys, and remain when the last one is deleted", async () => {
+    test("a directory is created implicitly and remains after its last key is deleted", async () => {
       await client.set("/app/db/host", { value: "a" });
       await client.set("/app/name", { value: "b" });
       assert.deepEqual(await client.member.keys(), ["/app/db/host=a", "/app/name=b"]);
@@ -85,7 +85,7 @@ describe("the v2 tree over v3 keys", () => {
       assert.equal(await client.list("/", true), "/[/app/[/app/db/[] /app/name=b]]");
     });
 
-    test("are deleted when empty, or recursively", async () => {
+    test("a directory can be deleted if it is empty, or recursively", async () => {
       const made = await client.set("/app", { dir: true });
       assert.deepEqual(made.node, {
         key: "/app",
@@ -105,7 +105,7 @@ describe("the v2 tree over v3 keys", () => {
       await assert.rejects(client.get("/app/x"), isTreeError(100, "/app"));
     });
 
-    test("cannot be used as files, nor files as directories", async () => {
+    test("a directory cannot be used as a file, nor a file as a directory", async () => {
       await client.set("/text", { value: "1" });
       await client.set("/dir/x", { value: "1" });
       await assert.rejects(client.set("/dir", { value: "1" }), isTreeError(102, "/dir"));
@@ -123,7 +123,7 @@ describe("the v2 tree over v3 keys", () => {
       assert.deepEqual(await client.member.keys(), ["/dir/x=1", "/text/="]);
     });
 
-    test("hide a file of the same name, hidden names and keys that have no valid path", async () => {
+    test("a listing omits hidden names, invalid paths and files shadowed by a directory", async () => {
       for (const key of ["/app", "/app/x", "/app/_x", "/app//y", "/app/../z", "//"]) {
         await client.member.put(key, "1");
       }
@@ -133,13 +133,13 @@ describe("the v2 tree over v3 keys", () => {
       assert.equal(await client.list("/app"), "/app/[/app/w=2 /app/x=1]");
     });
 
-    test("can be nested forty levels deep, but not much deeper", async () => {
+    test("a path of 40 levels is accepted, and one of 60 is rejected", async () => {
       await client.set("/a".repeat(40), { value: "1" });
       const deep = client.set("/b".repeat(60), { value: "1" });
       await assert.rejects(deep, isTreeError(209, "the path is too deep"));
     });
 
-    test("are listed in name order", async () => {
+    test("children are listed in name order", async () => {
       for (const key of ["/a/x", "/a-b", "/a.b", "/a0"]) await client.set(key, { value: "1" });
       assert.equal(await client.list("/"), "/[/a/[] /a-b=1 /a.b=1 /a0=1]");
     });
@@ -154,7 +154,7 @@ describe("the v2 tree over v3 keys", () => {
       }
     }
 
-    test("are listed without the contents of their subdirectories", async () => {
+    test("a non-recursive listing does not read the contents of subdirectories", async () => {
       for (const name of ["a", "b"]) await fill(`/dir/${name}`, 1000);
       let read = 0;
       const counted = client.with({
@@ -170,7 +170,7 @@ describe("the v2 tree over v3 keys", () => {
       assert.equal(all.node.nodes?.[0]?.nodes?.[0]?.nodes?.length, 1000);
     });
 
-    test("are deleted without blocking other requests", async () => {
+    test("a recursive delete does not block other requests", async () => {
       await fill("/top/dir", 2100);
       let requests = 0;
       const counted = client.with({
@@ -184,7 +184,7 @@ describe("the v2 tree over v3 keys", () => {
       assert.deepEqual(await client.member.keys(), ["/top/="]);
     });
 
-    test("reject a TTL change, because it would block the member", async () => {
+    test("a TTL change is rejected, because it would block the member", async () => {
       await fill("/dir", 10_100);
       const limited = client.set("/dir", { dir: true, prevExist: true, ttl: 10 });
       await assert.rejects(

@@ -1,8 +1,10 @@
 /**
- * The id of a node's lease encodes its purpose, for two reasons. First, a TTL change moves the node's key,
- * and the keys in a directory, to another lease. v2 clients must not see that as a write, but the store
- * cannot distinguish it from setting the same value. Second, only a lease granted by the v2 API may be
- * revoked along with its node; other leases belong to other clients.
+ * The ID of a node's lease encodes the lease's purpose, for two reasons:
+ *
+ * First, a TTL change moves a node's keys to another lease. v2 clients must not see that as a write, but to the store
+ * it looks like a put of the same value.
+ *
+ * Second, only a lease granted by the v2 API may be revoked along with its node; other leases belong to other clients.
  */
 import type { KeyValue } from "@kvorum/proto";
 import { compareBytes } from "../../lib/bytes.ts";
@@ -14,7 +16,7 @@ const TAGS = { write: 0x76_32_77n, refresh: 0x76_32_72n, move: 0x76_32_6dn };
 const HASH_BITS = 40n;
 const HASH_END = 2 ** Number(HASH_BITS);
 
-/** Returns an id that is unlikely to be used by another node, or by this node after its next change. */
+/** Returns an ID that is unlikely to collide with that of another node, or of a later version of this node. */
 export function leaseId(purpose: LeasePurpose, path: string, revision: number): bigint {
   let hash = revision % HASH_END;
   for (let at = 0; at < path.length; at++) hash = (hash * 31 + path.charCodeAt(at)) % HASH_END;

@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
 import { TreeClient } from "../testing/tree-client.ts";
 
-describe("node lifetimes", () => {
+describe("node TTLs", () => {
   let client: TreeClient;
 
   beforeEach(async () => {
     client = await TreeClient.start();
   });
 
-  describe("TTLs", () => {
-    test("expire a file and report its remaining time", async () => {
+  describe("expiry and refresh", () => {
+    test("a file reports its remaining TTL and then expires", async () => {
       const { node } = await client.set("/x", { value: "1", ttl: 10 });
       const expiration = new Date(client.member.clock.wallMs() + 10_000).toISOString().slice(0, 19);
       assert.deepEqual([node.ttl, node.expiration?.slice(0, 19)], [10, expiration]);
@@ -23,7 +23,7 @@ describe("node lifetimes", () => {
       assert.equal(await client.list("/", true), "/[/x=2 /y/[]]");
     });
 
-    test("expire a directory with its contents, and files with a shorter TTL earlier", async () => {
+    test("a directory expires with its contents; a file with a shorter TTL expires first", async () => {
       await client.set("/dir", { dir: true, ttl: 20 });
       await client.set("/dir/sub/x", { value: "1" });
       await client.set("/dir/short", { value: "1", ttl: 5 });
@@ -39,7 +39,7 @@ describe("node lifetimes", () => {
       assert.deepEqual(await client.member.keys(), []);
     });
 
-    test("change for a directory as a whole", async () => {
+    test("changing a directory's TTL affects all its contents", async () => {
       for (let name = 0; name < 40; name++) await client.member.put(`/dir/${name}`, "1");
       await client.member.put("dir/plain", "1");
       await client.set("/dir/short", { value: "1", ttl: 5 });
@@ -57,7 +57,7 @@ describe("node lifetimes", () => {
       assert.deepEqual(await client.member.keys(), []);
     });
 
-    test("restart without a write when a node is refreshed", async () => {
+    test("a refresh restarts the TTL without a write", async () => {
       const { index } = await client.set("/x", { value: "1", ttl: 10 });
       await client.member.advance(5);
       const refreshed = await client.set("/x", { ttl: 10, refresh: true, prevExist: true });
@@ -70,7 +70,7 @@ describe("node lifetimes", () => {
       assert.equal((await client.get("/x")).node.ttl, 5);
     });
 
-    test("restart for a directory while its keys keep their lease", async () => {
+    test("restarting a directory's TTL does not rewrite its keys", async () => {
       await client.set("/dir", { dir: true, ttl: 10 });
       const { index } = await client.set("/dir/x", { value: "1" });
       const same = { dir: true, ttl: 10, prevExist: true };
@@ -85,7 +85,7 @@ describe("node lifetimes", () => {
       assert.deepEqual(await client.member.keys(), []);
     });
 
-    test("are omitted from a local read while there is no leader", async () => {
+    test("a serializable read omits the TTL while there is no leader", async () => {
       await client.set("/x", { value: "1", ttl: 10 });
       const alone = client.with({ leaseTimeToLive: () => new Promise(() => undefined) });
       const { node } = await alone.get("/x", { quorum: false });
@@ -93,7 +93,7 @@ describe("node lifetimes", () => {
       assert.equal((await client.get("/x", { quorum: false })).node.ttl, 10);
     });
 
-    test("leak no lease when a node is overwritten or deleted", async () => {
+    test("overwriting or deleting a node leaks no lease", async () => {
       const count = async () =>
         (await client.member.until(client.member.port.leaseLeases())).leases.length;
       const before = await count();
@@ -106,7 +106,7 @@ describe("node lifetimes", () => {
       assert.equal(await count(), before);
     });
 
-    test("leak no lease that was never attached to a node", async () => {
+    test("a rejected or zero-TTL write leaks no lease", async () => {
       const before = (await client.member.until(client.member.port.leaseLeases())).leases.length;
       await client.set("/x", { value: "1", ttl: 100 });
       await assert.rejects(client.set("/x", { value: "2", ttl: 100, prevExist: false }));

@@ -1,4 +1,4 @@
-/** Node TTLs, implemented as leases: granted for a node, and read back as the remaining seconds. */
+/** Node TTLs, implemented as leases. */
 import {
   LeaseGrantRequest,
   type LeaseGrantResponse,
@@ -27,7 +27,6 @@ export type LeasePort = Pick<
 
 /** The maximum lease TTL: 285 years. */
 const SECONDS_MAX = 9_000_000_000;
-/** Maximum number of concurrent LeaseTimeToLive requests. */
 const CONCURRENT_LOOKUPS_MAX = 32;
 
 /** How long a serializable read waits for lease TTLs, which only the leader knows. */
@@ -74,7 +73,7 @@ export class Lifetimes {
     });
   }
 
-  /** Rounds up like v2, whereas leases round down. */
+  /** v2 rounds the remaining TTL up, whereas v3 rounds it down. */
   async #fetchTtl(ID: bigint): Promise<number> {
     const request = LeaseTimeToLiveRequest.create({ ID });
     const { TTL, grantedTTL } = await this.#leases.leaseTimeToLive(request);
@@ -88,7 +87,7 @@ export class Lifetimes {
   }
 
   /**
-   * Returns the TTL to report for a node with this lease. There is none if the lease is inherited from its
+   * Returns the TTL fields for a node with this lease. They are empty if the node inherits the lease from its
    * directory.
    */
   async reported(lease: bigint, directory: bigint): Promise<Lifetime> {

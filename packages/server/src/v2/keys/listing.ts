@@ -8,7 +8,7 @@ import { isHidden, isValidName } from "./paths.ts";
 import { isMarkerOf, readablePrefixes } from "./stored-node.ts";
 
 interface Directory {
-  /** The marker, or else the first key that was found in the directory. */
+  /** The directory's marker if it has one; otherwise the first key found in it. */
   first: KeyValue | undefined;
   readonly files: Map<string, KeyValue>;
   readonly directories: Map<string, Directory>;

@@ -56,11 +56,12 @@ async function unless<T>(
   }
 }
 
-/** v2 clients understand only `TreeError`s. */
+/** Converts an `EtcdError`, because v2 clients understand only `TreeError`s. Other errors are returned unchanged. */
 export function toTreeError(error: unknown): unknown {
   if (!(error instanceof EtcdError)) return error;
   if (isOneOf(error, NOT_ALLOWED)) return new TreeError(110, "Insufficient credentials");
-  // A transaction has a few guards for each ancestor directory and little else, so the path must be too deep.
+  // Most operations in a transaction are guards on ancestor directories, so too many operations means that the path is
+  // too deep.
   if (error.is(EtcdErrors.tooManyOps)) return new TreeError(209, "the path is too deep");
   return new TreeError(300, error.message);
 }

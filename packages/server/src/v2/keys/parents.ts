@@ -58,7 +58,10 @@ async function directoryGuards(snapshot: Snapshot, path: string): Promise<readon
   return node.guards;
 }
 
-/** Returns the error for a missing path, which names the topmost missing node or the ancestor that is a file. */
+/**
+ * Returns the error for a missing path. It names the ancestor that is a file, if any, and otherwise the topmost missing
+ * node.
+ */
 export async function notFoundError(snapshot: Snapshot, path: string): Promise<TreeError> {
   let missing = path;
   for (let at = parentOf(path); at !== ""; at = parentOf(at)) {

@@ -24,10 +24,7 @@ export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/"));
 }
 
-/**
- * Returns the two possible keys of a file: with the leading slash, and without it, as only v3 clients write
- * it.
- */
+/** Returns the two possible keys of a file: with and without the leading slash. Only v3 clients write the latter. */
 export function keysOf(path: string): readonly [string, string] {
   return [path, path.slice(1)];
 }

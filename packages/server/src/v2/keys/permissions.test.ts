@@ -39,7 +39,7 @@ async function authenticate(root: TreeClient): Promise<TreeClient> {
   return root.with({}, port.as({ token, certificateName: undefined }));
 }
 
-test("a caller needs permissions only on the nodes that it names", async () => {
+test("a caller needs permissions only on the nodes that it accesses, not on their ancestors", async () => {
   const root = await TreeClient.start();
   await root.set("/other", { value: "1" });
   const client = await authenticate(root);

@@ -27,10 +27,7 @@ export function deletionOf({ start, end }: Span): RequestOp {
   return deleteOp(end === `${start}\0` ? key : keyRange(key, keyToBytes(end)));
 }
 
-/**
- * Returns the guards and writes that a transaction deleting these keys needs in order to preserve the parent
- * directory.
- */
+/** Returns the guards and writes that keep the parent directory in existence when `deleted` is removed. */
 export async function preserveParent(
   path: string,
   deleted: readonly Span[],

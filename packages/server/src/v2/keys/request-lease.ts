@@ -32,9 +32,9 @@ export class RequestLease {
   }
 
   /**
-   * Returns the lease for a node whose parent has the lease `directory` (0n for none), which the node must
-   * not outlive. A node whose TTL is unchanged keeps its lease, which is renewed. A new lease gets the id
-   * `next` if that is free.
+   * Returns the lease for the node. `parentLease` is its directory's lease (0n for none), which the node must not
+   * outlive. If the node's TTL is unchanged, its current lease is renewed and kept. A new lease gets `preferredId` if
+   * that ID is free.
    */
   async within(directory: bigint, next: bigint, previous?: PreviousLease): Promise<NodeLease> {
     const seconds = (await this.#lifetimes.secondsLeft([directory])).get(directory)!;
@@ -51,7 +51,7 @@ export class RequestLease {
 
   async #grant(ttl: number, preferredId: bigint): Promise<NodeLease> {
     const { id, seconds: granted } = await this.#lifetimes.grant(ttl, preferredId);
-    // A lease cannot have a TTL of 0, so `written` revokes it instead.
+    // A lease cannot have a TTL of 0, so `onWritten` revokes it instead.
     return this.#toNodeLease(id, ttl === 0 ? 0 : granted);
   }
 
@@ -64,7 +64,7 @@ export class RequestLease {
     if (this.#ttl === 0 || !this.#isUsed) await this.drop();
   }
 
-  /** Call if nothing was written. */
+  /** Revokes the granted lease, if any. Call if nothing was written. */
   async drop(): Promise<void> {
     if (this.#granted === undefined) return;
     const { id } = this.#granted;

@@ -1,8 +1,7 @@
 /**
- * Tracks, per directory, the sequence numbers that this member's in-flight requests are about to use.
- * Concurrent requests see the same last node and would all pick the same number, so only one transaction per
- * round would succeed. This only avoids retries: other members can still race, and each transaction verifies
- * that its number is the highest.
+ * Tracks, per directory, the sequence numbers that this member's in-flight requests are about to use. Without it,
+ * concurrent requests would see the same last node and pick the same number, and all but one would have to retry. It is
+ * only an optimization: other members can still race, so each transaction verifies that its number is the highest.
  */
 interface Directory {
   requests: number;

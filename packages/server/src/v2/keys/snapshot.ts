@@ -96,7 +96,7 @@ export class Snapshot {
         try {
           memory.reserve(this.#retainedBytes + bytes, this.#retainedBytes + certainBytes);
         } catch (cause) {
-          // Wrap the error: otherwise the member would queue just this page while the earlier pages hold
+          // Wrap the error. Otherwise the member would queue only this page's read, while the earlier pages still hold
           // their memory.
           throw cause instanceof ReadQueued ? new Error(cause.message, { cause }) : cause;
         }
@@ -107,7 +107,6 @@ export class Snapshot {
     });
   }
 
-  /** Yields to the event loop. */
   yieldToEventLoop(): Promise<void> {
     return new Promise((resolve) => this.#options.clock.defer(resolve));
   }

@@ -1,7 +1,4 @@
-/**
- * Looks up the node at a path, with the guards that a transaction needs in order to rely on it. A node of
- * kind `text` is a v2 file.
- */
+/** Looks up the node at a path, with the guards that a transaction needs in order to rely on the result. */
 import {
   type Compare,
   compare,

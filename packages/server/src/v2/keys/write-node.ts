@@ -1,4 +1,4 @@
-/** Writes a node at an empty path or in place of a file. */
+/** Plans the write of a new node, or of one that replaces a file. */
 import { compare, deleteOp, keyExists, type KeyValue, putOp, toBytes } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
 import type { SetOptions } from "../tree.ts";

@@ -20,7 +20,7 @@ export class TreeClient {
     return new TreeClient(member, member.port);
   }
 
-  /** Returns another client of the same member, with some of its requests stubbed by the test. */
+  /** Returns another client of the same member, with the methods in `overrides` replaced. */
   with(replaced: Partial<KeyPort>, port: MemberPort = this.member.port): TreeClient {
     return new TreeClient(this.member, {
       range: (request) => port.range(request),
@@ -52,7 +52,7 @@ export class TreeClient {
     return this.member.until(this.tree.createInOrder(path, { value, dir: false }));
   }
 
-  /** Describes the node at the path in one line. */
+  /** Reads the node at `path` and formats it on one line. */
   async list(path: string, recursive = false): Promise<string> {
     return outline((await this.get(path, { recursive })).node);
   }

@@ -14,8 +14,8 @@ export class DirectoriesAt {
   }
 
   /**
-   * Counts the keys in a directory, including its marker, up to a maximum of two. Returns two if the
-   * directory cannot be read.
+   * Counts the keys in a directory, including its marker. The count is capped at 2, and is also 2 if the directory
+   * cannot be read.
    */
   count(path: string): Promise<number> {
     let count = this.#counts.get(path);

@@ -11,8 +11,8 @@ export class MergedChanges {
   #isClosed = false;
 
   /**
-   * Starts at revision `from`. Omits the ranges that the client may not read, and throws an `EtcdError` if
-   * none remains.
+   * Starts at revision `from`. Omits the ranges that the client may not read, and throws an `EtcdError` if it may read
+   * none.
    */
   constructor(member: MemberPort, ranges: readonly WatchedRange[], from: number) {
     const onUpdate = (): void => this.#update.resolve();
@@ -29,8 +29,8 @@ export class MergedChanges {
   }
 
   /**
-   * Resolves once the changes up to `revision` have started to arrive. Rejects with a `TreeError` if the
-   * oldest ones have been removed from the history.
+   * Resolves once the first change has arrived or all ranges have reached `revision`. Rejects with a `TreeError` if the
+   * oldest requested changes have been removed from the history.
    */
   async begin(revision: number): Promise<void> {
     await this.#until(() => this.#isCaughtUp(revision) || this.#next() !== Infinity || undefined);

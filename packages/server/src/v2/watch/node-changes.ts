@@ -23,8 +23,8 @@ export interface NodeChange {
 const CHANGES_PER_YIELD = 500;
 
 /**
- * `changes` must be all the changes of one revision. A removed directory is reported as one node, regardless
- * of its contents. `pause` yields to the event loop.
+ * `changes` must be all the changes of one revision. A removed directory is reported as one node, regardless of its
+ * contents.
  */
 export async function nodeChanges(
   changes: readonly KeyChange[],
@@ -53,8 +53,8 @@ function isDeletedWith({ path }: NodeChange, { event }: KeyChange): boolean {
 }
 
 /**
- * Returns undefined if only the key's TTL changed, or if the key is the marker of a directory that exists
- * without it.
+ * Returns undefined if only the key's TTL changed, or if a marker was added to or removed from a directory that has
+ * other keys.
  */
 async function nodeOf(
   { event, isExpiry }: KeyChange,

@@ -4,7 +4,7 @@ import { Event, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
 import type { MemberPort, WatchSink } from "../../member/ports.ts";
 import { RangeChanges } from "./range-changes.ts";
 
-test("a reader that consumes nothing pauses its watch after a megabyte", () => {
+test("a watch pauses once a megabyte of changes is unread", () => {
   let sink: WatchSink | undefined;
   let resumed = 0;
   const stream = { create: () => 0, resume: () => resumed++, requestProgress() {}, close() {} };

@@ -20,7 +20,7 @@ import type { MemberPort, WatchStreamPort } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
 import type { WatchedRange } from "./watched-path.ts";
 
-/** The limits on the changes buffered for the reader. The rest of the last revision may exceed them. */
+/** Limits on the changes buffered for the reader. The buffer may exceed them to complete a revision. */
 const BUFFERED_CHANGES_MAX = 1000;
 const BUFFERED_BYTES_MAX = 1024 * 1024;
 
@@ -80,8 +80,8 @@ export class RangeChanges {
   }
 
   /**
-   * Requests a progress notification, so that `through` soon reaches the current revision even without
-   * changes. The current revision must not be before the start revision.
+   * Requests a progress notification, so that `syncedRevision` reaches the current revision even without changes. The
+   * current revision must not be before the start revision.
    */
   requestProgress(): void {
     this.#stream.requestProgress();
@@ -126,8 +126,8 @@ export class RangeChanges {
   }
 
   /**
-   * The member records a revision's metadata only after notifying the watchers, so this must be called later
-   * than the event's delivery.
+   * Must not be called while the event is being delivered: the member records a revision's metadata only after
+   * notifying the watchers.
    */
   #isExpiry(revision: number): boolean {
     return this.#options.member.history.isExpiry(revision);
@@ -149,8 +149,7 @@ export class RangeChanges {
     const { events, canceled, compactRevision, cancelReason, header } = response;
     if (compactRevision > 0) {
       this.#readHistory()
-        // The remaining changes were removed during the read. On a retry, the history reports its new oldest
-        // revision.
+        // The history was trimmed during the read. A retry reports the new oldest revision.
         .catch((error: unknown) =>
           isCompacted(error) ? this.#readHistory() : Promise.reject(error),
         )

@@ -51,7 +51,10 @@ function eventOf(change: NodeChange, lifetimeOf: LifetimeOf): TreeEvent {
   };
 }
 
-/** The store does not record how a value was written, but only a POST generates in-order key names. */
+/**
+ * The store does not record how a value was written. A new key with an in-order name is reported as `create`, because
+ * only POST generates such names.
+ */
 function actionOf({ path, after, isExpiry }: NodeChange): Action {
   if (after !== undefined) return after.version === 1 && IN_ORDER.test(path) ? "create" : "set";
   return isExpiry ? "expire" : "delete";

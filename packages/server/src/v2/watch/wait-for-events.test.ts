@@ -64,7 +64,7 @@ function describe({ action, node }: TreeEvent): string {
   return `${action} ${node.key ?? ""}${content}@${node.modifiedIndex}`;
 }
 
-test("a wait returns the first change of its node, for any spelling of the key", async () => {
+test("a watch returns the first change of its node, with or without a leading slash in the key", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   const waits = [await wait(fixture, "/a"), await wait(fixture, "/a/b"), await wait(fixture, "/")];
@@ -78,7 +78,7 @@ test("a wait returns the first change of its node, for any spelling of the key",
   assert.equal(fixture.watch.watchable.counts.streams, 0);
 });
 
-test("a recursive wait sees descendants, except hidden ones", async () => {
+test("a recursive watch sees descendants, except hidden ones", async () => {
   const fixture = await open();
   const below = await wait(fixture, "/a", { recursive: true });
   const byName = await wait(fixture, "/a/_b", { recursive: true });
@@ -209,7 +209,7 @@ test("compacted changes come from the history, and later ones from a watch", asy
   stream.close();
 });
 
-test("a wait from before the retained history is rejected and leaves no watch open", async () => {
+test("a watch that starts before the retained history is rejected and leaves no stream open", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
@@ -220,7 +220,7 @@ test("a wait from before the retained history is rejected and leaves no watch op
   assert.equal(fixture.watch.watchable.counts.streams, 0);
 });
 
-test("a wait is rejected if the history that it needs is removed while it starts", async () => {
+test("a watch is rejected if its history is trimmed while it starts", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
@@ -240,7 +240,7 @@ test("a wait is rejected if the history that it needs is removed while it starts
   await assert.rejects(wait(fixture, "/a", { waitIndex: 3 }), { code: 401, subject, index: 5 });
 });
 
-test("a wait that cannot continue fails with the cause", async () => {
+test("a canceled watch fails with the cancel reason", async () => {
   const fixture = await open();
   const sinks: WatchSink[] = [];
   const openStream = fixture.member.openWatchStream.bind(fixture.member);
@@ -255,7 +255,7 @@ test("a wait that cannot continue fails with the cause", async () => {
   events.close();
 });
 
-test("a client watches only the keys that it may read, and must be allowed at least one", async () => {
+test("a watch skips ranges that the client may not read, and is rejected if it may read none", async () => {
   const fixture = await open();
   const { member, watch } = fixture;
   const allowed = new Set(["/a/", "a/"]);

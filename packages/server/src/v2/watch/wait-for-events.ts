@@ -18,10 +18,7 @@ export interface WaitOptions {
   readonly waitIndex: number;
 }
 
-/**
- * Resolves once it is certain that no event is missing from the history. Rejects with a `TreeError`
- * otherwise.
- */
+/** Resolves once the history is known to contain every requested event. Rejects with a `TreeError` if it does not. */
 export async function waitForEvents(
   member: MemberPort,
   clock: KeyClock,

@@ -44,9 +44,9 @@ export class WatchedPath {
   }
 
   /**
-   * Reports whether a change of this node is visible to the watcher. Nodes without a valid path are not.
-   * Hidden nodes are visible only to clients that watch them by name. The removal of a directory is visible
-   * to every watcher of anything inside it.
+   * Reports whether a change of this node is visible to the watcher. Nodes with an invalid path are never visible.
+   * Hidden nodes are visible only to clients that watch them by name. The removal of a directory is visible to all
+   * watchers inside it.
    */
   isVisible(path: string): boolean {
     const names = path.slice(this.#path.length).split("/").slice(1);
