@@ -186,7 +186,6 @@ export class StreamingCall
     }
   }
 
-  /** True if the next request may be delivered. */
   get #isReady(): boolean {
     const concurrency = this.#receiver?.concurrency ?? 1;
     return this.isOpen && this.#pending < concurrency && !this.#needsDrain;
@@ -246,14 +245,12 @@ export class StreamingCall
     listenTo(result, new PendingRequest(this, bytes));
   }
 
-  /** Called when the receiver finishes a request of size `bytes`. */
   settled(bytes: number): void {
     this.handlerSettled(bytes);
     this.#pending -= 1;
     this.#deliver();
   }
 
-  /** Called when the receiver fails on a request of size `bytes`. */
   failed(bytes: number, error: unknown): void {
     this.handlerSettled(bytes);
     this.#fail(error);

@@ -47,7 +47,6 @@ function serveHttp1(request: IncomingMessage, response: ServerResponse): void {
   else response.end(`plain old ${request.url}`);
 }
 
-/** The most recent call. */
 let lastCall: Call | undefined;
 
 async function serve(
@@ -96,7 +95,7 @@ function getHttps(port: number, open = httpsRequest, more: RequestOptions = {}):
   });
 }
 
-/** Makes one call over an existing session. */
+/** Calls the echo RPC on an existing session. */
 async function echo(session: ClientHttp2Session): Promise<string> {
   const call = session.request({
     ":method": "POST",
@@ -113,7 +112,7 @@ async function echo(session: ClientHttp2Session): Promise<string> {
   return Buffer.concat(chunks).toString("utf8", 5);
 }
 
-test("Node's http2 client can make a call, and its https client a request", () =>
+test("a TLS port serves gRPC over HTTP/2 and plain requests over HTTP/1", () =>
   serve(async (port) => {
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     assert.equal(await echo(session), "hi");
@@ -264,7 +263,6 @@ test("a client that does not start a handshake is dropped, and others are served
     assert.equal(await getHttps(port), "plain old /health");
   }));
 
-/** Returns a ClientHello. */
 function captureClientHello(): Promise<Buffer> {
   return new Promise((resolve) => {
     const socket = new Duplex({ read: () => undefined, write: (bytes: Buffer) => resolve(bytes) });
@@ -308,7 +306,7 @@ test("concurrent handshakes start in separate event-loop iterations, with other 
   assert.equal(new Set(started).size, clients.length);
 });
 
-test("half-open: an unresponsive client is dropped after the handshake timeout", () =>
+test("a client that never sends a ClientHello is dropped after the handshake timeout", () =>
   serve(
     async (port) => {
       const bystander = connectHttp2(`https://127.0.0.1:${port}`, { ca });
@@ -321,7 +319,7 @@ test("half-open: an unresponsive client is dropped after the handshake timeout",
     { handshakeTimeout: 200 },
   ));
 
-test("half-open: with too many pending handshakes, a new client evicts the oldest", () =>
+test("with too many pending handshakes, a new client evicts the oldest", () =>
   serve(async (port) => {
     const bystander = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     assert.equal(await echo(bystander), "hi");
@@ -353,7 +351,7 @@ test("a ClientHello is complete with its last byte, however it is split into rec
   );
 });
 
-test("bytes that cannot be a ClientHello need no more data", () => {
+test("isHelloComplete does not wait for bytes that cannot be a ClientHello", () => {
   assert.equal(isHelloComplete(Buffer.from("G")), true);
   assert.equal(isHelloComplete(Buffer.concat([record(Buffer.of(1, 0)), Buffer.from("G")])), true);
   assert.equal(isHelloComplete(Buffer.alloc(0)), false);

@@ -1,4 +1,3 @@
-/** Performs the TLS handshakes of accepted connections. */
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server, type TlsOptions, type TLSSocket } from "node:tls";
@@ -8,11 +7,10 @@ import { clientAddress, clientHost } from "./client-address.ts";
 import { HELLO_BYTES_MAX, PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
 import type { OnRejection } from "./rejections.ts";
 
-/** The content type of a TLS handshake record. */
 const HANDSHAKE_RECORD = 22;
-/** Type, version, length. */
+/** A record header is the content type (1 byte), the version (2) and the length (2). */
 const RECORD_HEADER_BYTES = 5;
-/** Type, length. */
+/** A handshake message header is the type (1 byte) and the length (3). */
 const MESSAGE_HEADER_BYTES = 4;
 
 /** A client that failed its handshake or was rejected. */
@@ -32,12 +30,12 @@ export interface SecureClient {
   readonly host: string | undefined;
 }
 
-/** The TLS settings of a port, provided by the owner of its certificate. */
+/** The TLS settings of a listener. */
 export interface SecurePort {
   readonly clock: Pick<Clock, "defer">;
   /**
-   * Returns Node's options for the next handshake: certificate, key and client verification. A new object
-   * means that the certificate was renewed; it must not change whether clients are verified.
+   * Returns Node's options for the next handshake: certificate, key and client verification. Returning a new object
+   * signals a renewed certificate. The client verification settings must never change.
    */
   readonly options: () => TlsOptions;
   /**
@@ -63,7 +61,7 @@ interface RemoteAddress {
   readonly address: string;
 }
 
-/** Node's TLS server accepts this option but does not apply it to its context. */
+/** Node's TLS server accepts `allowPartialTrustChain` but does not apply it to its secure context. */
 function applyPartialTrust(server: Server, options: TlsOptions): void {
   if (options.allowPartialTrustChain !== true) return;
   const { _sharedCreds: shared } = server as {

@@ -98,7 +98,6 @@ export class UnaryCall
     return new MessageReader({ connection, context, request, stream }, this);
   }
 
-  /** Reports whether the bytes are exactly one uncompressed message. */
   #isSingleMessage(bytes: Buffer, start: number, end: number): boolean {
     if (end - start < PREFIX_BYTES || bytes[start] !== 0) return false;
     const length = bytes.readUInt32BE(start + 1);

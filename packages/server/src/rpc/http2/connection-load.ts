@@ -1,7 +1,7 @@
 /**
- * Accounts for the memory that a connection retains for its client, and decides from it whether streams get
- * backpressure and whether new streams are refused. The total is updated after each received chunk, after
- * each flush, and when the socket drains.
+ * Tracks the memory that a connection retains for its client. The total determines whether streams get backpressure and
+ * whether new streams are refused. It is updated after each received chunk, after each flush, and when the socket
+ * drains.
  */
 import type { Reservation } from "../read-admission.ts";
 import type { ConnectionParts } from "./dispatcher.ts";

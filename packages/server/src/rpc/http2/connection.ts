@@ -48,7 +48,6 @@ import { cancelUnread, deliveryOf } from "./stream-delivery.ts";
 import { Http2Stream, type StreamHost, type StreamOwner } from "./stream.ts";
 import { StreamTable } from "./stream-table.ts";
 
-/** The services that a connection needs from its server. */
 export interface ConnectionServer {
   readonly clock: Clock;
   readonly slabs: SlabPool;
@@ -60,7 +59,7 @@ export interface ConnectionServer {
   openStream(stream: Http2Stream, head: RequestHead, connection: Http2Connection): StreamOwner;
   /** Schedules `flush` for the end of the event-loop iteration. */
   requestFlush(connection: Http2Connection): void;
-  /** Schedules `flushLate` to run a few milliseconds later. */
+  /** Schedules `flushLate` after a short delay. */
   requestFlushSoon(connection: Http2Connection): void;
   /** Called when the client's first SETTINGS frame has arrived. */
   onReady(connection: Http2Connection): void;
@@ -92,7 +91,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   readonly #dispatcher: FrameDispatcher;
   readonly #reader: FrameReader;
   #state: "open" | "draining" | "closing" | "closed" = "open";
-  /** The preface, drain or close timeout. Only one of them runs at a time. */
+  /** The timer for the preface, drain or close timeout. Only one of these runs at a time. */
   #timer: Timer | undefined;
   #stallTimer: Timer | undefined;
   readonly #usage: ConnectionUsage;
@@ -166,7 +165,6 @@ export class Http2Connection implements StreamHost, FrameEvents {
     if (bytes.length > 0) this.#onData(bytes);
   }
 
-  /** The owners of all open streams. */
   owners(): StreamOwner[] {
     const streams = this.#parts.table.open.all();
     return streams.flatMap(({ owner }) => (owner === undefined ? [] : [owner]));
@@ -189,7 +187,6 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#ended.push(request);
   }
 
-  /** Writes pending output to the socket. */
   flush(): void {
     this.#parts.writer.flush();
     this.#flushed();
@@ -200,7 +197,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#parts.writer.flushEarly();
   }
 
-  /** Like `flush`, for non-urgent output that was delayed by a few milliseconds. */
+  /** Like `flush`, for the non-urgent output scheduled by `requestFlushSoon`. */
   flushLate(): void {
     this.#parts.writer.flushLate();
     this.#flushed();
@@ -230,7 +227,6 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => this.#finishDrain());
   }
 
-  /** Closes the connection immediately. */
   destroy(): void {
     this.#socket.destroy();
   }

@@ -24,7 +24,6 @@ import type { SocketWriter } from "./socket-writer.ts";
 import type { Http2Stream } from "./stream.ts";
 import type { StreamTable } from "./stream-table.ts";
 
-/** The components of a connection. */
 export interface ConnectionParts {
   readonly clock: Clock;
   readonly writer: SocketWriter;
@@ -36,13 +35,11 @@ export interface ConnectionParts {
   readonly peer: PeerSettings;
 }
 
-/** Callbacks through which frames affect the connection. */
 export interface FrameEvents {
   /** Called when the client's initial SETTINGS frame arrives. */
   onReady(): void;
   /** Called for a valid request on a new stream. */
   onRequest(id: number, head: RequestHead, isLast: boolean): void;
-  /** Called when the client resets a stream. */
   onReset(stream: Http2Stream): void;
   /** Called on a stream error, to reset the stream. `stream` is undefined if it is not open. */
   onStreamError(id: number, stream: Http2Stream | undefined, code: number): void;
@@ -121,7 +118,7 @@ export class FrameDispatcher implements FrameHandler {
     }
   }
 
-  /** Sets `#start` and `#end`. */
+  /** Sets `#start` and `#end` to the bounds of the payload without its padding. */
   #unpad(flags: number, bytes: Buffer, start: number, end: number): void {
     this.#start = start;
     this.#end = end;

@@ -37,7 +37,6 @@ export class FrameReader {
     return this.#partial === undefined ? 0 : this.#partial.length;
   }
 
-  /** Stops the delivery of frames. */
   stop(): void {
     this.#isStopped = true;
     this.#partial = undefined;

@@ -56,7 +56,6 @@ export class HeaderReader {
     return block;
   }
 
-  /** Bytes of an incomplete block. */
   get retainedBytes(): number {
     return this.#fragmentBytes;
   }

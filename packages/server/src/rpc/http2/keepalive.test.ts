@@ -24,8 +24,8 @@ test("keepalive: a ping is sent within one interval of the client's last activit
     const { keepalive, pass: advance } = setUp(20 * SECOND);
     assert.deepEqual(advance(at), []);
     keepalive.recordActivity();
-    assert.deepEqual(advance(69), [], `heard after ${at} s`);
-    assert.deepEqual(advance(11), ["ping"], `heard after ${at} s`);
+    assert.deepEqual(advance(69), [], `last activity at ${at} s`);
+    assert.deepEqual(advance(11), ["ping"], `last activity at ${at} s`);
     keepalive.stop();
   }
 });

@@ -45,7 +45,6 @@ export class Keepalive {
     if (options.intervalMs > 0) this.#scheduleTick();
   }
 
-  /** Called when something was received. */
   recordActivity(): void {
     this.#isActive = true;
   }

@@ -56,8 +56,8 @@ export const ABANDONED_HANDLERS_MAX = 256;
 export const RESETS_BURST = 1000;
 export const RESETS_PER_SECOND = 33;
 /**
- * A stream that was open for longer than this counts toward neither limit above: its client canceled a slow
- * call, which was already subject to the concurrent stream limit.
+ * A reset counts toward the two limits above only if the stream is younger than this. Resetting an older stream cancels
+ * a slow call, which the concurrent stream limit already covers.
  */
 export const RAPID_RESET_MS = 100;
 
@@ -71,8 +71,8 @@ export const GLITCHES_BURST = 10_000;
 export const GLITCHES_PER_SECOND = 330;
 
 /**
- * PING flood, CVE-2019-9512, and any other frame that requires a reply: control replies that the socket has
- * not accepted yet. At the first limit the server stops reading; the second is fatal.
+ * PING flood, CVE-2019-9512, and any other frame that requires a reply. Counts the replies that the socket has not
+ * accepted yet. At `UNSENT_REPLIES_PAUSE` the server stops reading; `UNSENT_REPLIES_MAX` is fatal.
  */
 export const UNSENT_REPLIES_PAUSE = 100;
 export const UNSENT_REPLIES_MAX = 1000;
@@ -83,7 +83,10 @@ export const IDLE_PING_INTERVAL_MS: number = 2 * 60 * 60 * 1000;
 
 /** Empty frames, CVE-2019-9518: DATA frames per stream with neither payload nor END_STREAM. Fatal. */
 export const EMPTY_DATA_MAX = 10;
-/** WINDOW_UPDATE flood and dribble, CVE-2019-9511: 5 + 2 × (streams + 10 × DATA frames sent). Fatal. */
+/**
+ * WINDOW_UPDATE flood and data dribble, CVE-2019-9511. A connection may send 5 + 2 × (streams + 10 × DATA frames sent)
+ * updates. Fatal.
+ */
 export const WINDOW_UPDATES_FREE = 5;
 export const WINDOW_UPDATES_PER_STREAM = 2;
 export const WINDOW_UPDATES_PER_DATA = 20;
@@ -121,16 +124,25 @@ export const HELD_REQUEST_BYTES_MAX: number = 64 * MIB;
 /** Small DATA frames: overhead charged for each queued message, in addition to its size. */
 export const QUEUED_MESSAGE_OVERHEAD_BYTES = 256;
 
-/** Many connections, each within its own limits: the memory retained across all of them. See memory-budget.ts. */
+/**
+ * Maximum memory retained across all connections, since many connections can each stay within their own limits. See
+ * memory-budget.ts.
+ */
 export const SERVER_BYTES_MAX: number = 1024 * MIB;
-/** The fraction is small because a write is copied several times on its way to disk. */
+/**
+ * The fraction of the budget at which large requests are throttled. It is small because a write is copied several times
+ * on its way to disk.
+ */
 export const THROTTLE_FRACTION = 0.25;
 /**
  * When requests exceed this fraction of the budget, new streams are refused on connections above
  * `EXEMPT_BYTES`.
  */
 export const PRESSURE_FRACTION = 0.75;
-/** A connection that retains at most this much never has streams refused, and is never closed, to save memory. */
+/**
+ * A connection that retains at most this much is exempt from memory pressure: its streams are not refused and it is not
+ * closed.
+ */
 export const EXEMPT_BYTES: number = 256 * KIB;
 
 /** How long a client has to close the connection after GOAWAY, or after our last byte, before it is destroyed. */
