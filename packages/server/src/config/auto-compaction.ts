@@ -14,9 +14,9 @@ export interface CompactionTexts {
 const HOUR_MS = 3_600_000;
 
 /**
- * Parses both values as etcd does: a bare number means hours or revisions, and an empty retention disables
- * compaction. Returns undefined for an invalid combination. That includes a negative duration, on which etcd
- * would loop, and a duration in `revision` mode, which etcd would treat as a number of revisions.
+ * Parses both values as etcd does: a bare number means hours or revisions, and an empty retention disables compaction.
+ * Returns undefined for an invalid combination. Two inputs that etcd accepts are invalid here: a negative duration,
+ * which makes etcd loop, and a duration in `revision` mode, which etcd treats as a number of revisions.
  */
 export function parseCompaction({ mode, retention }: CompactionTexts): AutoCompaction | undefined {
   const count = /^(?:\+?\d+)?$/.test(retention) ? Number(retention) : undefined;

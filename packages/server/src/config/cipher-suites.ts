@@ -1,4 +1,4 @@
-/** Maps cipher suites from Go's names, which are IANA's, to OpenSSL's. */
+/** Maps Go's (IANA) cipher suite names to OpenSSL's. */
 import { quote, ValueError } from "../lib/value-error.ts";
 
 const OPENSSL_NAMES: Readonly<Record<string, string>> = {

@@ -18,7 +18,7 @@ function valueOf(name: string, written: string): unknown {
   return flags.get(name, FLAGS.get(name)!.kind as FlagKind);
 }
 
-/** How etcd parses the same texts. Undefined where it rejects them. */
+/** The value that etcd parses from each literal, or undefined if etcd rejects it. */
 const BOOLEANS: Readonly<Record<string, boolean | undefined>> = {
   yes: true,
   On: true,
@@ -85,7 +85,7 @@ test("configuration file: strings are preserved verbatim", () => {
   assert.equal(valueOf("name", "'null'"), "null");
 });
 
-test("configuration file: unknown keys are reported, with the nearest known one", () => {
+test("configuration file: an unknown key is reported with the nearest known key", () => {
   const text = `
 hartbeat-interval: 5
 Name: n

@@ -85,7 +85,6 @@ const URL_ERROR_NAMES: Readonly<Record<string, string>> = {
 
 type Definitions = ReadonlyMap<string, FlagDefinition>;
 
-/** Reports whether the flag can be set in a configuration file. */
 export function isFileSetting({ kind, name }: FlagDefinition): boolean {
   return kind !== "ignored" && !COMMAND_LINE_ONLY.has(name);
 }
@@ -134,7 +133,7 @@ class FileLoader {
     this.#apply(entries, "", this.#names);
   }
 
-  /** `within` is the path of the enclosing map with a trailing dot, or empty at the top level. */
+  /** `prefix` is the path of the enclosing map with a trailing dot, or empty at the top level. */
   #apply(
     entries: readonly YamlEntry[],
     within: string,

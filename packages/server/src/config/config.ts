@@ -46,7 +46,7 @@ export interface Config {
   /** Discovers the initial members, in place of `initialCluster`. Ignored if a WAL exists. */
   readonly discovery: DiscoverySettings | undefined;
   readonly forceNewCluster: boolean;
-  /** The cluster to join before starting. Undefined if the member has already joined or does not need to. */
+  /** The cluster to join before starting. Undefined without `--join`, or if the member has already joined. */
   readonly join: JoinSettings | undefined;
   /** The settings saved by an earlier `--join`. Undefined if the member did not join that way. */
   readonly joined: JoinedSettings | undefined;
@@ -60,9 +60,8 @@ export interface Config {
   /** The base-2 logarithm of the number of bcrypt rounds. */
   readonly bcryptCost: number;
   readonly authToken: AuthTokenSettings;
-  /** Also serves the API as JSON over HTTP. */
+  /** True to serve the API as JSON over HTTP too. */
   readonly enableGateway: boolean;
-  /** Also serves the etcd v2 API. */
   readonly enableV2: boolean;
   /** Allowed CORS origins, or `*` for any. */
   readonly allowedOrigins: readonly string[];
@@ -105,7 +104,7 @@ export interface Config {
   /** Used only with the feature gate CompactHashCheck. */
   readonly compactHashCheckMs: number;
 
-  /** Defragments at startup if that would free at least this many bytes. 0 disables it. */
+  /** The member defragments at startup if that would free at least this many bytes. 0 disables it. */
   readonly bootstrapDefragBytes: number;
 
   /** How long compacted versions are retained in the history. 0 disables it. */
@@ -125,7 +124,6 @@ export interface Config {
   readonly tracing: TracingSettings | undefined;
   /** Additional URLs for metrics and health. */
   readonly listenMetricsUrls: readonly MemberUrl[];
-  /** Serves profiles over HTTP. */
   readonly enablePprof: boolean;
   readonly featureGates: FeatureGates;
 }

@@ -106,7 +106,6 @@ export function decodeBranch(page: Page): BranchElement[] {
   return elements;
 }
 
-/** Throws unless the page has exactly these flags. */
 export function assertFlags(page: Page, flags: number): void {
   if (page.header.flags !== flags) {
     const found = pageTypeName(page.header.flags);

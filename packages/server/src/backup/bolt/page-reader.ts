@@ -16,10 +16,7 @@ export class PageReader {
   readonly #meta: Meta;
   readonly #streams: PageStreams;
 
-  /**
-   * The caller has checked that the image described by `meta` (high water mark times page size) fits in the
-   * source.
-   */
+  /** The caller must have checked that the source holds the whole database (high water mark times page size). */
   constructor(source: RandomAccessSource, meta: Meta) {
     this.#source = source;
     this.#meta = meta;

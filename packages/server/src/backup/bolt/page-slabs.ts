@@ -1,7 +1,7 @@
 /** The buffers that pages are written into. Consecutive pages share a slab, which is sent as one chunk. */
 import { SlabPool } from "../../lib/slab-pool.ts";
 
-/** Hashing a slab takes a tenth of a millisecond. */
+/** Small enough that hashing a slab takes only about 0.1 ms. */
 const SLAB_BYTES = 128 * 1024;
 /** Slightly more than the number of slabs in flight at any time. */
 const POOLED_SLABS_MAX = 16;

@@ -18,10 +18,7 @@ export class PageStreams {
   /** Ordered from most to least recently used. */
   readonly #streams: PageStream[] = [];
 
-  /**
-   * The caller has checked that the image described by `meta` (high water mark times page size) fits in the
-   * source.
-   */
+  /** The caller must have checked that the source holds the whole database (high water mark times page size). */
   constructor(source: RandomAccessSource, meta: FileLayout) {
     this.#source = source;
     this.#meta = meta;

@@ -20,7 +20,7 @@ export const ELEMENT_BYTES = 16;
 /** The page size that Kvorum writes. It can read every page size that bbolt writes. */
 export const DEFAULT_PAGE_SIZE = 4096;
 
-/** bbolt's limits. */
+/** The maximum key and value sizes in bbolt. */
 export const KEY_BYTES_MAX = 32_768;
 export const VALUE_BYTES_MAX: number = 2 ** 31 - 2;
 
@@ -29,7 +29,7 @@ export const FIRST_DATA_PAGE = 2;
 
 export const PAGE_FLAG = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 } as const;
 
-/** Element flag of a leaf: the value is a bucket. */
+/** Set on a leaf element whose value is a bucket. */
 export const BUCKET_ELEMENT_FLAG = 0x01;
 
 export interface PageHeader {
@@ -39,7 +39,6 @@ export interface PageHeader {
   readonly overflow: number;
 }
 
-/** Writes the header at `offset` of `into`. */
 export function writePageHeader(into: Buffer, header: PageHeader, offset = 0): void {
   writeUint64(into, header.id, offset);
   into.writeUInt16LE(header.flags, offset + 8);

@@ -19,7 +19,7 @@ import { ELEMENT_BYTES, PAGE_HEADER_BYTES, pagesFor } from "./page.ts";
 const LEAF_ELEMENTS_MIN = 1;
 const BRANCH_ELEMENTS_MIN = 2;
 
-/** As in bbolt, a bucket no larger than the page size divided by this value is inlined in its parent's leaf. */
+/** As in bbolt, a bucket that fits in a quarter of a page is inlined in its parent's leaf. */
 const INLINE_PAGE_DIVISOR = 4;
 
 export interface ClosedPage {
@@ -114,9 +114,9 @@ class Level {
   readonly #elementsMin: number;
   #keyLengths: number[] = [];
   #valueLengths: number[] = [];
-  /** The size of the page that is accepting new elements, excluding a preceding full page. */
+  /** The size in bytes of the page that new elements are added to. */
   #bytes = PAGE_HEADER_BYTES;
-  /** The element count of the full page, or 0 while the oldest page is not full. */
+  /** The element count of the full page that is waiting to be closed, or 0 if there is none. */
   #fullCount = 0;
   #closedPages = 0;
 

@@ -17,7 +17,7 @@ import {
 } from "./page-decoder.ts";
 import type { PageReader, PageVisitor } from "./page-reader.ts";
 
-/** A branch has at least two children, and a file has fewer than 2^53 pages. */
+/** No valid tree is deeper, because a branch has at least two children and a file has fewer than 2^53 pages. */
 const DEPTH_MAX = 54;
 
 export interface TreeReference {

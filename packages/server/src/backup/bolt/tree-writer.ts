@@ -19,7 +19,7 @@ import {
 import type { PageSlabs } from "./page-slabs.ts";
 import { TreeLayout, type ClosedPage } from "./tree-layout.ts";
 
-/** The value of a bucket element: the tree's root page id and the bucket's sequence, two u64. */
+/** The size of a bucket header, which holds two u64 values: the tree's root page id and the bucket's sequence. */
 export const BUCKET_HEADER_BYTES = 16;
 
 export interface TreeWriterOptions {
