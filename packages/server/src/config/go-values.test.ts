@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { formatGoDuration } from "../lib/go-duration.ts";
 import { parseGoInteger } from "./go-values.ts";
 
-test("durations: are formatted as in Go", () => {
+test("durations are formatted as in Go", () => {
   const formatted = [0, 0.5, 100, 1500, 60_000, 3_600_000, -1000].map(formatGoDuration);
   assert.deepEqual(formatted, ["0s", "500µs", "100ms", "1.5s", "1m0s", "1h0m0s", "-1s"]);
 });

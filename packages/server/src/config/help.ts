@@ -43,7 +43,7 @@ const SUPPORT_NOTES: Readonly<Record<FlagSupport, string>> = {
   noop: " (no effect)",
 };
 
-/** Describes a flag's purpose and support, in one or several lines. */
+/** Returns the flag's help, with a note if it is unsupported or has no effect. May span several lines. */
 export function explain(flag: FlagDefinition): string {
   return `${flag.help}${SUPPORT_NOTES[flag.support]}`;
 }
@@ -53,7 +53,6 @@ function describe(flag: FlagDefinition): string {
   return `  --${flag.name} '${value}'\n    ${explain(flag).replaceAll("\n", "\n    ")}\n`;
 }
 
-/** The list of all flags. */
 export function helpText(): string {
   const sections = FLAG_SECTIONS.map(
     (section) => `\n${section.title}:\n${section.flags.map(describe).join("")}`,

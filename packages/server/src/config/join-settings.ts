@@ -17,7 +17,7 @@ import {
 export interface JoinSettings {
   /** A join token, or client URLs of the cluster. */
   readonly from: string;
-  /** The explicitly set flags, in flag syntax. The others depend on the cluster. */
+  /** The explicitly set flags, in flag syntax. The cluster determines the other flags. */
   readonly given: ReadonlyMap<string, string>;
 }
 
@@ -29,7 +29,10 @@ const CONFLICTING_FLAGS = [
   "force-new-cluster",
 ];
 
-/** `--join` is honored even with a configuration file, which otherwise replaces all other flags. */
+/**
+ * Returns the value of `--join` or `ETCD_JOIN`. It applies even with a configuration file, which replaces all other
+ * flags.
+ */
 export function joinText(commandLine: FlagSet, env: Environment): string {
   return commandLine.get("join", "string") || (env["ETCD_JOIN"] ?? "");
 }

@@ -1,7 +1,7 @@
 import { closest, distance } from "fastest-levenshtein";
 
 /**
- * Suggests a known name for a misspelled one: either one that it is a prefix of, or one within a small edit
+ * Suggests a known name for a misspelled one: a name that starts with `input`, or else one within a small edit
  * distance.
  */
 export function nearestName(input: string, known: readonly string[]): string | undefined {

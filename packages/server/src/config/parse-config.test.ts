@@ -233,14 +233,14 @@ test("defaults: every flag accepts its default value", () => {
   assert.equal(run(argv).name, "default");
 });
 
-test("defaults: name the initial cluster after the member", () => {
+test("defaults: the initial cluster uses the member's name", () => {
   assert.equal(
     run(["--name=m", "--initial-advertise-peer-urls=http://b:1,http://a:1"]).initialCluster,
     "m=http://a:1,m=http://b:1",
   );
 });
 
-test("defaults: an explicitly empty URL list stays empty", () => {
+test("defaults: an empty URL list keeps the default", () => {
   assert.equal(run(["--listen-peer-urls="]).listenPeerUrls[0]?.text, "http://localhost:2380");
 });
 
@@ -248,11 +248,11 @@ test("defaults: a disabled quota is 0", () => {
   assert.equal(run(["--quota-backend-bytes=-1"]).quotaBackendBytes, 0);
 });
 
-test("defaults: raise a progress interval below its minimum", () => {
+test("defaults: a progress interval below the minimum is raised", () => {
   assert.equal(run(["--watch-progress-notify-interval=1ms"]).watchProgressNotifyMs, 100);
 });
 
-test("defaults: raise peer timeouts to their minimum and log it", () => {
+test("defaults: peer timeouts below the minimum are raised and logged", () => {
   const result = parse(["--raft-read-timeout=1s", "--raft-write-timeout=7s"]);
   assert.equal(result.kind, "run");
   const { raftReadTimeoutMs, raftWriteTimeoutMs } = result.config;
@@ -528,7 +528,7 @@ test("discovery: uses TLS when any TLS flag is set", () => {
   }
 });
 
-test("authentication: tokens and passwords", () => {
+test("authentication: parses the token and bcrypt flags", () => {
   const { authToken, bcryptCost } = run(["--auth-token-ttl=7", "--bcrypt-cost=12"]);
   assert.deepEqual([authToken, bcryptCost], [{ kind: "simple", ttlMs: 7_000 }, 12]);
   assert.deepEqual(run(["--auth-token=jwt,sign-method=ES256,priv-key=a=b,ttl=1m"]).authToken, {
@@ -548,7 +548,7 @@ function warnings(argv: string[]): string[] {
   return result.notices.filter(({ level }) => level === "warn").map(({ msg }) => msg);
 }
 
-test("TLS: client flags apply to URLs with TLS, and cause warnings for others", () => {
+test("TLS: flags apply to TLS URLs and cause warnings for plaintext URLs", () => {
   const { clientTls, peerTls } = run([
     ...HTTPS,
     ...PAIR,

@@ -31,7 +31,7 @@ const SHARED = [
   "tls-max-version",
 ];
 
-/** Returns the settings that differ from the default. */
+/** Returns the shared settings that differ from their defaults. */
 export function sharedSettings(flags: FlagSet): SharedSetting[] {
   return SHARED.filter((flag) => !flags.isDefault(flag)).map((flag) => {
     return { flag, value: flags.textOf(flag) ?? "" };

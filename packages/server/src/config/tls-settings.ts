@@ -1,4 +1,4 @@
-/** TLS settings for the client or peer side, built from that side's flags. */
+/** TLS settings for client or peer connections, built from the corresponding flags. */
 import { quote, ValueError } from "../lib/value-error.ts";
 import { toOpensslCiphers } from "./cipher-suites.ts";
 import type { FlagSet } from "./flags/flag-set.ts";

@@ -37,7 +37,7 @@ function restrictsClients({ crlFile, allowedNames, allowedHostnames }: TlsSettin
   return crlFile !== "" || allowedNames.length > 0 || allowedHostnames.length > 0;
 }
 
-/** With a self-signed certificate etcd silently ignores these settings. */
+/** Rejects client certificate restrictions combined with a self-signed certificate. etcd silently ignores them. */
 function checkSelfSigned(tls: TlsSettings): void {
   if (tls.selfSignedYears === 0) {
     throw new ValueError("selfSignedCertValidity is invalid,it should be greater than 0");
@@ -49,7 +49,7 @@ function checkSelfSigned(tls: TlsSettings): void {
   );
 }
 
-/** An empty name would match certificates without a common name; etcd allows it. */
+/** Rejects an empty name, which would match certificates without a common name. etcd allows it. */
 function checkAllowed(tls: TlsSettings): void {
   const prefix = tls.side === "peer" ? "--peer-cert" : "--client-cert";
   for (const [what, names] of [

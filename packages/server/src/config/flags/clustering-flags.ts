@@ -53,7 +53,7 @@ const CLUSTERING: FlagSection = {
       "auto-compaction-retention",
       "string",
       "0",
-      "Revisions to retain: hours or a duration (periodic mode), or a count (revision mode). 0 disables auto-compaction.",
+      "How much to retain: a duration such as 30m in periodic mode (a plain number means hours), or a number of revisions in revision mode. 0 disables auto-compaction.",
       { normalize: toGoDuration },
     ),
     noop("v2-deprecation", "choices", "write-only", "Deprecated and ignored.", {

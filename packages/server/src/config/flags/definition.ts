@@ -19,7 +19,7 @@ export interface FlagDefinition {
   readonly deprecation?: string;
   /** Displayed in the help text instead of the default. */
   readonly displayedDefault?: string;
-  /** True for a Kvorum-only flag that etcd does not have. */
+  /** True for a Kvorum extension: a flag that etcd does not have. */
   readonly own?: boolean;
   /** Converts a value with a unit to etcd's syntax. Not needed for `duration` flags. */
   readonly normalize?: (text: string) => string;
