@@ -27,14 +27,14 @@ import { throttledSource } from "./throttled-source.ts";
 /** Larger chunks are cheaper for both threads, but sending them delays other work on the same CPU. */
 const CHUNK_BYTES = 256 * 1024;
 /**
- * The main thread returns a chunk once it has sent the message that contains the chunk's end, which may need
- * bytes from the next chunk. At least one of any two consecutive chunks is large, so this many always suffice
- * for a complete message. The surplus keeps a busy event loop supplied for a whole iteration.
+ * The main thread returns a chunk only after sending the message that contains the chunk's end, and that message may
+ * need bytes from the next chunk. At least one of any two consecutive chunks is large, so this limit always allows a
+ * message to complete. The extra chunks keep a busy event loop supplied for a whole iteration.
  */
 const CHUNKS_IN_FLIGHT_MAX = 12;
 /**
- * Gives this thread half the CPU share of other threads. With less, a busy member's backup pins garbage for
- * minutes.
+ * Gives this thread half the CPU share of other threads. With a smaller share, a backup of a busy member would pin
+ * obsolete data for minutes.
  */
 const NICENESS = 3;
 

@@ -88,7 +88,7 @@ async function createBackup({ directory, threads, checkpoint }: Store): Promise<
   return image;
 }
 
-test("a thread creates the same files as the event loop, one after another", async (t) => {
+test("a thread creates the same snapshot files as the event loop", async (t) => {
   const store = await filledStore(t);
   for (let main = 2 + RECORDS; main < 5 + RECORDS; main++) {
     fill(store.backend, main);
@@ -109,7 +109,7 @@ test("a thread that has finished its file is reused", async (t) => {
   await unfinished?.close();
 });
 
-test("corrupt records are reported to the reader, which can request a partial file without them", async (t) => {
+test("corrupt records fail a backup, and a partial backup omits them", async (t) => {
   const { directory, backend, threads, checkpoint } = await filledStore(t);
   const main = 2 + RECORDS;
   const key = encodeRevision(main, 0);

@@ -54,7 +54,7 @@ interface Thread {
   /** 1 from when a request is sent until the thread has closed the database; otherwise 0. */
   readonly mayHaveOpen: Int32Array;
   /**
-   * True once its last file is complete. Reusing the thread is faster, because V8 has already compiled the
+   * True if the thread has finished its file and can be reused. Reuse is faster, because V8 has already compiled the
    * code.
    */
   isIdle: boolean;
@@ -148,7 +148,7 @@ async function fileOf(
 ): Promise<SnapshotFile> {
   const messages = on(thread.worker, "message", { close: ["exit"] });
   try {
-    // A new thread loads its code in the meantime.
+    // A new thread loads its code while the checkpoint runs.
     await checkpoint();
     Atomics.store(thread.mayHaveOpen, 0, 1);
     thread.worker.postMessage(request);

@@ -67,7 +67,7 @@ export class ClientServers {
     }
   }
 
-  /** Stops accepting connections and aborts open-ended HTTP calls. */
+  /** Stops accepting connections and aborts long-running HTTP requests. */
   async close(): Promise<void> {
     for (const handler of this.#pathHandlers) handler.stop();
     await Promise.all(this.#portGroups.map(({ ports }) => ports.close()));

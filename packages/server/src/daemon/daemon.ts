@@ -1,6 +1,6 @@
 /**
- * The daemon: ports, member and API. Ports are opened first, so that a conflict is detected before anything
- * on disk is modified. Clients are served once the member is ready.
+ * Runs the listeners, the member and the API. Listeners are opened first, so that a port conflict is detected before
+ * anything on disk is modified. Clients are served once the member is ready.
  */
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
@@ -57,7 +57,6 @@ export class Daemon {
   readonly #options: DaemonOptions;
   readonly #overload: Overload;
   readonly #peers: PeerServer;
-  /** Opens the connections to other members. */
   readonly #dialer: Dialer;
   readonly #clients: ClientServers;
   readonly #metricsPorts: MetricsPorts;
@@ -197,8 +196,7 @@ export class Daemon {
       "initial-cluster-state": config.initialClusterState,
       "snapshot-count": settings.snapshotCount,
       "snapshot-catchup-entries": settings.catchupEntries,
-      // Kvorum has no v2 store for this flag to apply to. Scripts check this field to confirm that the flag
-      // is ignored.
+      // `--v2-deprecation` is ignored. Scripts read this field to confirm that.
       "v2-deprecation": "write-only",
     });
     return Member.start(settings, world);

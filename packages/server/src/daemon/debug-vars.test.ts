@@ -18,7 +18,7 @@ const FOLLOWER: Status = {
   progress: new Map(),
 };
 
-test("debug: variables identify members like etcd and contain no password", () => {
+test("/debug/vars formats member IDs as etcd does and redacts passwords", () => {
   const commandLine = ["kvorum", "--name=a", "--discovery-password=b", "-discovery-user", "c:d"];
   const { body } = debugVars({ ...readProcessUsage(), commandLine }, FOLLOWER, {});
   const vars = JSON.parse(String(body)) as Record<string, unknown>;

@@ -12,7 +12,6 @@ import type { Env } from "../env/env.ts";
 import { readFile } from "../env/file-io.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 
-/** The gRPC code Unknown. */
 const UNKNOWN = 2;
 
 interface Keys {
@@ -47,7 +46,7 @@ async function readKeys(settings: JwtSettings, { fs }: Env): Promise<Keys> {
     return { signing: secret, verifying: secret };
   }
   const signing = privateKeyFile === "" ? undefined : await read(privateKeyFile, createPrivateKey);
-  // A private key contains the public one.
+  // The public key can be derived from the private key.
   return { signing, verifying: await read(publicKeyFile || privateKeyFile, createPublicKey) };
 }
 

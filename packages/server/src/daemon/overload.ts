@@ -15,7 +15,7 @@ import { heldFilesMax } from "../storage/level/held-files.ts";
 const MIB = 1024 * 1024;
 /** Assumed if the system does not report a limit: macOS allows at least this many, and Windows has no limit. */
 const UNREPORTED_OPEN_FILES = 10_240;
-/** Used in place of an unlimited value. */
+/** Used if the descriptor limit is unlimited. */
 const OPEN_FILES_MAX = 2 ** 30;
 
 const PORTS = ["client", "peer", "metrics"] as const;
@@ -29,7 +29,7 @@ function clamp(value: number, min: number, max: number): number {
 export function connectionLimits(openFiles: number): Record<Port, number> {
   // LevelDB uses up to a fifth of the process's limit for open tables.
   const storage = Math.ceil(openFiles / 5) + heldFilesMax(openFiles);
-  // The runtime, the WAL, backups, and outgoing peer connections.
+  // Reserved for the runtime, the WAL, backups and outgoing peer connections.
   const internal = clamp(openFiles / 8, 64, 1024);
   const peer = clamp(openFiles / 8, 16, PEER_CONNECTIONS_MAX);
   const metrics = clamp(openFiles / 32, 4, 128);

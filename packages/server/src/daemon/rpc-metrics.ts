@@ -16,7 +16,7 @@ const TYPES = { unary: "unary", "server-stream": "server_stream", bidi: "bidi_st
 /** The default buckets of the Prometheus client libraries, in seconds. */
 const HANDLING_BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-/** A method with its labels. They are formatted only once, because there are nearly a thousand samples. */
+/** A method with its labels, which are formatted once because the methods have nearly a thousand samples in total. */
 interface MeteredMethod {
   readonly counts: MethodCounts;
   readonly labels: Labels;

@@ -109,7 +109,6 @@ function comparable(value: FlagValue): unknown {
   return value;
 }
 
-/** Reports whether two values of a flag are equivalent. */
 export function sameFlagValue(a: FlagValue, b: FlagValue): boolean {
   return a === b || JSON.stringify(comparable(a)) === JSON.stringify(comparable(b));
 }

@@ -30,7 +30,7 @@ type Definitions = ReadonlyMap<string, FlagDefinition>;
 export class FlagSet {
   readonly #definitions: Definitions;
   readonly #values = new Map<string, FlagValue>();
-  /** The text of each flag that was set, with units converted to etcd's syntax. */
+  /** The raw value of each flag that was set, with units converted to etcd's syntax. */
   readonly #set = new Map<string, string>();
 
   constructor(definitions: Definitions) {
@@ -43,7 +43,7 @@ export class FlagSet {
     return new Set(this.#set.keys());
   }
 
-  /** The flags that were set, each in its own syntax. */
+  /** The raw values of the flags that were set, by name. */
   get texts(): ReadonlyMap<string, string> {
     return new Map(this.#set);
   }
@@ -129,9 +129,9 @@ export class FlagSet {
   }
 
   /**
-   * Go's `flag` accepts any argument as a value, and that behavior is kept when both flags are etcd's. It is
-   * rejected for Kvorum-only flags: with `NAME` unset, `--name $NAME --join=TOKEN` would bootstrap a new
-   * cluster instead of joining one.
+   * Reports whether `next` is a flag that would be misread as the value of `flag`. Go's `flag` accepts any argument as
+   * a value, and so does Kvorum unless either flag is a Kvorum extension. Otherwise, with `NAME` unset,
+   * `--name $NAME --join=TOKEN` would bootstrap a new cluster instead of joining one.
    */
   #isMistakenForValue(next: string, flag: FlagDefinition): boolean {
     if (!looksLikeFlag(next)) return false;
@@ -150,7 +150,10 @@ function normalized(flag: FlagDefinition, text: string): string {
   return flag.kind === "duration" ? toGoDuration(text) : (flag.normalize?.(text) ?? text);
 }
 
-/** etcd's flags keep etcd's "parse error". Kvorum-only flags describe the expected syntax. */
+/**
+ * An invalid value gets etcd's "parse error" for an etcd flag, and a description of the expected syntax for a Kvorum
+ * extension.
+ */
 function valueOf(flag: FlagDefinition, text: string): FlagValue {
   try {
     return parseFlagValue(flag.kind, normalized(flag, text), flag.valid);

@@ -64,8 +64,18 @@ const STORAGE_AND_NAMES: FlagSection = {
       "",
       "Freelist type for bbolt, which Kvorum does not use.",
     ),
-    planned("backend-batch-interval", "duration", "0s", "Maximum delay before a checkpoint."),
-    planned("backend-batch-limit", "int", "0", "Maximum number of changes before a checkpoint."),
+    planned(
+      "backend-batch-interval",
+      "duration",
+      "0s",
+      "Maximum delay before applied changes are written to the storage engine.",
+    ),
+    planned(
+      "backend-batch-limit",
+      "int",
+      "0",
+      "Maximum number of applied changes to buffer before writing them to the storage engine.",
+    ),
     supported(
       "feature-gates",
       "gates",
@@ -131,7 +141,7 @@ const LISTENERS: FlagSection = {
       "Close a connection if a keepalive ping gets no response within this time.",
     ),
     planned("socket-reuse-port", "bool", "false", "Set SO_REUSEPORT on listeners."),
-    noop("socket-reuse-address", "bool", "false", "Set SO_REUSEADDR on listeners. Always set."),
+    noop("socket-reuse-address", "bool", "false", "Ignored: SO_REUSEADDR is always set."),
     supported(
       "enable-grpc-gateway",
       "bool",

@@ -102,7 +102,7 @@ const MONITORING: FlagSection = {
       "distributed-tracing-sampling-rate",
       "int",
       "0",
-      "RPCs to sample per million, in addition to those that clients trace.",
+      "RPCs to sample per million. RPCs that a client has already sampled are always traced.",
     ),
   ],
 };
@@ -182,7 +182,7 @@ const UNSAFE: FlagSection = {
       "false",
       "Remove all other members and continue as a single-member cluster with the existing data.",
     ),
-    noop("unsafe-no-fsync", "bool", "false", "Skip fsync. Kvorum always syncs."),
+    noop("unsafe-no-fsync", "bool", "false", "Ignored: Kvorum always calls fsync."),
   ],
 };
 

@@ -119,7 +119,7 @@ const TLS_AND_AUTH: FlagSection = {
       "authority-key-file",
       "string",
       "",
-      "Private key of the trusted CA, used to sign certificates for invited members.",
+      "Private key of the trusted CA, used to sign certificates for invited members (not in etcd).",
       { own: true },
     ),
     supported("cipher-suites", "strings", "", "Allowed TLS cipher suites, using Go's names."),

@@ -8,7 +8,7 @@ export interface Subcommand {
   /** One sentence for the usage text. */
   readonly summary?: string;
   readonly flags: readonly FlagDefinition[];
-  /** True for a Kvorum-only subcommand that etcd does not have. */
+  /** True for a Kvorum extension: a subcommand that etcd does not have. */
   readonly own?: boolean;
 }
 
