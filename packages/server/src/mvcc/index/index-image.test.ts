@@ -93,7 +93,7 @@ function dump(index: TreeIndex, start = "", end?: string): unknown[] {
   return found;
 }
 
-/** Arbitrary bytes. Many keys are new and some repeat. */
+/** Generates keys from a small set, which repeat, and keys of arbitrary bytes. */
 const keyArb = fc.oneof(
   fc.integer({ min: 0, max: 400 }).map((number) => `k${number}`),
   fc
@@ -289,7 +289,7 @@ test("a scan slice limits how many long histories it decodes", async () => {
   while (next !== undefined) {
     const before = keys.length;
     next = index.visitSlice(next, undefined, 64, (key) => keys.push(key));
-    assert.ok(keys.length - before <= 16, `${keys.length - before} keys of 600 revisions`);
+    assert.ok(keys.length - before <= 16, `a slice decoded ${keys.length - before} long histories`);
   }
   assert.deepEqual(
     keys,

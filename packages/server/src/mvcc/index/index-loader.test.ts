@@ -90,7 +90,7 @@ async function assertSame({ leaves, live, size }: LoadedIndex, written: TreeInde
   assert.equal(inOrder.length, written.size);
 }
 
-test("a loaded index equals the original, regardless of how often it is merged", async () => {
+test("a loaded index equals the original however often pending versions are merged", async () => {
   const prng = new Prng(5);
   const written = new TreeIndex();
   const feed = new Feed();
@@ -104,7 +104,7 @@ test("a loaded index equals the original, regardless of how often it is merged",
 });
 
 for (const keys of [50, 3000, 100_000]) {
-  test(`later versions of ${keys} keys are added to an index that already has some of them`, async () => {
+  test(`replaying versions of ${keys} keys skips those that the base index already has`, async () => {
     const prng = new Prng(keys);
     const written = new TreeIndex();
     const base = new Feed();

@@ -1,18 +1,17 @@
 /**
- * Builds the index at startup from the stored metadata of all versions, or of those newer than an image. It
- * performs no key lookups: a stable sort by key groups each key's versions in revision order. Versions are
- * merged into the index whenever there are twice as many as keys, so memory use depends on the key count
- * rather than the history length.
+ * Builds the index at startup from the stored metadata of all versions, or only of versions newer than the index image.
+ * It performs no key lookups: a stable sort by key groups each key's versions in revision order. Pending versions are
+ * merged periodically, so memory use depends on the key count rather than the history length.
  */
 import type { Pause } from "../../lib/key-order.ts";
 import { VersionSorter } from "./version-sorter.ts";
 import { addLaterVersion, addVersion, type AddVersion, type LoadedIndex, Merge } from "./merge.ts";
 
-/** Versions are merged at this count, or at twice the key count if that is larger. */
+/** Pending versions are merged once they number max(this, twice the key count). */
 const VERSIONS_MAX = 2 ** 20;
 /** Versions are also merged when their metadata reaches this size. */
 const BYTES_MAX = 2 ** 29;
-/** Merge steps between clock checks. Each step merges at most one leaf. */
+/** Each merge step covers at most one leaf. */
 const SLICE_STEPS = 128;
 
 /** An existing index to which later versions are added. */
@@ -43,7 +42,9 @@ export class IndexLoader {
     return this.#versions.lastMain;
   }
 
-  /** Adds the next page of the key-meta bucket. If the loader `isFull`, call `mergePending` first. */
+  /**
+   * Adds the next batch of version metadata (one entry of `buckets.keyMeta`). If `isFull`, call `mergePending` first.
+   */
   add(page: Uint8Array, pause: Pause): Promise<void> {
     return this.#versions.add(page, pause);
   }

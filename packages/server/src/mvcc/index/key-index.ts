@@ -24,7 +24,6 @@ const EXACT_LENGTH_MAX = 8 * STRIDE;
 /** Decoding this many revisions takes as long as decoding a key with a single revision. */
 const WEIGHTED_REVISIONS = 128;
 
-/** Called for each revision that a compaction drops. */
 export type DropRevision = (main: number, sub: number, tombstone: boolean) => void;
 
 /** `created` and `version` are 0 in a tombstone. */
@@ -74,8 +73,8 @@ export class KeyIndex {
   }
 
   /**
-   * Appends a stored version. If it does not continue the history, a compaction has removed the versions in
-   * between, and therefore all earlier ones too.
+   * Appends a stored version. If it does not directly follow the newest one, a compaction has removed the versions in
+   * between. Compactions remove the oldest versions first, so the existing history is discarded.
    */
   appendStored({ main, sub, created, version }: KeyVersion): void {
     const isNext = version === 1 ? this.isDeleted : version === this.version + 1;
@@ -141,7 +140,6 @@ export class KeyIndex {
     return this.#isNewest(position) ? this.version : this.#history![position * STRIDE + VERSION]!;
   }
 
-  /** True if {main, sub} is a revision of the key. */
   has(main: number, sub: number): boolean {
     let position = this.positionAt(main);
     while (position >= 0 && this.mainAt(position) === main) {
@@ -162,7 +160,6 @@ export class KeyIndex {
     );
   }
 
-  /** True if `compact` would drop any revision. */
   isCompactedBy(atRevision: number): boolean {
     const position = this.positionAt(atRevision);
     return position > 0 || (position === 0 && this.#isOldTombstone(position, atRevision));
@@ -227,7 +224,6 @@ export class KeyIndex {
     this.version = version;
   }
 
-  /** Moves the newest revision into `history`. */
   #pushNewestToHistory(): void {
     const entry = [this.main, this.sub, this.created, this.version];
     if (this.#history === undefined) {

@@ -9,7 +9,6 @@ const CHUNK_BYTES = 1024 * 1024;
 /** A larger region gets its own chunk, which the garbage collector frees. */
 const SHARED_UNITS_MAX = 64;
 
-/** A part of a chunk: `length` bytes starting at `start`. */
 export interface Region {
   readonly bytes: Buffer;
   /** A 32-bit view of the same chunk. The region starts at `start / 4`. */

@@ -1,4 +1,4 @@
-/** Builds the frozen leaves of an index from keys in ascending order. */
+/** Builds the frozen (encoded) leaves of an index from keys in ascending order. */
 import { copyBytes } from "../../lib/bytes.ts";
 import {
   type BlockContent,
@@ -39,9 +39,7 @@ export function visitLeases(leaf: IndexLeaf, visit: (lease: bigint, key: string)
 export class LeafWriter {
   readonly #blocks = new BlockWriter(2 * CHUNK_BYTES);
   readonly #leaves: IndexLeaf[] = [];
-  /** Number of live keys added. */
   live = 0;
-  /** Number of keys added. */
   size = 0;
 
   add(key: string, keyIndex: KeyIndex): void {
@@ -56,7 +54,6 @@ export class LeafWriter {
     if (this.#blocks.length >= CHUNK_BYTES) this.#flush();
   }
 
-  /** Adds a key that has a single version. */
   addSingleVersion(key: KeySpan, version: StoredVersion): void {
     this.size++;
     this.live += version.version === 0 ? 0 : 1;

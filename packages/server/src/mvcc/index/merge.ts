@@ -12,9 +12,7 @@ const STEP_VERSIONS = 64;
 export interface LoadedIndex {
   /** Sorted by key, without duplicates. */
   readonly leaves: readonly IndexLeaf[];
-  /** Number of live keys. */
   readonly live: number;
-  /** Number of keys. */
   readonly size: number;
 }
 
@@ -99,7 +97,6 @@ class VersionReader {
     return this.#at === this.#versions.order.length;
   }
 
-  /** The key of the next version. */
   get key(): KeySpan {
     const { end, keyLength } = this.#next;
     return { bytes: this.#versions.bytes, start: end - keyLength, end };
@@ -148,9 +145,8 @@ export function addVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
 }
 
 /**
- * Adds a version to a key of a base index, which may contain it already. A compaction may have removed
- * versions since the base was written. Compactions remove a key's oldest versions first, so a version that
- * does not continue the base history implies that all of that history has been removed from the store.
+ * Adds a version to a key of a base index, which may contain it already. A compaction may have removed versions since
+ * the base was written. See `KeyIndex.appendStored`.
  */
 export function addLaterVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
   const { main, sub } = meta;

@@ -28,7 +28,6 @@ export interface StoredVersion {
   readonly lease: bigint;
 }
 
-/** Returns an upper bound on the size of an entry. */
 export function entryBytesMax(keyBytes: number, revisions: number): number {
   return keyBytes + FIRST_BYTES_MAX + revisions * LATER_BYTES_MAX;
 }
@@ -107,7 +106,6 @@ export class EntryReader {
   revisions = 0;
   isLive = false;
 
-  /** Moves to the entry at `at`. */
   open(bytes: Buffer, at: number): void {
     this.bytes = bytes;
     this.at = at;

@@ -1,12 +1,12 @@
 /**
  * An index leaf: up to 64 sorted keys and their histories in one memory region.
  *
- *     table     per key: the offset of its entry; its cache handle, or −1 − the index of its loaded history
+ *     table     per key: the entry's offset, and its cache handle (if loaded: −1 − its history index)
  *     entries   concatenated (see `packed-entry.ts`)
  *
- * The history of a key that is in use is loaded into a `KeyIndex`, and its entry is then only a placeholder.
- * The leaf also references these objects, so that scanning it needs no key lookups. A leaf that comes from an
- * image stays frozen, without a table, until one of its keys is looked up.
+ * The history of a key that is in use is loaded into a `KeyIndex`, and its entry is then only a placeholder. The leaf
+ * also references these objects, so that scanning it needs no key lookups. A leaf that comes from an image stays
+ * frozen, without a table, until one of its keys is looked up.
  */
 import {
   BLOCK_KEYS_MAX,
@@ -26,7 +26,6 @@ const LEAF_BYTES_MAX = 16 * 1024;
 
 /** A group of keys that can be counted without visiting them. */
 export interface KeyGroup {
-  /** Number of live keys. */
   readonly live: number;
   /** An upper bound on the keys' revisions. */
   readonly newest: number;
@@ -42,11 +41,9 @@ let scratch = Buffer.allocUnsafeSlow(4096);
 export class PackedLeaf implements BlockStats {
   /** The inclusive lower bound of this leaf's keys. All keys of the previous leaf are below it. */
   readonly lowerBound: string;
-  /** Number of keys. */
   size = 0;
   /** Number of live keys, excluding loaded ones. */
   live = 0;
-  /** Number of loaded keys. */
   loaded = 0;
   hasLeases = false;
   /** An upper bound on the revisions in the leaf, excluding those of loaded keys. */
@@ -154,7 +151,6 @@ export class PackedLeaf implements BlockStats {
     return keyIndex;
   }
 
-  /** True if the key in `slot` has the revision. */
   hasRevision(slot: number, main: number, sub: number): boolean {
     if (this.isLoadedAt(slot)) return this.historyAt(slot).has(main, sub);
     this.#seek(slot);
@@ -186,7 +182,7 @@ export class PackedLeaf implements BlockStats {
     this.#updateStats(slot, keyIndex);
   }
 
-  /** Replaces the history of a key that is not loaded. `wasLive` is true if the key existed before. */
+  /** Replaces the history of a key that is not loaded. `wasLive` is true if the key was live before the change. */
   rewrite(slot: number, key: string, keyIndex: KeyIndex, wasLive: boolean): void {
     this.live -= wasLive ? 1 : 0;
     this.#replace(slot, this.#lengthAt(slot), pack(key, keyIndex));
@@ -366,7 +362,7 @@ export class PackedLeaf implements BlockStats {
     if (keyIndex.main > this.newest) this.newest = keyIndex.main;
   }
 
-  /** Replaces `old` bytes at the start of the entry with `length` bytes from the scratch buffer. */
+  /** Replaces the first `old` bytes of the entry with `length` bytes from the scratch buffer. */
   #replace(slot: number, old: number, length: number): void {
     this.#reserve(length - old);
     const { bytes, words, start } = this.#region;
@@ -390,7 +386,6 @@ export class PackedLeaf implements BlockStats {
     if (needed > this.#region.length) this.#reallocate(needed);
   }
 
-  /** Releases the memory freed by a split. */
   #shrink(): void {
     this.#reallocate(TABLE_BYTES + this.#used);
   }

@@ -71,5 +71,5 @@ test("a crash at any point leaves either an image consistent with the store or n
     await assertMatchesRebuild(t, `seed ${seed}`);
     assert.deepEqual(t.errors, []);
   }
-  assert.ok(accepted >= SEEDS, `only ${accepted} images were taken`);
+  assert.ok(accepted >= SEEDS, `only ${accepted} images were accepted`);
 });

@@ -101,7 +101,7 @@ test("a key does not reappear from an image whose rename was not synced", async 
   assert.deepEqual(dumpState(t), before);
 });
 
-test("a lease removed from a key after the image is not restored, regardless of corruption", async () => {
+test("a lease detached after the image stays detached, even if a metadata page is corrupt", async () => {
   const t = await open();
   for (let i = 0; i < 30; i++) t.put(`k${i}`, "v", 5n);
   await waitForImages(t);

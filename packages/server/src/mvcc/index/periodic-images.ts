@@ -1,15 +1,14 @@
 /**
- * Writes index images while the member is running, so that startup after a crash does not have to read every
- * version.
+ * Writes index images while the member is running, so that startup after a crash does not have to read every version.
  *
- * 1. Scan the index in time slices while it keeps changing. The image contains all changes up to the revision
- *    at the start of the scan, and some later ones.
+ * 1. Scan the index in time slices while it keeps changing. The image contains all changes up to the revision at the
+ *    start of the scan, and some later ones.
  * 2. Reference the image in the store, with a checkpoint that includes every change that may be in the image.
  * 3. Rename the file. The previous image stays referenced until then.
  *
- * Startup replays the changes since the start of the scan from the key-meta bucket (`restore.ts`). A
- * compaction may remove the only evidence that a key in the image has been deleted. Before it does, a new
- * image is written or the reference to the current one is dropped.
+ * Startup replays the changes since the start of the scan from the key-meta bucket (`restore.ts`). A compaction may
+ * remove the tombstone of a key that is still live in the image, which would resurrect the key at startup. Before that
+ * happens, a new image is written or the reference to the current one is dropped.
  */
 import { sleep } from "../../env/sleep.ts";
 import type { CompactionContext } from "../compaction/compaction.ts";
@@ -34,7 +33,6 @@ const WRITE_POLL_MS = 10;
 /** On a busy member, shorter slices would delay the image so much that startup would have a lot to replay. */
 const SLICE_MS_MAX = 8;
 
-/** The image that the store references. */
 interface ReferencedImage {
   readonly id: Uint8Array;
   /** The image contains all changes up to this revision. */
@@ -56,7 +54,7 @@ export class PeriodicImages {
   #changes = 0;
   #writing: Promise<void> = Promise.resolve();
 
-  /** `found` is the image that the state was loaded from. */
+  /** `loadedImage` is the image that the state was loaded from. */
   constructor(images: IndexImageOptions, state: StoreState, found: LoadedImage | undefined) {
     this.#images = images;
     this.#state = state;
@@ -111,7 +109,7 @@ export class PeriodicImages {
   }
 
   /**
-   * Writes an image. No compaction may run concurrently; `compactRevision` is that of the last one. Rejects
+   * Writes an image. `compactRevision` is the revision of the last compaction, and none may run concurrently. Rejects
    * only if the backend fails.
    */
   write(compactRevision: number, ctx: ImageContext): Promise<void> {
@@ -152,8 +150,8 @@ export class PeriodicImages {
       await publishIndexImage(location);
     } catch (error) {
       logImageFailure(log, error);
-      // The rename may have succeeded anyway. Without an earlier image, no compaction would invalidate this
-      // one.
+      // The rename may have succeeded anyway. Compactions invalidate only the image in `#referenced`, so if that is
+      // unset, the store must not reference the new one.
       if (this.#referenced === undefined) clearImageRefs(backend);
       return;
     }

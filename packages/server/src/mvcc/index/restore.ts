@@ -1,8 +1,8 @@
 /**
- * Loads the index from its image and replays later changes, or rebuilds it from the key-meta bucket. The
- * result equals the index before the restart, including two edge cases. A key whose only entry is a tombstone
- * stays in the index, because a watch from that revision needs it. And the current revision is never below a
- * scheduled compaction, even if all records up to it have been removed.
+ * Loads the index from its image and replays later changes, or rebuilds it from the key-meta bucket. The result equals
+ * the index before the restart, including two edge cases. A key whose only entry is a tombstone stays in the index,
+ * because a watch from that revision needs it. The current revision is never below a scheduled compaction, even if all
+ * records up to it have been removed.
  */
 import type { Clock, Log } from "../../env/env.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -94,7 +94,9 @@ async function tryImage(
   return state;
 }
 
-/** Returns the range starting at the page that holds the next revision. That page may also hold earlier ones. */
+/**
+ * Returns the key-meta range that starts at the page holding `revision + 1`. That page may also hold earlier revisions.
+ */
 async function pagesFrom(backend: Backend, revision: number): Promise<BucketRange> {
   const lt = encodeRevision(revision + 1, 0);
   const iterator = backend.iterate(buckets.keyMeta, { lt, reverse: true, keysOnly: true });
@@ -152,10 +154,7 @@ async function addPages(
   for (const [, page] of pages) await loader.add(page, pause);
 }
 
-/**
- * Installs the loader's index in the state. The current revision is the maximum of `newest` and the loader's
- * last.
- */
+/** Installs the loader's index in the state, and raises the current revision to at least `maxRevision`. */
 async function installIndex(
   state: StoreState,
   loader: IndexLoader,

@@ -154,9 +154,8 @@ export class TreeIndex {
   }
 
   /**
-   * Like `visit`, but for at most `limit` keys, or fewer if they have long histories. Returns the key to
-   * resume from, or undefined at the end of the range. The index may change between calls. A skipped group
-   * counts as one key.
+   * Like `visit`, but stops after `limit` keys. A key with a long history counts as several. Returns the key to resume
+   * from, or undefined at the end of the range. The index may change between calls. A skipped group counts as one key.
    */
   visitSlice(
     key: string,
@@ -181,7 +180,7 @@ export class TreeIndex {
     return next;
   }
 
-  /** True if the key has the revision. Like `peek`, it does not load the history. */
+  /** Like `peek`, does not load the history. */
   hasRevision(key: string, main: number, sub: number): boolean {
     this.#insertCreated();
     const leaf = this.#leafOf(key);
@@ -250,7 +249,7 @@ export class TreeIndex {
     return keyIndex;
   }
 
-  /** Evicts and packs up to two histories to make space for that of `key`. */
+  /** Evicts and packs up to two histories from the shard of `key`. */
   #unloadFor(key: string): void {
     for (let remaining = 2; remaining > 0; remaining--) {
       const evicted = this.#loaded.evictOldest(key);
@@ -265,7 +264,6 @@ export class TreeIndex {
     }
   }
 
-  /** Inserts the most recently created key into its leaf. */
   #insertCreated(): void {
     const created = this.#created;
     if (created === undefined) return;
