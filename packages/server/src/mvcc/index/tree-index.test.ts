@@ -127,7 +127,7 @@ class IndexWithModel {
   }
 }
 
-/** Comparing the whole arrays would take a minute to format a difference. */
+/** Compares only the first differing line, because formatting a diff of the whole arrays takes a minute. */
 function assertSame(actual: readonly string[], expected: readonly string[]): void {
   const at = expected.findIndex((line, place) => line !== actual[place]);
   assert.equal(actual[at], expected[at]);

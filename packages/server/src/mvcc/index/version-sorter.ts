@@ -33,7 +33,7 @@ export class VersionSorter {
   readonly #above: number;
   #lastMain = 0;
 
-  /** Skips versions at or below revision `above`. */
+  /** Skips versions at or below `baseRevision`. */
   constructor(above: number) {
     this.#above = above;
   }
@@ -84,7 +84,6 @@ export class VersionSorter {
     this.#length = 0;
   }
 
-  /** Grows the buffers to fit another page. */
   async #reserve(pageBytes: number, pause: Pause): Promise<void> {
     const length = this.#length + pageBytes;
     if (length > this.#bytes.length) {

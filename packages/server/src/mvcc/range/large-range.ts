@@ -41,7 +41,7 @@ export class LargeRangeResponse implements RangeResponse {
     return this.#kvs;
   }
 
-  /** The key of the last version. The response must not be empty. */
+  /** The response must not be empty. */
   get lastKey(): Uint8Array {
     return KeyValue.decode(this.#records.at(this.#records.size - 1)).key;
   }
@@ -55,7 +55,7 @@ export class LargeRangeResponse implements RangeResponse {
     return this.#records.fieldBytes;
   }
 
-  /** Returns a response with the same records and the given fields. It replaces this response. */
+  /** Returns a response with the same records and the given fields. This response must not be used afterward. */
   with(fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>): LargeRangeResponse {
     const { header, more = false, count = 0 } = fields;
     return new LargeRangeResponse(header, { more, count }, this.#records);

@@ -22,7 +22,10 @@ export class RangeMessage implements LongMessage {
   #recordRemaining = 0;
   #remaining: number;
 
-  /** Takes ownership of the records and releases them after the last byte, unless some have been borrowed. */
+  /**
+   * Takes ownership of the records and releases them after the last byte is emitted, unless `borrow` has returned a
+   * view of pooled memory.
+   */
   constructor(head: Uint8Array, records: RecordBuffer, tail: Uint8Array) {
     this.length = head.length + records.fieldBytes + tail.length;
     this.retainedBytes = records.retainedBytes;

@@ -25,7 +25,7 @@ const READ_BYTES = 2 * 1024 * 1024;
 /** The first batch is small, because the record size is still unknown. */
 const INITIAL_BATCH = 2;
 const BATCH_GROWTH = 16;
-/** The number of keys that an estimate selects, and the number of records that it samples. */
+/** An estimate selects at most `ESTIMATE_KEYS` keys and samples `ESTIMATE_RECORDS` of their records. */
 const ESTIMATE_KEYS = 2048;
 const ESTIMATE_RECORDS = 16;
 /** Records decoded between clock checks. */
@@ -66,10 +66,7 @@ export function estimateRange(state: StoreState, request: RangeRequest): number 
   return decodedBytes(count, count * meanBytes);
 }
 
-/**
- * Measures the memory that `estimateRange` estimates. Retains no records and stops once the sum exceeds
- * `bytesMax`.
- */
+/** The exact counterpart of `estimateRange`. Retains no records and stops once the sum exceeds `bytesMax`. */
 export function measureRange(state: StoreState, request: RangeRequest, bytesMax: number): number {
   const plan = planRange(state, request, state.currentRevision, false);
   const selection = new Selection(plan, state.cache);
@@ -199,7 +196,7 @@ async function readMissing(
           () => slicer.pause(),
         )
       : missing;
-  // Memory that a large selection does not retain is released after each batch.
+  // A large selection may take over this memory. Otherwise it is released after each batch.
   const memory = selection.buffer === undefined ? undefined : new SlabArena(state.slabs);
   const read = state.repeatedReads.begin();
   try {
@@ -239,8 +236,7 @@ function nextBatch(records: number, bytes: number): number {
 }
 
 /**
- * Returns the key and revision at a position. A large selection stores no keys, so this scans the range for
- * it.
+ * Returns the key and revision at a position. A large selection stores no keys, so the range is scanned for the key.
  */
 async function versionAt(
   state: StoreState,

@@ -7,9 +7,9 @@ import type { Store } from "../store.ts";
 const INITIAL_CHUNK_KEYS = 10;
 
 /**
- * Yields a range in chunks, all at one revision. The first chunk has ten keys, and the count then doubles or
- * halves to approach `chunkBytes`. Only the last chunk has header, more and count. The request must have
- * passed `checkRangeStreamRequest`. A compaction between chunks fails the stream with the compacted error.
+ * Yields a range in chunks, all at one revision. The first chunk has ten keys, and the count then doubles or halves to
+ * approach `chunkBytes`. Only the last chunk sets `header`, `more` and `count`. The request must have passed
+ * `checkRangeStreamRequest`. A compaction between chunks fails the stream with the compacted error.
  */
 export async function* rangeStream(
   store: Store,
@@ -74,7 +74,6 @@ function bytesOf(chunk: RangeResponse): number {
   return RangeResponse.encode(chunk).length;
 }
 
-/** Returns the request for the remainder of the range after `chunk`. */
 function remainderOf(request: RangeRequest, chunk: RangeResponse): RangeRequest {
   const last = chunk instanceof LargeRangeResponse ? chunk.lastKey : chunk.kvs.at(-1)!.key;
   return { ...request, key: keyToBytes(`${bytesToKey(last)}\0`) };

@@ -99,8 +99,8 @@ function isIndexOnly(request: RangeRequest): boolean {
 }
 
 /**
- * Returns 0 (no limit) if filtering or sorting must happen first. Selects one extra key if the result is not
- * in key order.
+ * Returns 0 (no limit) if filtering or sorting must happen first. Otherwise returns the request's limit, plus one if
+ * the result is not in key order.
  */
 function selectLimit(request: RangeRequest): number {
   const isLimitDeferred = !isDefaultOrder(request) || hasRevisionFilters(request);
@@ -111,7 +111,7 @@ function selectLimit(request: RangeRequest): number {
 /** Larger results are sent as stored if possible, which is cheaper than decoding and re-encoding them. */
 const DECODED_KEYS_MAX = 8;
 
-/** Per-key memory overhead, excluding the record: in the columns, and as a decoded message. */
+/** Memory overhead per key, excluding the record: in a `Selection`, and as a decoded message. */
 const STORED_KEY_BYTES = 32;
 const DECODED_KEY_BYTES = 256;
 
@@ -136,7 +136,6 @@ export class Selection {
   readonly #slabs: SlabPool | undefined;
   /** Number of keys found, including those beyond the limit. */
   total = 0;
-  /** True if there are keys beyond the limit. */
   hasMore = false;
   /** Number of records that still have to be read. */
   missing = 0;
@@ -150,7 +149,6 @@ export class Selection {
     this.#slabs = plan.isPassThrough ? slabs : undefined;
   }
 
-  /** Number of selected keys. */
   get size(): number {
     return this.mains.length;
   }
@@ -228,7 +226,6 @@ export class Selection {
     return isNewest ? this.#cache.get(keyIndex) : undefined;
   }
 
-  /** Returns the positions whose records still have to be read. */
   missingPositions(): number[] {
     if (this.buffer !== undefined) return this.buffer.missing();
     const positions: number[] = [];
@@ -238,7 +235,7 @@ export class Selection {
     return positions;
   }
 
-  /** Sets the records at `positions`. Only a large result may retain `memory`, into which they were read. */
+  /** Sets the records at `positions`. They were read into `memory`, which only a large result may retain. */
   setRecords(
     positions: readonly number[],
     records: readonly Uint8Array[],
@@ -268,7 +265,7 @@ export class Selection {
   }
 }
 
-/** Builds the response. `found` holds the versions of `selection`, in the same order. */
+/** Builds the response. `selectedKvs` holds the versions of `selection`, in the same order. */
 export function finishRange(
   plan: RangePlan,
   selection: Selection,

@@ -28,7 +28,7 @@ export async function readOrder(
   return order;
 }
 
-/** Like `readOrder`, for all positions below `length`. */
+/** Like `sortByRevision`, for all positions below `length`. */
 export async function fullOrder(
   length: number,
   sortKeyAt: SortKeyAt,

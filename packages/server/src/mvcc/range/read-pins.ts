@@ -26,7 +26,6 @@ export class ReadPins {
     });
   }
 
-  /** Resolves once no pin is below `revision`. */
   async waitForUnpinnedBelow(revision: number): Promise<void> {
     if (this.#isPinnedBelow(revision)) {
       const done = createDeferred<void>();

@@ -44,7 +44,6 @@ test("a repeated range is served from memory", async () => {
   await t.close();
 });
 
-/** Several clients request the range concurrently. */
 async function listConcurrently(t: TestStore): Promise<void> {
   const list = async (): Promise<RangeResponse> => t.store.range(rangeRequest("k", "l"));
   await Promise.all(Array.from({ length: 8 }, list));

@@ -1,10 +1,9 @@
 /**
- * The cache admission policy for large reads. Range reads are often repeated, and one that must read its
- * values from disk takes twice as long.
+ * The cache admission policy for large reads. Range reads are often repeated, and take twice as long if the values come
+ * from disk.
  *
- * A record is worth caching if it is read again before many others have been read, so a range that would not
- * fit is never cached, however often it is repeated. One record in 16 is sampled and represents its
- * neighbors.
+ * A record is cached only if it is read again before many others have been read. A range that does not fit in the cache
+ * is therefore never cached. One record in 16 is sampled and represents its neighbors.
  */
 import { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
@@ -41,7 +40,7 @@ export class RepeatedReads {
   /** Keyed by version, oldest first. */
   readonly #samples = new Map<number, Sample>();
   #areRepeated = false;
-  /** The logical clock, which ticks whenever a read starts or ends. */
+  /** Advances whenever a read starts or ends. */
   #logicalClock = 0;
 
   constructor(index: TreeIndex, cache: RecordCache) {
@@ -70,8 +69,7 @@ export class RepeatedReads {
     let concurrent = 0;
     for (const [at, main] of mains.entries()) {
       const sub = subs[at]!;
-      // Always sample the first record, because the first batch is small and there is no earlier batch to go
-      // by.
+      // Always sample the first record of a read. Its first batch is small and might otherwise have no sample.
       if (read.hasSample && (main + sub) % SAMPLE_INTERVAL !== 0) continue;
       read.hasSample = true;
       sampled++;
@@ -84,7 +82,7 @@ export class RepeatedReads {
       if (last !== undefined && this.#bytes - last.bytes <= this.#cache.growthBytesMax) repeated++;
       this.#addSample(version, { by: read, bytes: this.#bytes });
     }
-    // Clients often request the same range concurrently, which does not mean that they will request it again.
+    // Concurrent reads of the same range are common and do not predict another read.
     if (concurrent * 2 > sampled) return;
     for (const { length } of records) this.#bytes += length;
     // A small batch may contain no sample. It usually belongs to the same range as the previous batch.

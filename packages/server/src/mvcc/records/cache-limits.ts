@@ -4,7 +4,7 @@ import type { CacheLimits } from "../store-state.ts";
 
 const CACHE_BYTES_MAX = 24 * 1024 * 1024;
 const GROWN_CACHE_BYTES_MAX = 128 * 1024 * 1024;
-/** On a small machine, the cache grows to at most the total memory divided by this. */
+/** The cache grows to at most the total memory divided by this. */
 const GROWN_CACHE_DIVISOR = 16;
 
 export function defaultCacheLimits(): CacheLimits {

@@ -103,13 +103,13 @@ test("a transaction whose outcome depends on a corrupt record changes nothing", 
   assert.throws(() => applyTxn(t.store, request, { leases }), lost);
   assert.throws(() => applyPut(t.store, putRequest("c", "", { ignoreValue: true }), leases), lost);
   assert.equal(t.store.currentRevision, 6);
-  // Neither a revision comparison nor a put with ignoreLease needs the value.
+  // Unlike ignoreValue, ignoreLease does not need the value.
   applyPut(t.store, putRequest("c", "c2", { ignoreLease: true }), leases);
   assert.deepEqual(describe(t.range("c").kvs), ["c=c2@4,7,2"]);
   await t.close();
 });
 
-test("a write is applied even if its response needs a corrupt record, and the error reports that", async () => {
+test("a write whose response needs a corrupt record is applied, and its error says so", async () => {
   const changes: [string, (t: TestStore) => unknown][] = [
     ["put", (t) => applyPut(t.store, putRequest("c", "c2", { prevKv: true }), leases)],
     [
@@ -172,7 +172,7 @@ test("a read-only transaction fails without blocking the next one", async () => 
   await t.close();
 });
 
-test("a watcher that reaches a corrupt change is canceled with that reason, and other watchers continue", async () => {
+test("a corrupt record cancels only the watchers that need it", async () => {
   const t = await corruptStore();
   t.delete("c");
   const w = TestWatch.wrap(t);

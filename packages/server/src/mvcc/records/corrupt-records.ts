@@ -8,7 +8,6 @@ import { keyToBytes } from "../../lib/bytes.ts";
 import { quoteBytes } from "../../lib/quote-bytes.ts";
 import { bucketName, buckets } from "../../storage/buckets.ts";
 
-/** Identifies a version of a key. */
 export interface VersionId {
   readonly key: string;
   readonly main: number;
@@ -29,7 +28,6 @@ export function formatVersions(versions: readonly VersionId[]): string {
   return names;
 }
 
-/** Quotes the key and truncates it if it is long. */
 function formatKey(key: string): string {
   const isLong = key.length > KEY_BYTES_MAX;
   return `${quoteBytes(keyToBytes(key.slice(0, KEY_BYTES_MAX)))}${isLong ? "…" : ""}`;
@@ -62,7 +60,6 @@ export class ResponseUnavailableError extends EtcdError {
   }
 }
 
-/** Tracks the corrupt records found so far. */
 export class CorruptRecords {
   readonly #log: Log | undefined;
   readonly #known = new Set<string>();

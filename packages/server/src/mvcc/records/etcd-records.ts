@@ -58,8 +58,8 @@ export interface KeyedRecord extends VersionId {
   readonly entry: EntrySlice | undefined;
   readonly isTombstone: boolean;
   /**
-   * The user key. Empty above `keysThrough` unless the record is corrupt, and empty for the synthetic record
-   * at a bumped revision.
+   * The user key. It is set for corrupt records and for revisions up to `keysThrough`, and empty otherwise. The
+   * synthetic record at a bumped revision has no key.
    */
   readonly key: string;
 }

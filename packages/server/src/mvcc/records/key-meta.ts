@@ -69,12 +69,10 @@ export class KeyMetaReader {
     return this.#page.toString("latin1", this.#numbers.at - this.keyLength, this.#numbers.at);
   }
 
-  /** Start offset of the entry in the page. */
   get start(): number {
     return this.#start;
   }
 
-  /** End offset of the entry in the page. */
   get end(): number {
     return this.#numbers.at;
   }
