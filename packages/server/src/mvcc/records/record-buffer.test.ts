@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import { RecordBuffer, recordSlabs } from "./record-buffer.ts";
 
-test("records of any length can be read by index, regardless of the order in which they are set", () => {
+test("records of any length can be set in any order and read by index", () => {
   const lengths = [10, 0, 300_000, 200_000, 100_000, 1];
   const record = (at: number) => Buffer.alloc(lengths[at]!, at + 1);
   const records = new RecordBuffer(recordSlabs());

@@ -22,7 +22,7 @@ export function recordSlabs(slabsMax: number = POOLED_SLABS_MAX): SlabPool {
 
 /** Smaller in-memory records are copied rather than referenced. */
 const REFERENCE_BYTES_MIN = 8 * 1024;
-/** Smaller ranges of bytes are copied when sent. */
+/** Shorter byte ranges are copied rather than borrowed when sent. */
 const BORROW_BYTES_MIN = 4 * 1024;
 /** Records that fill less than this fraction of their arena are copied, so that the arena can be released. */
 const FILL_RATIO_MIN = 0.5;
@@ -89,11 +89,9 @@ export class RecordBuffer {
     return indexes;
   }
 
-  /** Copies the record to index `at`. */
   set(at: number, record: Uint8Array): void {
     const slab = this.#slabs[this.#open];
-    // Not even an empty record may start at the end of a slab, because `at` would look for it in the next
-    // slab.
+    // Even an empty record must not start at the end of a slab, because that position decodes as the next slab.
     const hasSpace = this.#used < SLAB_BYTES;
     const fits = slab !== undefined && hasSpace && this.#used + record.length <= slab.length;
     const target = fits ? slab : this.#addSlab(record.length);
@@ -151,8 +149,8 @@ export class RecordBuffer {
   }
 
   /**
-   * Returns a view of `count` bytes of a record starting at `offset`, or undefined if copying is cheaper. The
-   * view is valid until `release` if `isBorrowed` is true afterward, and indefinitely otherwise.
+   * Returns a view of `count` bytes of a record starting at `offset`, or undefined if copying is cheaper. A view of a
+   * pooled slab sets `isBorrowed` and is valid until `release`. Any other view stays valid indefinitely.
    */
   borrow(at: number, offset: number, count: number): Buffer | undefined {
     if (count < BORROW_BYTES_MIN) return undefined;

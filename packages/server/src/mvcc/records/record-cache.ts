@@ -32,7 +32,6 @@ export class RecordCache {
   #bytes = 0;
   #allocatedBytes = 0;
 
-  /** The cache may grow to `grownBytesMax`. */
   constructor(bytesMax: number, grownBytesMax: number = bytesMax) {
     this.#bytesMax = bytesMax;
     this.#grownBytesMax = grownBytesMax;

@@ -26,9 +26,9 @@ export class RecordHead implements PutMeta {
   #isMalformed = false;
 
   /**
-   * Parses the record in `bytes[start, end)` if it is encoded as etcd writes it: fields in order, each at
-   * most once. Returns false for any other encoding and for a record with a lease. The caller then falls back
-   * to a full decode, which also reports any error.
+   * Parses the record in `bytes[start, end)` if it is encoded as etcd writes it: fields in order, each at most once.
+   * Returns false for any other encoding and for a record with a lease. The caller must then fall back to a full
+   * decode, which also reports any error.
    */
   read(bytes: Uint8Array, start: number, end: number): boolean {
     if (bytes[start] !== TAG.key) return false;

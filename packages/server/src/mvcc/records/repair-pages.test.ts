@@ -20,7 +20,7 @@ async function openStore(): Promise<TestStore> {
 
 const all = (t: TestStore): string[] => describe(t.range("a", "z").kvs);
 
-test("a running store repairs corrupt metadata before it is read", async () => {
+test("a running store repairs corrupt metadata pages when it needs them", async () => {
   const [t, intact] = [await openStore(), await openStore()];
   for (const first of [2, 6]) {
     await t.corruptPage(first);
@@ -70,7 +70,7 @@ test("a compaction gives the same result with corrupt and intact metadata", asyn
 test("startup rebuilds compacted metadata from the records, and fails if tombstones may be missing", async () => {
   const t = await openStore();
   await t.store.compact(9);
-  // Pages are merged, so a page is below the compaction only if another page follows it.
+  // Compaction merges pages. Write a later page, so that the merged one is known to end below the compact revision.
   t.put("e", "e1");
   t.put("f", "f1");
   await t.checkpoint();

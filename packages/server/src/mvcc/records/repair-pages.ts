@@ -1,7 +1,7 @@
 /**
- * Rebuilds corrupt pages of the key-meta bucket. A running member rebuilds them from its index and the
- * records. At startup only the records are available. They suffice for revisions without tombstones, that is,
- * those below the last compaction.
+ * Rebuilds corrupt pages of the key-meta bucket. A running member rebuilds them from its index and the records. At
+ * startup only the records are available. Tombstones have no record, so this works only below the last compaction,
+ * which has removed them.
  */
 import { KeyValue } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
@@ -60,7 +60,6 @@ export async function withPageRepair<T>(
   }
 }
 
-/** True if any page is corrupt. */
 export async function needsRepair(ctx: CompactionContext): Promise<boolean> {
   const view = await ctx.freeze();
   try {

@@ -49,7 +49,6 @@ export class MvccModel {
     return [...versions.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
-  /** Applies one transaction. */
   write(writes: readonly ModelWrite[]): void {
     const main = this.revision + 1;
     let sub = 0;

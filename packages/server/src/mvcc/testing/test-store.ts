@@ -60,7 +60,6 @@ export class TestStore {
   readonly fs: MemoryFileSystem;
   /** Wraps the file system to inject faults when the next shutdown writes its image. */
   faults: (fs: FileSystem) => FileSystem = (fs) => fs;
-  /** The logged messages. */
   readonly logged: string[] = [];
   /** The revisions in the newest checkpoint, regardless of which code requested it. */
   durable: { revision: number; compactRevision: number } = { revision: 1, compactRevision: -1 };
@@ -146,7 +145,7 @@ export class TestStore {
     await this.backend.close();
   }
 
-  /** Freezes the backend the way a member does. */
+  /** Takes a checkpoint and returns a view of it, as a member does. */
   get freeze(): StoreOptions["freeze"] {
     return () => this.backend.frozenView(this.#nextApplied);
   }

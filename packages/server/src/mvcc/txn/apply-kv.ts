@@ -17,7 +17,6 @@ import { toKeyRange } from "../key-range.ts";
 import type { Store } from "../store.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
-/** Reports whether a lease exists. */
 export interface LeaseTable {
   has(id: bigint): boolean;
 }

@@ -95,7 +95,7 @@ test("delete returns the deleted keys, and the current revision if nothing was d
   assert.deepEqual([second.deleted, second.header?.revision, second.prevKvs.length], [0, 4, 0]);
 });
 
-test("comparisons against an existing key", async () => {
+test("comparisons evaluate each target of an existing key", async () => {
   const t = await TestStore.open();
   t.put("k", "1");
   t.put("k", "b", 7n);
@@ -185,7 +185,7 @@ test("nested transactions select their branches from the pre-transaction state",
 });
 
 test("a transaction with an invalid operation changes nothing on any member", async () => {
-  // etcd #18667: a member that dropped the results also dropped the error, and diverged.
+  // etcd #18667: a member that skipped ranges also skipped their errors, and diverged.
   for (const skipRanges of [false, true]) {
     const t = await TestStore.open();
     t.put("a", "1");

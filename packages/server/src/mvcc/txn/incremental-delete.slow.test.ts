@@ -40,7 +40,7 @@ function begin(t: TestStore, request = deletion()): IncrementalDelete {
   return incremental;
 }
 
-/** Calls `each` on every event-loop iteration until `work` finishes. Returns the number of calls. */
+/** Calls `onIteration` on every event-loop iteration until `task` finishes. Returns the number of calls. */
 async function during(work: Promise<void>, each: (iteration: number) => unknown): Promise<number> {
   let isDone = false;
   let iterations = 0;
@@ -67,7 +67,7 @@ test("an incremental delete is invisible until it finishes, then removes all key
     if (iteration === 3) checkpoint = t.checkpoint();
   });
   await checkpoint;
-  assert.ok(iterations > 10, `${iterations} turns`);
+  assert.ok(iterations > 10, `${iterations} iterations`);
   assert.equal(changes, 0);
   const { deleted, header } = incremental.finish();
   assert.equal(deleted, KEYS - KEYS / 10);

@@ -29,11 +29,10 @@ const READ_KEYS = 500;
 
 export interface IncrementalDeleteOptions {
   readonly clock: Clock;
-  /** The minimum number of keys for an incremental delete; usually `INCREMENTAL_DELETE_KEYS_MIN`. */
+  /** Usually `INCREMENTAL_DELETE_KEYS_MIN`. */
   readonly keysMin: number;
 }
 
-/** A delete that is applied over many event-loop iterations. */
 export class IncrementalDelete {
   readonly #store: Store;
   readonly #request: DeleteRangeRequest;

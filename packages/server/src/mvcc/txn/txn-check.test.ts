@@ -42,7 +42,7 @@ function statusOf(check: () => void): EtcdStatus | undefined {
   }
 }
 
-test("detects operations that write a key twice", () => {
+test("a transaction that writes a key twice is rejected", () => {
   const duplicate = EtcdErrors.duplicateKey;
   const cases: [string, RequestOp[], EtcdStatus | undefined][] = [
     ["two puts", [put("a"), put("a")], duplicate],
