@@ -33,7 +33,7 @@ export async function openNotifySocket(name: string): Promise<NotifySocket> {
   let output = "";
   child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
   const printed = (line: string) =>
-    waitFor(() => output.split("\n").includes(line), `"${line}" at ${name}`);
+    waitFor(() => output.split("\n").includes(line), `"${line}" on ${name}`);
   await printed("bound");
   return { process: child, received: (pid, line) => printed(`${pid} ${line}`) };
 }

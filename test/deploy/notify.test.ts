@@ -13,7 +13,7 @@ const NAMES = {
 
 describe("NOTIFY_SOCKET", { skip: await notifySocketUnavailable() }, () => {
   for (const [kind, newName] of Object.entries(NAMES)) {
-    test(`with ${kind} gets READY=1 from this process, even if its queue was full`, async (t) => {
+    test(`READY=1 is delivered to ${kind}, even if the socket's queue was full`, async (t) => {
       const name = newName();
       const socket = await openNotifySocket(name);
       t.after(() => socket.process.kill("SIGKILL"));
@@ -25,7 +25,7 @@ describe("NOTIFY_SOCKET", { skip: await notifySocketUnavailable() }, () => {
       await socket.received(process.pid, "READY=1");
     });
 
-    test(`with ${kind} that nothing listens on is reported`, async () => {
+    test(`findServiceManager fails if nothing listens on ${kind}`, async () => {
       await assert.rejects(findServiceManager({ NOTIFY_SOCKET: newName() }), /ENOENT|ECONNREFUSED/);
     });
   }

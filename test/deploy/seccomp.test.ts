@@ -43,24 +43,24 @@ describe("three members with mTLS and auth under the unit's filter", { skip }, (
     await cluster.dispose();
   });
 
-  test("readiness and watchdog", async () => {
+  test("the member sends readiness and watchdog notifications", async () => {
     for (const line of ["READY=1", "WATCHDOG=1"]) {
       await socket.received(cluster.member(0).pid, line);
     }
   });
 
-  test("users and passwords", async () => {
+  test("password authentication works", async () => {
     await ctl.out("user", "add", "root:secret");
     await ctl.out("auth", "enable");
     await ctl.out("--user=root:secret", "put", "key", "first");
   });
 
-  test("leases, locks and cluster settings", async () => {
+  test("leases, locks and cluster settings work", async () => {
     assert.equal(await ctl.out("lock", "mutex", "echo", "held"), "held\n");
     await ctl.out("config", "set", "quota-backend-bytes", "1GiB");
   });
 
-  test("compaction, history and defragmentation", async () => {
+  test("compaction, history and defragmentation work", async () => {
     const { header } = await ctl.json<{ header: { revision: number } }>("put", "key", "second");
     await ctl.out("compaction", "--physical", String(header.revision));
     assert.match(await ctl.out("history", "key"), /first/);
@@ -78,13 +78,13 @@ describe("three members with mTLS and auth under the unit's filter", { skip }, (
     assert.ok(threads.some((thread) => getPriority(Number(thread)) > 0));
   });
 
-  test("crash recovery and hashes", async () => {
+  test("a killed member recovers and serves HashKV", async () => {
     await cluster.member(1).kill();
     await cluster.member(1).start();
     await ctl.out("endpoint", "hashkv", "--cluster");
   });
 
-  test("a clean stop, with no denied system call in any log", async () => {
+  test("the member stops cleanly, and no log shows a denied system call", async () => {
     const { pid } = cluster.member(0);
     assert.equal((await cluster.member(0).stop()).signal, "SIGTERM");
     await socket.received(pid, "STOPPING=1");

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { runCommand } from "../harness/run-command.ts";
 import { deployDir } from "./dockerfile.ts";
 
-/** The values of all assignments of a setting, in order. */
+/** Returns every value that the unit file assigns to a setting, in order. */
 function unitSetting(name: string): string[] {
   const unit = readFileSync(join(deployDir, "kvorum.service"), "utf8");
   return unit.match(new RegExp(`(?<=^${name}=).*`, "gm")) ?? [];

@@ -89,7 +89,7 @@ const nested = (...success: Fields[]): Fields => ({ request_txn: { success } });
 const equal = (key: string): Fields => ({ key, target: 0, result: 0, version: 0 });
 
 describe("users and roles", { skip: tools.skip }, () => {
-  test("are changed and listed as in etcd, with the same error messages", () =>
+  test("user and role RPCs behave as in etcd, with the same error messages", () =>
     compare([
       call("AuthStatus", {}),
       call("AuthEnable", {}),
@@ -132,7 +132,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       call("AuthStatus", {}),
     ]));
 
-  test("role permissions", () =>
+  test("granting and revoking role permissions behave as in etcd", () =>
     compare([
       call("RoleAdd", { name: "r" }),
       call("RoleGrantPermission", { name: "r" }),
@@ -153,7 +153,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       call("AuthStatus", {}),
     ]));
 
-  test("authentication and token lifetime", () =>
+  test("authentication and token invalidation behave as in etcd", () =>
     compare([
       call("UserAdd", { name: "certificate", options: { no_password: true } }),
       ...authSetup,
@@ -183,7 +183,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       call("AuthStatus", {}),
     ]));
 
-  test("every RPC as a restricted user, as root, and unauthenticated", () => {
+  test("every RPC behaves as in etcd for a restricted user, root and an unauthenticated client", () => {
     const calls: [string, Fields][] = [
       ["AuthStatus", {}],
       ["AuthEnable", {}],
@@ -231,7 +231,7 @@ describe("users and roles", { skip: tools.skip }, () => {
     ]);
   });
 
-  test("read and write permissions on keys", () =>
+  test("read and write permissions on keys are enforced as in etcd", () =>
     compare([
       ...authSetup,
       ...keyRequests().map(([name, request]) => by(ANN, name, request)),

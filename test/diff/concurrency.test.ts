@@ -25,7 +25,7 @@ const setup: readonly Step[] = [
   ...[FIRST, SECOND, THIRD].map((ID) => call("LeaseGrant", { ID, TTL: 5_000 })),
 ];
 
-/** A call that blocks until it acquires the lock or leadership. */
+/** Returns the steps that start a call without waiting for its response. */
 function waiting(stream: string, method: string, request: Fields): Step[] {
   return [
     { do: "open", stream, path: pathOf(method) },

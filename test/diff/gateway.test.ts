@@ -126,7 +126,10 @@ const REQUESTS: [path: string, body: string | object, headers?: Record<string, s
   ["/v3/kv/range", "", { method: "OPTIONS" }],
 ];
 
-/** A second message, which etcd ignores, and a comparison that etcd would silently change. */
+/**
+ * Requests that etcd accepts but Kvorum rejects: etcd ignores data after the first message and silently changes invalid
+ * values.
+ */
 const REJECTED: [path: string, body: string, reason: RegExp][] = [
   ["/v3/kv/put", '{"key":"YQ=="} {"key":"Yg=="}', /accepts one message/],
   ["/v3/kv/put", '{"key":"YQ=="}, "value":"Yg=="', /accepts one message/],

@@ -6,7 +6,7 @@ import { compareJsonTexts } from "./json-texts.ts";
 const { skip } = await goTools("etcd");
 
 describe("JSON requests", { skip }, () => {
-  test("etcd and Kvorum handle them alike, and reject invalid ones with the same messages", async () => {
+  test("etcd and Kvorum return the same responses and error messages", async () => {
     assert.deepEqual(await compareJsonTexts(1, 250), []);
   });
 });

@@ -15,7 +15,7 @@ const SERVER_SPECIFIC_FIELDS = new Set([
   "dbSizeInUse",
 ]);
 
-/** The maximum duration of a run. A remaining TTL that is further from the granted TTL is an error. */
+/** The maximum duration of a run. A remaining TTL within this margin of the granted TTL is masked. */
 const LEASE_SLACK_SECONDS = 120;
 
 type Message = { readonly [name: string]: Tree };

@@ -103,7 +103,6 @@ export class RawCall {
   }
 }
 
-/** A connection to one server. */
 export class RawChannel {
   readonly #authority: string;
   readonly #connections: ClientHttp2Session[] = [];

@@ -61,7 +61,7 @@ export interface RunOptions {
 
 type Message = { readonly [name: string]: Tree };
 
-/** Methods whose first response may be stale, because the server is still applying earlier requests. */
+/** Methods that are retried on a mismatch, because the server may still be applying earlier requests. */
 const EVENTUALLY_CONSISTENT = new Set([pathOf("HashKV"), pathOf("Status"), pathOf("MemberList")]);
 
 interface LeftoverWatch {
@@ -69,10 +69,7 @@ interface LeftoverWatch {
   readonly watch_id: Value;
 }
 
-/**
- * Returns the watches that only etcd still has, for a known reason: Kvorum has canceled them on compaction or
- * rejected their IDs.
- */
+/** Returns the watches that exist only on etcd, because Kvorum canceled them on compaction or rejected their IDs. */
 function leftovers(logs: Tree): LeftoverWatch[] {
   return Object.entries(logs as Message).flatMap(([name, entries]) => {
     const [, stream = "", id = "", large] = /^(\w+), watch (-?\d+)(n?)$/.exec(name) ?? [];
@@ -231,7 +228,7 @@ class Run {
     return create !== undefined && (create.start_revision ?? 0) !== 0;
   }
 
-  /** Waits until no stream has received a message for a while. */
+  /** Waits until no stream has received a message for `QUIET_MS`. */
   async #waitForQuiet(): Promise<void> {
     if (!this.#sides.some((side) => side.hasStreams)) return;
     const start = performance.now();

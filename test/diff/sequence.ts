@@ -54,7 +54,6 @@ export interface GroupStep {
   readonly steps: readonly CallStep[];
 }
 
-/** Repeats the same call. */
 export interface RepeatStep {
   readonly do: "repeat";
   readonly times: number;

@@ -7,7 +7,7 @@ import { describe as script, runSeed } from "./differential.ts";
 const OPTIONS = { left: "etcd", right: "kvorum", calls: 300, shrinkRunsMax: 40 } as const;
 const tools = await goTools("etcd");
 
-describe("the same calls to etcd and to Kvorum", { skip: tools.skip }, () => {
+describe("differential run against etcd", { skip: tools.skip }, () => {
   // Seed 3 runs the servers with low limits.
   for (const seed of [2, 3]) {
     test(`seed ${seed}: all responses match, except for known differences`, async () => {
