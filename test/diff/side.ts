@@ -28,7 +28,7 @@ const SNAPSHOT = pathOf("Snapshot");
 /** A key that no sequence writes. It is watched only to detect that the server has sent all history. */
 const SENTINEL_KEY = "\xff\xff\xff sentinel";
 
-/** Values that are the same on both servers. */
+/** The reference bindings that are the same on both servers. */
 export type Shared = Pick<Bindings, "revision" | "compacted">;
 
 /** A call's final status and decoded messages. */
@@ -96,7 +96,7 @@ export class Side {
   readonly #leases: bigint[] = [];
   readonly #added: bigint[] = [];
   readonly #tokens: string[] = [];
-  /** Metadata of the first stream, whose user is allowed to watch. */
+  /** Metadata of the first stream opened. `waitUntilCaughtUp` reuses it, because that user is allowed to watch. */
   #watcherMetadata: Readonly<Record<string, string>> | undefined;
   #memberId = 0n;
   #hasRestarted = false;
@@ -295,8 +295,8 @@ export class Side {
   }
 
   /**
-   * Waits until the server has sent the history to all existing watchers. It creates an extra watcher, whose
-   * progress request gets a response only once it has caught up.
+   * Waits until all existing watchers have caught up. Creates a sentinel watcher and polls it with progress requests,
+   * which the server answers only once the watcher is synced.
    */
   async waitUntilCaughtUp(shared: Shared): Promise<void> {
     const seen: Message[] = [];
@@ -324,7 +324,6 @@ export class Side {
     }
   }
 
-  /** The server's last log lines. */
   logTail(): string {
     return this.#cluster.logs(30);
   }

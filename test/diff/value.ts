@@ -18,7 +18,7 @@ export type Reference =
   | { readonly $added: number }
   /** An integer that a double cannot hold exactly, in decimal. */
   | { readonly $big: string }
-  /** The text, repeated `count` times. */
+  /** The `$repeat` string, repeated `count` times. */
   | { readonly $repeat: string; readonly count: number };
 
 /** Bytes are Latin-1 strings. An object represents a message. */
@@ -46,7 +46,7 @@ export function isReference(value: Value): value is Reference {
   );
 }
 
-/** Resolves a reference. The ID of something that was never created resolves to 404. */
+/** Resolves a reference. A reference to a lease or member that was never created resolves to the unused ID 404. */
 export function resolve(reference: Reference, at: Bindings): bigint | string {
   if ("$rev" in reference) return BigInt(at.revision + reference.$rev);
   if ("$compacted" in reference) return BigInt(at.compacted + reference.$compacted);

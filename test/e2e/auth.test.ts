@@ -102,7 +102,7 @@ describe("auth on three members", () => {
   }
 });
 
-test("without credentials, every RPC except Authenticate is rejected", async () => {
+test("without credentials, KV and lease RPCs are rejected, but AuthStatus and Authenticate are served", async () => {
   const cluster = await Cluster.start({ size: 1, flags: CHEAP });
   after(() => cluster.dispose());
   const command = await ctl("kvorumctl", cluster);
@@ -128,7 +128,7 @@ interface Store {
   readonly restore: readonly string[];
 }
 
-test("users move between Kvorum and etcd in a snapshot", { skip: await noEtcd() }, async () => {
+test("a snapshot carries users between Kvorum and etcd", { skip: await noEtcd() }, async () => {
   const tools = await goTools("etcdutl");
   assert.ok(tools.skip === false);
   const kvorumStore: Store = { kind: "kvorum", restore: launcher("kvorumctl") };
@@ -179,7 +179,7 @@ async function noEtcd(): Promise<string | false> {
   return (await goTools("etcd", "etcdutl")).skip;
 }
 
-test("signed tokens are valid at every member that has the key", async () => {
+test("a JWT is valid on every member that has the key", async () => {
   const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   const [pub, priv] = [join(dir, "jwt.pub"), join(dir, "jwt.key")];
   writeFileSync(pub, publicKey.export({ type: "spki", format: "pem" }));

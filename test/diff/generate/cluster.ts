@@ -165,7 +165,6 @@ export function clusterStep(random: Random): Step {
   ])();
 }
 
-/** Disarms every alarm. */
 export function disarm(): Step {
   const memberID: Value = { $member: true };
   const raised = [1, 2].flatMap((alarm) =>

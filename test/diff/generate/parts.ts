@@ -41,7 +41,7 @@ export function value(random: Random): Value {
   ])();
 }
 
-/** Returns a range end in any of its forms. */
+/** Returns an empty, open-ended, prefix or explicit range end. */
 export function rangeEnd(random: Random, start: string): string {
   return random.weighted<() => string>([
     [5, () => ""],

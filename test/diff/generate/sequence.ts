@@ -23,8 +23,8 @@ function setupSteps(): Step[] {
   return [
     ...["w0", "w1", "w2"].map((stream): Step => ({ do: "open", stream, path: pathOf("Watch") })),
     { do: "open", stream: "k0", path: pathOf("LeaseKeepAlive") },
-    // Space the TTLs apart, because a stalled server may grant two leases at the same time on its lease
-    // clock.
+    // Space the TTLs apart so that the expiry order is deterministic. A stalled server may grant two leases at the same
+    // lease clock time.
     ...FIXED_LEASES.map((ID, i) => call("LeaseGrant", { ID, TTL: 30_000 + 10_000 * i })),
     { do: "send", stream: "w0", request: { create_request: { key: "\0", range_end: "\0" } } },
   ];

@@ -59,7 +59,6 @@ const STEPS: readonly CallStep[] = [
   call({ $bytes: "ffff" }),
 ];
 
-/** Returns a sequence that makes each of these calls once. */
 export function transportSequence(): Sequence {
   return { seed: 0, flags: {}, steps: STEPS };
 }

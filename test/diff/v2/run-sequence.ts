@@ -151,7 +151,7 @@ const statusOf = (response: Tree): number => (response as { readonly status: num
 
 let runs = 0;
 
-/** Runs the sequence in a directory of its own. */
+/** Runs the sequence in a new v2 directory. */
 export async function runSequence(
   sequence: Sequence,
   endpoints: readonly [string, string],

@@ -165,8 +165,8 @@ class Generator {
   }
 
   /**
-   * Uses a TTL longer than that of any child node, because Kvorum shows no TTL of its own for a node that
-   * would outlive its directory.
+   * Uses a TTL longer than that of any child node, because Kvorum does not report a node's own TTL if the node would
+   * outlive its directory.
    */
   #directoryTtl(): Parameters {
     const ttl = String(DIRECTORY_SECONDS - this.#steps * 100);
@@ -189,7 +189,7 @@ class Generator {
     return this.#random.pick<Parameters>([{ prevValue }, { prevIndex }, { prevValue, prevIndex }]);
   }
 
-  /** Returns an index reference, usually a recent one that the node may still have. */
+  /** Returns an index reference, usually a recent one so that it may match the node's current index. */
   #index(plus: number): IndexReference {
     const back = this.#random.below(this.#random.chance(0.7) ? 5 : this.#steps);
     return { $after: Math.max(0, this.#steps - 1 - back), plus };

@@ -36,7 +36,7 @@ export class Wait {
     );
   }
 
-  /** The response, or "pending". */
+  /** The normalized response, or "pending". */
   get result(): Tree {
     return this.#response === undefined ? "pending" : this.#side.comparable(this.#response);
   }
