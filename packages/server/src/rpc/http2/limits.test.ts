@@ -21,7 +21,6 @@ import * as limits from "./limits.ts";
 import { Setting } from "./settings.ts";
 
 const echo = unary(Toy.echo, (request) => request);
-/** Never resolves. */
 const hang = new Promise<void>(() => undefined);
 
 test("rapid reset: abandoned handlers are bounded, and further streams are refused", () => {
@@ -55,7 +54,7 @@ test("rapid reset: abandoned handlers are bounded, and further streams are refus
   );
 });
 
-test("rapid reset: streams whose request is never sent", () =>
+test("resetting streams before sending their request closes the connection", () =>
   attack(async ({ attacker }) => {
     const block = attacker.block(GRPC_HEADERS);
     await flood(attacker, (round) => {
@@ -68,7 +67,7 @@ test("rapid reset: streams whose request is never sent", () =>
     await assertEnhanceYourCalm(attacker, /too many resets/);
   }));
 
-test("rapid reset: calls whose response is blocked on a closed window", () =>
+test("resetting calls whose response is blocked on flow control closes the connection", () =>
   attack(async ({ attacker }) => {
     attacker.write(encodeSettings([[Setting.INITIAL_WINDOW_SIZE, 0]]));
     const block = attacker.block(GRPC_HEADERS);
@@ -90,7 +89,7 @@ const chat = bidi(Toy.chat, (_call, sink) => ({
 }));
 const CHAT_HEADERS = { ...GRPC_HEADERS, ":path": Toy.chat.path };
 
-test("rapid reset: streams that do not wait for their response", () =>
+test("resetting streams without waiting for their response closes the connection", () =>
   attack(
     async ({ attacker }) => {
       const block = attacker.block(CHAT_HEADERS);
@@ -139,7 +138,7 @@ for (const [what, ending] of STREAM_ENDINGS) {
             ({ type, streamId }) => type === FrameType.DATA && streamId === id,
           );
           const ends = attacker.frames.filter(({ flags }) => (flags & Flag.END_STREAM) !== 0);
-          assert.deepEqual(ends, [], "trailers for a stream that is reset");
+          assert.deepEqual(ends, [], "the server sent trailers on a reset stream");
         }
       },
       [echo, chat],
@@ -166,7 +165,10 @@ test("rapid reset: clients may cancel calls that took too long", () => {
   );
 });
 
-/** Client errors that make the server reset an open stream, and whether its request is complete by then. */
+/**
+ * Client errors that make the server reset an open stream. `body` says whether the request has ended before the frame
+ * is sent.
+ */
 const PRIMITIVES: [what: string, body: "open" | "ended", frame: (id: number) => Buffer][] = [
   ["a window update of nothing", "open", (id) => encodeWindowUpdate(id, 0)],
   ["a window that overflows", "open", (id) => encodeWindowUpdate(id, 0x7fff_ffff)],
@@ -194,7 +196,7 @@ const PRIMITIVES: [what: string, body: "open" | "ended", frame: (id: number) => 
 ];
 
 for (const [what, body, frame] of PRIMITIVES) {
-  test(`MadeYouReset: triggered by ${what}`, () =>
+  test(`MadeYouReset: repeating ${what} closes the connection`, () =>
     attack(async ({ attacker }) => {
       const isEnded = body === "ended";
       const block = attacker.block({
@@ -234,21 +236,21 @@ test("MadeYouReset: running handlers are counted regardless of which side reset 
   );
 });
 
-test("CONTINUATION flood: many frames", () =>
+test("too many CONTINUATION frames close the connection", () =>
   attack(async ({ attacker }) => {
     attacker.send(FrameType.HEADERS, 0, 1, attacker.block(GRPC_HEADERS));
     await flood(attacker, () => encodeFrame(FrameType.CONTINUATION, 0, 1, Buffer.alloc(0)));
     await assertEnhanceYourCalm(attacker, /too many CONTINUATION/);
   }));
 
-test("CONTINUATION flood: large frames", () =>
+test("an oversized header block closes the connection", () =>
   attack(async ({ attacker }) => {
     attacker.send(FrameType.HEADERS, 0, 1, Buffer.alloc(16_384));
     await flood(attacker, () => encodeFrame(FrameType.CONTINUATION, 0, 1, Buffer.alloc(16_384)));
     await assertEnhanceYourCalm(attacker, /header block too large/);
   }));
 
-test("slow headers: a block that is not finished in time", () =>
+test("an unfinished header block closes the connection after the timeout", () =>
   attack(async ({ attacker, clock }) => {
     attacker.send(FrameType.SETTINGS, 0, 0);
     attacker.send(FrameType.HEADERS, 0, 1, attacker.block(GRPC_HEADERS));
@@ -260,7 +262,7 @@ test("slow headers: a block that is not finished in time", () =>
     await assertEnhanceYourCalm(attacker, /takes too long/);
   }));
 
-test("large metadata: accepted up to the limit, and rejected above it without closing the connection", () =>
+test("metadata over the limit is rejected without closing the connection", () =>
   attack(
     async ({ attacker }) => {
       attacker.call(1, "long", { ...GRPC_HEADERS, "x-long": "v".repeat(60_000) });
@@ -305,7 +307,7 @@ test("large metadata: fields beyond the limit still enter the dynamic table", ()
   );
 });
 
-test("HPACK bomb: references to a large entry", () =>
+test("an HPACK bomb of references to a large entry closes the connection", () =>
   attack(async ({ attacker }) => {
     const name = Buffer.concat([Buffer.from([0x40, 1]), Buffer.from("a")]);
     const value = Buffer.concat([Buffer.from([0x7f, 0xa1, 0x1d]), Buffer.alloc(3872, 0x61)]);
@@ -314,7 +316,7 @@ test("HPACK bomb: references to a large entry", () =>
     await assertEnhanceYourCalm(attacker, /header list too large/);
   }));
 
-test("HTTP/2 bomb: many references to a small entry", () =>
+test("an HPACK bomb of many references to a small entry closes the connection", () =>
   attack(async ({ attacker }) => {
     attacker.send(FrameType.HEADERS, Flag.END_HEADERS, 1, Buffer.alloc(16_000, 0x82));
     await assertEnhanceYourCalm(attacker, /header list too large/);
@@ -340,21 +342,21 @@ test("streams over the concurrency limit are refused, and accepted again once ot
   assert.equal((await client.trailers(7))["grpc-status"], "0");
 });
 
-test("SETTINGS flood", () =>
+test("a SETTINGS flood closes the connection", () =>
   attack(async ({ attacker }) => {
     const settings = encodeFrame(FrameType.SETTINGS, 0, 0, Buffer.alloc(0));
     await flood(attacker, () => settings);
     await assertEnhanceYourCalm(attacker, /too many settings/);
   }));
 
-test("SETTINGS with too many entries", () =>
+test("a SETTINGS frame with too many entries closes the connection", () =>
   attack(async ({ attacker }) => {
     const payload = Buffer.alloc(6 * (limits.SETTINGS_ENTRIES_MAX + 1));
     attacker.send(FrameType.SETTINGS, 0, 0, payload);
     await assertEnhanceYourCalm(attacker, /too many settings/);
   }));
 
-test("PRIORITY flood", () =>
+test("a PRIORITY flood closes the connection", () =>
   attack(async ({ attacker }) => {
     const some = Buffer.concat(
       Array.from({ length: 100 }, () => encodeFrame(FrameType.PRIORITY, 0, 1, Buffer.alloc(5))),
@@ -363,7 +365,7 @@ test("PRIORITY flood", () =>
     await assertEnhanceYourCalm(attacker, /useless/);
   }));
 
-test("PING flood: too fast", () =>
+test("a PING flood closes the connection", () =>
   attack(async ({ attacker }) => {
     await flood(attacker, () => encodeFrame(FrameType.PING, 0, 0, Buffer.alloc(8)));
     await assertEnhanceYourCalm(attacker, /^too_many_pings$/);
@@ -384,14 +386,14 @@ test("pings at the permitted rate with a stream open are not a flood", () =>
     [bidi(Toy.chat, () => ({ onMessage: () => undefined, onEnd: () => undefined }))],
   ));
 
-test("empty DATA frames", () =>
+test("a flood of empty DATA frames closes the connection", () =>
   attack(async ({ attacker }) => {
     attacker.headers(1);
     await flood(attacker, () => encodeFrame(FrameType.DATA, 0, 1, Buffer.alloc(0)));
     await assertEnhanceYourCalm(attacker, /empty frames/);
   }));
 
-test("DATA frames that contain only padding", () =>
+test("a flood of padding-only DATA frames closes the connection", () =>
   attack(async ({ attacker }) => {
     attacker.headers(1);
     const padding = Buffer.alloc(101);
@@ -400,13 +402,13 @@ test("DATA frames that contain only padding", () =>
     await assertEnhanceYourCalm(attacker, /empty frames/);
   }));
 
-test("WINDOW_UPDATE flood", () =>
+test("a WINDOW_UPDATE flood closes the connection", () =>
   attack(async ({ attacker }) => {
     await flood(attacker, () => encodeWindowUpdate(0, 1));
     await assertEnhanceYourCalm(attacker, /window updates/);
   }));
 
-test("a body that exceeds the stream's window", () =>
+test("a body that exceeds the stream's window resets the stream", () =>
   attack(
     async ({ attacker }) => {
       attacker.headers(1, { ...GRPC_HEADERS, ":path": Toy.chat.path });

@@ -11,7 +11,6 @@
 import type { Clock } from "../../env/env.ts";
 import { EXEMPT_BYTES, THROTTLE_FRACTION, PRESSURE_FRACTION } from "./limits.ts";
 
-/** The ways in which a connection can free memory. */
 export interface MemoryHolder {
   /** Resets streams until `bytes` of unsent responses have been freed. */
   shed(bytes: number): void;
@@ -129,7 +128,10 @@ export class MemoryBudget {
     }
   }
 
-  /** Frees more than necessary, so that the next response does not exhaust the budget again. */
+  /**
+   * Resets streams until usage is down to `PRESSURE_FRACTION` of the budget, so that the next response does not exhaust
+   * it again.
+   */
   #shed(): void {
     const large = [...this.#accounts].filter(({ bytes }) => bytes > EXEMPT_BYTES);
     for (const { holder } of large.sort((a, b) => b.bytes - a.bytes)) {

@@ -28,7 +28,7 @@ import { Setting } from "./settings.ts";
 
 const KIB = 1024;
 const CHAT = { ...GRPC_HEADERS, ":path": Toy.chat.path };
-/** A call that is rejected immediately with a large response. */
+/** Headers of a call to an unknown method. The rejection is large because it quotes the method name. */
 const NOPE = { ...GRPC_HEADERS, ":path": `/toy.Toy/${"Nope".repeat(500)}` };
 
 /** A stream whose handler is busy with the first request until the call is canceled. */
@@ -54,7 +54,7 @@ test("slow read: unread rejections make the server stop reading, then close the 
       attacker.write(Buffer.concat(frames));
       await nextIteration();
     }
-    assert.ok(wire.isPaused(), "goes on reading");
+    assert.ok(wire.isPaused(), "the server did not stop reading");
     assert.ok(toy.server.retainedBytes - before <= limits.BLOCKED_BYTES_MAX + 64 * KIB);
     await checkBystander();
     clock.advance(limits.STALLED_WRITE_TIMEOUT_MS);
@@ -62,7 +62,7 @@ test("slow read: unread rejections make the server stop reading, then close the 
     await assertEnhanceYourCalm(attacker, /responses are not being read/);
   }));
 
-test("slow read: the server resumes reading from a client that was only slow, and sends every response", () =>
+test("slow read: the server resumes once the client reads, and sends every response", () =>
   attack(async ({ toy }) => {
     const [client, wire] = openHeld(toy);
     let id = 1;
@@ -206,7 +206,10 @@ test("slow read: the per-stream buffer limit drops when the connection is conges
       }
       await client.settled();
       assert.ok(toy.server.retainedBytes > limits.CONGESTED_BYTES);
-      assert.ok(toy.server.retainedBytes < 24 * 1024 * KIB, "each stream keeps its usual megabyte");
+      assert.ok(
+        toy.server.retainedBytes < 24 * 1024 * KIB,
+        "the per-stream buffer limit was not lowered",
+      );
       await checkBystander();
       // All streams continue as soon as the client reads.
       client.write(encodeWindowUpdate(0, 2 ** 30));
@@ -225,7 +228,7 @@ test("slow read: the per-stream buffer limit drops when the connection is conges
   );
 });
 
-test("HTTP/2 bomb: header lists of references on streams that stay open are bounded", () =>
+test("header list memory is bounded across open streams", () =>
   attack(
     async ({ attacker, toy }) => {
       const entry = Buffer.from(`\x40\x01a\x7f\xa1\x1d${"a".repeat(3872)}`, "latin1");
@@ -243,7 +246,7 @@ test("HTTP/2 bomb: header lists of references on streams that stay open are boun
     [busy],
   ));
 
-test("incomplete requests: buffered up to the limit, then the connection is closed", () => {
+test("too much buffered request data closes the connection", () => {
   return attack(
     async ({ attacker, toy }) => {
       const part = grpcMessage(Buffer.alloc(16_000));
@@ -319,7 +322,7 @@ function fill(client: RawClient, from: number, to: number): void {
   }
 }
 
-test("many connections: under memory pressure large ones get no new streams, and over budget the largest is closed", () =>
+test("under memory pressure, large connections get no new streams and the largest is closed", () =>
   attack(
     async ({ attacker: modest, toy, checkBystander }) => {
       const MIB = 1024 * KIB;

@@ -19,14 +19,14 @@ export function outputSlabs(): SlabPool {
 
 export class Output {
   readonly #pool: SlabPool;
-  /** After `reserve`, the next byte is written at `slab[used]`. */
+  /** The current slab. After `reserve`, the next byte is written at `slab[used]`. */
   slab: Buffer = NO_BYTES;
   used = 0;
   #sealed = 0;
   #slabs: Buffer[] = [];
   /** Slabs that the socket is still sending. */
   #inFlight: Buffer[] = [];
-  /** Borrowed memory of fully written messages: not yet handed to the socket, and still being sent by it. */
+  /** Memory borrowed by fully written messages. `#written` has not been handed to the socket yet; `#sending` has. */
   #written: BorrowedMemory[] = [];
   #sending: BorrowedMemory[] = [];
   /** Total size of `#written` and `#sending`. */

@@ -10,7 +10,7 @@ export class RequestHead {
   readonly method: string;
   readonly scheme: string;
   readonly path: string;
-  /** `:authority`, or else `host`; empty when there is neither. */
+  /** The `:authority` value, falling back to `host`; empty if both are absent. */
   readonly authority: string;
   /** -1 when absent. */
   readonly contentLength: number;

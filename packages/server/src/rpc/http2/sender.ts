@@ -16,11 +16,11 @@ import type { Http2Stream } from "./stream.ts";
 /** The gRPC message prefix: a one-byte compression flag and a four-byte length. */
 const PREFIX_BYTES = 5;
 const FRAME_BYTES_MAX = 16 * 1024;
-/** The amount of queued data sent per event-loop iteration. It takes a fraction of a millisecond. */
+/** The amount of queued data sent per event-loop iteration. Sending it takes a fraction of a millisecond. */
 const ITERATION_BYTES = 128 * 1024;
 /**
- * After a longer iteration, proportionally more is sent, so that a busy event loop does not starve large
- * responses.
+ * After an iteration that takes longer than this, proportionally more data is sent, so that a busy event loop does not
+ * starve large responses.
  */
 const TYPICAL_ITERATION_MS = 2;
 const ITERATION_BYTES_MAX = 1024 * 1024;
@@ -57,7 +57,6 @@ export class Sender {
   retainedBytes = 0;
   /** Bytes sent from the queues so far. */
   dequeuedBytes = 0;
-  /** The number of DATA frames and header blocks sent so far. */
   dataFrames = 0;
   headerBlocks = 0;
 

@@ -8,7 +8,7 @@ import { SocketWriter } from "./socket-writer.ts";
 
 const NO_REQUESTS = { atIterationEnd: () => undefined, soon: () => undefined };
 
-// A small TLS write behaves like this: the socket accepts it later and emits no event.
+// Simulates a small TLS write, which the socket completes later without emitting `drain`.
 test("replies that the socket has accepted are not counted, even if no event signals it", () => {
   const [socket] = heldSocketPair();
   const writer = new SocketWriter(socket.asSocket(), outputSlabs(), NO_REQUESTS);
@@ -22,7 +22,7 @@ test("replies that the socket has accepted are not counted, even if no event sig
   socket.destroy();
 });
 
-test("slabs are not retained for an event that never comes", () => {
+test("slabs are not retained when no drain event will follow", () => {
   const pool = outputSlabs();
   const [socket] = heldSocketPair();
   const writer = new SocketWriter(socket.asSocket(), pool, NO_REQUESTS);
@@ -77,13 +77,17 @@ test("a message's memory is released once the socket has sent all of it", async 
   await drained;
   assert.deepEqual([released, writer.output.borrowedBytes], [0, 2000]);
   writer.drained();
-  assert.deepEqual([released, writer.output.borrowedBytes], [1, 1000], "the second is not sent");
+  assert.deepEqual(
+    [released, writer.output.borrowedBytes],
+    [1, 1000],
+    "the second message has not been sent yet",
+  );
   writer.flush();
   assert.deepEqual([released, writer.output.borrowedBytes], [2, 0]);
   socket.destroy();
 });
 
-test("non-urgent frames are sent with later output, or alone after a full delay without other output", () => {
+test("delayed frames are sent with the next flush, or alone after the full delay", () => {
   const [socket] = heldSocketPair();
   let periods = 0;
   const writer = new SocketWriter(socket.asSocket(), outputSlabs(), {
@@ -96,19 +100,19 @@ test("non-urgent frames are sent with later output, or alone after a full delay 
   writer.flush();
   assert.equal(socket.bytesWritten, 3);
   writer.replySoon(Buffer.from("d"));
-  assert.equal(periods, 1, "one at a time");
+  assert.equal(periods, 1, "only one late flush is scheduled at a time");
   writer.flushLate();
   assert.deepEqual(
     [periods, socket.bytesWritten],
     [2, 3],
-    "the new frame has not waited for a whole period",
+    "the delay restarts for the newer frame",
   );
   writer.flushLate();
   assert.deepEqual([periods, socket.bytesWritten], [2, 4]);
   writer.replySoon(Buffer.from("e"));
   writer.flush();
   writer.flushLate();
-  assert.equal(periods, 3, "nothing waits any more");
+  assert.equal(periods, 3, "no late flush is scheduled when nothing is pending");
   writer.replySoon(Buffer.from("f"));
   assert.equal(periods, 4);
   socket.destroy();

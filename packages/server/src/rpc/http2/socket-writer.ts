@@ -8,7 +8,7 @@ import { Output } from "./output.ts";
 /** Output is flushed immediately once this much has accumulated. */
 const FLUSH_BYTES = 64 * 1024;
 
-/** Schedules `flush` for the end of the event-loop iteration, or `flushLate` for a few milliseconds later. */
+/** Schedules `flush` for the end of the event-loop iteration, or `flushLate` after a short delay. */
 export interface FlushRequests {
   atIterationEnd(): void;
   soon(): void;
@@ -22,7 +22,9 @@ export class SocketWriter {
   #isFlushSoonRequested = false;
   /** True if a flush happened after the late flush was scheduled, so the frames now pending are more recent. */
   #hasFlushed = false;
-  /** Control replies that the socket has not accepted, and how many of those are still in `output`. */
+  /**
+   * The number of control replies that the socket has not accepted. `#bufferedReplies` counts those still in `output`.
+   */
   #replies = 0;
   #bufferedReplies = 0;
   /** True if the socket's buffer is full. Only urgent frames should be written. */
@@ -45,7 +47,6 @@ export class SocketWriter {
     else this.requestFlush();
   }
 
-  /** Schedules `flush` for the end of the event-loop iteration. */
   requestFlush(): void {
     if (this.#isFlushRequested) return;
     this.#isFlushRequested = true;
@@ -64,7 +65,7 @@ export class SocketWriter {
     this.#countReply();
   }
 
-  /** Like `reply`, for a frame that can be delayed a few milliseconds to be batched with others. */
+  /** Like `reply`, for a frame that can be delayed briefly to be batched with others. */
   replySoon(frame: Uint8Array): void {
     this.output.append(frame);
     if (!this.#isFlushSoonRequested) {
@@ -95,8 +96,7 @@ export class SocketWriter {
   }
 
   /**
-   * Writes the delayed frames. If they were already sent with other output, newer frames get a full delay of
-   * their own.
+   * Writes the delayed frames. If those were already sent with other output, the delay restarts for any newer frames.
    */
   flushLate(): void {
     if (this.#hasFlushed && this.output.size > 0) {
@@ -119,7 +119,8 @@ export class SocketWriter {
     const { output } = this;
     if (output.size === 0) return;
     this.#hasFlushed = true;
-    // Earlier replies have been sent. No `drain` event signals that after a small TLS write.
+    // An empty socket buffer means that earlier replies have been sent. A small TLS write emits no `drain` event to
+    // signal that.
     if (this.#socket.writableLength === 0) this.#replies = this.#bufferedReplies;
     const chunks = output.take();
     if (this.#socket.writable) this.#write(chunks);

@@ -5,7 +5,6 @@ import type { Http2Stream } from "./stream.ts";
 /** The number of closed streams that are tracked, because frames for them may still arrive. */
 const RECENTLY_CLOSED_MAX = 256;
 
-/** The side that closed a stream. */
 export type ClosedBy = "server" | "client";
 
 /** The streams of a connection: the open ones, and for recently closed ones, which side closed them. */
@@ -15,7 +14,6 @@ export class StreamTable {
   #closedCount = 0;
   /** The highest stream id that the client has used; 0 before the first. */
   lastId = 0;
-  /** Streams opened so far. */
   opened = 0;
 
   /** Registers the id of a new stream. Throws `ConnectionError` if the id is not allowed. */

@@ -68,10 +68,10 @@ export class Http2Stream implements QueueItem {
   dequeuedBytes = 0;
   /** Set if the response is charged to the read budget instead of the connection budget. */
   reservation: Reservation | undefined = undefined;
-  /** True while the stream is in the sender's ready queue. The next field is its position there. */
+  /** True while the stream is in the sender's ready queue, at position `queueIndex`. */
   isReady = false;
   queueIndex = 0;
-  /** True if the owner needs `onSent` callbacks. */
+  /** True for a "tracked" stream: one whose owner needs `onSent` callbacks. */
   isTracked = false;
   /** For tracked streams: bytes written that the socket has not accepted yet. */
   unflushedBytes = 0;
