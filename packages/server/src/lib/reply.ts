@@ -1,4 +1,3 @@
-/** Receives the outcome of a `Reply`. */
 export interface ReplyListener<T> {
   onReply(value: T): void;
   onFailure(error: unknown): void;
@@ -70,7 +69,6 @@ export class Reply<T> implements PromiseLike<T> {
   }
 }
 
-/** An asynchronous result: a promise or a `Reply`. */
 export type AsyncResult<T> = Promise<T> | Reply<T>;
 
 export function isAsyncResult<T>(value: T | AsyncResult<T>): value is AsyncResult<T> {

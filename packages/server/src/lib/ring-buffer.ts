@@ -24,7 +24,7 @@ export class RingBuffer<T> {
     return this.#size >= this.capacity;
   }
 
-  /** Appends an item. The caller must check `isFull` first. */
+  /** The caller must check `isFull` first. */
   push(item: T): void {
     assert(this.#size < this.capacity, `ring buffer is full: ${this.capacity} items`);
     if (this.#size === this.#slots.length) this.#grow();
@@ -32,7 +32,6 @@ export class RingBuffer<T> {
     this.#size += 1;
   }
 
-  /** Removes and returns the oldest item; `undefined` if empty. */
   shift(): T | undefined {
     if (this.#size === 0) return undefined;
     const item = this.#slots[this.#head];

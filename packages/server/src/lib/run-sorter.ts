@@ -4,7 +4,6 @@
 export interface PackedKeys {
   readonly bytes: Uint8Array;
   readonly starts: Uint32Array;
-  /** Has the same length as `starts`. */
   readonly ends: Uint32Array;
 }
 
@@ -20,8 +19,8 @@ const INSERTION_MAX = 20;
 /** The maximum number of common prefix bytes that are skipped in one step. */
 export const COMMON_PREFIX_BYTES_MAX = 256;
 /**
- * The number of key bytes in a word. The word's lowest byte holds their count, or a higher value if the key
- * continues.
+ * The number of key bytes packed into a 32-bit sort word. The word's lowest byte holds the number of key bytes present,
+ * or `WORD_BYTES + 1` if the key continues.
  */
 const WORD_BYTES = 3;
 /** The indexes of the two halves of a 64-bit number, which depend on the CPU's byte order. */

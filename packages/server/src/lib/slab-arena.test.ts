@@ -9,7 +9,7 @@ test("allocations of any size do not overlap, and their memory is reused after r
   const sizes = [60, 40, 1, 0, 99, 250, 3, 100];
   const allocations = sizes.map((bytes, at) => arena.allocate(bytes).fill(at + 1));
   for (const [at, allocation] of allocations.entries()) {
-    assert.ok(allocation.equals(Buffer.alloc(sizes[at]!, at + 1)), `piece ${at}`);
+    assert.ok(allocation.equals(Buffer.alloc(sizes[at]!, at + 1)), `allocation ${at}`);
   }
   const { buffer } = allocations[0]!;
   arena.release();

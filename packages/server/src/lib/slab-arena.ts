@@ -23,7 +23,6 @@ export class SlabArena {
     return this.#slabs.at(-1)!.subarray(start, this.#used);
   }
 
-  /** The total size of the slabs. */
   get slabBytes(): number {
     return this.#slabs.reduce((bytes, slab) => bytes + slab.length, 0);
   }

@@ -4,7 +4,6 @@ export class SlabPool {
   readonly #slabsMax: number;
   readonly #free: Buffer[] = [];
 
-  /** Retains up to `slabsMax` free slabs. */
   constructor(slabBytes: number, slabsMax: number) {
     this.slabBytes = slabBytes;
     this.#slabsMax = slabsMax;

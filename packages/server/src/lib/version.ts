@@ -1,5 +1,3 @@
-/** Versions that Kvorum reports. */
-
 /** The release of Kvorum. A test compares it with package.json. */
 export const KVORUM_VERSION = "0.3.0";
 
@@ -19,7 +17,7 @@ export function isOlderVersion(version: string): boolean {
   return major < ownMajor || (major === ownMajor && minor < ownMinor);
 }
 
-/** The first release of Kvorum. Its members do not report their release. */
+/** The first release of Kvorum. Members that run it do not report a release. */
 export const FIRST_VERSION = "0.1.0";
 
 /** Returns the lowest version, comparing major, minor and patch numerically. A suffix is ignored. */
@@ -32,7 +30,6 @@ export function lowestVersion(versions: readonly [string, ...string[]]): string 
   });
 }
 
-/** Reports whether one Kvorum release is older than another. */
 export function isReleaseBefore(release: string, other: string): boolean {
   return lowestVersion([other, release]) !== other;
 }

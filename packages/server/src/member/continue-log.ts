@@ -49,7 +49,7 @@ export function logAfter(content: WalContent, applied: SnapshotMetadata): Contin
   return { stableLog, needsReset: false };
 }
 
-/** Like `logAfter`, but also updates the WAL to match the returned log. */
+/** Like `reconcileLog`, but also updates the WAL to match the returned log. */
 export async function continueLog(
   wal: Wal,
   content: WalContent,

@@ -2,7 +2,7 @@
 import type { Clock } from "../env/env.ts";
 import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
 
-/** Durations are in seconds, with etcd's bucket bounds. */
+/** Histograms are in seconds and use etcd's bucket bounds. */
 export class Measurements {
   /** Bytes written to the write-ahead log, including padding. */
   walBytes = 0;

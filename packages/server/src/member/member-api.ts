@@ -1,6 +1,6 @@
 /**
- * The member interface used by `api/`. Routes each request, with its caller, to the responsible service, and
- * performs the permission checks that the services do not.
+ * Implements the client-facing interface that `api/` calls. Routes each request, with its caller, to the responsible
+ * service, and performs the permission checks that the services do not.
  */
 import type {
   AlarmRequest,

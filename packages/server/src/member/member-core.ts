@@ -35,7 +35,6 @@ export interface MemberContext {
   readonly settings: MemberSettings;
   readonly deps: MemberDeps;
   readonly opened: OpenedMember;
-  /** Handles incoming peer traffic. */
   readonly host: PeerHost;
   readonly onTick: (nowMs: number) => void;
   readonly onSnapshotApplied: () => void;
@@ -45,7 +44,7 @@ export interface MemberContext {
    */
   readonly delegateSnapshots: () => boolean;
   readonly onRemoved: () => void;
-  /** Must become false by the next checkpoint, after which applying resumes. */
+  /** Applying pauses while this returns true. It must return false by the next checkpoint, which resumes applying. */
   readonly isApplyThrottled: () => boolean;
   readonly onFatal: (error: unknown) => void;
 }
@@ -270,7 +269,7 @@ export class MemberCore {
     }
   }
 
-  /** Connects to all known members. */
+  /** Connects to the bootstrap peers and to all members in the replicated state. */
   connect(): void {
     const { opened } = this.#context;
     for (const remote of opened.remotes) this.transport.addPeer(remote.id, remote.peerURLs);

@@ -1,4 +1,3 @@
-/** A member's settings and external dependencies. */
 import type { PasswordHashing } from "../auth/passwords.ts";
 import type { TokenSigner } from "../auth/signed-token-provider.ts";
 import type { SnapshotStream } from "../backup/snapshot-stream.ts";
@@ -63,7 +62,7 @@ export interface MemberSettings {
   readonly walSegmentBytes?: number;
   /** Deletions of at least this many keys span multiple event-loop iterations. Default 2048. */
   readonly longDeleteKeysMin?: number;
-  /** Minimum number of changes between two index images. Default one million. */
+  /** Minimum number of changes between two saves of the persisted key index. Default one million. */
   readonly imageChangesMin?: number;
 }
 
@@ -76,7 +75,7 @@ export interface MemberStore {
   readonly directory: string;
   /** Creates an empty staging store next to the live one. */
   stageStore(): Promise<StagedStore>;
-  /** See `StoreDir`. */
+  /** See `StoreDir.removeOlderStores`. */
   removeOlderStores(isInUse: () => boolean): Promise<string[]>;
   /** Call once all startup data has been read and verified. Nothing may be written before this. */
   accept(): Promise<void>;
@@ -107,7 +106,7 @@ export interface SnapshotFile extends Omit<SnapshotStream, "imageBytes"> {
   close(): Promise<void>;
 }
 
-/** Both fields are the same object if the WAL is in the data directory. */
+/** Monitors for the data and WAL disks. They are the same object if the WAL is in the data directory. */
 export interface MemberDisks {
   readonly data: DiskSpaceMonitor;
   readonly log: DiskSpaceMonitor;
@@ -125,10 +124,9 @@ export interface MemberDeps {
   /** Signs tokens. If unset, members use simple tokens, which they keep in memory. */
   readonly tokenSigner?: TokenSigner | undefined;
   /**
-   * Creates a backup off the event loop, from the checkpoint that `checkpoint` writes to the live store's
-   * directory or from a later one. `responseCount` counts the requests served in the meantime. `isPartial`
-   * omits corrupt records. If this function is unset or returns undefined, the member creates the backup in
-   * time slices.
+   * Creates a backup off the event loop. It calls `checkpoint`, then reads that checkpoint or a later one from
+   * `directory`. `responseCount` counts the requests served in the meantime. `isPartial` omits corrupt records. If this
+   * function is unset or returns undefined, the member creates the backup on the event loop, in time slices.
    */
   readonly openSnapshotFile?: (
     directory: string,

@@ -1,4 +1,3 @@
-/** Factories for the services that handle client and operator requests. */
 import { Passwords } from "../auth/passwords.ts";
 import { SignedTokenProvider } from "../auth/signed-token-provider.ts";
 import type { MemberCore } from "./member-core.ts";

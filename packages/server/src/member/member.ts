@@ -185,7 +185,10 @@ export class Member {
     this.#routines = createLeaderRoutines(parts, this.#corruptionCheck, this.membership);
   }
 
-  /** Measures live data, then defragments if that would free `gainBytesMin` (0 disables). Never rejects. */
+  /**
+   * Measures live data, then defragments if that would free at least `gainBytesMin` bytes (0 disables defragmentation).
+   * Never rejects.
+   */
   async #defragment(gainBytesMin: number): Promise<void> {
     await this.#space.live.refresh();
     if (gainBytesMin === 0) return;
@@ -248,7 +251,6 @@ export class Member {
     return this.#headerFields;
   }
 
-  /** The member's current metrics. */
   metrics(): Family[] {
     return memberMetrics({
       opened: this.#opened,
@@ -268,7 +270,7 @@ export class Member {
     if (!this.#failed) await this.leaderTransfer.transferLeadership();
   }
 
-  /** The reason, if any is known, why this member cannot currently serve linearizable requests. */
+  /** Why this member cannot currently serve linearizable requests, or undefined if no reason is known. */
   get unavailableReason(): string | undefined {
     if (this.leaderLoss.isLost) return EtcdErrors.noLeader.message;
     return this.leaderTransfer.isDiskStalled

@@ -182,7 +182,7 @@ async function start(
     hardState,
     checkpoint: loaded.state.applied,
   });
-  // A new cluster has no members to remove. Record the flag anyway, so that the next start ignores it.
+  // A new cluster has no members to remove. Record `--force-new-cluster` anyway, so that the next start ignores it.
   await forceOnce({ ...forceOptions(settings, deps, loaded), force: async () => undefined });
   return { identity: { memberId, clusterId }, ...loaded, wal, stableLog, remotes };
 }

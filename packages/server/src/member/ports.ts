@@ -1,12 +1,12 @@
 /**
  * The interfaces between the member and the rest of the process.
  *
- * Inbound: the requests that `api/`, `http/` and `peer/` can make to a running member (`MemberPort` and its
- * parts). Outbound: the network as the member uses it (`Transport`). Those directories import nothing else
- * from `member/`, so the daemon and the simulator can run the same member in different environments.
+ * Inbound: the requests that `api/`, `http/` and `peer/` can make to a running member (`MemberInterface` and
+ * `PeerHandler`). Outbound: the peer network (`Transport`). Those directories import nothing else from `member/`, so
+ * the daemon and the simulator can run the same member in different environments.
  *
- * Responses have `header.revision` set if the operation has one. As in etcd, the API layer adds the cluster
- * ID, member ID and term, from `headerFields()`. Every client-visible failure is an `EtcdError`.
+ * Responses have `header.revision` set if the operation has one. As in etcd, the API layer adds the cluster ID, member
+ * ID and term, from `headerFields()`. Every client-visible failure is an `EtcdError`.
  */
 import type {
   AlarmRequest,
@@ -82,7 +82,7 @@ export interface LongRange extends RangeResponse {
 }
 
 export interface KvPort {
-  /** A large result may be a `LongRange`. */
+  /** A large result may be an `EncodedRangeResponse`. */
   range(request: RangeRequest, memory?: ReadMemory): AsyncResult<RangeResponse> | RangeResponse;
   /** Streams a range at a single revision. Only the last chunk carries `header`, `more` and `count`. */
   rangeStream(request: RangeRequest, memory?: ReadMemory): AsyncIterable<RangeResponse>;
@@ -133,7 +133,7 @@ export interface BackupStream {
   readonly version: string;
   /** Lists the corrupt records omitted from the backup. Empty if there are none. */
   readonly omitted: string;
-  /** Chunks of any size; `return()` releases the frozen view. */
+  /** Chunks of any size. Calling `return()` on the iterator releases the store snapshot. */
   readonly chunks: AsyncIterable<Buffer>;
   /** Releases a chunk so that its memory can be reused. The next chunk may be withheld until then. */
   release(chunk: Buffer): void;
@@ -188,19 +188,19 @@ export interface HistoryPort {
   isExpiry(revision: number): boolean;
 }
 
-/** See `JoinToken`. */
+/** Creates the credentials of a `JoinToken`, valid until `expiresMs`. */
 export type IssueCredentials = (
   expiresMs: number,
 ) => Promise<Pick<JoinToken, "secret" | "caFingerprint" | "certificate">>;
 
 /** Joining members: the `kvorumpb.Invitations` service. */
 export interface InvitationPort {
-  /** `issue` creates the token's credentials, with which the joining member authenticates until they expire. */
+  /** `issue` creates the credentials that the joining member authenticates with. */
   create(
     request: InvitationCreateRequest,
     issue: IssueCredentials,
   ): Promise<InvitationCreateResponse>;
-  /** `isOpen` means clients need no certificate. If auth is also disabled, joining needs no invitation. */
+  /** `isOpen` is true if clients need no certificate. If auth is also disabled, joining needs no invitation. */
   join(request: JoinRequest, isOpen: boolean): Promise<JoinResponse>;
 }
 
@@ -210,16 +210,15 @@ export interface SettingsPort {
   list(): Promise<SettingsListResponse>;
 }
 
-/** Another member that holds cluster data. */
+/** The release of another member that holds cluster data. */
 export interface MemberRelease {
   readonly id: bigint;
   readonly name: string;
-  /** The Kvorum release that it runs or last ran. A member that never reported one runs the first release. */
+  /** The Kvorum release that the member runs or last ran. `FIRST_VERSION` if it has never reported one. */
   readonly release: string;
   readonly isConnected: boolean;
 }
 
-/** How a client identifies itself. */
 export interface Credentials {
   readonly token: string | undefined;
   /**
@@ -243,7 +242,6 @@ export interface MemberPort
     AuthPort,
     MaintenancePort,
     WatchPort {
-  /** True if authentication is enabled. */
   readonly isAuthEnabled: boolean;
   readonly history: HistoryPort;
   readonly invitations: InvitationPort;
@@ -262,12 +260,11 @@ export interface MemberPort
    */
   verifyCredentials(): AsyncResult<void> | undefined;
   headerFields(): HeaderFields;
-  /** This member's own id. */
   readonly id: bigint;
   /** 0n when no leader is known. */
   readonly leaderId: bigint;
   readonly isLearner: boolean;
-  /** The reason, if any is known, why the member cannot currently serve linearizable requests. */
+  /** Why the member cannot currently serve linearizable requests, or undefined if no reason is known. */
   readonly unavailableReason: string | undefined;
   /**
    * Calls `listener` whenever there has been no leader for three election timeouts. The returned function
@@ -278,7 +275,7 @@ export interface MemberPort
 
 /** One member's step in erasing purged values from all members' files. */
 export interface EraseStep {
-  /** `settle`: apply the log and finish compactions. `erase`: rewrite the files. */
+  /** `settle` applies the log and finishes compactions. `erase` rewrites the files. */
   readonly phase: "settle" | "erase";
   /** The log index that covers both the purge and the compaction. */
   readonly index: number;
@@ -288,7 +285,7 @@ export interface EraseStep {
 }
 
 export interface SegmentChunkRequest {
-  /** See `historySegments`. */
+  /** The log index that was passed to `historySegments`. */
   readonly index: number;
   readonly segment: OfferedSegment;
   readonly offset: number;
@@ -303,8 +300,8 @@ export interface PeerRequests {
   /** Resolves to false if the member's disk is nearly full. Members before 0.2.0 reject this request. */
   hasFreeSpace(): Promise<boolean>;
   /**
-   * Starts the step unless it is already running. Resolves to false if it does not finish within one request,
-   * in which case the caller should poll again. Members before 0.3.0 reject this request and the next two
+   * Starts the step unless it is already running. Resolves to false if the step does not finish within one request, in
+   * which case the caller should poll again. Members before 0.3.0 reject `erase`, `historySegments` and `historyChunk`
    * with Unimplemented.
    */
   erase(step: EraseStep): Promise<boolean>;
@@ -318,19 +315,21 @@ export interface PeerRequests {
 export interface PeerHost extends PeerRequests, TransportReceiver {
   members(): Member[];
   isRemoved(id: bigint): boolean;
-  /** Distinguishes this cluster from another bootstrapped by the same members. Undefined if unknown. */
+  /**
+   * The ID of the request that first set the cluster version. It distinguishes clusters that have the same cluster ID
+   * because they were bootstrapped or restored separately. Undefined if unknown.
+   */
   readonly originId: bigint | undefined;
   /** Cluster version, e.g. `3.7.0`; undefined until decided. */
   readonly clusterVersion: string | undefined;
-  /** The first release that supports every request in the log. Older members would ignore some. */
+  /** The oldest release that supports every request in the log. Older members would ignore some of them. */
   readonly neededRelease: string;
-  /** Called when peer `by` reports that this member was removed from the cluster. */
+  /** Called when the peer `reporterId` reports that this member was removed from the cluster. */
   removedFromCluster(by: bigint): void;
   /** Called when a member of another cluster responds at the URL of member `id`, once per such member. */
   reportClusterMismatch(id: bigint, clusterId: bigint): void;
 }
 
-/** Handles incoming peer traffic. */
 export interface TransportReceiver {
   /** Receives one peer's Raft messages, in send order, with the origin ID that the peer reported. */
   receive(messages: Message[], originId?: bigint): void;
@@ -364,7 +363,6 @@ export interface Transport {
   leaderPriority(id: NodeId): number;
   /** The Kvorum release that a peer runs, or undefined if it is not connected. */
   release(id: NodeId): string | undefined;
-  /** Returns a client for requests to the given peer. */
   peer(id: NodeId): PeerRequests | undefined;
   close(): Promise<void>;
 }
