@@ -13,7 +13,7 @@ const INITIAL_BYTES = 64 * 1024;
 /** A buffer that has grown beyond this size is not reused for the next group. */
 const RETAINED_BYTES_MAX = 4 * 1024 * 1024;
 
-/** The state of the log after some record. A segment's header holds the state before the segment. */
+/** The state of the log after a given record. A segment's header holds the state at the start of the segment. */
 export interface LogHead {
   readonly last: LogPosition;
   readonly hardState: HardState;

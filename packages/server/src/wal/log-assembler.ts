@@ -48,7 +48,7 @@ export class LogAssembler {
       return `entry ${entry.index} follows entry ${this.last.index}`;
     }
     if (entry.index <= this.previous.index) {
-      // The overwritten entry was in a removed segment, so the new entry must since have been committed.
+      // The overwritten entry was in a released segment, so the new entry must have been committed later on.
       this.previous = { index: entry.index, term: entry.term };
       this.entries = [];
       return undefined;

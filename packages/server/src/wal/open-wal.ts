@@ -20,7 +20,6 @@ import { truncateTornTail, openDurably } from "./rewrite-tail.ts";
 
 const MIB = 1024 * 1024;
 
-/** The parts of the environment a log needs. */
 export type WalEnv = Pick<Env, "clock" | "fs" | "log">;
 
 export interface WalOptions {

@@ -30,7 +30,6 @@ export const recordKinds = { entry: 1, hardState: 2, checkpoint: 3, snapshot: 4 
 const HARD_STATE_PAYLOAD = 32;
 const POSITION_PAYLOAD = 24;
 const ENTRY_PAYLOAD_MIN = 24;
-/** The shortest payload that a record can have. */
 export const PAYLOAD_BYTES_MIN = 24;
 
 export type WalRecord =
@@ -63,7 +62,7 @@ export type Frame =
   | { readonly status: "zero" }
   | { readonly status: "invalid"; readonly reason: string };
 
-/** Parses the framing of the record at `at`, a multiple of 8. Never throws or reads past the end of `bytes`. */
+/** Parses the framing of the record at `offset`, a multiple of 8. Never throws or reads past the end of `bytes`. */
 export function readFrame(bytes: Uint8Array, at: number): Frame {
   if (at + RECORD_HEADER_BYTES > bytes.length) {
     return isZero(bytes, at, bytes.length)

@@ -1,4 +1,4 @@
-/** A write fails, but its data stays in the page cache. Startup must not mistake the cache for the disk. */
+/** After a failed write, the data may exist only in the page cache. Startup must not assume that it is on disk. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryFile } from "../env/memory-file-system.ts";
@@ -87,7 +87,7 @@ test("no acknowledged entry is lost after any two failures followed by a cache l
   assert.ok(failures > 300, `only ${failures} failures`);
 });
 
-test("a torn tail whose first truncation failed leaves no stale data", async () => {
+test("a torn tail is fully truncated even if the first attempt fails", async () => {
   for (let n = 0; n < 12; n++) {
     for (let seed = 0; seed < 10; seed++) {
       const env = testEnv();
@@ -109,7 +109,7 @@ test("a torn tail whose first truncation failed leaves no stale data", async () 
   }
 });
 
-test("a log from the first release, which continued after a failed write, is rewritten", async () => {
+test("a first-release log that was appended to after a failed write is rewritten on open", async () => {
   const env = testEnv();
   const data = [1, 2, 3].map((index) => new Uint8Array(700).fill(index));
   const { bytes } = buildSegment([[data[0]!], [data[1]!], [data[2]!]], "released");

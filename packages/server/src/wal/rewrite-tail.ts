@@ -33,8 +33,8 @@ export async function openDurably(
 }
 
 /**
- * Replaces the segment with a file that is zeroed after the last good record, and keeps a copy of the old
- * file for inspection. Zeroes `bytes`, the file as it was read, in the same way.
+ * Replaces the segment with a file that is zeroed after the last good record, and keeps a copy of the old file for
+ * inspection. `bytes` holds the file as it was read, and is zeroed in place.
  */
 export async function truncateTornTail(
   fs: FileSystem,

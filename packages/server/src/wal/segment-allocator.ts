@@ -26,7 +26,7 @@ export class SegmentAllocator {
   #failure: Error | undefined;
   #work: Promise<void> | undefined;
 
-  /** `size` is the size of the file to preallocate, in bytes. */
+  /** `size` is in bytes. */
   constructor(fs: FileSystem, clock: Clock, directory: string, size: number) {
     this.#fs = fs;
     this.#clock = clock;
@@ -44,8 +44,8 @@ export class SegmentAllocator {
   }
 
   /**
-   * Raises the preallocation target to twice the given fraction of the file. Never throws; `take` reports
-   * failures.
+   * `fraction` is how full the current segment is. Preallocates up to twice that fraction of the next one. Never
+   * throws; `take` reports failures.
    */
   advance(fraction: number): void {
     this.#target = Math.max(this.#target, Math.min(this.#size, 2 * fraction * this.#size));

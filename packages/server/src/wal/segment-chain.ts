@@ -12,13 +12,11 @@ import { encodeHeader, HEADER_BYTES, segmentName } from "./segment-header.ts";
 import type { WalMetadata } from "./segment-header.ts";
 
 export interface SegmentSizes {
-  /** The full size of a segment. */
   readonly segmentBytes: number;
   /** The size of the first segment. Each later one is twice as large, up to `segmentBytes`. */
   readonly firstSegmentBytes: number;
 }
 
-/** A segment that is on disk. */
 export interface SegmentInfo {
   readonly sequence: number;
   readonly path: string;
@@ -115,9 +113,9 @@ export class SegmentChain {
   }
 
   /**
-   * Truncates the current segment after its last group and switches to the preallocated one. Does nothing if
-   * the current segment is empty. The following segment is `growth` times as large; a segment that is cut
-   * before it is full does not justify growing.
+   * Truncates the current segment after its last group and switches to the preallocated one. Does nothing if the
+   * current segment is empty. The next segment to be preallocated is `growth` times as large. The default is 1, because
+   * an early cut is no sign that larger segments are needed.
    */
   async cut(head: LogHead, growth = 1): Promise<void> {
     if (this.#position <= HEADER_BYTES) return;

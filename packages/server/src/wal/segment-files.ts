@@ -4,7 +4,7 @@ import { readFully } from "../env/file-io.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { parseSegmentName } from "./segment-header.ts";
 
-/** The maximum segment size. It prevents a bogus file size from causing a huge allocation. */
+/** Prevents a bogus file size from causing a huge allocation. */
 const SEGMENT_BYTES_MAX = 2 ** 32;
 
 /** The suffix of the copy that is kept of a segment with a torn tail. */
@@ -34,7 +34,6 @@ export async function listSegments(fs: FileSystem, directory: string): Promise<S
   return segments;
 }
 
-/** Reads a whole segment file. */
 export async function readSegmentBytes(fs: FileSystem, path: string): Promise<Uint8Array> {
   const file = await fs.open(path);
   try {

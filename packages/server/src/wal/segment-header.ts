@@ -38,7 +38,6 @@ export interface WalMetadata {
   readonly nodeId: bigint;
 }
 
-/** A position in the replicated log. */
 export interface LogPosition {
   readonly index: number;
   readonly term: number;

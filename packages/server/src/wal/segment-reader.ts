@@ -11,9 +11,9 @@ export type RecordVisitor = (record: WalRecord, offset: number) => void;
 
 export interface SegmentContent {
   /**
-   * The bytes from this offset to `end` may exist only in the page cache (see `rewrite-tail.ts`). They are
-   * the group of the last good record, or the whole segment if that record was written by the first release,
-   * which never rewrote a group.
+   * The bytes from this offset to `end` may exist only in the page cache (see `rewrite-tail.ts`). This is the start of
+   * the last good record's group. If the first release wrote that record, it is the start of the segment's records,
+   * because that release never rewrote a group.
    */
   readonly maybeUnsyncedStart: number;
   /** The end of the last good record, including its group's padding. */
@@ -78,15 +78,15 @@ class SegmentReader {
   }
 
   /**
-   * True if only eight bytes of padding are left in the sector: a header read there would run into the next
-   * group.
+   * Reports whether exactly eight bytes of padding are left in the sector. A header read there would extend into the
+   * next group.
    */
   #endsWithSector(): boolean {
     const at = this.#at;
     return at % SECTOR_BYTES === SECTOR_BYTES - 8 && isZero(this.#bytes, at, at + 8);
   }
 
-  /** Skips the zeros that fill a group's last sector; false if there are none. */
+  /** Skips the zeros that pad a group's last sector. Returns false if there are none. */
   #skipPadding(): boolean {
     const sectorEnd = Math.ceil(this.#at / SECTOR_BYTES) * SECTOR_BYTES;
     if (sectorEnd === this.#at || sectorEnd > this.#bytes.length) return false;

@@ -1,4 +1,3 @@
-/** Detects whether a single flipped bit explains a record's checksum mismatch. */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { type Crc32cParts, combineCrc32c } from "../lib/crc32c-parts.ts";
@@ -7,8 +6,8 @@ import { isZero, padded, RECORD_HEADER_BYTES } from "./record.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 
 /**
- * Reports whether one flipped bit explains the mismatch of the record at `[at, end)`. If the flip would have
- * cleared a sector's only set bit, the sector is treated as lost instead, because that is more likely.
+ * Reports whether one flipped bit explains the checksum mismatch of the record at `[offset, end)`. Returns false if the
+ * bit's sector is all zeros, because a lost sector is then more likely.
  */
 export function isSingleBitFlip(
   bytes: Uint8Array,

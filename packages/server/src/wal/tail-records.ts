@@ -36,8 +36,8 @@ export class TailRecords {
   }
 
   /**
-   * Reports whether a group starts at `at` following a record with checksum `chain`, even if one of its bits
-   * is flipped.
+   * Reports whether the record at `offset` directly follows a record with checksum `chain`, and so starts a group.
+   * Tolerates one flipped bit in the record.
    */
   isGroupStart(at: number, chain: number): boolean {
     if (getUint32(this.#bytes, at + 4) === chain) return true;
@@ -52,7 +52,7 @@ export class TailRecords {
     return crc === getUint32(header, 0);
   }
 
-  /** Returns the end of the record at `at`, or undefined if its length is invalid. */
+  /** Returns the end of the record at `offset`, or undefined if its length is invalid. */
   endOf(at: number): number | undefined {
     if (at + SEALED_BYTES > this.#bytes.length) return undefined;
     const length = getUint32(this.#bytes, at + 8);
@@ -64,7 +64,7 @@ export class TailRecords {
     return readSeal(this.#bytes, at, this.#crc);
   }
 
-  /** Reports whether the record `[at, end)` matches its checksum, or would with one bit flipped. */
+  /** Reports whether the record at `[offset, end)` matches its checksum, or would with one bit flipped. */
   matchesWithinOneBit(at: number, end: number): boolean {
     return isSingleBitFlip(this.#bytes, at, end, this.#sums());
   }
@@ -75,7 +75,7 @@ export class TailRecords {
     return end !== undefined && this.sealOf(this.#start).kind === "intact" ? end : this.#start + 8;
   }
 
-  /** Reports whether a record was written at `at`. A sealed record qualifies even if its data is corrupt. */
+  /** Reports whether a record was written at `offset`. A sealed record qualifies even if its data is corrupt. */
   #isRecord(at: number): boolean {
     const end = this.endOf(at);
     if (end === undefined) return false;

@@ -1,5 +1,5 @@
 /**
- * A log with a torn write opens, and a log with a flipped bit is corrupt. Groups are random, with many zero
+ * Checks that a torn write is recovered and a flipped bit is reported as corruption. Groups are random, with many zero
  * sectors.
  */
 import assert from "node:assert/strict";
@@ -81,7 +81,7 @@ for (const build of ["this", "released"] as const) {
   });
 }
 
-/** Data that looks like a record at every eighth byte until its checksum is computed. */
+/** Generators of data that resembles many records, which only a checksum can rule out. */
 const lookalikes: Record<string, (data: Uint8Array, at: number) => void> = {
   "pairs of numbers": (data, at) => {
     const view = new DataView(data.buffer);

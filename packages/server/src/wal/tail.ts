@@ -21,7 +21,7 @@ export type Tail =
 
 /** The offset at which reading stopped, and the last good record before it. */
 export interface ReadStop {
-  /** An offset, a multiple of 8, that holds no good record. */
+  /** The first offset that holds no good record; a multiple of 8. */
   readonly at: number;
   readonly reason: string;
   /** End of the last good record, without the padding of its group; `chain` is its checksum. */
@@ -30,8 +30,8 @@ export interface ReadStop {
 }
 
 /**
- * Classifies `bytes` after `stop`. `crc` computes the checksums, and hashes at most a small multiple of the
- * input size.
+ * Classifies the bytes after `stop`. The total number of bytes passed to `crc` is at most a small multiple of the input
+ * size.
  */
 export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc32c = crc32c): Tail {
   const { at, reason } = stop;
@@ -54,9 +54,9 @@ export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc3
 }
 
 /**
- * Reports whether the sector in which the next record began was lost, and the last good record survived only
- * because its part of that sector was all zeros. The group then appears to end in that sector, but if it had,
- * the next sector would start a new group.
+ * Detects a lost sector that looks like padding. If the last good record ends with zeros in a lost sector, it still
+ * matches its checksum, and the rest of the sector looks like the padding that ends a group. After real padding,
+ * however, the next sector would start a new group.
  */
 function isFirstSectorLost(bytes: Uint8Array, stop: ReadStop, records: TailRecords): boolean {
   const sector = stop.at - SECTOR_BYTES;
@@ -69,11 +69,11 @@ function isFirstSectorLost(bytes: Uint8Array, stop: ReadStop, records: TailRecor
   );
 }
 
-/** Reports whether a sector of the bad record at `at` is zero although it was not written as zeros. */
+/** Reports whether a sector of the bad record at `offset` reads as zeros but was written with other data. */
 function isAnySectorLost(bytes: Uint8Array, at: number, records: TailRecords): boolean {
   const isLost = (start: number): boolean =>
     isZero(bytes, start, Math.min(start + SECTOR_BYTES, bytes.length));
-  // A record never starts with a zero sector, and a header never continues into one.
+  // A record's first sector is never all zeros, and neither is a sector that its header extends into.
   if (at % SECTOR_BYTES === 0 && isLost(at)) return true;
   const next = nextSector(at);
   if (at + SEALED_BYTES > next && isLost(next)) return true;

@@ -1,7 +1,4 @@
-/**
- * Corruption is detected and reported with its file. It is never mistaken for a torn write when a crash
- * cannot explain it.
- */
+/** Checks that corruption is reported with its file name, and is never mistaken for a torn write. */
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
 import type { MemoryFileSystem } from "../env/memory-file-system.ts";
@@ -84,7 +81,7 @@ describe("a corrupt log", () => {
     };
   });
 
-  test("a flipped bit in anything that was durable before the last group is corruption", async () => {
+  test("a flipped bit before the last group is corruption", async () => {
     const prng = new Prng(1);
     const names = [...original.files.keys()];
     assert.ok(names.length >= 2);
@@ -102,7 +99,7 @@ describe("a corrupt log", () => {
     }
   });
 
-  test("a zeroed sector in anything that was durable before the last group is corruption", async () => {
+  test("a zeroed sector before the last group is corruption", async () => {
     for (const [name, bytes] of original.files) {
       const isLast = name === [...original.files.keys()].at(-1);
       for (let at = 0; at < (isLast ? original.lastGroup : bytes.length); at += 512) {

@@ -1,4 +1,3 @@
-/** Tests the early removal of old records from the disk. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readFile } from "../env/file-io.ts";

@@ -1,4 +1,3 @@
-/** Reads a whole log without modifying it. */
 import type { FileSystem } from "../env/file-system.ts";
 import { EMPTY } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
@@ -12,7 +11,7 @@ import type { LogPosition, SegmentHeader, WalMetadata } from "./segment-header.t
 import { readSegment } from "./segment-reader.ts";
 import type { SegmentContent } from "./segment-reader.ts";
 
-/** The content of the log: everything that a member needs to resume where it stopped. */
+/** Everything that a member needs to resume where it stopped. */
 export interface WalContent {
   readonly metadata: WalMetadata;
   readonly hardState: HardState;
@@ -27,7 +26,6 @@ export interface WalContent {
 export interface ReadSegmentInfo extends SegmentFile {
   readonly header: SegmentHeader;
   readonly content: SegmentContent;
-  /** Size of the file. */
   readonly size: number;
 }
 

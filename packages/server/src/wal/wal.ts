@@ -42,7 +42,6 @@ export interface AppendOptions {
   readonly sync: boolean;
 }
 
-/** An in-flight write of a group of records. */
 export interface WalWrite {
   /** Index of the last entry that the log holds once the group is written. */
   readonly lastIndex: number;
@@ -87,7 +86,6 @@ export class Wal {
     this.#durable = parts.head;
   }
 
-  /** The position of the last appended entry. */
   get last(): LogPosition {
     return this.#filling.head.last;
   }
