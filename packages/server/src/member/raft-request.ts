@@ -46,22 +46,21 @@ import { ANONYMOUS, type Caller } from "../auth/caller.ts";
 import type { Purge } from "../history/archive/purges.ts";
 import { assert } from "../lib/assert.ts";
 
-/** A response that indicates only success. */
 export interface Done {
   readonly header: ResponseHeader;
 }
 
-/** A compaction responds immediately, and its revisions are removed in the background. */
+/** The result of a compaction, which is returned before the revisions are removed in the background. */
 export interface CompactionOutcome {
   readonly header: ResponseHeader;
   /** Resolves when the compacted revisions are removed from the store. */
   readonly removed: Promise<void>;
 }
 
-/** A purge responds once the purged history has been removed from the responding member's disk. */
+/** The result of a purge. The member responds once `removed` has resolved. */
 export interface PurgeOutcome {
   readonly header: ResponseHeader;
-  /** Number of removed versions. */
+  /** Resolves to the number of removed versions, once they are gone from this member's disk. */
   readonly removed: Promise<number>;
   readonly purge: Purge;
   /** Earlier purges, which had already hidden some versions. */
@@ -106,14 +105,13 @@ export interface RaftRequestKinds extends AuthChanges {
 export type RaftRequestKind = keyof RaftRequestKinds;
 export type ApplyResponse = RaftRequestKinds[RaftRequestKind]["response"];
 
-/** A request, discriminated by `kind`. */
 export type RaftRequest = {
   [K in RaftRequestKind]: {
     readonly kind: K;
     readonly message: RaftRequestKinds[K]["message"];
     /** The caller, as authenticated by the proposing member. */
     readonly caller: Caller;
-    /** When the proposing member received it, in ms since the Unix epoch. Undefined or 0 if not recorded. */
+    /** When the proposing member received the request, in ms since the Unix epoch. Undefined or 0 if not recorded. */
     readonly timeMs?: number;
   };
 }[RaftRequestKind];

@@ -7,9 +7,8 @@ export type NewRequestKind = Extract<
 >;
 
 /**
- * The first release that supports each request kind. Older members ignore such entries, so the request is
- * rejected while the cluster has one. Once the log contains such an entry, it is not replicated any further
- * to older members.
+ * The first release that supports each request kind. Older members ignore such entries, so the request is rejected
+ * while the cluster has an older member. Once the log contains such an entry, replication to older members stops.
  */
 export const SUPPORTED_SINCE: Readonly<Record<NewRequestKind, string>> = {
   historyPurge: "0.2.0",

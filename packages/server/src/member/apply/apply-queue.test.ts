@@ -59,14 +59,14 @@ function entries(from: number, to: number): Entry[] {
 
 const range = (from: number, to: number): string[] => entries(from, to).map((e) => String(e.index));
 
-test("entries that fit in a time slice are applied immediately and the rest later, in order and exactly once", async () => {
+test("entries beyond one time slice are applied later, in order and exactly once", async () => {
   const { queue, events, time } = setUp();
   queue.push(entries(1, 3), () => events.push("first done"));
   assert.deepEqual(events, [...range(1, 3), "first done"]);
   events.length = 0;
   queue.push(entries(4, 103), () => events.push("second done"));
   queue.push(entries(104, 106), () => events.push("third done"));
-  assert.ok(events.length < 100, "the event loop is given back");
+  assert.ok(events.length < 100, "the queue yields to the event loop");
   await time.run(1_000);
   assert.deepEqual(events, [...range(4, 103), "second done", ...range(104, 106), "third done"]);
   assert.ok(queue.isEmpty);
@@ -76,7 +76,7 @@ test("the queue reads the clock after a few large entries", () => {
   const { queue, events } = setUp();
   const long = entries(1, 40).map((entry) => ({ ...entry, data: Buffer.alloc(20_000) }));
   queue.push(long, () => undefined);
-  assert.equal(events.length, 5, "five milliseconds of entries");
+  assert.equal(events.length, 5, "the time slice ends after five 1 ms entries");
 });
 
 test("during a long apply, later entries wait and earlier ones are reported as applied", async () => {

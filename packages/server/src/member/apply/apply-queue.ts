@@ -14,7 +14,7 @@ export interface LongApply {
   finish(): void;
 }
 
-/** Wraps `long` so that `after` runs synchronously after `finish`. */
+/** Wraps `longApply` so that `after` runs synchronously after `finish`. */
 export function thenFinish(long: LongApply, after: () => void): LongApply {
   const finish = (): void => {
     long.finish();
@@ -39,9 +39,8 @@ export interface ApplyQueueOptions {
   readonly onApplied: (index: number) => void;
   /** While this returns true, nothing is applied. Call `resume` once it returns false. */
   readonly isPaused: () => boolean;
-  /** A stall longer than this counts as slow. */
+  /** Stalls longer than this are counted and reported to `onSlow`. */
   readonly slowMs: number;
-  /** Called when applying resumes after a slow stall. */
   readonly onSlow: (tookMs: number) => void;
   readonly onFatal: (error: unknown) => void;
 }
@@ -55,10 +54,9 @@ const BYTES_PER_CLOCK_CHECK = 16 * 1024;
 export class ApplyQueue {
   readonly #options: ApplyQueueOptions;
   readonly #batches: Batch[] = [];
-  /** Position in the first batch. */
+  /** The position of the next entry in the first batch. */
   #next = 0;
   #scheduled = false;
-  /** The long apply in progress. */
   #long: Promise<void> | undefined;
   /** When the current stall began. Applying stalls while `isPaused` is true or a long apply is running. */
   #stalledSinceMs: number | undefined;

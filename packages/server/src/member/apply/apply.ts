@@ -41,9 +41,9 @@ import type { StateMachine } from "./state-machine.ts";
 const NO_RANGE_END = new Uint8Array(0);
 
 /**
- * Applies one request. Throws an EtcdError, leaving the state unchanged, if the request is rejected.
- * `isLocal` means that a client of this member is waiting for the response. If a `IncrementalDelete` is returned,
- * the caller must run and finish it before applying anything else.
+ * Applies one request. Throws an EtcdError, leaving the state unchanged, if the request is rejected. `isLocal` means
+ * that a client of this member is waiting for the response. If an `IncrementalDelete` is returned, the caller must run
+ * and finish it before applying anything else.
  */
 export function applyRequest(
   state: StateMachine,
@@ -142,7 +142,10 @@ function compaction(state: StateMachine, request: CompactionRequest): Compaction
   return { header: header(state), removed };
 }
 
-/** Removes every version overwritten or deleted so far from the history, or prevents it from being archived. */
+/**
+ * Removes all overwritten and deleted versions in the range from the history. Versions that are still in the store are
+ * never archived.
+ */
 function purge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeOutcome {
   checkCorruptAlarm(state);
   const revision = state.store.currentRevision;
@@ -161,7 +164,7 @@ function leaseGrant(state: StateMachine, request: LeaseGrantRequest): LeaseGrant
   return LeaseGrantResponse.create({ header: header(state), ID: lease.id, TTL: lease.ttlSeconds });
 }
 
-/** Also deletes the lease's keys, in order and in a single revision. */
+/** Revokes the lease and deletes its keys, in order and in a single revision. */
 function leaseRevoke(state: StateMachine, request: LeaseRevokeRequest): LeaseRevokeResponse {
   checkCorruptAlarm(state);
   const keys = state.lessor.revoke(request.ID);

@@ -61,7 +61,7 @@ function applierOn(t: TestStore, voters: bigint[]): { apply(message: PutRequest)
   };
 }
 
-test("an entry that needs a corrupt value stops a member of a larger cluster, and is rejected in a single-member cluster", async () => {
+test("an entry that needs a corrupt value stops the member, or is rejected if it is the only member", async () => {
   const t = await corruptStore(1);
   const keepsValue = putRequest("b", "", { ignoreValue: true });
   assert.throws(
@@ -123,7 +123,7 @@ test("a backup that omits a corrupt version does not expose an older one", async
   }
 });
 
-test("a corrupt member delegates snapshots to another member, or logs the omitted records if there is none", async () => {
+test("a corrupt member delegates snapshots, or logs the omitted records if no other member can send them", async () => {
   const t = await corruptStore(1);
   const warnings: string[] = [];
   const sent: string[] = [];

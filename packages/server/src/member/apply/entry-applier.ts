@@ -31,7 +31,6 @@ export interface EntryApplierOptions {
   readonly log: Log;
   /** Applies a membership change to Raft and returns the resulting configuration. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
-  /** Called when this member has been removed from the cluster. */
   readonly onRemoved: () => void;
 }
 
@@ -184,7 +183,7 @@ function recordAuthor(
   revisionBefore: number,
 ): void {
   if (timeMs === 0) return;
-  // Backups have no timestamps, so each member start associates the restored revision with a time.
+  // Backups contain no timestamps. Use the member's start time as a time at which the restored revision was current.
   if (kind === "clusterMemberAttrSet" && revisionBefore > 1) {
     revisionMeta.observe(revisionBefore, timeMs);
   }

@@ -1,4 +1,3 @@
-/** A member backfills older history from another member. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stayAlive } from "../../env/stay-alive.ts";
@@ -9,7 +8,7 @@ import { HistoryLog } from "../testing/history-log.ts";
 import { changesOf, unknownAt } from "../testing/history-queries.ts";
 import { DAY_MS, type Replica, type ReplicaOptions } from "../testing/replica.ts";
 
-/** Four segments on `old`, and none on `fresh`. */
+/** Creates two replicas: `old` has four history segments, and `fresh` has none. */
 async function setUp(
   options: Omit<ReplicaOptions, "wallMs"> = {},
 ): Promise<{ log: HistoryLog; old: Replica; fresh: Replica }> {
@@ -105,7 +104,7 @@ test("a corrupt or interrupted transfer leaves nothing behind", async () => {
   assert.equal(await backfill(fresh, source), 4);
 });
 
-test("backfill respects the member's own retention limits", async () => {
+test("backfill respects the receiving member's retention limits", async () => {
   const small = await setUp({ bytesMax: 800 });
   const count = await backfill(small.fresh, sourceOf(small.old));
   assert.ok(count > 0 && count < 4 && small.fresh.state.archive!.bytes <= 800, `${count} fetched`);

@@ -21,7 +21,7 @@ const seeds = (process.env["SEEDS"] ?? "1,2").split(",").map(Number);
 interface Step {
   readonly timeMs: number;
   readonly user: string;
-  /** `key=value@version`, or `key` for a deletion, by key. */
+  /** One item per changed key, in key order: `key=value@version`, or `key` for a deletion. */
   readonly changes: readonly string[];
   readonly previous: readonly (string | undefined)[];
   readonly state: ReadonlyMap<string, string>;

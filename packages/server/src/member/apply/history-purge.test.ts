@@ -46,7 +46,7 @@ test("purged versions are hidden and reported as unknown, before and after compa
   await log.put("z", "in the next span");
   await log.compact();
   await replica.tick();
-  assert.equal((await replica.fs.readdir("/history")).length, 2, "segments were joined");
+  assert.equal((await replica.fs.readdir("/history")).length, 2, "segments were merged");
   await replica.restart();
   assert.deepEqual(replica.state.purges.all, []);
   assert.equal(replica.state.purges.wasPurged("pw"), true);
@@ -117,7 +117,7 @@ test("a corrupt record is reported as unknown, not as a deletion", async () => {
   assert.deepEqual(await values(replica), ["key=1@1", "key=3@3"]);
 });
 
-test("excess gaps are merged into fewer gaps that cover them all", () => {
+test("coalesceGaps reduces the number of gaps and still covers all of them", () => {
   const gaps = Array.from({ length: 5000 }, (_, at) => ({
     ...singleKey(`key${at}`),
     from: at,

@@ -1,4 +1,3 @@
-/** History retention and expiry. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CompactionRequest, DeleteRangeRequest, PurgeRequest, PutRequest } from "@kvorum/proto";
@@ -98,7 +97,7 @@ test("a prefix deleted yesterday survives many compactions and expires two days 
     await fixture.compact();
     await fixture.replica.tick();
   }
-  assert.ok((await fixture.files).length < 50, "segments of an hour become one");
+  assert.ok((await fixture.files).length < 50, "segments of the same hour are merged");
   assert.equal((await fixture.replica.history.revisionAt(createdMs + 1)).revision, before);
   const { found, count } = await stateAt(fixture.replica, before);
   assert.equal(count, 5000);
@@ -151,7 +150,7 @@ test("the oldest history is evicted at the size limit, and an oversized compacti
     await fixture.compact();
   }
   const { revision: reach } = await fixture.replica.history.oldestRevision();
-  assert.ok(reach > revisions[3]! && reach < revisions[9]!, `it reaches back to ${reach}`);
+  assert.ok(reach > revisions[3]! && reach < revisions[9]!, `the oldest revision is ${reach}`);
   assert.equal((await stateAt(fixture.replica, reach)).count, 1);
   await write(30_000);
   await write(1);
@@ -174,7 +173,7 @@ test("a purge takes effect immediately and applies to later compactions", async 
     );
   assert.deepEqual((await values()).sort(), known);
 
-  // The purge survives crashes and applies to the compaction that drops the rest.
+  // The purge survives the crash and applies when the next compaction drops the remaining versions.
   await fixture.replica.state.checkpoint();
   await fixture.crash();
   await fixture.put("secret", "later");
@@ -273,7 +272,7 @@ test("history partly compacted by the first release is not reported as complete"
   const lost = await fixture.put("key", "2");
   await fixture.put("key", "3");
   await fixture.compact();
-  // The first release archives nothing, and records neither authors nor what it removes.
+  // Simulate the first release, which archives nothing and records neither authors nor removed revisions.
   const { store, backend } = fixture.replica.state;
   backend.delete(buckets.meta, Buffer.from("removedToRev"));
   await fixture.replica.fs.remove("/history");
@@ -285,7 +284,7 @@ test("history partly compacted by the first release is not reported as complete"
   await assert.rejects(stateAt(fixture.replica, lost), /compacted/);
 });
 
-test("the version before a corrupt one is not returned in its place", async () => {
+test("a read at a corrupt version does not return the previous version", async () => {
   const fixture = await Fixture.open();
   const first = await fixture.put("key", "1");
   const corrupt = await fixture.put("key", "2");

@@ -20,7 +20,7 @@ test("a transaction costs as much as its more expensive branch, nested ones incl
   assert.equal(txnCost(TxnRequest.create({ success: [deleteOp] })), 0);
 });
 
-test("a put is found in either branch, at any depth", () => {
+test("hasPut finds a put in either branch, at any depth", () => {
   assert.ok(!hasPut(TxnRequest.create({ success: [deleteOp, txnOp([deleteOp])] })));
   assert.ok(hasPut(TxnRequest.create({ failure: [txnOp([txnOp([putOp(1)])])] })));
 });

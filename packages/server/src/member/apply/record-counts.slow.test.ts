@@ -64,5 +64,5 @@ test("missing records in a store are detected", async () => {
     }
   }
   await rm(root, { recursive: true });
-  assert.ok(outcomes.has("counted"), "no corruption lost a record");
+  assert.ok(outcomes.has("counted"), "no bit flip caused a record count mismatch");
 });

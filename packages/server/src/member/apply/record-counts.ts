@@ -1,7 +1,7 @@
 /**
- * Every checkpoint records the number of leases, members, alarms, users and roles, in order to detect missing
- * records. Checksums detect only modified records, and the storage engine does not verify its blocks and
- * silently skips unreadable ones.
+ * Every checkpoint records the number of leases, members, alarms, users and roles, so that missing records can be
+ * detected. Record checksums cannot detect them, and the storage engine neither verifies its blocks nor reports the
+ * unreadable ones that it skips.
  */
 import type { AuthStore } from "../../auth/auth-store.ts";
 import type { Lessor } from "../../lease/lessor.ts";
@@ -31,7 +31,7 @@ function formatCounts({ lessor, cluster, alarms, auth }: RecordCountSource): str
   ].join(", ");
 }
 
-/** Call synchronously when a checkpoint starts. `counted` is undefined if the counts are unknown. */
+/** Call synchronously when a checkpoint starts. `source` is undefined if the counts are unknown. */
 export function saveRecordCounts(
   backend: Pick<Backend, "put" | "delete">,
   counted: RecordCountSource | undefined,

@@ -24,7 +24,7 @@ async function openMember() {
   return {
     clock,
     replica,
-    /** Writes one minute later. */
+    /** Advances the clock by one minute and writes a key. `skew` maps the true time to the recorded timestamp. */
     put: (stampOf = (nowMs: number): number => nowMs, key = "k") => {
       clock.nowMs += MINUTE_MS;
       const message = PutRequest.create({ key: Buffer.from(key), value: Buffer.from("v") });
@@ -111,7 +111,11 @@ test("after a restore, lookups work for times after the first member start", asy
   assert.equal(await at(startMs + 1), restored);
   await put();
   assert.equal(await at(startMs + 1), restored);
-  assert.equal(await replica.history.timeOf(restored), 0, "the start is not the time of the write");
+  assert.equal(
+    await replica.history.timeOf(restored),
+    0,
+    "the member's start time is not reported as the write time",
+  );
   await assert.rejects(at(startMs - 1), /compacted/);
 });
 
