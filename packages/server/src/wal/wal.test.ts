@@ -109,7 +109,7 @@ test("overwriting entries of a released segment moves the start of the log", asy
   await opened.wal.close();
 });
 
-test("a snapshot restarts the log", async () => {
+test("a snapshot replaces the earlier entries", async () => {
   const env = testEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   await wal.append({ entries: entries(1, 10, 1) }, sync);
@@ -126,7 +126,7 @@ test("a snapshot restarts the log", async () => {
   await opened.wal.close();
 });
 
-test("calls made while a group is written share the next one and resolve in order", async () => {
+test("appends made during a write are batched into the next group and resolve in order", async () => {
   const env = testEnv();
   const groups: number[] = [];
   const wal = await createWal(env, "wal", metadata, {
@@ -217,7 +217,7 @@ test("the first failed write poisons the log permanently", async () => {
   }
 });
 
-test("short writes are continued", async () => {
+test("a short write is retried until complete", async () => {
   const env = testEnv();
   const fs = new FaultFileSystem(env.fs);
   const wal = await createWal({ ...env, fs }, "wal", metadata, sizes);

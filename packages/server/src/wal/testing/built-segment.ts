@@ -1,4 +1,4 @@
-/** Builds in-memory segments in the format of this build or of the first release. */
+/** Builds in-memory segments in the current format or in that of the first release. */
 import { putUint32 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import { Group, type LogHead } from "../group.ts";

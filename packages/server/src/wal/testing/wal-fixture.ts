@@ -11,7 +11,6 @@ export const sync = { sync: true };
 
 export interface TestEnv extends WalEnv {
   readonly memory: MemoryFileSystem;
-  /** Lines that were logged. */
   readonly lines: string[];
 }
 
