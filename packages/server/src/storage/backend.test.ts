@@ -145,7 +145,7 @@ test("the applied state is stored atomically with its changes", async () => {
   await again.backend.close();
 });
 
-test("checkpoints requested during another one share the next checkpoint, which includes all pending changes", async () => {
+test("checkpoints requested while one is running are coalesced into the next one", async () => {
   const { backend } = await setUp();
   const durable: number[] = [];
   let index = 1;
@@ -368,7 +368,7 @@ test("checkpoints and views queued behind the same checkpoint run one at a time"
   await backend.close();
 });
 
-test("close waits for earlier checkpoints and rejects later ones", async () => {
+test("close() waits for earlier checkpoints and rejects later ones", async () => {
   const { backend } = await setUp();
   const first = backend.checkpoint(appliedAt(1));
   const view = backend.frozenView(appliedAt(2)).then((opened) => opened.close());

@@ -8,7 +8,7 @@ import type { EngineEntry, KeyBounds } from "./engine.ts";
 export interface AppliedState {
   readonly index: number;
   readonly term: number;
-  /** The membership at `index`, encoded by its owner. */
+  /** The membership at `index`. The encoding is opaque to the backend. */
   readonly confState: Uint8Array;
 }
 
@@ -24,13 +24,13 @@ export interface BucketIterator {
 /** Scans the records of the `keyValue` bucket in order. */
 export interface RecordScanner {
   /**
-   * Buffers the next records, which is about a millisecond of work. Call it once `take` has returned all
-   * earlier ones. Resolves to false at the end.
+   * Buffers the next records, which takes about a millisecond. Call it only after `take` has returned all buffered
+   * records. Resolves to false at the end.
    */
   read(): Promise<boolean>;
   /**
-   * Returns the next buffered record. Corrupt records are skipped; the key-meta bucket lists those that must
-   * exist.
+   * Returns the next buffered record. Corrupt records are skipped; the caller can use the `keyMeta` bucket to tell
+   * which are missing.
    */
   take(): EntrySlice | undefined;
   /** True if any corrupt record has been skipped. */
@@ -56,7 +56,7 @@ export interface FrozenView {
   get(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
   /** Iterates over a bucket. For `keyValue`, only an upper bound is supported. */
   iterate(bucket: Bucket, range?: BucketRange): BucketIterator;
-  /** Scans the `keyValue` bucket. Some records beyond `below` may also be returned. */
+  /** Scans the `keyValue` bucket up to the key `below`. Some records beyond that bound may also be returned. */
   records(below?: Uint8Array): RecordScanner;
   close(): Promise<void>;
 }
@@ -116,7 +116,6 @@ export interface Backend {
   readonly writtenBytes: number;
   /** The part of `writtenBytes` that comes from `append` and `pack`, in exact stored bytes. */
   readonly appendedBytes: number;
-  /** True while a checkpoint is being written. */
   readonly checkpointing: boolean;
   /**
    * Durably writes all pending changes and the applied state as one atomic batch. If a checkpoint is in
@@ -143,7 +142,7 @@ export interface Backend {
   sizeBytes(): Promise<number>;
   /** Approximate on-disk size of a span as of the last `flush`, including garbage. */
   spanBytes(span: BucketSpan): Promise<number>;
-  /** The next six members are documented in `Engine`. */
+  /** This member and the next five are documented in `Engine`. */
   snapshotsClosed(): Promise<void>;
   expunge(): Promise<void>;
   obsoleteFiles(): Promise<string[]>;

@@ -118,7 +118,6 @@ function hasOnlyUpperBound({ gte, reverse, keysOnly }: BucketRange): boolean {
   return gte === undefined && reverse !== true && keysOnly !== true;
 }
 
-/** Fails a call that requires a backend without pending changes. */
 export function failPending(pendingBytes: number): never {
   return fail(`a bucket is iterated while ${pendingBytes} bytes are pending`);
 }

@@ -5,7 +5,7 @@
 export const buckets = {
   /** The backend's own records: the applied state and checkpoint numbers. */
   backend: 1,
-  /** MVCC: revision → a packed page of version metadata, without values, starting at that revision. */
+  /** MVCC: revision → packed version metadata, without values, for a run of revisions starting there. */
   keyMeta: 2,
   /** MVCC: scheduled and finished compaction, current revision. */
   meta: 4,
@@ -20,7 +20,7 @@ export const buckets = {
   authRoles: 12,
   /** MVCC: revision → the record of a key's version, packed into blocks (see `record-block.ts`). */
   keyValue: 13,
-  /** The directory of the `keyValue` blocks' keys. */
+  /** The block directory: the keys of the `keyValue` blocks. */
   keyValueBlocks: 14,
 } as const;
 

@@ -1,7 +1,6 @@
 /**
- * Reopens an engine in another directory, after a full disk or to get a new manifest. A new directory is
- * needed because the old engine's files must not change while it still serves reads (see
- * `reopening-engine.ts`).
+ * Reopens an engine in another directory, to recover from a full disk or to start a new manifest. A new directory is
+ * needed because the old engine's files must not change while it still serves reads (see `reopening-engine.ts`).
  */
 import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Clock } from "../env/env.ts";
@@ -27,7 +26,7 @@ export interface EngineRelocatorOptions {
   readonly diskSpace: DiskSpaceMonitor;
 }
 
-/** The old engine may briefly continue a compaction, which changes its files. */
+/** Cloning is retried because a compaction in the old engine may still be changing its files. */
 const ATTEMPTS = 20;
 const RETRY_DELAY_MS = 100;
 

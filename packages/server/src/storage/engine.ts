@@ -16,7 +16,6 @@ export interface KeyBounds {
 }
 
 export interface IterateOptions extends KeyBounds {
-  /** Iterates in descending key order. */
   readonly reverse?: boolean;
   /** Skips reading values and returns empty ones. */
   readonly keysOnly?: boolean;
@@ -131,8 +130,8 @@ export interface Engine {
     snapshot?: EngineSnapshot,
   ): Promise<(Uint8Array | undefined)[]>;
   /**
-   * Like `getMany`, but a value may be stale, and it is a view into `memory`. Undefined can also mean that
-   * the caller must fall back to `getMany`.
+   * Like `getMany`, but values may be stale and are views into `memory`. An undefined result does not prove that the
+   * key is absent; the caller must fall back to `getMany`.
    */
   readonly getManyStale?: (
     keys: readonly Uint8Array[],
@@ -154,7 +153,10 @@ export interface Engine {
    * Replaced files remain while iterators use them; see `obsoleteFiles`.
    */
   expunge?(): Promise<void>;
-  /** Removes unused files, and returns the remaining files that are no longer live or not live yet. */
+  /**
+   * Removes unused files. Returns the files that remain on disk but are not live, because they were replaced or are
+   * still being written.
+   */
   obsoleteFiles?(): Promise<string[]>;
   /** On-disk size of all entries, including garbage. */
   sizeBytes(): Promise<number>;

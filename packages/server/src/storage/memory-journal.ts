@@ -1,7 +1,7 @@
 /**
- * The journal of the in-memory engine, with one record per batch: `CRC-32C (u32), length (u32), operations`.
- * An operation is `key length (u32), key, 1 + value length or 0 for a deletion (u32), value`. Records are
- * sector-aligned, so that durable bytes are never rewritten.
+ * The journal of the in-memory engine, with one record per batch: `CRC-32C (u32), length (u32), operations`. An
+ * operation is `key length (u32), key, tag (u32), value`. The tag is 0 for a deletion, otherwise the value length plus
+ * 1. Records are sector-aligned, so that durable bytes are never rewritten.
  */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";

@@ -35,7 +35,6 @@ class MemoryState implements EngineSnapshot {
     this.map = map;
   }
 
-  /** The keys in order. */
   get sorted(): readonly string[] {
     this.#sorted ??= [...this.map.keys()].sort();
     return this.#sorted;

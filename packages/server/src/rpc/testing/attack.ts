@@ -105,7 +105,6 @@ export async function flood(
   }
 }
 
-/** Expects the connection to end with ENHANCE_YOUR_CALM and a matching reason. */
 export async function assertEnhanceYourCalm(attacker: RawClient, text: RegExp): Promise<void> {
   const goaway = await attacker.goaway();
   assert.equal(goaway.code, Http2Code.ENHANCE_YOUR_CALM);

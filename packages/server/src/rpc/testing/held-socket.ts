@@ -1,4 +1,4 @@
-/** An in-memory connection. While one end is held, its writes stay buffered. */
+/** An in-memory connection for simulating backpressure. While an end has `isHeld` set, its writes stay buffered. */
 import { Duplex } from "node:stream";
 import type { Socket } from "node:net";
 
@@ -13,7 +13,7 @@ export class HeldSocket extends Duplex {
   #deliver: (() => void) | undefined;
 
   constructor() {
-    // The default differs between releases of Node.
+    // The default high-water mark differs between Node releases.
     super({ allowHalfOpen: false, highWaterMark: HIGH_WATER_MARK });
   }
 
@@ -61,7 +61,6 @@ export class HeldSocket extends Duplex {
   }
 }
 
-/** Returns the two ends of a connection. */
 export function heldSocketPair(): [HeldSocket, HeldSocket] {
   const [one, other] = [new HeldSocket(), new HeldSocket()];
   one.peer = other;

@@ -37,7 +37,7 @@ export const LONG_ECHO: UnaryMethod<string, string> = {
   responseType: { encode: (message) => new LongText(message) },
 };
 
-/** Memory that such a response retains in addition to its bytes. */
+/** Memory that a `LONG_ECHO` response retains in addition to its bytes. */
 export const EXTRA_RETAINED_BYTES = 64 * 1024;
 
 class LongText implements LongMessage {
@@ -120,12 +120,10 @@ export function callUnary(
   });
 }
 
-/** Opens a bidi stream of strings. */
 export function openChat(client: Client, path: string) {
   return client.makeBidiStreamRequest<string | Buffer, string>(path, asBuffer, asText);
 }
 
-/** Opens a server stream of strings. */
 export function openCount(client: Client, path: string, request: string) {
   return client.makeServerStreamRequest<string, string>(path, asBuffer, asText, request);
 }

@@ -25,7 +25,7 @@ function decode(decoder: HpackDecoder, bytes: Uint8Array): Pair[] {
 
 const fromHex = (hex: string): Buffer => Buffer.from(hex.replaceAll(" ", ""), "hex");
 
-/** RFC 7541, appendix C: requests without and with Huffman, responses with and without eviction. */
+/** The request examples of RFC 7541, appendix C.3, which use no Huffman coding. */
 const REQUESTS: [hex: string, pairs: Pair[]][] = [
   [
     "8286 8441 0f77 7777 2e65 7861 6d70 6c65 2e63 6f6d",
@@ -58,12 +58,12 @@ const REQUESTS: [hex: string, pairs: Pair[]][] = [
   ],
 ];
 
-test("the requests of RFC 7541, appendix C.3", () => {
+test("decodes the requests of RFC 7541, appendix C.3", () => {
   const decoder = new HpackDecoder(4096);
   for (const [hex, pairs] of REQUESTS) assert.deepEqual(decode(decoder, fromHex(hex)), pairs);
 });
 
-test("the responses of RFC 7541, appendix C.6, with eviction from a 256-byte table", () => {
+test("decodes the responses of RFC 7541, appendix C.6, with eviction from a 256-byte table", () => {
   const decoder = new HpackDecoder(256);
   const date = "Mon, 21 Oct 2013 20:13:21 GMT";
   const location = "https://www.example.com";
@@ -204,7 +204,7 @@ interface Story {
 const corpus = process.env["KVORUM_HPACK_VECTORS"] ?? "";
 const skip = corpus === "" && "KVORUM_HPACK_VECTORS is not set; see CONTRIBUTING.md";
 
-test("every story of hpack-test-case", { skip }, () => {
+test("decodes every story in the hpack-test-case corpus", { skip }, () => {
   let cases = 0;
   for (const encoder of readdirSync(corpus, { withFileTypes: true })) {
     // raw-data holds the headers without an encoding.

@@ -5,7 +5,7 @@ import { decodeHuffman, encodeHuffman, huffmanLength } from "./huffman.ts";
 
 const decode = (bytes: Uint8Array): string | undefined => decodeHuffman(bytes, 0, bytes.length);
 
-test("the strings of RFC 7541, appendix C.4 and C.6", () => {
+test("encodes and decodes the strings of RFC 7541, appendix C.4 and C.6", () => {
   const table: [string, string][] = [
     ["www.example.com", "f1e3c2e5f23a6ba0ab90f4ff"],
     ["no-cache", "a8eb10649cbf"],
@@ -35,7 +35,7 @@ test("every byte string round-trips through encoding and decoding", () => {
 });
 
 test("padding that is longer than seven bits or contains a zero bit is malformed", () => {
-  // "0" is five zeros.
+  // The code for "0" is five zero bits.
   assert.equal(decode(Buffer.from([0b0000_0111])), "0");
   assert.equal(decode(Buffer.from([0b0000_0110])), undefined);
   assert.equal(decode(Buffer.from([0b0000_0111, 0xff])), undefined);

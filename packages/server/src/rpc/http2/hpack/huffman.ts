@@ -126,7 +126,6 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
   return ACCEPTING[node] === 1 ? output.toString("latin1", 0, length) : undefined;
 }
 
-/** Length of `encodeHuffman(text)` in bytes. */
 export function huffmanLength(text: Uint8Array): number {
   let bits = 0;
   for (const byte of text) bits += LENGTHS[byte]!;

@@ -1,6 +1,6 @@
 import { HeaderField } from "./header-field.ts";
 
-/** RFC 7541, appendix A: `name` or `name value`, from index 1. */
+/** RFC 7541, appendix A. Each line is `name` or `name value`. */
 const ENTRIES = `:authority
 :method GET
 :method POST
@@ -69,7 +69,7 @@ function parse(line: string): HeaderField {
   return new HeaderField(line.slice(0, space), line.slice(space + 1));
 }
 
-/** Index 1 is the first element. */
+/** HPACK indexes are 1-based, so index 1 is element 0. */
 export const STATIC_TABLE: readonly HeaderField[] = ENTRIES.split("\n").map(parse);
 
 export const STATIC_LENGTH: number = STATIC_TABLE.length;
