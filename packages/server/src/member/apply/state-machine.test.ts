@@ -20,7 +20,7 @@ async function openStore(clock: SimClock, latencyMs = (): number => 0): Promise<
   return openBackend(await opening);
 }
 
-/** Runs simulated time until the promise has settled. */
+/** Advances simulated time until the promise settles. */
 async function run<T>(time: SimTime, promise: Promise<T>): Promise<T> {
   let settled = false;
   const note = (): void => {
@@ -28,7 +28,7 @@ async function run<T>(time: SimTime, promise: Promise<T>): Promise<T> {
   };
   promise.then(note, note);
   for (let iteration = 0; !settled; iteration++) {
-    assert.ok(iteration < 100, "it never ended");
+    assert.ok(iteration < 100, "the promise did not settle");
     await new Promise((resolve) => setImmediate(resolve));
     await time.run(time.nowMs + 1_000, () => settled);
   }
@@ -65,7 +65,7 @@ test("a checkpoint of a replaced backend is never attributed to the snapshot tha
   const second = state.checkpoint();
   await run(time, state.replace(staged));
   assert.equal(state.applied.index, 100);
-  assert.equal(await run(time, first), undefined, "no checkpoint of the new state was made");
+  assert.equal(await run(time, first), undefined, "the checkpoint belongs to the replaced backend");
   assert.equal(await run(time, second), undefined);
   const { applied } = await run(time, view);
   assert.equal(decodeApplied(applied).index, 7);

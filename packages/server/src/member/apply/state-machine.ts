@@ -39,7 +39,6 @@ import { YieldingView } from "./yielding-view.ts";
 export interface StateMachineOptions {
   readonly backend: Backend;
   readonly clock: Clock;
-  /** The minimum lease TTL. */
   readonly leaseTtlSecondsMin: number;
   /** True if the leader checkpoints remaining lease TTLs. Default false. */
   readonly leaseCheckpoints?: boolean | undefined;
@@ -47,7 +46,7 @@ export interface StateMachineOptions {
   readonly tokenTtlMs?: number | undefined;
   /** Deletions of at least this many keys span multiple event-loop iterations. Default `INCREMENTAL_DELETE_KEYS_MIN`. */
   readonly longDeleteKeysMin?: number | undefined;
-  /** Persisted images of the key index. Without one, startup reads the metadata of every key. */
+  /** Where the key index is persisted. Without a persisted index, startup reads the metadata of every key. */
   readonly images?: IndexImageOptions;
   /** Where and for how long compacted versions are retained. By default they are discarded. */
   readonly history?: HistorySettings;
@@ -130,7 +129,7 @@ export class StateMachine {
     state.#purges = new Purges(backend);
     state.#invitations = new Invitations(backend);
     state.#settings = new ClusterSettings(backend);
-    // Open the store last, because it may immediately resume a compaction, after which nothing can be loaded.
+    // Open the store last: it may immediately resume a compaction, and nothing can be loaded after that.
     state.#store = await Store.open({
       backend,
       clock,
@@ -146,7 +145,6 @@ export class StateMachine {
     return state;
   }
 
-  /** The clock that long-running operations use for time slicing. */
   get clock(): Clock {
     return this.#options.clock;
   }
@@ -175,7 +173,6 @@ export class StateMachine {
     return this.#auth;
   }
 
-  /** Permission checks for KV requests. */
   get permissions(): RequestPermissions {
     return this.#permissions;
   }
@@ -281,8 +278,8 @@ export class StateMachine {
   }
 
   /**
-   * Earlier builds did not record the minimum release that their log required. Infer it from the settings and
-   * invitations they wrote, since a member that does not support those would diverge.
+   * Earlier builds did not record the minimum release that their log required. Infers it from the stored settings and
+   * invitations, because a member that does not support those would diverge.
    */
   #inferMinRelease(): void {
     if (this.#settings.texts.size > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.settingsChange);

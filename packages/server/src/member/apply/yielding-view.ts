@@ -75,7 +75,6 @@ class YieldingIterator implements BucketIterator {
   }
 }
 
-/** Yields after each read, like `YieldingIterator`. */
 class YieldingWalk implements RecordScanner {
   readonly #inner: RecordScanner;
   readonly #slicer: TimeSlicer;

@@ -27,7 +27,7 @@ function known(name: string, clientURLs: string[] = []): Member {
   return { id: computeMemberId(peerURLs, "token"), name, peerURLs, clientURLs, isLearner: false };
 }
 
-/** Responds only at the URLs in `at`. */
+/** Returns a `fetchMembership` stub that responds only at `urls`. */
 function responding(members: Member[], at: readonly string[]): BootstrapOptions["fetchMembership"] {
   const response: RemoteMembership = { clusterId: 7n, members };
   return (url) => Promise.resolve(at.includes(url) ? response : undefined);
@@ -86,7 +86,8 @@ test("a member that was added to a running cluster does not bootstrap a new one"
     { fetchMembership },
     /already running \(b, c\).*--initial-cluster-state=existing/,
   );
-  // The other members may still belong to a cluster that this one replaces member by member.
+  // A peer may still belong to an old cluster that is being replaced member by member. That does not block the
+  // bootstrap.
   const former = responding([{ ...own, clientURLs: ["http://a:2379"] }], ["http://c:2380"]);
   await bootstrap(options({ fetchMembership: former }));
 });

@@ -69,8 +69,8 @@ const JOIN_TIMEOUT_MS = 10_000;
 export const BOOTSTRAP_TERM = 1;
 
 /**
- * Writes nothing to disk. Rejects with StartError. `hasLog` means that the member has a log, possibly empty,
- * so it has not lost data even if its peers already know it.
+ * Writes nothing to disk. Rejects with StartError. `hasLog` is true if the member already has a log, even an empty one.
+ * In that case it has not lost data, even if its peers have seen it start.
  */
 export async function bootstrap(
   options: BootstrapOptions,
@@ -143,10 +143,7 @@ export function hasStarted(member: Member): boolean {
   return member.clientURLs.length > 0;
 }
 
-/**
- * Rejects if the peer's cluster was restored, which is the only way the same members get a different cluster
- * ID.
- */
+/** Throws if the peer's cluster has the same members but a different cluster ID, which only a restore can cause. */
 function checkNotRestored({ clusterId, memberId }: BootstrapState, remote: RemoteMembership): void {
   const hasSameMembers = computeClusterId(remote.members.map(({ id }) => id)) === clusterId;
   if (!hasSameMembers || remote.clusterId === clusterId) return;
@@ -289,7 +286,7 @@ async function checkMembersMatch(
   }
 }
 
-/** Finds the member with these URLs, or else with URLs that resolve to the same addresses. */
+/** Finds the member with these URLs. If there is none, compares the addresses that the URLs resolve to. */
 async function findByUrls<M extends { readonly peerURLs: readonly string[] }>(
   members: readonly M[],
   urls: readonly string[],

@@ -41,7 +41,7 @@ function setUp(entries: readonly Entry[]) {
   return { force, saved, stableLog };
 }
 
-test("a pending removal that needs the removed member's vote is committed", async () => {
+test("a pending removal that lacks quorum is committed", async () => {
   const context = encodeMemberChange({ requestId: 0n, isPromote: false, member: memberOf(2n) });
   const removal = { type: "ConfChangeRemoveNode", nodeId: 2n, context, id: 0n } as const;
   const entry = { term: 2, index: 6, ...encodeConfChange(removal) };

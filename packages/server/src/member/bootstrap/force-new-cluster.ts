@@ -37,13 +37,12 @@ export interface SurvivingMember {
 export type ReplicatedMembers = Pick<StateMachine, "cluster" | "applied">;
 
 export interface ForcedMember extends SurvivingMember {
-  /** Fetches the cluster membership from a peer URL. */
   readonly fetchMembership: BootstrapOptions["fetchMembership"];
 }
 
 /**
- * A no-op if this is already the only member. Rejects with StartError if this member was removed, or if other
- * members still respond, since they would either continue as the same cluster or stop as removed members.
+ * Does nothing if this is already the only member. Rejects with StartError if this member was removed or if another
+ * member still responds. A running member would either carry on with the same cluster ID or stop as a removed member.
  */
 export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const { identity, state, log } = member;
@@ -72,8 +71,8 @@ export async function removeOthers({ identity, state, log, env }: SurvivingMembe
   if (local.isLearner) changes.unshift(changeOf("ConfChangeAddNode", local));
   const stored = stableLog.initialState().hardState;
   const last = stableLog.lastIndex();
-  // The log may already contain the removals, uncommitted for lack of quorum: an operator requested them
-  // after the members were lost, or an earlier start with this flag was interrupted.
+  // The log may already contain the removals, uncommitted for lack of quorum. That happens if an operator requested
+  // them after the members were lost, or if an earlier forced start was interrupted.
   if (changes.length === 0 && stored.commit === last) return;
   const term = stored.term + 1;
   const entries = changes.map(

@@ -5,7 +5,7 @@ import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { forceOnce } from "./force-once.ts";
 
-test("a flag left in place takes effect once, and again only after a start without it", async () => {
+test("the flag takes effect once, and again only after a start without it", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("member", 0o700);
   let forced = 0;

@@ -10,7 +10,7 @@ const MARKER_FILE = "FORCED";
 
 export interface ForceOptions {
   readonly env: Pick<Env, "fs" | "log">;
-  /** True if this start has the flag. */
+  /** True if `--force-new-cluster` is set. */
   readonly isRequested: boolean;
   /** The directory of the marker file. */
   readonly directory: string;

@@ -30,7 +30,7 @@ test("the term is derived from the clock only until a restored cluster has had a
   assert.equal(campaignTermMin(restoredLog(origin), nowMs), 0);
 });
 
-test("a leader that has not applied its origin ID accepts only the one in its log", () => {
+test("before applying the origin ID, a leader accepts only the one in its log", () => {
   const cluster = { originId: undefined, version: undefined };
   const leader = { cluster, isLeader: true, log: restoredLog(origin) };
   assert.equal(isOtherOrigin(7n, leader), false);

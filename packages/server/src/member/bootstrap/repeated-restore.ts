@@ -19,7 +19,7 @@ import { howToReplace } from "./recovery-hints.ts";
 
 /** 2025-01-01T00:00:00Z. */
 const TERM_EPOCH_MS = 1_735_689_600_000;
-/** Shorter than any sustained interval between elections, yet terms fit a signed 32-bit integer until 2042. */
+/** Terms derived from the clock must advance faster than elections can, yet fit a signed 32-bit integer until 2042. */
 const MS_PER_TERM = 250;
 
 /**
@@ -41,9 +41,8 @@ export function isUnusedRestore(log: StableLog): boolean {
 }
 
 /**
- * Returns this member's record in the peer's cluster, if that cluster has seen it start. If the local restore
- * is unused, such a peer belongs to an earlier restore, and would win the election with its longer log and
- * undo this restore.
+ * Returns this member's record in the peer's cluster, if that cluster has seen it start. If the local restore is
+ * unused, such a peer belongs to an earlier restore. Its longer log would win the election and undo this restore.
  */
 function earlierSelf(
   { memberId, clusterId }: Identity,
@@ -77,8 +76,8 @@ export async function checkNoEarlierRestore(
 export interface EarlierRestoreFilterOptions {
   readonly identity: Identity;
   /**
-   * True if `isUnusedRestore` holds and no leader is known. The log reflects a new term only once it is
-   * durable.
+   * True if `isUnusedRestore` holds and no leader is known. Both are checked because the log reflects a new term only
+   * once that term is durable.
    */
   readonly isUnused: () => boolean;
   readonly fetchMembership: BootstrapOptions["fetchMembership"];

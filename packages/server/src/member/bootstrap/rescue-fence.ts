@@ -10,7 +10,7 @@ import { StartError } from "./bootstrap.ts";
 
 const MARKER_FILE = "LEFT-BEHIND";
 
-/** Writes the marker. `rescued` describes which member the cluster was rescued from, and when. */
+/** Writes the marker. `description` says which member the cluster was rescued from, and when. */
 export function fenceMember(fs: FileSystem, dataDir: string, rescued: string): Promise<void> {
   return replaceFile(fs, `${dataDir}/member`, MARKER_FILE, Buffer.from(`${rescued}\n`));
 }

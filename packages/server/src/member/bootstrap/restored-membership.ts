@@ -1,6 +1,6 @@
 /**
- * Detects a restore that was run without the cluster's flags, which would leave the member in a separate
- * cluster.
+ * Detects a restore that was run without the cluster's `--initial-cluster` flags. Such a restore leaves the member in a
+ * separate cluster.
  */
 import type { Log } from "../../env/env.ts";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
@@ -9,9 +9,9 @@ import { type BootstrapOptions, PROBE_TIMEOUT_MS, StartError } from "./bootstrap
 import { HOW_TO_RESTORE } from "./recovery-hints.ts";
 
 /**
- * Call on the first start after a restore. Rejects with StartError if `--initial-cluster` lists a member that
- * is missing from the restored cluster and is running in another one. If that member is not running, this
- * only warns, because operators also restore one member, keep its flags, and add the others later.
+ * Call on the first start after a restore. Rejects with StartError if `--initial-cluster` lists a member that is
+ * missing from the restored cluster and is running in another one. If that member is not running, logs only a warning,
+ * because an operator may restore one member with unchanged flags and add the others later.
  */
 export async function checkRestoredMembership(
   restored: { readonly clusterId: bigint; readonly members: readonly Member[] },

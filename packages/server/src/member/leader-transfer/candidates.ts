@@ -7,7 +7,7 @@ export interface Candidate {
   readonly priority: number;
   /** The member's match index: the last entry it is known to have synced. */
   readonly match: number;
-  /** See `FollowerLagTracker`. */
+  /** The number of consecutive election timeouts for which the member has kept up with the leader. */
   readonly rounds: number;
 }
 

@@ -5,22 +5,22 @@ import { DiskStallDetector } from "./disk-stall-detector.ts";
 
 const TICKS_MAX = 10;
 
-test("a disk is stalled when a single write takes too many ticks, regardless of the number of writes", () => {
+test("a disk is stalled only when a single write takes too many ticks", () => {
   const wal: { inFlight: WalWrite | undefined } = { inFlight: undefined };
   const disk = new DiskStallDetector(wal, TICKS_MAX);
   const advance = (ticks: number): void => {
     for (let tick = 0; tick < ticks; tick++) disk.tick();
   };
   advance(2 * TICKS_MAX);
-  assert.equal(disk.stalledWrite, undefined, "nothing is written");
+  assert.equal(disk.stalledWrite, undefined, "no write is in flight");
   for (let index = 1; index <= 5; index++) {
     wal.inFlight = { lastIndex: index };
-    assert.equal(disk.stalledWrite, undefined, "the write has just begun");
+    assert.equal(disk.stalledWrite, undefined, "the write has just started");
     advance(TICKS_MAX);
-    assert.equal(disk.stalledWrite, undefined, "each write ends in time");
+    assert.equal(disk.stalledWrite, undefined, "each write completes in time");
   }
   advance(1);
   assert.deepEqual(disk.stalledWrite, { lastIndex: 5 });
   wal.inFlight = undefined;
-  assert.equal(disk.stalledWrite, undefined, "the write has ended");
+  assert.equal(disk.stalledWrite, undefined, "the write has completed");
 });

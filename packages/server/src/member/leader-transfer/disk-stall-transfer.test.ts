@@ -21,7 +21,6 @@ class Leader {
     transferTo: (id) => this.attempted.push(id),
   });
 
-  /** Sets the followers' match indexes. */
   follow(...matches: readonly number[]): this {
     this.#list = matches.map((match, at) => ({
       id: BigInt(at + 2),
@@ -41,7 +40,7 @@ test("a leader transfers only if a quorum of other members has synced its stalle
   for (const matches of [[], [INDEX], [INDEX, INDEX - 1], [INDEX - 1, INDEX - 1]]) {
     const leader = new Leader().follow(...matches);
     leader.tick();
-    assert.deepEqual(leader.attempted, [], `others at ${matches.join()}`);
+    assert.deepEqual(leader.attempted, [], `followers' match indexes: ${matches.join()}`);
   }
   const leader = new Leader().follow(INDEX, INDEX);
   leader.disk.stalledWrite = undefined;
@@ -64,5 +63,9 @@ test("transfers back off when a disk stalls repeatedly", () => {
     leader.disk.stalledWrite = { lastIndex: INDEX };
     leader.tick(nowMs);
   }
-  assert.equal(leader.attempted.length, 7, "after 0, 1, 3, 7, 15, 31 and 63 pauses");
+  assert.equal(
+    leader.attempted.length,
+    7,
+    "transfers start at 0, 1, 3, 7, 15, 31 and 63 times the initial backoff",
+  );
 });

@@ -6,7 +6,7 @@ const FAST = 2n;
 const SLOW = 3n;
 const ROUND_TICKS = 10;
 
-test("a member keeps up if it syncs, within a round, the leader's log as of the round's start", () => {
+test("a member keeps up if it syncs the leader's log within one interval", () => {
   let isLeader = true;
   let lastIndex = 0;
   const matches = new Map<bigint, number>();
@@ -16,7 +16,7 @@ test("a member keeps up if it syncs, within a round, the leader's log as of the 
     lastIndex: () => lastIndex,
     matches: () => matches,
   });
-  /** One entry is appended per tick. One member syncs it a few ticks later, the other more than a round later. */
+  /** One entry is appended per tick. FAST syncs it half an interval later, and SLOW two intervals later. */
   const advance = (ticks: number): void => {
     for (let tick = 0; tick < ticks; tick++) {
       lastIndex += 1;
@@ -28,5 +28,5 @@ test("a member keeps up if it syncs, within a round, the leader's log as of the 
   assert.deepEqual([tracker.roundsOf(FAST), tracker.roundsOf(SLOW)], [3, 0]);
   isLeader = false;
   advance(1);
-  assert.equal(tracker.roundsOf(FAST), 0, "only a leader knows");
+  assert.equal(tracker.roundsOf(FAST), 0, "a follower tracks no lag");
 });

@@ -1,12 +1,11 @@
 /**
- * Tracks which followers keep up with the leader, meaning that they sync the leader's log within one election
- * timeout. A follower can lag because of its disk, CPU or network.
+ * Tracks which followers keep up with the leader, meaning that they sync the leader's log within one interval (an
+ * election timeout). A follower can lag because of its disk, CPU or network.
  *
- * Time is measured in leader ticks, so that after a process pause the acknowledgments received in the
- * meantime are processed before the next round ends.
+ * Time is measured in leader ticks. After a process pause, pending acknowledgments are therefore processed before the
+ * interval ends.
  */
 export interface FollowerLagTrackerOptions {
-  /** The length of a round, in ticks. */
   readonly roundTicks: number;
   readonly isLeader: () => boolean;
   /** The leader's last log index, whether or not it is synced locally. */
@@ -17,7 +16,7 @@ export interface FollowerLagTrackerOptions {
 
 export class FollowerLagTracker {
   readonly #options: FollowerLagTrackerOptions;
-  /** The index that every member should have synced by the end of the round. */
+  /** The index that every member should have synced by the end of the interval. */
   #targetIndex = 0;
   #ticks = 0;
   #rounds = new Map<bigint, number>();
@@ -46,8 +45,8 @@ export class FollowerLagTracker {
   }
 
   /**
-   * Returns the number of consecutive rounds in which the member kept up, or 0 if this member is not the
-   * leader.
+   * Returns the number of consecutive intervals in which the given member kept up. Returns 0 if the local member is not
+   * the leader.
    */
   roundsOf(id: bigint): number {
     return this.#rounds.get(id) ?? 0;

@@ -22,7 +22,7 @@ function transferees(others: readonly Candidate[], isSendingSnapshot = false): b
 }
 
 test("leadership moves to a higher-priority member once it has kept up for a while", () => {
-  assert.deepEqual(transferees([STEADY]), [2n], "and is asked once");
+  assert.deepEqual(transferees([STEADY]), [2n], "the transfer is attempted once");
   assert.deepEqual(transferees([{ ...STEADY, priority: 4 }]), []);
   assert.deepEqual(transferees([{ ...STEADY, rounds: 9 }]), []);
   assert.deepEqual(
@@ -32,5 +32,9 @@ test("leadership moves to a higher-priority member once it has kept up for a whi
     ]),
     [3n],
   );
-  assert.deepEqual(transferees([STEADY], true), [], "not while a member gets a snapshot");
+  assert.deepEqual(
+    transferees([STEADY], true),
+    [],
+    "no transfer starts while a snapshot is being sent",
+  );
 });

@@ -6,17 +6,16 @@ import type { Candidates } from "./candidates.ts";
 import type { ExponentialBackoff } from "./exponential-backoff.ts";
 
 export interface PreferredLeaderOptions {
-  /** This member's priority. */
+  /** The local member's priority. */
   readonly priority: number;
   readonly candidates: Pick<Candidates, "list">;
   /** True while this member is sending a snapshot, which a new leader would have to restart. */
   readonly isSendingSnapshot: () => boolean;
-  /** The backoff between attempts. */
   readonly backoff: ExponentialBackoff;
   readonly transferTo: (id: bigint) => void;
 }
 
-/** For how many election timeouts the transferee must have kept up under this leader. */
+/** How long the transferee must stay caught up with this leader, in election timeouts. */
 const STEADY_ROUNDS = 10;
 
 export class PreferredLeader {

@@ -28,17 +28,17 @@ function setUp(): Fixture {
 const is = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
 
-test("reads that arrive before a round share it, and those that arrive during it wait for the next", async () => {
+test("queued reads share a ReadIndex round, and later reads wait for the next one", async () => {
   const { reads } = setUp();
   const [first, second] = [reads.wait(), reads.wait()];
   const round = reads.nextRound()!;
   const later = reads.wait();
-  assert.equal(reads.nextRound(), undefined, "one round at a time");
+  assert.equal(reads.nextRound(), undefined, "only one round is in flight");
   reads.confirm(round, 10);
   await Promise.all([first, second]);
   assert.ok(!later.isSettled);
   reads.confirm(round, 10);
-  assert.ok(!later.isSettled, "confirmed by a round that began before it");
+  assert.ok(!later.isSettled, "a round that started before the read must not confirm it");
   reads.confirm(reads.nextRound()!, 10);
   await later;
 });

@@ -51,7 +51,6 @@ class PendingRead<T> extends Reply<T> implements ReplyListener<T> {
   }
 }
 
-/** Reads that share one round. */
 class ReadBatch {
   readonly reads: PendingRead<unknown>[] = [];
   readonly deadlineMs: number;
@@ -131,15 +130,15 @@ export class LinearizableReads {
   }
 
   /**
-   * Calls `read` synchronously as soon as a local read would be linearizable, and resolves with its result.
-   * Rejects on timeout. `read` must not call into Raft.
+   * Calls `read` synchronously as soon as a local read would be linearizable, and resolves with its result. Rejects on
+   * timeout. `read` must not call into Raft.
    */
   after<T>(read: () => T | AsyncResult<T>): Reply<T> {
     return this.#enqueue(read, false);
   }
 
   /**
-   * Like `after`, for state that only the leader has. Rejects with `not leader` as soon as this member loses
+   * Like `runLinearizable`, for state that only the leader has. Rejects with `not leader` as soon as this member loses
    * leadership, so that the caller can retry with the next leader even if this member's disk is stalled.
    */
   afterAsLeader<T>(read: () => T | AsyncResult<T>): Reply<T> {
@@ -178,7 +177,7 @@ export class LinearizableReads {
     if (this.#queued !== undefined) this.#options.onQueued();
   }
 
-  /** Runs the confirmed reads that waited for the state machine to reach `index`. */
+  /** Runs the confirmed reads whose read index is at most `index`. */
   applied(index: number): void {
     if (this.#confirmed.length === 0) return;
     const waiting: Confirmed[] = [];
