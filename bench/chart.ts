@@ -1,7 +1,7 @@
-/** Draws selected results as an SVG bar chart of the factor by which either server is ahead. */
+/** Draws selected results as an SVG bar chart. Each bar shows which server is better, and by what factor. */
 import type { Detail, Summary } from "./summary.ts";
 
-/** A row name, the index of one of its metrics, and optionally a field other than the metric's main value. */
+/** A benchmark name, the index of one of its metrics, and optionally a field to chart instead of the main value. */
 type Selection = readonly [row: string, metric: number, field?: keyof typeof METRIC_LABELS];
 
 const METRIC_LABELS = {

@@ -29,7 +29,6 @@ export class IdleWatchers {
     return idle;
   }
 
-  /** Closes the connections. */
   async close(): Promise<void> {
     this.#child.stdin?.end();
     await this.#closed;

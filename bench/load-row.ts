@@ -1,7 +1,6 @@
 /**
- * A row that runs the same load against both servers. Both are started and warmed up, and their runs
- * alternate so that other activity on the host affects them equally. The idle server's overhead is
- * negligible.
+ * A benchmark that runs the same load against both servers. Both are started and warmed up, and their runs alternate so
+ * that other activity on the host affects them equally. The idle server's overhead is negligible.
  */
 import { Cluster } from "../test/harness/cluster.ts";
 import type { ServerKind } from "../test/harness/server-kind.ts";
@@ -18,7 +17,7 @@ export interface LoadRowOptions {
   readonly unit?: string;
   /** Number of warm-up operations. Their throughput determines the number of operations per run. */
   readonly warmUp?: number;
-  /** How many events one operation of the load causes. `value` counts events. */
+  /** The number of events that one operation causes. The sample's `value` counts events. */
   readonly eventsPerOperation?: number;
   /** True if the load generator does not report per-operation latencies. */
   readonly withoutLatency?: boolean;

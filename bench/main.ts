@@ -1,14 +1,13 @@
 /**
- * Benchmarks Kvorum against etcd on this host: `pnpm bench [--quick] [--row name]… [--fresh] [--report]
- * [--list]`.
+ * Benchmarks Kvorum against etcd on this host: `pnpm bench [--quick] [--row name]… [--fresh] [--report] [--list]`.
  *
- *   --quick   three short runs of each light row, in under five minutes
- *   --row     measure only this row, even if it has a saved result (repeatable)
+ *   --quick   three short runs of each fast benchmark, in under five minutes
+ *   --row     run only this benchmark, even if it has a saved result (repeatable)
  *   --fresh   discard the saved results of this mode (quick or full)
  *   --report  publish the saved full-length results without measuring
- *   --list    list the rows
+ *   --list    list the benchmarks
  *
- * Without `--row`, rows that have a saved result for the same mode are skipped. Results are saved in
+ * Without `--row`, benchmarks that have a saved result for the same mode are skipped. Results are saved in
  * bench/results/*.json, and a complete full run also publishes them (see publish.ts).
  */
 import { join } from "node:path";
@@ -37,7 +36,7 @@ const config = options.quick ? QUICK : FULL;
 
 function selectedRows(): readonly Row[] {
   const unknown = options.row.filter((name) => !rows.some((row) => row.name === name));
-  if (unknown.length > 0) throw new Error(`no such row: ${unknown.join(", ")}; see --list`);
+  if (unknown.length > 0) throw new Error(`no such benchmark: ${unknown.join(", ")}; see --list`);
   if (options.row.length > 0) return rows.filter((row) => options.row.includes(row.name));
   return rows.filter((row) => !options.quick || row.heavy !== true);
 }

@@ -1,6 +1,7 @@
 /**
- * Maintains the published results. bench/published.json holds the latest summary of every row, and the tables
- * and the chart of docs/benchmarks.md are rendered from it. Measuring some rows therefore keeps the others.
+ * Maintains the published results. bench/published.json holds the latest summary of every benchmark, and the tables and
+ * the chart of docs/benchmarks.md are rendered from it. Rerunning some benchmarks therefore preserves the results of
+ * the others.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +14,7 @@ const DATA_PATH = join(import.meta.dirname, "published.json");
 const PAGE_PATH = join(import.meta.dirname, "../docs/benchmarks.md");
 const CHART_PATH = join(import.meta.dirname, "../docs/benchmarks.svg");
 
-/** A generated table in the page. The opening marker lists its rows by name; other text is left unchanged. */
+/** Matches a generated table in the page. The opening marker lists the benchmarks to include. */
 const TABLE = /^(<!-- rows: (.+) -->)\n[\s\S]*?^(<!-- end -->)$/gm;
 
 interface PublishedRow {
@@ -21,14 +22,16 @@ interface PublishedRow {
   readonly metrics: readonly Summary[];
 }
 
-/** Keyed by row name. */
+/** Keyed by benchmark name. */
 type Published = Record<string, PublishedRow>;
 
 function readPublished(): Published {
   return JSON.parse(readFileSync(DATA_PATH, "utf8")) as Published;
 }
 
-/** Returns the contents of the page and the chart, by path. Throws if a row is missing from the data or the page. */
+/**
+ * Returns the contents of the page and the chart, by path. Throws if a benchmark is missing from the data or the page.
+ */
 export function renderPublished(): ReadonlyMap<string, string> {
   const published = readPublished();
   const unused = new Set(Object.keys(published));
@@ -54,7 +57,7 @@ export function renderPublished(): ReadonlyMap<string, string> {
   ]);
 }
 
-/** Replaces the published summaries of these rows, then rewrites the page and the chart. */
+/** Replaces the published summaries of these benchmarks, then rewrites the page and the chart. */
 export function publish(results: readonly RowResult[]): void {
   const published = readPublished();
   for (const { name, setup, metrics } of results) {

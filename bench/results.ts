@@ -1,6 +1,6 @@
 /**
- * The raw samples of local runs, in bench/results/ (not committed). They are saved after each row, so that an
- * interrupted run can resume and a single row can be measured again.
+ * The raw samples of local runs, in bench/results/ (not committed). They are saved after each benchmark, so that an
+ * interrupted run can resume and a single benchmark can be rerun.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
@@ -10,7 +10,7 @@ import type { Metric } from "./row.ts";
 
 export interface RowResult {
   readonly name: string;
-  /** The release and the host that the row was measured on; see `describeSetup`. */
+  /** The release and the host that were measured; see `describeSetup`. */
   readonly setup: string;
   readonly metrics: readonly Metric[];
 }
@@ -47,7 +47,7 @@ export class Results {
   }
 }
 
-/** Treats a missing, truncated or unrecognized file as empty, so that its rows are measured again. */
+/** Treats a missing, truncated or unrecognized file as empty, so that its benchmarks are rerun. */
 function read(path: string): RowResult[] {
   try {
     const content: unknown = JSON.parse(readFileSync(path, "utf8"));

@@ -1,4 +1,3 @@
-/** Benchmark types: rows, metrics, samples and goals. */
 import type { ServerKind } from "../test/harness/server-kind.ts";
 
 /** The result of one run. `value` is in the metric's unit. */
@@ -48,7 +47,7 @@ export interface RunConfig {
 
 export interface Row {
   readonly name: string;
-  /** True if the row takes minutes. `--quick` skips it. */
+  /** True if the benchmark takes minutes. `--quick` skips it. */
   readonly heavy?: boolean;
   /** Measures both servers, alternating between them. */
   readonly run: (config: RunConfig) => Promise<Metric[]>;

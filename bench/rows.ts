@@ -10,7 +10,7 @@ import { requestRows } from "./rows/requests.ts";
 import { watchersRow } from "./rows/watchers.ts";
 import type { Row } from "./row.ts";
 
-/** All rows, in report order. */
+/** All benchmarks, in report order. */
 export const rows: readonly Row[] = [
   ...requestRows,
   ...listRows,

@@ -1,14 +1,14 @@
 /**
  * Sets CPU affinity and priority, because a single host runs the server, its clients and everything else.
  *
- * Background processes, such as a backup client or a joining member, stand in for other hosts, so their own
- * cost must not count against the server. They get only idle CPU time. They write to a RAM disk, because a
- * file on the same disk as the server's WAL would be flushed by the next WAL fsync. A measuring process must
- * not wait for a CPU, because that delay would be added to the server's latency.
+ * Background processes, such as a backup client or a joining member, stand in for other hosts, so their own cost must
+ * not count against the server. They get only idle CPU time and write to a RAM disk, because a file on the same disk as
+ * the server's WAL would be flushed by the next WAL fsync. The process that measures latency must not wait for a CPU,
+ * because that delay would be attributed to the server.
  *
- * All these processes are pinned to half of the CPUs, while the server may use all of them. A preempted
- * server thread therefore finds a free CPU immediately. Otherwise it would wait for the kernel to rebalance
- * its run queues, which takes many milliseconds. Both servers are treated the same way.
+ * All these processes are pinned to half of the CPUs, while the server may use all of them. A preempted server thread
+ * therefore finds a free CPU immediately. Otherwise it would wait for the kernel to rebalance its run queues, which
+ * takes many milliseconds. Both servers are treated the same way.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";

@@ -1,12 +1,12 @@
 /**
- * Records the stalls of a server's event loop. Preload it with `node --import <this>?file=<path>`. A timer
- * fires every two milliseconds. When it fires late, a line is appended to the file:
+ * Records the stalls of a server's event loop. Preload it with `node --import <this>?file=<path>`. A timer fires every
+ * two milliseconds. When it fires late, a line is appended to the file:
  *
  *     {"atMs": when it fired (Unix), "ms": how late, "ranMs": …, "waitedMs": …}
  *
- * Since the previous timer, the thread ran for `ranMs` and waited for a CPU for `waitedMs`, according to the
- * kernel. The wait is caused by the host, not by the server. Any remaining time was spent in disk I/O or with
- * the host itself paused.
+ * Since the previous timer, the thread ran for `ranMs` and waited for a CPU for `waitedMs`, according to the kernel.
+ * The wait is caused by the host, not by the server. Any remaining time was spent in disk I/O, or the host itself was
+ * paused.
  */
 import { appendFileSync, openSync, readSync } from "node:fs";
 

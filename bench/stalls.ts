@@ -8,9 +8,9 @@ import { launcher } from "../test/harness/server-kind.ts";
 
 /** The longest stalls in a time interval. */
 export interface Stalls {
-  /** CPU time that the thread used without returning to the event loop. */
+  /** The longest CPU time that the thread used without returning to the event loop. */
   readonly cpuMs: number;
-  /** Timer delay in wall-clock time, including time spent waiting for a CPU. */
+  /** The longest timer delay in wall-clock time, including time spent waiting for a CPU. */
   readonly wallMs: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Sends 500 puts per second, with 50 watchers on all of them, until `stop` is called. The load is open-loop:
+ * Sends 500 puts per second until `stop` is called, with 50 watchers that receive every put. The load is open-loop:
  * each put starts at its scheduled time, so a stall adds latency to every put that is due during it.
  */
 import type { ChildProcess } from "node:child_process";

@@ -1,7 +1,7 @@
 /**
- * Runs kvorumctl's bulk commands on 20,000 and 200,000 keys of 1 KiB. Ten times the keys may cost at most
- * twelve times the CPU time and 250 MB of memory. etcdctl has no such commands, so the etcd column shows
- * kvorumctl run against etcd, for the commands that etcd supports.
+ * Runs kvorumctl's bulk commands on 20,000 and 200,000 keys of 1 KiB. The goal for the larger run is at most twelve
+ * times the CPU time of the smaller one, and at most 250 MB of memory. etcdctl has no such commands, so the etcd column
+ * shows kvorumctl run against etcd, for the commands that etcd supports.
  */
 import { rmSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";

@@ -95,7 +95,7 @@ interface Measurement {
 async function start(kind: ServerKind): Promise<Cluster> {
   const flags = {
     "quota-backend-bytes": String(8 * 1024 ** 3),
-    // With this check, a new member cannot be removed for five seconds, during which the row would measure a
+    // With this check, a new member cannot be removed for five seconds, during which the benchmark would measure a
     // two-member cluster.
     "strict-reconfig-check": "false",
   };
