@@ -51,7 +51,7 @@ function discover({
   return discoverByDns(settings, self, silentLog, resolver(services));
 }
 
-test("members discovered through DNS start with the same log, whichever member queries and however it is addressed", async () => {
+test("members discovered through DNS start with the same log", async () => {
   const [a, b] = await Promise.all(
     ["http://10.0.0.1:2380", "http://b.example:2380"].map((url) => {
       const options: BootstrapOptions = {

@@ -15,7 +15,6 @@ import { type MemberUrl, parseUrl } from "../lib/member-url.ts";
 import { quote } from "../lib/value-error.ts";
 import { type InitialCluster, StartError } from "../member/bootstrap/bootstrap.ts";
 
-/** Performs DNS lookups. */
 export interface Resolver {
   /** Returns the addresses of `_service._tcp.domain`. */
   readonly service: (service: string, domain: string) => Promise<readonly ServiceAddress[]>;

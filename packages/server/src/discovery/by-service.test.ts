@@ -49,7 +49,7 @@ test("members with the same name are kept distinct", () =>
     );
   }));
 
-test("a member that registers too late is told that the token was already used", () =>
+test("a member that registers after the cluster is full logs that the token was already used", () =>
   serveDiscovery("1", async ({ endpoint }) => {
     await discover(endpoint, "http://a:1");
     const warnings: string[] = [];

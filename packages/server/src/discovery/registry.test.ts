@@ -24,7 +24,7 @@ const join = (service: DiscoveryService, name: string): Promise<readonly string[
 
 const nextIteration = (): Promise<false> => new Promise((resolve) => setImmediate(resolve, false));
 
-test("all members that register in time see the same membership, however many try", () =>
+test("the first members to register see the same membership, and later ones are rejected", () =>
   serveDiscovery("3", async (service) => {
     const names = ["e", "d", "c", "b", "a"];
     const results = await Promise.allSettled(names.map((name) => join(service, name)));
@@ -66,7 +66,7 @@ test("invalid registrations are not counted", () =>
     assert.deepEqual(await join(service, "a"), ["a=http://a:1"]);
   }));
 
-test("a failing service is retried, but one that rejects the password is not", () =>
+test("service errors are retried, except for a rejected password", () =>
   serveDiscovery("1", async (service) => {
     const { member } = service.local;
     const range = member.range.bind(member);

@@ -32,13 +32,13 @@ interface RegistryState {
   readonly size: number;
   /** In registration order. */
   readonly members: readonly Registration[];
-  /** The revision at which they were read. */
+  /** The revision at which `members` was read. */
   readonly revision: number;
 }
 
 interface Registration {
   readonly key: string;
-  /** name=url,name=url */
+  /** Formatted as `name=url,name=url`. */
   readonly urls: string;
 }
 

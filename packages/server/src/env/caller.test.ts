@@ -27,7 +27,7 @@ test("the caller is the line of the log call, or of the call to a wrapper", () =
   assert.deepEqual(sourceLines, ['log.info("direct");', 'wrapper("wrapped");']);
 });
 
-test("a line that a rate limiter delays reports the original caller", () => {
+test("a log line delayed by a rate limiter reports its original caller", () => {
   const { log, sourceLines } = recordingLog();
   const clock = new ManualClock();
   const rejections = new Rejections(clock, log);

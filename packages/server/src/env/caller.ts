@@ -37,7 +37,7 @@ export function formatCaller(site: CallSite | undefined): string {
   return caller;
 }
 
-/** The file name and its directory. */
+/** Returns the last two path components: `dir/file`. */
 export function shortPath(path: string): string {
   return path.split(/[\\/]/).slice(-2).join("/");
 }

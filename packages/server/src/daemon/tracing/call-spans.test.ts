@@ -42,7 +42,7 @@ test("a call's span is a child of the client's span and the parent of the reques
   const request = Buffer.from(RangeRequest.encode(RangeRequest.create({ key: Buffer.from("k") })));
   await callUnary(toy.client, KV.range.path, request);
   await callUnary(toy.client, KV.range.path, request, { traceparent: `00-${TRACE}-${PARENT}-00` });
-  assert.deepEqual(spans(), [], "neither the sampler nor the client wants these");
+  assert.deepEqual(spans(), [], "neither the sampler nor the client sampled these calls");
   await callUnary(toy.client, KV.range.path, request, { traceparent: `00-${TRACE}-${PARENT}-01` });
   const [inner, outer] = spans();
   assert.deepEqual([inner?.name, outer?.name], ["range", "etcdserverpb.KV/Range"]);

@@ -90,8 +90,8 @@ export class CallSpans implements Interceptor {
 }
 
 /**
- * Formats a status code as in the gRPC specification, such as `DEADLINE_EXCEEDED`. Go spells `CANCELLED`
- * differently.
+ * Formats a status code as in the gRPC specification, such as `DEADLINE_EXCEEDED`. The specification spells Go's
+ * `Canceled` as `CANCELLED`.
  */
 function statusName(code: number): string {
   if (code === GrpcCode.Canceled) return "CANCELLED";

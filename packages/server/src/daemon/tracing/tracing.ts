@@ -26,7 +26,7 @@ const MILLION = 1_000_000;
 /** How long to wait for the last spans to be exported at shutdown. */
 const CLOSE_TIMEOUT_MS = 1_000;
 
-/** Selects the proxy for the collector, using the same environment variables and rules as any client. */
+/** Selects the proxy for the collector, using the same environment variables and rules as the Kvorum client. */
 async function configureProxy(address: string): Promise<void> {
   const { proxyFor } = await import("@kvorum/client");
   const { hostname, port } = new URL(`http://${address}`);

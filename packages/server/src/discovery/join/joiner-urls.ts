@@ -14,7 +14,7 @@ const PEER_PORT = 2380;
 const LOOPBACK = "127.0.0.1";
 const WILDCARD_HOSTS: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
 
-/** A defaulted URL has no scheme yet, because the cluster determines whether TLS is used. */
+/** A default URL has no scheme yet, because the cluster determines whether TLS is used. */
 export interface ListenerUrls {
   readonly listen: readonly string[];
   readonly advertise: readonly string[];
@@ -59,7 +59,10 @@ function joinHostPort(address: string, port: number): string {
   return isIP(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
-/** Several members on one host are a test setup, so any free ports will do if the defaults are in use. */
+/**
+ * Returns the default ports, or any free ports if those are in use. Several members on one host are a test setup, so
+ * the ports do not matter.
+ */
 async function loopbackPorts(address: string): Promise<readonly number[]> {
   const defaults = [CLIENT_PORT, PEER_PORT];
   const free = await Promise.all(defaults.map((port) => isFree(port, address)));
@@ -85,13 +88,16 @@ function withDefaults(
   return { listen: advertise.map(listenUrlOf), advertise: texts(advertise) };
 }
 
-/** A listener needs an IP address, and an advertised host name may resolve to a router. */
+/**
+ * Replaces an advertised host name with 0.0.0.0, because a listener needs an IP address and the name may resolve to a
+ * router.
+ */
 function listenUrlOf(url: MemberUrl): string {
   if (isSocketUrl(url) || isIP(url.hostname) !== 0) return url.text;
   return `${url.scheme}://0.0.0.0:${url.port}`;
 }
 
-/** Checked before the join request is sent. Otherwise the cluster would wait for a member that cannot start. */
+/** Call this before sending the join request. Otherwise the cluster would wait for a member that cannot start. */
 async function checkPortFree(text: string, flag: string): Promise<void> {
   const url = parseUrl(withScheme(text, "http"));
   if (isSocketUrl(url) || (await isFree(Number(url.port), url.hostname || "0.0.0.0"))) return;

@@ -38,8 +38,8 @@ export interface JoinContext {
 }
 
 /**
- * Retries while the cluster is temporarily unable to add a member. Rejects with StartError if it rejects this
- * one.
+ * Retries while the cluster is temporarily unable to add a member. Rejects with StartError if the cluster rejects the
+ * request.
  */
 export async function requestJoin(
   { endpoints, invitation, secret, clusterId }: JoinToken,
@@ -75,7 +75,7 @@ function isRetryable(error: unknown): boolean {
   });
 }
 
-/** The logger appends the cause to the message. */
+/** Passes the reason as `cause`, which the logger appends to the message. */
 function joinError(error: unknown): StartError {
   const isUnimplemented = error instanceof EtcdError && error.code === GrpcCode.Unimplemented;
   const isUnreachable = error instanceof EtcdError && error.cause instanceof UnreachableError;

@@ -42,9 +42,9 @@ export async function trustedTls(
 }
 
 /**
- * Queries the members in order, because with `--auto-tls` each one is its own CA. The response is public and
- * is checked against the token, so the connection need not be verified. Resolves to the last response if none
- * matches the token.
+ * Fetches the cluster's CA certificate. Tries each member in order, because with `--auto-tls` each one is its own CA.
+ * The connection is not verified, since the response is public and is checked against the token. Resolves to the last
+ * response if none matches the token.
  */
 async function fetchCa(
   { endpoints, caFingerprint }: JoinToken,
