@@ -95,7 +95,7 @@ test("a failing statfs is logged once and does not cause writes to be rejected",
   assert.ok(monitor.isLow);
 });
 
-test("writes to a full disk are retried although statfs fails", async () => {
+test("writes to a full disk are retried even if statfs fails", async () => {
   const { fs, monitor } = setUp();
   fs.freeMib = 0;
   fs.space = () => {

@@ -21,8 +21,8 @@ const MEASUREMENTS_BEFORE_RESERVE = 5;
 
 const RETRY_MS = 100;
 /**
- * A disk that reports ENOSPC this many times in a row while the file system shows plenty of free space is
- * considered broken: a volume may advertise more space than it has. Waiting does not fix that.
+ * A disk is considered broken if it reports ENOSPC this many times in a row while showing plenty of free space. A
+ * volume may advertise more space than it has, and waiting does not fix that.
  */
 const SPURIOUS_ERRORS_MAX = 10;
 

@@ -48,7 +48,8 @@ export type LogFields = Readonly<Record<string, unknown>>;
  * responsible for exiting.
  */
 export interface Log {
-  // `caller` is the line of the call. A wrapper passes `captureCallSite(1)` as `site` to report its own caller.
+  // The `caller` field is the line of the log call. A wrapper passes `captureCallSite(1)` as `site` to report its own
+  // caller.
   debug(msg: string, fields?: LogFields, site?: CallSite): void;
   info(msg: string, fields?: LogFields, site?: CallSite): void;
   warn(msg: string, fields?: LogFields, site?: CallSite): void;

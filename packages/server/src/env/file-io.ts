@@ -25,7 +25,7 @@ export async function writeFully(file: File, data: Uint8Array, position: number)
   }
 }
 
-/** Reads a small file whole. Rejects with `ENOENT` if it does not exist. */
+/** Reads a small file in full. Rejects with `ENOENT` if it does not exist. */
 export async function readFile(fs: FileSystem, path: string): Promise<Uint8Array> {
   const file = await fs.open(path);
   try {

@@ -16,7 +16,7 @@ import { fileSystemConformance } from "./testing/file-system-conformance.ts";
 
 const nothing = (): Promise<void> => Promise.resolve();
 
-/** The real clock's timers do not keep the process alive, so pending completions must. */
+/** Unlike the real clock's timers, these keep the process alive, so that pending file operations can complete. */
 const clock: Clock = {
   ...nodeClock,
   setTimer: (delayMs, callback) => {
@@ -67,7 +67,7 @@ async function sectorsAfter(fs: MemoryFileSystem): Promise<number[]> {
   });
 }
 
-test("on a crash, each unsynced sector is independently kept, lost or zeroed, and synced sectors survive", async () => {
+test("a crash keeps, loses or zeroes each unsynced sector independently", async () => {
   const seen = new Set<string>();
   for (let seed = 0; seed < 40; seed++) {
     const fs = new MemoryFileSystem({ clock: nodeClock });
@@ -79,7 +79,10 @@ test("on a crash, each unsynced sector is independently kept, lost or zeroed, an
     seen.add(sectors.slice(2, 5).join(""));
   }
   assert.ok(seen.size > 15, [...seen].join(" "));
-  assert.ok(seen.has("122") || seen.has("112"), "a later sector survives an earlier one");
+  assert.ok(
+    seen.has("122") || seen.has("112"),
+    "a later sector can survive while an earlier one is lost",
+  );
 });
 
 test("a crash can be configured to lose or keep all unsynced data", async () => {
@@ -149,7 +152,7 @@ test("a crash invalidates open files and in-flight calls", async () => {
   assert.equal((await sectorsAfter(fs))[0], 2);
 });
 
-test("faults hit the n-th matching operation only", async () => {
+test("a fault is injected only at the n-th matching operation", async () => {
   const fs = new FaultFileSystem(new MemoryFileSystem({ clock: nodeClock }));
   const file = await fs.open("f", writable);
   fs.decide = faultAt(1, { kind: "error", code: "EIO" }, ({ kind }) => kind === "datasync");

@@ -89,8 +89,8 @@ export interface FileSystem {
    */
   space?(path: string): Promise<DiskSpace>;
   /**
-   * Changes the owner of a directory and its files to the owner of `like`. This covers files created by other
-   * code, such as the storage engine. Undefined if everything belongs to the current user anyway.
+   * Changes the owner of a directory and its files to the owner of `referencePath`. This covers files created by other
+   * code, such as the storage engine. Undefined if all files always belong to the current user.
    */
   matchOwner?(directory: string, like?: string): Promise<void>;
   /** When resolved, creations, renames and removals of entries of this directory are durable. */

@@ -61,7 +61,7 @@ export class JsonLog implements Log {
   #line(level: LogLevel, msg: string, fields?: LogFields, site?: CallSite): void {
     if (!this.enabled(level)) return;
     const ts = formatTimestamp(this.#options.clock.wallMs());
-    // Skips this method and the public one.
+    // Skip two stack frames: this method and the public one.
     const caller = formatCaller(site ?? captureCallSite(2));
     const line =
       this.#options.format === "console"
@@ -84,8 +84,8 @@ function spacedJson(value: unknown): string {
 }
 
 /**
- * `this` holds the original member, because JSON has already turned a `Buffer` into a list of numbers in
- * `value`.
+ * A `JSON.stringify` replacer. It reads bytes from `this[name]`, because `toJSON` has already turned a `Buffer` into a
+ * list of numbers in `value`.
  */
 function printable(this: Record<string, unknown>, name: string, value: unknown): unknown {
   if (typeof value === "bigint") return value.toString();

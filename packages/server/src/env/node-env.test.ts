@@ -26,7 +26,7 @@ test("a line is one JSON object with level, ts, caller and msg first", () => {
   );
 });
 
-test("a console line has columns, and its fields as JSON with spaces", () => {
+test("a console line has tab-separated columns, followed by its fields as JSON", () => {
   const lines: string[] = [];
   const write = (line: string): void => {
     lines.push(line);
@@ -84,7 +84,7 @@ test("timestamps in file names are in UTC or local time, and sort chronologicall
   assert.equal(formatFileStamp(local.getTime(), true), "2023-11-14T05-06-07.008");
 });
 
-test("timers fire once unless canceled, and deferred calls run after the current event-loop iteration", async () => {
+test("a canceled timer does not fire, and a deferred call runs after the current code", async () => {
   const calls: string[] = [];
   const canceled = nodeClock.setTimer(0, () => {
     calls.push("cancelled");

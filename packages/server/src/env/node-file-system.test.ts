@@ -59,13 +59,13 @@ test("a directory sync reports an I/O error", async (t) => {
   await assert.rejects(new NodeFileSystem().syncDirectory(directory), { code: "EIO" });
 });
 
-test("free space is counted in fragments", async (t) => {
+test("free space uses frsize, not bsize", async (t) => {
   const directory = injectResult(t, "statfs", { bsize: MIB, frsize: 512, blocks: 8, bavail: 2 });
   const space = await new NodeFileSystem().space(directory);
   assert.deepEqual(space, { totalBytes: 4096, freeBytes: 1024 });
 });
 
-test("free space is counted in fragments when Node.js reports only the transfer size", {
+test("free space is correct when statfs omits frsize", {
   skip: process.platform !== "linux" && "the two sizes differ only on Linux",
 }, async (t) => {
   const directory = injectResult(t, "statfs", { bsize: 64 * MIB, blocks: 8, bavail: 1 });

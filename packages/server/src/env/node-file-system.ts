@@ -7,14 +7,16 @@ import type { DiskSpace, File, FileStat, FileSystem, OpenOptions } from "./file-
 /** Errors of systems that cannot sync a directory: Windows, and some network and FUSE file systems. */
 const NO_DIRECTORY_SYNC: ReadonlySet<string | undefined> = new Set(["EPERM", "EINVAL", "ENOTSUP"]);
 
-/** Windows controls access with ACLs. Node copies the owner's bits to group and others, where they mean nothing. */
+/**
+ * Windows controls access with ACLs. Node copies the owner's bits to the group and other bits there, so those are
+ * masked out.
+ */
 const MODE_BITS = process.platform === "win32" ? 0o700 : 0o7777;
 
-/** File systems that report at most this transfer size use it as their fragment size too. */
+/** If `f_bsize` is at most this value, `f_frsize` is the same. */
 const USUAL_BLOCK_BYTES = 4096;
 const STAT_TIMEOUT_MS = 5_000;
 
-/** The first argument of callbacks of `node:fs`. */
 type Failure = NodeJS.ErrnoException | null;
 type Settle<T> = (error: Failure, value: T) => void;
 
@@ -188,7 +190,7 @@ export class NodeFileSystem implements FileSystem {
 
 interface BlockSizes {
   readonly bsize: number;
-  /** Only recent releases of Node.js report it. */
+  /** Only recent releases of Node.js report this field. */
   readonly frsize?: number;
 }
 

@@ -26,7 +26,7 @@ export async function createPrivateDirectory(fs: FileSystem, path: string): Prom
     return false;
   }
   const parent = parentOf(path);
-  // A root is its own parent, and can be missing on Windows: an unknown drive or share.
+  // A root is its own parent. On Windows, a root can be missing, for example an unknown drive or share.
   if (parent !== path) await createPrivateDirectory(fs, parent);
   let isCreated = true;
   try {
@@ -91,7 +91,6 @@ async function syncEntry(fs: FileSystem, path: string): Promise<void> {
   }
 }
 
-/** Returns the parent directory of `path`, using this platform's path syntax. */
 export function parentOf(path: string): string {
   return dirname(path);
 }

@@ -96,7 +96,7 @@ function readSystemUsage(): SystemUsage | undefined {
       openFilesMax: openFilesMax(),
     };
   } catch {
-    // Only Linux has this file.
+    // Only Linux has these `/proc` files.
     return undefined;
   }
 }

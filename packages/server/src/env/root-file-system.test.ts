@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { replaceFile } from "./file-io.ts";
 import { RootFileSystem } from "./root-file-system.ts";
 
-const skip = process.getuid?.() !== 0 && "only root can give files to others";
+const skip = process.getuid?.() !== 0 && "only root can change file ownership";
 const MEMBER = 12_345;
 
 test("files created by root get the owner of their parent directory", { skip }, async (t) => {
