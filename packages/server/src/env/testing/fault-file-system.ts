@@ -57,7 +57,7 @@ export type Fault =
   | { readonly kind: "short"; readonly bytes: number }
   /** The operation is not performed, and the call never settles. */
   | { readonly kind: "hang" }
-  /** The operation is started, `act` runs before its completion, and the call never settles. */
+  /** Starts the operation and runs `act` before it completes. The call never settles. */
   | { readonly kind: "last"; readonly act: () => void };
 
 /** Per-operation hooks needed to inject some of the faults. */

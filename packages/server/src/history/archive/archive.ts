@@ -95,7 +95,7 @@ export class Archive implements VersionArchive {
     this.#segments = new Segments({ ...options, files: this.#files });
   }
 
-  /** Changes whenever readers' views become stale. */
+  /** Changes whenever an existing `HistoryView` becomes stale. */
   get version(): number {
     return this.#segments.version;
   }
@@ -120,12 +120,14 @@ export class Archive implements VersionArchive {
     return this.#purgeCount;
   }
 
-  /** Bytes on disk. */
+  /** Total size of the segments on disk. */
   get bytes(): number {
     return this.#segments.all.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** Runs `work` after all earlier purges, while nothing is removed from the segments or the index. */
+  /**
+   * Runs `work` once all earlier purges have finished. Nothing is removed from the segments or the index while it runs.
+   */
   async read<T>(work: () => Promise<T>): Promise<T> {
     await this.#readable.promise;
     for (;;) {
@@ -153,8 +155,7 @@ export class Archive implements VersionArchive {
   ): Promise<void> {
     this.#compactedTo = finished;
     try {
-      // The first release records no revision metadata and may already have started to remove compacted
-      // versions.
+      // Release 0.1.0 records no revision metadata, and may already have started to remove compacted versions.
       const lacksRevisionMeta = this.#options.revisionMeta().find(currentRevision) === undefined;
       if (scheduled > finished && lacksRevisionMeta) writeRemovalMark(backend, scheduled);
       // Holding the lock makes a concurrently received snapshot wait before it removes the files.
@@ -342,8 +343,8 @@ export class Archive implements VersionArchive {
     const archivedTo = isEnabled
       ? await this.#segments.resume(job, readRemovalMark(state.backend))
       : job.revision;
-    // A retried compaction may have archived versions that are still in the index. Readers stay blocked in
-    // that case.
+    // A retried compaction may have archived versions that are still in the index. Readers stay blocked in that case,
+    // or they would see those versions twice.
     if (archivedTo === Math.max(0, job.previousRevision)) guard.downgrade();
     const onDropped = async (): Promise<void> => {
       this.#compactedTo = job.revision;

@@ -82,7 +82,10 @@ async function download(offered: OfferedSegment, path: string, transfer: Transfe
   }
 }
 
-/** A purge waits for the transfer that it aborts, so the transfer must not block on an unresponsive peer. */
+/**
+ * Rejects as soon as `signal` is aborted. A purge waits for the transfer that it aborts, so the transfer must not block
+ * on an unresponsive peer.
+ */
 export function unlessAborted<T>(response: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => reject(signal.reason as Error);

@@ -63,7 +63,7 @@ export class Purges {
   }
 
   /**
-   * Removes the purges that a compaction to `revision` applied from its start. A purge at exactly that
+   * Removes the `applied` purges, which a compaction to `revision` has applied in full. A purge at or after that
    * revision remains, because the store retains tombstones at the compacted revision.
    */
   compacted(revision: number, applied: readonly Purge[]): void {

@@ -1,7 +1,7 @@
 /**
- * The `meta` key that stores the latest compaction that has started to remove versions from the store. If
- * that compaction is retried and the archive lacks those versions, they are lost, and the versions left in
- * the store must not be treated as the complete history.
+ * The removal mark, stored under this `meta` key, is the latest compaction that has started to remove versions from the
+ * store. If that compaction is retried and the archive lacks the removed versions, they are lost. The versions left in
+ * the store must then not be treated as the complete history.
  */
 import { readCompactRevision, writeCompactRevision } from "../../mvcc/compaction/compact-marks.ts";
 import type { Backend } from "../../storage/backend.ts";

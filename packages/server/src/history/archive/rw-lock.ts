@@ -4,7 +4,6 @@ export class RwLock {
   #isWriting = false;
   readonly #waiters: { readonly isWriter: boolean; readonly grant: () => void }[] = [];
 
-  /** Runs `work` with the read lock held. */
   async read<T>(work: () => Promise<T>): Promise<T> {
     const release = await this.#acquire(false);
     try {
@@ -14,7 +13,6 @@ export class RwLock {
     }
   }
 
-  /** Runs `work` with the write lock held. */
   async write<T>(work: () => Promise<T>): Promise<T> {
     const release = await this.acquireWrite();
     try {

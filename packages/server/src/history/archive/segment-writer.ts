@@ -19,11 +19,11 @@ import {
 } from "./segment-format.ts";
 
 const PAGE_BYTES = 16 * 1024;
-/** Compressing a block takes half a millisecond. */
+/** Small enough that compressing a block takes only about 0.5 ms. */
 const BLOCK_BYTES = 32 * 1024;
 /** Parts are buffered and written in batches of this size. */
 const WRITE_BYTES = 256 * 1024;
-/** The file is synced every this many bytes, because one large fsync would stall WAL writes. */
+/** The file is synced each time this many bytes have been written, because one large fsync would stall WAL writes. */
 const SYNC_BYTES = 1024 * 1024;
 
 /** Thrown if the file would exceed its size limit. */
