@@ -31,7 +31,7 @@ function hostOf({ headers }: IncomingMessage): string {
   return (headers.host ?? "").replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
 }
 
-/** Passes only requests that the rules allow to `listener`. */
+/** Passes a request to `listener` only if the rules allow it. */
 export function withAccess(listener: RequestListener, rules: AccessRules): RequestListener {
   return (request, response) => {
     const host = hostOf(request);

@@ -112,7 +112,7 @@ test("livez and readyz list failed checks, or all checks with verbose", async ()
   assert.equal((await ask({ isLearner: true }, "/readyz/non_learner")).status, 503);
 });
 
-test("readyz reports why the member is not ready without waiting for a read, and livez ignores it", async () => {
+test("readyz fails at once with the reason for unavailability, and livez ignores it", async () => {
   const state = { unavailableReason: "the disk is slow" };
   const { status, body } = await ask(state, "/readyz?verbose");
   assert.equal(status, 503);

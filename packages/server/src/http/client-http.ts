@@ -14,11 +14,10 @@ import { type Checks, checkHealth, LIVEZ, READYZ, runChecks } from "./health.ts"
 export interface PathHandler {
   owns(path: string): boolean;
   serve(path: string, request: IncomingMessage, response: ServerResponse): void;
-  /** Closes open-ended responses, such as watches. */
+  /** Closes long-running responses, such as watches. */
   stop(): void;
 }
 
-/** The response to one request. */
 export interface HttpDocument {
   /** Default: 200. */
   readonly status?: number;
@@ -35,7 +34,6 @@ export interface ClientHttpOptions {
   readonly clusterVersion: () => string | undefined;
   /** The lowest Kvorum release among the members. */
   readonly clusterRelease: () => string;
-  /** Counts the results of health checks. */
   readonly health: HealthCounts;
   /** Renders the body of `/metrics`. Called for each request. */
   readonly metrics: () => string;

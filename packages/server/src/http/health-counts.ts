@@ -16,7 +16,6 @@ export class HealthCounts {
   /** Keyed by path. The map is bounded because only known checks are counted. */
   readonly #checks = new Map<string, CheckCounts>();
 
-  /** Records the result of a `/health` request. */
   recordHealth(isHealthy: boolean): void {
     if (isHealthy) this.#healthy += 1;
     else this.#unhealthy += 1;

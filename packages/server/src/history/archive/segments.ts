@@ -130,7 +130,7 @@ export class Segments {
   }
 
   /**
-   * True if a peer's older segment fits the limits. One that does not would be fetched and dropped
+   * True if a peer's older segment fits the limits. A segment that exceeds them would be fetched and dropped
    * repeatedly.
    */
   async canAccept({ timeMs, bytes }: OfferedSegment): Promise<boolean> {
@@ -235,9 +235,12 @@ export class Segments {
   }
 }
 
-/** Returns the bytes that the history must free to grow by `growth`; 0 if free space is sufficient or unknown. */
+/**
+ * Returns how many bytes the history must free before it can grow by `growth` bytes. Returns 0 if free space is
+ * sufficient or unknown.
+ */
 async function bytesToFree({ fs, directory }: SegmentFiles, growth = 0): Promise<number> {
-  // `DiskSpaceMonitor` measures the same disk and logs the failure.
+  // Errors are ignored, because `DiskSpaceMonitor` measures the same disk and logs them.
   const space = await fs.space?.(directory).catch(() => undefined);
   if (space === undefined) return 0;
   const baseReserve = Math.min(RESERVE_BYTES, space.totalBytes * RESERVE_FRACTION);

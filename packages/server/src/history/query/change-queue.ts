@@ -125,7 +125,7 @@ export class ChangeQueue {
     return distance * this.#direction > 0;
   }
 
-  /** Compares the rows at two heap positions. */
+  /** True if the row at heap position `a` belongs above the row at `b`. */
   #isAbove(a: number, b: number): boolean {
     const start = this.#rows[b]! * ROW_FIELDS;
     return this.#isAfter(this.#rows[a]!, this.#fields[start + MAIN]!, this.#fields[start + SUB]!);

@@ -11,7 +11,7 @@ import type { HistoryView } from "./history-view.ts";
 interface MemoryBudget {
   /** Maximum number of changes selected per key scan. More changes require further scans. */
   readonly changes: number;
-  /** Segments are in key order, so reading more records at once inflates fewer blocks twice. */
+  /** Segments are in key order, so prefetching more records at once avoids decompressing the same block twice. */
   readonly prefetchBytes: number;
 }
 

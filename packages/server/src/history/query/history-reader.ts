@@ -17,8 +17,8 @@ import { checkNextRevision, lastRevisionUpTo } from "./revision-at.ts";
 export interface ResultBatch<T> {
   readonly items: readonly T[];
   /**
-   * The subranges in which an absent key may have existed. Set in the first batch of a range, which has no
-   * items.
+   * The subranges in which a key that is missing from the result may nevertheless have existed. Set only in the first
+   * batch of a range, which has no items.
    */
   readonly unknown?: readonly KeyInterval[];
   /** Set in the last batch: whether the limit truncated the result and, for a range, the total key count. */

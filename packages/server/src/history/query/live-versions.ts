@@ -17,8 +17,8 @@ export interface LiveSource {
 }
 
 /**
- * Returns the revision that overwrote or deleted a version: its own for a tombstone, Infinity for the current
- * value.
+ * Returns the revision that overwrote or deleted a version. For a tombstone this is its own revision, and for the
+ * current value it is Infinity.
  */
 export function endRevisionOf(keyIndex: KeyIndex, position: number): number {
   const main = keyIndex.mainAt(position);
@@ -27,8 +27,8 @@ export function endRevisionOf(keyIndex: KeyIndex, position: number): number {
 }
 
 /**
- * Yields the uncompacted, unpurged versions up to `revision`, ordered by key and revision. A purge hides a
- * key's oldest versions, so an older version can never be mistaken for a hidden one.
+ * Yields the uncompacted, unpurged versions up to `revision`, ordered by key and revision. A purge always hides a key's
+ * oldest versions, so skipping a hidden version never exposes an older one.
  */
 export async function* liveVersions(
   { state, purges, slicer }: LiveSource,

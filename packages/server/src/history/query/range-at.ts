@@ -47,7 +47,10 @@ export class RangeAtReader {
     return this.#next === undefined;
   }
 
-  /** Must be called first. Returns the ranges in which an absent key may have existed. */
+  /**
+   * Must be called first. Returns the ranges in which a key that is missing from the result may nevertheless have
+   * existed.
+   */
   async begin(view: HistoryView): Promise<readonly KeyInterval[]> {
     const { keys, revision } = this.#query;
     view.checkReadable(revision);

@@ -90,7 +90,10 @@ function ambiguousTimeError(reason: string): EtcdError {
   return new EtcdError(GrpcCode.FailedPrecondition, `${reason}; specify a revision instead`);
 }
 
-/** Below `oldest`, a page holds only the revisions that still have a version. */
+/**
+ * Yields all revision metadata pages. Below `oldest`, a page is sparse: it holds only the revisions that still have a
+ * version.
+ */
 async function* pagesNewestFirst(
   view: HistoryView,
 ): AsyncGenerator<TimedPage & { oldest: number }> {

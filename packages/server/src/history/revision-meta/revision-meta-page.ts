@@ -21,8 +21,8 @@ export interface Author {
   /** True if the cluster itself deleted keys whose lease had expired. */
   readonly leaseExpired: boolean;
   /**
-   * The author and write time are unknown. The timestamp only records when the revision was seen to be
-   * current.
+   * True if the author and write time are unknown. The timestamp is then only a time at which the revision was observed
+   * to be current.
    */
   readonly isObserved?: true;
 }

@@ -29,7 +29,7 @@ test("revision metadata: a page round-trips its entries in a few bytes per revis
   assert.throws(() => RevisionMetaPage.decode(bytes.subarray(0, -1)), { name: "CorruptionError" });
 });
 
-test("revision metadata: lookups by revision and by time succeed, also after a crash and reload", async () => {
+test("revision metadata: lookups by revision and by time work before and after a reload", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("store", 0o700);
   const open = async (): Promise<Backend> => openBackend(await new MemoryEngines(fs).open("store"));

@@ -20,7 +20,7 @@ import {
 } from "./revision-meta-page.ts";
 
 const PREFIX = revisionMetaPrefix;
-/** About 4 KiB. A checkpoint writes half of it on average. */
+/** A full page is about 4 KiB. On average, a checkpoint writes half a page. */
 const PAGE_REVISIONS = 1500;
 const LOAD_KEYS = 1000;
 /** This many sparsely used pages are tolerated before pruning. */
@@ -37,7 +37,6 @@ export const REORDERING_MS = 7000;
 const PLAUSIBLE_FROM_MS = 1_735_689_600_000; // 2025-01-01
 const OBSERVER: Author = { user: "", address: "", leaseExpired: false, isObserved: true };
 
-/** A revision and its timestamp. */
 export interface TimedRevision {
   readonly revision: number;
   readonly timeMs: number;
@@ -173,7 +172,9 @@ export class RevisionMetaStore {
     }
   }
 
-  /** True if at least about half of the stored revisions must be unused in a store with `keysTotal` keys. */
+  /**
+   * True if roughly half or more of the stored revisions cannot be in use, given that the store has `keysTotal` keys.
+   */
   shouldPrune(keysTotal: number): boolean {
     return this.#firstRevisions.length > SPARSE_PAGES_MAX + (2 * keysTotal) / PAGE_REVISIONS;
   }
