@@ -234,7 +234,7 @@ describe("the server on a read-only disk", () => {
     const inside = ["--mount", "--map-root-user", "sh", "-c", `${mount} && exec "$@"`, "sh"];
     const allowed = await runCommand("unshare", [...inside, "true"]).catch(() => undefined);
     if (allowed?.code !== 0) {
-      t.skip("no right to mount here");
+      t.skip("mounting is not permitted on this host");
       return;
     }
     const result = await runUntilExit(["unshare", ...inside, ...member.argv]);

@@ -18,15 +18,15 @@ import {
   memberFromCommand,
 } from "./invitation-helpers.ts";
 
-const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
+const skip = serverKind() !== "kvorum" && "etcd does not support invitations";
 
-/** Decodes the token in a printed command line. */
+/** Decodes the token in a join command. Its field `x` is the expiry in seconds, and `e` the endpoints. */
 function contentOf(line: string): object {
   const [, packed = ""] = line.trim().split("kvorum1_");
   return JSON.parse(Buffer.from(packed, "base64url").toString()) as object;
 }
 
-describe("an unusable invitation", { skip }, () => {
+describe("unusable invitations", { skip }, () => {
   let cluster: Cluster;
   let ctl: Ctl;
   const invite = (...flags: string[]): Promise<string> => ctl.out("member", "invite", ...flags);
@@ -37,7 +37,7 @@ describe("an unusable invitation", { skip }, () => {
   });
   after(() => cluster.dispose());
 
-  /** Asserts that the line is rejected with this reason, and that the cluster and the directory are unchanged. */
+  /** Asserts that the join command fails with `reason`, and leaves the cluster and the directory unchanged. */
   async function assertRejects(line: string, reason: RegExp, dir = makeTempDir("refused")) {
     const members = await listMembers(ctl);
     const files = readdirSync(dir, { recursive: true });
@@ -46,7 +46,7 @@ describe("an unusable invitation", { skip }, () => {
     assert.deepEqual(readdirSync(dir, { recursive: true }), files);
   }
 
-  test("was used, has expired, or is for another cluster", async () => {
+  test("join is rejected if the invitation is used, expired, or for another cluster", async () => {
     const line = await invite();
     const first = memberFromCommand(line);
     after(() => (first.running ? first.kill() : undefined));
@@ -70,7 +70,7 @@ describe("an unusable invitation", { skip }, () => {
     await assertRejects(mixed, /for a different cluster/);
   });
 
-  test("is for a member that was announced at another address", async () => {
+  test("join waits while a learner added with `member add` has a different peer URL", async () => {
     const url = "http://127.0.0.1:1";
     await ctl.out("member", "add", "m9", "--learner", `--peer-urls=${url}`);
     const joiner = memberFromCommand(await invite());
@@ -85,7 +85,7 @@ describe("an unusable invitation", { skip }, () => {
     await removeMember(ctl, announced);
   });
 
-  test("is truncated", async () => {
+  test("join is rejected if the token is truncated", async () => {
     const line = (await invite()).trim();
     await assertRejects(
       line.slice(0, -9),
@@ -93,7 +93,7 @@ describe("an unusable invitation", { skip }, () => {
     );
   });
 
-  test("has a name that is already in use", async () => {
+  test("invite and join are rejected if the name is already in use", async () => {
     const { name } = cluster.member(0);
     const { code, stderr } = await ctl.run(["member", "invite", `--name=${name}`]);
     assert.notEqual(code, 0);
@@ -102,7 +102,7 @@ describe("an unusable invitation", { skip }, () => {
     await assertRejects(`${line} --name=${name}`, /has a member named "m0": choose another/);
   });
 
-  test("comes from a host whose clock is off by a year", async () => {
+  test("join is rejected if the new host's clock is off by a year", async () => {
     const client = createClient({ endpoints: [cluster.endpoints] });
     after(() => client.close());
     const yearMs = 365 * 24 * 3600 * 1000;
@@ -125,7 +125,7 @@ describe("an unusable invitation", { skip }, () => {
     assert.deepEqual(await listMembers(ctl), members);
   });
 
-  test("is used with a data directory that already has a member", async () => {
+  test("join is rejected if the data directory already has a member", async () => {
     const line = (await invite()).trim();
     const dir = makeTempDir("used");
     mkdirSync(join(dir, "own/member/wal"), { recursive: true });

@@ -62,7 +62,7 @@ describe("invalid requests", { skip: tools.skip }, async () => {
     }
   });
 
-  test("the server still serves", async () => {
+  test("the server still accepts writes afterwards", async () => {
     await cluster.clientOf(member).put("after").value("all that");
   });
 });

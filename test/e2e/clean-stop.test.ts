@@ -24,7 +24,7 @@ async function readAll(cluster: Cluster): Promise<unknown> {
   };
 }
 
-const skip = serverKind() !== "kvorum" && "only Kvorum has an image of its index";
+const skip = serverKind() !== "kvorum" && "etcd does not persist its key index";
 test("a member has all its data after a clean stop, and after a kill", {
   skip,
 }, async () => {
@@ -47,7 +47,7 @@ test("a member has all its data after a clean stop, and after a kill", {
   assert.ok(Number(dbSize) > 0, "the database size is zero, but etcdctl divides by it");
   assert.ok(
     member.hasLogged(IMAGE_LOADED),
-    "the member rebuilt its index instead of loading the image",
+    "the member rebuilt its index instead of loading the persisted one",
   );
   assert.deepEqual(await readAll(cluster), before);
 
@@ -55,16 +55,20 @@ test("a member has all its data after a clean stop, and after a kill", {
   const changed = await readAll(cluster);
   await member.kill();
   await member.start();
-  assert.ok(!member.hasLogged(IMAGE_LOADED), "the member loaded an index image after a crash");
+  assert.ok(!member.hasLogged(IMAGE_LOADED), "the member loaded a persisted index after a crash");
   assert.deepEqual(await readAll(cluster), changed);
 
   await member.stop();
   await member.start();
   assert.ok(
     member.hasLogged(IMAGE_LOADED),
-    "the member rebuilt its index instead of loading the image",
+    "the member rebuilt its index instead of loading the persisted one",
   );
   assert.deepEqual(await readAll(cluster), changed);
   await client.leaseClient.leaseRevoke({ ID: leaseId });
-  assert.equal(await client.getAll().prefix("leased/").count(), 0, "the lease lost its keys");
+  assert.equal(
+    await client.getAll().prefix("leased/").count(),
+    0,
+    "revoking the lease did not delete its keys",
+  );
 });

@@ -5,7 +5,7 @@ import { type Etcd3, isRecoverableError } from "etcd3";
 import { Cluster } from "../harness/cluster.ts";
 import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
-/** etcd3 can leave a timer of this length behind when a lock is released while its lease is being renewed. */
+/** Kept short, because etcd3 can leak a timer of this length when a lock is released during a lease renewal. */
 const LOCK_SECONDS = 5;
 
 /** Retries an idempotent call on errors that etcd3 classifies as recoverable. */

@@ -1,4 +1,4 @@
-/** Flips a bit in one record of a real member's storage engine table. */
+/** Tests a real member after flipping a bit in one record of its storage engine. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -144,6 +144,6 @@ test("a member stops rather than apply an entry differently from the others, and
   const own = ctl.at(corrupted.endpoint);
   await waitFor(
     async () => (await own.out("get", "lost", "--print-value-only")) === `${valueOf("lost")}\n`,
-    "the value",
+    "the rejoined member to serve the value",
   );
 });

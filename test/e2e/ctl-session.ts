@@ -114,7 +114,7 @@ async function leases(t: Transcript, ctl: Ctl): Promise<void> {
   );
 }
 
-/** Runs a long-running command until it prints `until`, then interrupts it. */
+/** Runs a long-running command until it prints `expected`, then interrupts it. */
 async function watchFor(ctl: Ctl, args: string[], until: string): Promise<string> {
   const [program = "", ...before] = ctl.command;
   const child = start(program, [...before, `--endpoints=${ctl.endpoints}`, ...args], {
@@ -311,7 +311,6 @@ async function checkPlainTerminalOutput(ctl: Ctl): Promise<void> {
   assert.equal(await onTerminal("get", "missing"), "");
 }
 
-/** Defines the session test for one of the CLIs. */
 export async function describeSession(name: CtlName): Promise<void> {
   const opened = await openCtl(name, "");
   describe(`a session with ${name}`, { skip: opened.skip }, () => {

@@ -1,6 +1,6 @@
 /**
- * Two of three members are lost permanently. The last one continues alone with all its data and accepts new
- * members. The lost members cannot rejoin.
+ * Two of three members are lost permanently. The last one continues alone with all its data and accepts new members.
+ * The lost members cannot rejoin.
  */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
@@ -8,7 +8,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-test("the last member of a cluster continues alone, and the others stay out", async () => {
+test("the last member continues with --force-new-cluster, and the old members cannot rejoin", async () => {
   const cluster = await Cluster.start({ size: 3, flags: { "strict-reconfig-check": "false" } });
   after(() => cluster.dispose());
   const [last, second] = [cluster.member(0), cluster.member(1)];
@@ -43,7 +43,7 @@ test("the last member of a cluster continues alone, and the others stay out", as
   await joined.start();
   const found = await waitFor(
     () => cluster.clientOf(joined).get("alone").string(),
-    "the new member",
+    "the new member to serve the key",
   );
   assert.equal(found, "1");
 

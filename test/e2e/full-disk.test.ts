@@ -1,6 +1,6 @@
 /**
- * The disk has no space for data that the page cache has already accepted. The next start reads that data
- * from the cache, and must get it onto the disk before relying on it.
+ * Tests writes that the page cache accepts but the full disk cannot store. After a restart the member reads that data
+ * from the cache, and must make it durable before relying on it.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -26,7 +26,10 @@ async function ask<T>(cluster: Cluster, query: (client: Etcd3) => Promise<T>): P
   }
 }
 
-/** Starts a member with one key on disk, runs `write` while the disk is full, and then terminates the member. */
+/**
+ * Runs `write` while the disk is full, restarts the member, and drops the page cache. Then checks that every key that
+ * was acknowledged or read is still present.
+ */
 async function failAndLoseCache(
   flags: Readonly<Record<string, string>>,
   write: (put: (key: string) => Promise<void>) => Promise<unknown>,
@@ -44,7 +47,7 @@ async function failAndLoseCache(
   await put("before");
   disk.fill();
   await write(put);
-  // The store may find other disk blocks that accept its data.
+  // The store may recover if it finds other free disk blocks.
   const hasRecovered = (): boolean => member.hasLogged("disk space is available again");
   await waitFor(() => hasRecovered() || !member.running, "the member to exit or recover");
   if (member.running) await member.kill();
@@ -70,11 +73,11 @@ async function failAndLoseCache(
 
 const inside = (name: string): string => (disk instanceof ThinDisk ? join(disk.dir, name) : "");
 
-test("a failed WAL write", { skip }, () =>
+test("no acknowledged or read key is lost after a failed WAL write", { skip }, () =>
   failAndLoseCache({ "data-dir": inside("all") }, (put) => assert.rejects(put("during"))),
 );
 
-test("a failed checkpoint", { skip }, () => {
+test("no acknowledged or read key is lost after a failed checkpoint", { skip }, () => {
   const flags = { "data-dir": inside("store"), "wal-dir": join(makeTempDir("wal"), "wal") };
   // The store may have a little space left. Once a checkpoint has failed, puts are rejected.
   const putMany = async (put: (key: string) => Promise<void>): Promise<void> => {

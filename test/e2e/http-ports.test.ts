@@ -34,7 +34,9 @@ async function statusOf(url: string, ...args: string[]): Promise<number> {
   return Number(stdout);
 }
 
-test("HTTP can have its own ports, and the others serve gRPC only", { skip: curl }, async () => {
+test("with --listen-client-http-urls, HTTP and gRPC are served on separate ports", {
+  skip: curl,
+}, async () => {
   const [port = 0, metricsPort = 0] = await freePorts(2);
   const url = `https://127.0.0.1:${port}`;
   const [cluster, member] = await startMember({
@@ -64,7 +66,7 @@ async function readProfile(response: Response): Promise<{ types: string[]; funct
   };
 }
 
-test("a member exposes its state, but no passwords", async () => {
+test("the debug pages expose the member's state, but no passwords", async () => {
   const [cluster, member] = await startMember({ "log-level": "debug" });
   const client = cluster.clientOf(member);
   await client.user("root").create("changeme123");
@@ -102,7 +104,7 @@ test("a member exposes its state, but no passwords", async () => {
   assert.deepEqual(heap.types, ["inuse_space/bytes"]);
 });
 
-test("profiles and the older API are served only when they are enabled", async () => {
+test("profiles and the v2 API are disabled by default", async () => {
   const [, member] = await startMember({});
   for (const path of ["/debug/pprof/", "/debug/requests", "/v2/keys"]) {
     assert.equal((await fetch(member.clientUrl + path)).status, 404, path);

@@ -24,7 +24,6 @@ interface MemberListJson {
   }[];
 }
 
-/** Returns the cluster's member list. */
 export async function listMembers(ctl: Ctl): Promise<ListedMember[]> {
   const { members } = await ctl.json<MemberListJson>("member", "list", "--hex");
   return members.map(({ ID, name = "", clientURLs = [], isLearner = false }) => {
@@ -32,7 +31,9 @@ export async function listMembers(ctl: Ctl): Promise<ListedMember[]> {
   });
 }
 
-/** Returns an unstarted member that runs `line` in its own directory. The line may include extra flags. */
+/**
+ * Returns an unstarted member that runs the join command `line` in its own directory. `line` may include extra flags.
+ */
 export function memberFromCommand(line: string, dir: string = makeTempDir("invited")): Member {
   const [program, ...args] = line.trim().split(" ");
   assert.equal(program, "kvorum", `not a kvorum command: ${line}`);

@@ -22,7 +22,7 @@ import {
 } from "./invitation-helpers.ts";
 import { SteadyPuts } from "./steady-puts.ts";
 
-const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
+const skip = serverKind() !== "kvorum" && "etcd does not support invitations";
 const dir = makeTempDir("authority");
 const testCa = new TestCa();
 const ca = testCa.writeFile(dir);

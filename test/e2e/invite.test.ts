@@ -14,7 +14,7 @@ import {
 } from "./invitation-helpers.ts";
 import { SteadyPuts } from "./steady-puts.ts";
 
-const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
+const skip = serverKind() !== "kvorum" && "etcd does not support invitations";
 
 test("the cluster grows to three members and shrinks back to one using only invitations and removals", {
   skip,

@@ -8,7 +8,7 @@ import { runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 
 const POOL_THREADS = 16;
-const noThreads = existsSync("/proc/self/task") ? false : "no way to count threads here";
+const noThreads = existsSync("/proc/self/task") ? false : "needs /proc/self/task to count threads";
 
 test("a member writes its WAL on a thread pool that long reads cannot exhaust", {
   skip: noThreads,

@@ -7,9 +7,9 @@ import { waitFor } from "../harness/wait-for.ts";
 
 /** After a leader transfer, a member waits thirty election timeouts before the next one. */
 const LONG_WAIT = { timeoutMs: 40_000 };
-const skip = serverKind() === "etcd" && "etcd does not have it";
+const skip = serverKind() === "etcd" && "etcd has no --leader-priority";
 
-test("the member with the highest priority becomes leader, also after an outage", {
+test("the highest-priority member becomes leader, and regains leadership after a restart", {
   skip,
 }, async (t) => {
   const cluster = await Cluster.create({ size: 3, flags: { "election-timeout": "500" } });

@@ -21,9 +21,9 @@ const ON_STALLING_DISK = [
 const TTL_SECONDS = 4;
 const FREEZE_MS = 10_000;
 const WRITES = 20;
-const skip = serverKind() === "etcd" && "etcd's leader stays, and its leases end";
+const skip = serverKind() === "etcd" && "etcd keeps a stalled leader and expires its leases";
 
-/** Three members, one of which will get a fault, and a lease kept alive through one member. */
+/** A three-member cluster whose leader will get a fault, with a lease that is kept alive through one member. */
 class Fixture {
   readonly cluster: Cluster;
   readonly former: Member;
@@ -70,12 +70,12 @@ class Fixture {
     }
   }
 
-  /** Checks that all data is present, also on the former leader. */
+  /** Checks that the old leader serves all writes, and that the lease has survived. */
   async check(lease: Lease): Promise<void> {
     const client = this.cluster.clientOf(this.former);
     const found = await waitFor(
       () => client.getAll().prefix("written/").count(),
-      "a response from the former leader",
+      "a response from the old leader",
     );
     assert.equal(found, this.#written);
     assert.equal(this.#isLeaseLost, false, "the client was told that its lease had expired");
@@ -88,7 +88,7 @@ class Fixture {
 test("a leader with a stalled disk transfers leadership", { skip }, async (t) => {
   const fixture = await Fixture.start(t, ON_STALLING_DISK);
   const { former } = fixture;
-  // This client connects only to the former leader.
+  // This client connects only to the old leader.
   const lease = await fixture.holdLease(former);
   await fixture.write();
 

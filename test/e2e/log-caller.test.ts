@@ -27,7 +27,7 @@ function assertCallers(log: readonly string[], messages: readonly string[]): voi
     const { caller, msg } = JSON.parse(text) as { caller: string; msg: string };
     const [, directory, file, line] = /^([\w-]+)\/([\w-]+\.ts):(\d+)$/.exec(caller) ?? [];
     const paths = sources.filter((path) => path.endsWith(["", directory, file].join(sep)));
-    assert.equal(paths.length, 1, `${caller} names exactly one source file`);
+    assert.equal(paths.length, 1, `${caller} does not match exactly one source file`);
     const lines = readFileSync(paths[0]!, "utf8")
       .split("\n")
       .slice(Number(line) - 1);

@@ -41,7 +41,7 @@ test("a full log file is rotated and compressed", async () => {
   assert.equal(String(gunzipSync(readFileSync(join(dir, names[0]!)))), old);
   await member.stop();
   const lines = readFileSync(path, "utf8").trimEnd().split("\n");
-  assert.deepEqual(lines, member.log, "both outputs have every line");
+  assert.deepEqual(lines, member.log, "the log file and stderr differ");
   assert.ok(lines.some((line) => line.includes(READY)));
 });
 
