@@ -46,7 +46,7 @@ test("a member's metrics reflect client activity", async () => {
 
   const now = samplesOf(await scrape(url));
   const increase = (sample: string): number => {
-    assert.ok(now.has(sample), `no ${sample}`);
+    assert.ok(now.has(sample), `missing sample ${sample}`);
     return now.get(sample)! - before.get(sample)!;
   };
   const put = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"';
@@ -115,7 +115,7 @@ test("metrics match etcd's format, and only the documented ones are missing", as
   const etcd = await shapesOf("etcd", tools.path.metricshape);
   const ours = await shapesOf("kvorum", tools.path.metricshape);
   const both = [...etcd.keys()].filter((name) => ours.has(name));
-  assert.ok(both.length > 60, `${both.length} metrics in common`);
+  assert.ok(both.length > 60, `only ${both.length} metrics in common`);
   assert.deepEqual(
     both.map((name) => ours.get(name)),
     both.map((name) => etcd.get(name)),

@@ -92,7 +92,10 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
   const rejections = (reason: string) => metric(`overload_rejections_total{reason="${reason}"}`);
   const queued = () => waitFor(async () => (await metric("reads_queued")) > 0, "queued calls");
   const released = () =>
-    waitFor(async () => (await metric("read_memory_bytes")) === 0, "the release of all memory");
+    waitFor(
+      async () => (await metric("read_memory_bytes")) === 0,
+      "all read memory to be released",
+    );
 
   const lists: Record<string, (session: ClientHttp2Session) => ClientHttp2Stream> = {
     Range: (session) => start(session, KV.range, LIST),
@@ -105,7 +108,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     Snapshot: (session) => start(session, Maintenance.snapshot, {}),
   };
   for (const [name, list] of Object.entries(lists)) {
-    test(`${name}: lists over the budget are queued, small requests pass, and all succeed`, async (t) => {
+    test(`${name}: large reads over the memory budget are queued, small requests proceed, and all succeed`, async (t) => {
       const session = open(t);
       const streams = Array.from({ length: 8 }, () => list(session));
       await queued();
@@ -175,7 +178,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     await read(start(open(t), KV.put, PUT));
   });
 
-  test("JSON: a watch with a large request outlives uploads that need its memory", async (t) => {
+  test("JSON: a watch with a large request body stays open when later uploads need memory", async (t) => {
     const create = JSON.stringify({ create_request: { key: btoa("watched") } });
     const body = create + " ".repeat(3_000_000);
     const watches: IncomingMessage[] = [];

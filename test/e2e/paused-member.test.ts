@@ -14,7 +14,7 @@ import { waitFor } from "../harness/wait-for.ts";
 const isKvorum = serverKind() === "kvorum";
 
 test("a lease that is kept alive survives a pause longer than its TTL", async (t) => {
-  if (!isKvorum) return t.skip("etcd revokes it");
+  if (!isKvorum) return t.skip("etcd revokes the lease after a pause");
   const cluster = await Cluster.start({ size: 1 });
   after(() => cluster.dispose());
   const member = cluster.member(0);
@@ -35,12 +35,12 @@ test("a lease that is kept alive survives a pause longer than its TTL", async (t
 });
 
 test("a write whose log entry was replaced gets an error, and has no effect", async (t) => {
-  if (!isKvorum) return t.skip("etcd lets it wait until its time is over");
+  if (!isKvorum) return t.skip("etcd leaves the request pending until it times out");
   const cluster = await Cluster.start({ size: 3 });
   after(() => cluster.dispose());
   const former = await cluster.leader();
   const others = cluster.members.filter((member) => member !== former);
-  // Unlike etcd3, this client does not retry a failed put.
+  // Unlike the `etcd3` npm client, this client does not retry a failed put.
   const client = createClient({ endpoints: [former.endpoint] });
   after(() => client.close());
   const key = Buffer.from("lost");

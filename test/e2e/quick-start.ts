@@ -23,7 +23,7 @@ const BINARIES =
 /** Commands that run until interrupted, or need tools that a new user does not have. */
 const SKIPPED_COMMANDS = /^etcdctl|kvorumctl watch/;
 
-/** Returns a PATH with a single directory that contains only these binaries. */
+/** Creates `dir` with links to only these binaries, and returns it for use as PATH. */
 function pathOf(dir: string, programs: readonly string[]): string {
   mkdirSync(dir);
   for (const program of programs) {

@@ -10,7 +10,7 @@ import { bareEnvironment } from "../harness/run-command.ts";
 const root = join(import.meta.dirname, "../..");
 const readme = readFileSync(join(root, "README.md"), "utf8");
 
-/** The README's ports are fixed. */
+/** The README uses fixed ports, so its commands run in a private network namespace. */
 const skip = await netnsUnavailable();
 
 /** Returns the code block that follows this text. */

@@ -11,7 +11,7 @@ import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Load } from "./load.ts";
 
-/** The command's output after each step. It is killed at most once per step. */
+/** The output that marks each completed step. The command is killed at most once per step. */
 const STEPS: readonly RegExp[] = [
   /^ *4\. .*\n/m,
   /^Removed .*\n/m,

@@ -17,7 +17,7 @@ before(async () => {
 after(() => cluster.dispose());
 
 for (const index of [0, 1, 2]) {
-  test(`m${index} is killed and replaced, wherever the command is interrupted`, async () => {
+  test(`m${index} is killed and replaced, even if the command is interrupted`, async () => {
     const victim = cluster.member(index);
     for (const key of await loseAndReplace({ cluster, victim, random, log })) written.add(key);
   });

@@ -75,7 +75,7 @@ test("two of three are lost: one command restores a cluster that accepts writes 
   assert.deepEqual([code, stderr], [0, ""]);
   if (isRoot) {
     const owners = new Set(pathsIn(last.dataDir).map((path) => statSync(path).uid));
-    assert.deepEqual([...owners], [MEMBER_USER], "the member's user can still read everything");
+    assert.deepEqual([...owners], [MEMBER_USER], "rescue changed the file ownership");
     chownTo(0, last.dataDir);
   }
   assert.match(stdout, /^m0 has the newest data\. Lost: m[12] and m[12]\.$/m);
@@ -112,7 +112,10 @@ test("three of five are lost: the more up-to-date member continues, and the othe
   await put(cluster, newest, 0, 10);
   await lagging.stop();
   await put(cluster, newest, 10, 30);
-  await waitFor(async () => (await cluster.statusOf(newest)).revision === 31, "all writes");
+  await waitFor(
+    async () => (await cluster.statusOf(newest)).revision === 31,
+    "the member to apply all writes",
+  );
   await Promise.all(cluster.members.filter(({ running }) => running).map((each) => each.kill()));
   others.forEach(destroy);
 
@@ -137,7 +140,7 @@ test("three of five are lost: the more up-to-date member continues, and the othe
   assert.ok(lagging.hasLogged("this member was removed from the cluster"));
 });
 
-test("members running without a quorum are compared, and the command for the most up-to-date one is printed", async (t) => {
+test("rescue compares running members without a quorum, and prints the command for the most up-to-date one", async (t) => {
   const cluster = await clusterOf(t, 3);
   const [left, ...others] = cluster.members as [Member, Member, Member];
   await put(cluster, left, 0, 3);
@@ -146,7 +149,7 @@ test("members running without a quorum are compared, and the command for the mos
   await Promise.all(others.map((member) => member.kill()));
   await waitFor(
     async () => (await cluster.statusOf(left)).leader === "0",
-    "the loss of the leader",
+    "the member to lose its leader",
   );
   const { code, stdout } = await rescue([left.endpoint]);
   assert.equal(code, 7);

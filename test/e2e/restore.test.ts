@@ -90,7 +90,7 @@ test("a member from the first restore that starts later does not undo the second
   kept.wipe();
   await Promise.all([restore("late", kept), restore("late", added)]);
   kept.spawn();
-  await waitFor(async () => (await fetch(`${kept.peerUrl}/members`)).ok, "the peer port");
+  await waitFor(async () => (await fetch(`${kept.peerUrl}/members`)).ok, "the peer port to open");
   old.spawn();
   await kept.waitForLog("still runs an earlier restore");
   await old.kill();

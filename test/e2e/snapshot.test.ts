@@ -63,9 +63,9 @@ async function readAll(client: Etcd3, revision: number): Promise<Entry[]> {
   }));
 }
 
-const skip = utl === undefined && "no etcdutl on this machine";
+const skip = utl === undefined && "etcdutl is not available";
 describe("a snapshot", { skip }, () => {
-  test("saved under load and restored into three members contains all data", async () => {
+  test("contains all data when saved under load and restored into three members", async () => {
     const source = await Cluster.start({ size: 1 });
     after(() => source.dispose());
     const client = source.clientOf(source.member(0));
@@ -93,7 +93,11 @@ describe("a snapshot", { skip }, () => {
     }
     const status = JSON.parse(await offline("snapshot", "status", file, "-w", "json")) as Status;
     const expected = await readAll(client, status.revision);
-    assert.equal(status.totalKey, expected.length, "live keys");
+    assert.equal(
+      status.totalKey,
+      expected.length,
+      "the snapshot has the wrong number of live keys",
+    );
 
     const copy = await Cluster.create({ size: 3 });
     after(() => copy.dispose());
@@ -108,11 +112,11 @@ describe("a snapshot", { skip }, () => {
       assert.deepEqual(
         leases.map((one) => one.ID),
         [leaseId],
-        `the leases of ${member.name}`,
+        `wrong leases on ${member.name}`,
       );
     }
     const { revision } = await copy.statusOf(leader);
-    assert.equal(revision, status.revision, "the revision continues from the snapshot's");
+    assert.equal(revision, status.revision, "the revision differs from the snapshot's");
     const put = await copy.clientOf(leader).put("new").value("life").exec();
     assert.equal(Number(put.header.revision), status.revision + 1);
     await copy.clientOf(leader).leaseClient.leaseRevoke({ ID: leaseId });

@@ -8,7 +8,7 @@ const PUT_TIMEOUT_MS = 5_000;
 const INTERVAL_MS = 10;
 
 export class SteadyPuts {
-  /** The keys of all puts. */
+  /** The keys of the acknowledged puts. */
   readonly acknowledged: string[] = [];
   readonly #client: Client;
   readonly #running: Promise<void>;

@@ -281,7 +281,7 @@ const MISTAKES: [flags: Record<string, string>, text: string][] = [
   [{ "trusted-ca-file": memberCert.keyFile }, "there is no certificate in"],
 ];
 for (const [mistake, text] of MISTAKES) {
-  test(`does not start with an invalid --${Object.keys(mistake).join()}`, async () => {
+  test(`a member does not start with an invalid --${Object.keys(mistake).join()}`, async () => {
     const pair = { "cert-file": memberCert.certFile, "key-file": memberCert.keyFile };
     const cluster = await Cluster.create({ size: 1, flags: { ...pair, ...mistake } });
     secure(cluster, "client");

@@ -158,7 +158,6 @@ class UndoRun {
   }
 }
 
-/** Rejects if any check fails. */
 export async function undoRun({
   seed,
   edits,

@@ -7,13 +7,14 @@ import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
 
-const skip = serverKind() === "kvorum" ? false : "etcd has its own texts";
+const skip = serverKind() === "kvorum" ? false : "etcd logs different messages";
 
-/** Expects the member to exit on its own, with all these texts in its log. */
+/** Starts the member and expects it to exit on its own, with all these messages in its log. */
 async function assertExitsWith(member: Member, ...texts: string[]): Promise<void> {
   member.spawn();
   await member.exited();
-  for (const text of texts) assert.ok(member.hasLogged(text), `no "${text}":\n${member.logTail()}`);
+  for (const text of texts)
+    assert.ok(member.hasLogged(text), `"${text}" was not logged:\n${member.logTail()}`);
 }
 
 test("adding a peer URL that points to another cluster does not stop any member", {
@@ -32,7 +33,7 @@ test("adding a peer URL that points to another cluster does not stop any member"
   await put("1");
   await client.call(ClusterService.memberAdd, { peerURLs: [other.member(0).peerUrl] });
   await member.waitForLog("a new member's URL points to another cluster");
-  // As the only live member of two, it has no leader, and reports that when the request times out.
+  // The only live member of two has no leader, and reports that when the request times out.
   await assert.rejects(put("2"), /etcdserver: no leader/);
   const { kvs } = await client.call(KV.range, { key, serializable: true });
   assert.equal(Buffer.from(kvs[0]?.value ?? []).toString(), "1");
@@ -69,7 +70,7 @@ test("a member that has lost its data and a removed member both explain what to 
   await assertExitsWith(victim, "this member was removed from the cluster", victim.dataDir);
 });
 
-test("members that bootstrap again without their data do not mix with the member that still has it", {
+test("members that bootstrap again without data do not form a cluster with the member that kept its data", {
   skip,
 }, async () => {
   const cluster = await Cluster.start({ size: 3 });
