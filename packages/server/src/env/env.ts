@@ -17,7 +17,7 @@ export interface Timer {
 export interface Clock {
   /** Fractional milliseconds since an arbitrary origin. Never decreases. Use this for durations. */
   monotonicMs(): number;
-  /** Milliseconds since the Unix epoch; may jump. For display and log timestamps only. */
+  /** Milliseconds since the Unix epoch. May jump in either direction, so use `monotonicMs` for timeouts. */
   wallMs(): number;
   /** Runs `callback` once, not before `delayMs` milliseconds have passed. Does not keep the process alive. */
   setTimer(delayMs: number, callback: () => void): Timer;
