@@ -1,6 +1,6 @@
 /**
- * Estimates the response memory of a transaction or a delete. These cannot be aborted once started, so they
- * reserve the memory in advance.
+ * Estimates the memory needed for the response of a transaction or a delete. Neither can be aborted once started, so
+ * the memory is reserved in advance.
  */
 import {
   type DeleteRangeRequest,

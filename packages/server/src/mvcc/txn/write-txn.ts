@@ -30,11 +30,10 @@ export interface LeaseHooks {
   detach(leaseId: bigint, key: string): void;
 }
 
-/** The part of the store that transactions use. */
 export interface TxnOwner {
   readonly leases: LeaseHooks;
   readonly counts: StoreCounts;
-  /** True if changes carry the record that they replace, provided that it is cached. */
+  /** If true, each change includes the record that it replaces, if that record is cached. */
   capturesPrevious: boolean;
   readonly onEnd: (txn: WriteTxn) => void;
 }
@@ -42,7 +41,6 @@ export interface TxnOwner {
 const NO_CHANGES: readonly Change[] = [];
 
 export class WriteTxn {
-  /** The revision before the transaction. */
   readonly beginRevision: number;
   /**
    * Allocated with the first change, because most transactions make only one and a growing array
@@ -139,7 +137,7 @@ export class WriteTxn {
     return this.#readForResponse(() => readRangeSync(this.#state, plan)) ?? RangeResponse.create();
   }
 
-  /** Returns the newest version of a key, if any, for the response. */
+  /** Like `get`, for the response's `prevKv`. Corruption is deferred to `checkResponse` instead of thrown. */
   previous(key: Uint8Array): KeyValue | undefined {
     return this.#readForResponse(() => this.get(key));
   }

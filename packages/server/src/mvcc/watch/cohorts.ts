@@ -34,7 +34,7 @@ export class Cohorts {
     }
   }
 
-  /** Adds a change to the cohorts that accept it and returns their number. */
+  /** Adds a change to the cohorts that accept it. Returns the number of those cohorts. */
   collect(change: Change): number {
     let added = 0;
     this.#byRange.visit(change.key, (cohorts) => {
@@ -49,7 +49,6 @@ export class Cohorts {
   }
 }
 
-/** True if two watchers of the same range receive the same events. */
 function isSameCohort(a: Watcher, b: Watcher): boolean {
   return (
     a.nextRevision === b.nextRevision &&

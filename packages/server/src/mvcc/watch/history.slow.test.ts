@@ -6,7 +6,7 @@ import { readHistory } from "./history.ts";
 
 const range = { start: "a", end: "z", isPoint: false };
 
-test("a history longer than one scan is truncated at a revision boundary and reports its last revision", async () => {
+test("a long history is read in several scans that end at revision boundaries", async () => {
   const t = await TestStore.open();
   const txnKeys = 30_000;
   for (let i = 0; i < 4; i++) {

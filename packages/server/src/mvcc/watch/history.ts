@@ -31,7 +31,6 @@ export interface HistoryBatch {
   readonly throughRevision: number;
 }
 
-/** A change that was found in the index. */
 interface IndexedChange {
   readonly key: string;
   readonly main: number;
@@ -71,7 +70,7 @@ export async function* readHistory(
   }
 }
 
-/** Collects the changes from `#from` to `throughRevision`, lowering the latter if there are too many. */
+/** Collects the changes from `#fromRevision` to `throughRevision`. Lowers `throughRevision` if there are too many. */
 class ChangeScan {
   throughRevision: number;
   readonly #from: number;

@@ -277,7 +277,10 @@ class Rig {
     assert.deepEqual(actual, wanted);
     if (isCompacted) {
       assert.ok(last.compactRevision <= this.model.compactRevision);
-      assert.ok(watcher.from < last.compactRevision, "nothing that it needs was compacted");
+      assert.ok(
+        watcher.from < last.compactRevision,
+        "the watcher was canceled although its start revision was not compacted",
+      );
     }
     if (watcher.canceledAt !== undefined) {
       const late = watcher.client.responses.slice(watcher.canceledAt);
@@ -301,7 +304,11 @@ class Rig {
         const count = sent.flatMap(({ events }) => events).length;
         const due = this.#expected(watcher).filter((text) => mainOf(text) <= header!.revision);
         if (watcher.createdAt < at) {
-          assert.equal(count, due.length, `progress at ${header!.revision} came before an event`);
+          assert.equal(
+            count,
+            due.length,
+            `the progress notification at ${header!.revision} overtook an event`,
+          );
         }
       }
     });

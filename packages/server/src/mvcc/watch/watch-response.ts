@@ -109,8 +109,7 @@ export class ResponseEncoder {
   }
 
   /**
-   * Encodes a response with the header that `header` returned last. The result is shared and must not be
-   * modified.
+   * Encodes a response, using the header from the latest `header` call. The result is shared and must not be modified.
    */
   encode(response: EventsResponse): Uint8Array {
     if (!this.#isLast(response)) {

@@ -22,7 +22,6 @@ const PROGRESS_WATCH_ID = -1;
 const NOTIFY_BATCH = 500;
 const WATCH_EVENTS_OVERHEAD_BYTES = 64;
 
-/** Receives the responses of one watch stream. */
 export interface WatchSink {
   /**
    * Sends one response. `encoded`, if given, is its wire format and must not be modified. Returns false if
@@ -136,9 +135,9 @@ export class WatchStream implements Throttled {
   }
 
   /**
-   * Called by the store. True if changes can be sent as they happen. Throttling starts at most once per
-   * revision and never while a progress request is pending: with many watchers some would always be unsynced,
-   * and the notification would never be sent.
+   * Called by the store. Returns true if changes can be sent as they happen. Throttling starts at most once per
+   * revision. It never starts while a progress request is pending, because some of a large stream's watchers would then
+   * always be unsynced and the notification would never be sent.
    */
   canSendLive(revision: number): boolean {
     const { throttle } = this.#store;

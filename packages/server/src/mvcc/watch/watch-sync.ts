@@ -1,7 +1,6 @@
 /**
- * Catches up unsynced watchers, from the window of recent changes if it goes back far enough and from the
- * store's history otherwise. The loop runs while there are unsynced watchers, in time slices and in rounds of
- * a few hundred watchers.
+ * Catches up unsynced watchers. Changes come from the in-memory window if it goes back far enough, and from the store's
+ * history otherwise. The loop runs in time slices and serves a few hundred watchers per round.
  */
 import type { Clock } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
@@ -131,7 +130,7 @@ export class WatchSync {
     return taken;
   }
 
-  /** Returns true if there is history to send. Otherwise blocks or cancels the watcher, or marks it as synced. */
+  /** Returns true if there is history to send. Otherwise blocks the watcher, cancels it or marks it as synced. */
   #isReady(watcher: Watcher): boolean {
     const { store } = this.#options;
     if (!watcher.isUnsynced) return false;
@@ -201,8 +200,7 @@ export class WatchSync {
         this.#deliver([watcher], accepted, throughRevision);
         await slicer.pause();
       }
-      // A watcher that did not accept the whole batch must not get the next, even if its stream has capacity
-      // again.
+      // A watcher that did not receive this whole batch must skip the next one, even if its stream has capacity again.
       remaining = remaining.filter((watcher) => watcher.nextRevision > throughRevision);
       if (remaining.length === 0) return;
     }
@@ -240,7 +238,7 @@ export class WatchSync {
     }
   }
 
-  /** Cancels a watcher that has received everything below `reached` and whose next change is corrupt. */
+  /** Cancels the watcher at the corrupt change if it has received everything below `sentBelow`. */
   #cancelAt(watcher: Watcher, corrupt: Change, reached: number): void {
     const isNext = watcher.isUnsynced && watcher.nextRevision >= reached;
     // A watcher whose stream is full will reach the corrupt change again later.
@@ -249,7 +247,10 @@ export class WatchSync {
     }
   }
 
-  /** Sends one response, unless the watcher missed an earlier one. Earlier responses end below `reached`. */
+  /**
+   * Sends one response, unless the watcher missed an earlier one. Earlier responses cover the revisions below
+   * `sentBelow`.
+   */
   #send(watcher: Watcher, changes: readonly Change[], reached: number): void {
     if (!watcher.isUnsynced || watcher.nextRevision < reached) return;
     if (watcher.stream.isPaused) {
@@ -261,7 +262,7 @@ export class WatchSync {
     watcher.stream.sendEvents(watcher, this.#options.store.currentRevision, changes);
   }
 
-  /** Advances the watcher past `throughRevision` if it has received everything below `reached`. */
+  /** Advances the watcher past `throughRevision` if it has received everything below `sentBelow`. */
   #advance(watcher: Watcher, reached: number, throughRevision: number): void {
     if (!watcher.isUnsynced || watcher.nextRevision < reached) return;
     watcher.advanceTo(throughRevision + 1);
@@ -280,7 +281,6 @@ export class WatchSync {
   }
 }
 
-/** Returns the index of the first change of a revision. */
 function firstOf(main: number, changes: readonly Change[]): number {
   return changes.findIndex((change) => change.main === main);
 }

@@ -10,7 +10,6 @@ async function open(responseMs: number): Promise<{ w: TestWatch; clock: ManualCl
   return { w: await TestWatch.open({ clock, responseMs }), clock };
 }
 
-/** Returns the number of events in each response. */
 function sizes(client: TestClient): number[] {
   return client.responses.map(({ events }) => events.length);
 }
@@ -96,7 +95,7 @@ test("a progress notification follows the changes delayed by throttling", async 
   );
 });
 
-test("a progress notification is sent despite continuous changes and too many watchers for one iteration", async () => {
+test("continuous writes do not starve the progress notification of a stream with many watchers", async () => {
   const { w, clock } = await open(0.5);
   const client = w.client();
   for (let i = 0; i < 600; i++) {
@@ -167,7 +166,7 @@ const watchA = {
   fragment: false,
 };
 
-test("a revision with thousands of watchers is delivered once to each, over several event-loop iterations", async () => {
+test("a revision is delivered to thousands of watchers exactly once, in time slices", async () => {
   const w = await TestWatch.open();
   const clients = Array.from({ length: 3 }, () => w.client());
   for (let i = 0; i < 900; i++) {
@@ -202,7 +201,7 @@ test("the watchers of a closed stream are removed in slices and receive nothing 
   client.stream.close();
   await nextTurn();
   const { watchers } = w.watchable.counts;
-  assert.ok(watchers > 1 && watchers < 502, `${watchers} watchers are left`);
+  assert.ok(watchers > 1 && watchers < 502, `${watchers} watchers remain`);
   w.t.put("a0", "1");
   w.t.put("a499", "1");
   assert.equal(client.stream.cancel(0), false);

@@ -1,10 +1,9 @@
 /**
- * Limits the rate of watch responses. Each response adds its cost in milliseconds to a debt that decreases in
- * real time. While there is debt, a recently served stream is throttled and does not receive changes as they
- * happen. Once the debt is paid off, each of its watchers receives the missed changes in one response. An
- * isolated change is therefore delivered immediately, and under load responses get larger instead of more
- * frequent. This matters because a response costs the client and the server several times as much as an event
- * in it.
+ * Limits the rate of watch responses. Each response adds its cost in milliseconds to a debt that decreases in real
+ * time. While there is debt, a recently served stream is throttled and does not receive changes as they happen. Once
+ * the debt is paid off, each of its watchers receives the missed changes in one response. ¶ An isolated change is
+ * therefore delivered immediately, and under load responses get larger instead of more frequent. Batching pays off
+ * because the overhead of a response is several times the cost of an event, for both client and server.
  */
 import type { Clock } from "../../env/env.ts";
 
@@ -15,7 +14,6 @@ const DEBT_MS_MIN = 1;
 const DEBT_MS_MAX = 100;
 
 export interface Throttled {
-  /** Called when throttling ends. */
   wake(): void;
 }
 
@@ -50,7 +48,6 @@ export class WatchThrottle {
     this.#debtMs = Math.min(this.#debtMs + this.#responseMs, DEBT_MS_MAX);
   }
 
-  /** True if a stream that was last served at `servedAtMs` must be throttled. */
   shouldThrottle(servedAtMs: number): boolean {
     return this.#debtMs > DEBT_MS_MIN && this.#nowMs - servedAtMs < DEBT_MS_MAX;
   }

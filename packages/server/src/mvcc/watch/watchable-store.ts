@@ -133,7 +133,6 @@ export class WatchableStore {
     }
   }
 
-  /** Called by streams to register a watcher. */
   addWatcher(watcher: Watcher): void {
     this.#watchers++;
     this.#countPrevious(watcher, 1);
@@ -146,7 +145,6 @@ export class WatchableStore {
     }
   }
 
-  /** Called by streams to unregister a watcher. */
   removeWatcher(watcher: Watcher): void {
     this.#watchers--;
     this.#countPrevious(watcher, -1);
@@ -272,8 +270,8 @@ export class WatchableStore {
   }
 
   /**
-   * Handles a restore of the store. Every watcher keeps its position. Synced watchers have seen everything in
-   * the old store, but the new one may be ahead.
+   * Every watcher keeps its position across a restore. Synced watchers become unsynced, because the new store may be
+   * ahead of the old one.
    */
   #restored(): void {
     for (const { watchers } of this.#streams) {
