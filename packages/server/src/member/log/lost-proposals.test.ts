@@ -43,7 +43,7 @@ test("a proposal is lost only once an entry of a later term is applied", async (
   assert.deepEqual(
     replies.map(({ isSettled }) => isSettled),
     [false, false, false],
-    "another member may have the entries still, and commit them",
+    "another member may still commit the entries",
   );
   // Another member commits one of them.
   const { id } = decodeRaftRequest(entries[1]!.data);

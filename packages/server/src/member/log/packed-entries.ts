@@ -1,7 +1,7 @@
 /**
- * Log entries in index order, with their payloads packed into shared buffers. Entries retained for lagging
- * followers are rarely read, and ten thousand objects that each live for half a second are the worst case for
- * the garbage collector.
+ * Log entries in index order, with their payloads packed into shared buffers. Entries retained for lagging followers
+ * are rarely read. As separate objects, ten thousand of them would each live for half a second, which is the worst case
+ * for the garbage collector.
  */
 import { assert } from "../../lib/assert.ts";
 import { asBuffer, copyBytes, getUint32, putUint32 } from "../../lib/bytes.ts";
@@ -18,7 +18,7 @@ const POOLED_SLABS_MAX = 128;
  * alternate, in which case each small one needs its own slab.
  */
 const SMALL_SLAB_BYTES = 4 * 1024;
-/** The size of an entry in the table of payload end offsets at the end of each slab. */
+/** Each slab ends with a table of payload end offsets. This is the size of one offset. */
 const END_BYTES = 4;
 
 /** Consecutive entries of the same term and type, or a single entry with a large payload. */
@@ -159,7 +159,7 @@ function isLarge({ length, buffer }: Uint8Array): boolean {
   return length >= LARGE_BYTES && buffer.byteLength <= 2 * length;
 }
 
-/** Creates a slab for entries starting at `first`, or for `first` alone if its payload is large. */
+/** Creates a slab that starts at the entry `first`. A large payload gets a slab of its own. */
 function newSlab(first: Entry, bytes: Buffer, large: boolean): Slab {
   const { index, term, type } = first;
   return { first: index, term, type, bytes, isLarge: large, count: large ? 1 : 0 };

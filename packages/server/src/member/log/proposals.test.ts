@@ -147,7 +147,7 @@ test("proposals that are too large, over the limit or after stop are rejected an
     is(EtcdErrors.tooManyRequests),
   );
   const revoked = proposals.submit("leaseRevoke", { ID: 1n }, MEMBER);
-  assert.ok(!revoked.isSettled, "the end of a lease has to wait");
+  assert.ok(!revoked.isSettled, "a lease revocation is admitted despite the limit");
   revoked.catch(() => undefined);
   proposals.complete(4n, undefined);
   proposals.complete(5n, undefined);
@@ -161,7 +161,7 @@ test("proposals that are too large, over the limit or after stop are rejected an
   assert.equal(proposals.pendingCount, 0);
 });
 
-test("background tasks see proposals as foreground work for as long as they are pending", async () => {
+test("pending proposals count as foreground work", async () => {
   const { time, proposals, foreground } = setUp();
   const settled = proposals.submit("put", put("a"), ANONYMOUS);
   const late = proposals.submit("put", put("b"), ANONYMOUS);

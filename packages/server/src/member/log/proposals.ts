@@ -22,10 +22,9 @@ import {
 } from "../raft-request.ts";
 import type { RequestIds } from "./request-ids.ts";
 
-/** A proposal waiting for its entry to be applied. */
 export interface Pending {
   readonly id: bigint;
-  /** The entry's data. An entry that never leaves this process retains this same object. */
+  /** The entry's data. An entry that never leaves this process references this same object. */
   readonly data: Uint8Array;
   /** Undefined if the caller proposes the entry itself. */
   readonly request: RaftRequest | undefined;
@@ -37,13 +36,12 @@ export interface Pending {
 
 export interface ProposalsOptions {
   readonly clock: Clock;
-  /** Counts pending proposals. */
+  /** Tracks pending proposals, so that background tasks can yield to them. */
   readonly foreground: Foreground;
   readonly ids: RequestIds;
   readonly timeoutMs: number;
   /** Larger encoded requests are rejected. */
   readonly requestBytesMax: number;
-  /** Called when a proposal is queued. */
   readonly onQueued: () => void;
   /** Creates the error for a request that was made at `startMs` (monotonic) and has timed out. */
   readonly timeoutError: (startMs: number) => EtcdError;
@@ -53,7 +51,7 @@ const NO_DATA = new Uint8Array(0);
 const DEFAULT_SUBMIT_OPTIONS = { asLeader: false };
 const PENDING_BYTES_MAX = 256 * 1024 * 1024;
 const PENDING_MAX = 65_536;
-/** Reserved for lease revocations, so that an overloaded cluster can still delete expired keys. */
+/** Slots reserved for lease revocations, so that an overloaded cluster can still delete expired keys. */
 const PENDING_RESERVE = 4_096;
 /** `findByData` searches this many of the oldest proposals. */
 const LOOK_AHEAD = 8;
@@ -103,7 +101,7 @@ export class Proposals {
     return reply as Reply<RaftRequestKinds[K]["response"]>;
   }
 
-  /** Waits for the entry with this ID, which the caller proposes itself. */
+  /** Registers a pending request for an entry that the caller proposes itself. */
   expect(id: bigint): Reply<ApplyResponse | undefined> {
     const rejection = this.#admissionError(0);
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
@@ -204,12 +202,12 @@ export class Proposals {
     return pending !== undefined && Buffer.compare(pending.data, data) === 0 ? pending : undefined;
   }
 
-  /** Finds the request that `expect` registered under this id. */
+  /** Finds the request that `register` added under this ID. */
   findExpected(id: bigint): Pending | undefined {
     return this.#outOfOrder.get(id);
   }
 
-  /** Settles the request that `expect` registered under this ID. */
+  /** Settles the request that `register` added under this ID. */
   complete(id: bigint, error: unknown): void {
     const pending = this.findExpected(id);
     if (pending !== undefined) this.settle(pending, undefined, error);
@@ -226,7 +224,6 @@ export class Proposals {
     else pending.reply.reject(error);
   }
 
-  /** Rejects all proposals that have timed out. */
   expire(nowMs: number): void {
     const ring = this.#inOrder;
     for (let head = ring.at(0); head !== undefined; head = ring.at(0)) {

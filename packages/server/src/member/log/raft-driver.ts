@@ -75,7 +75,6 @@ export class RaftDriver {
   #hardState: HardState;
   /** True if a proposal could not be forwarded since the last tick. */
   #isLeaderUnreachable = false;
-  /** When the current leader became known. Undefined until there has been a leader. */
   #leaderKnownMs: number | undefined;
   #leaderChanges = 0;
   readonly #held = new HeldProposals();
@@ -189,7 +188,10 @@ export class RaftDriver {
     }
   }
 
-  /** Buffers a peer's proposal during a leader change. Otherwise it is dropped and times out on the peer. */
+  /**
+   * Buffers a peer's proposal if the leader is changing. At other times the proposal is dropped and times out on the
+   * peer.
+   */
   #keepForNextLeader(proposal: Message): void {
     const { lead, leadTransferee } = this.#options.node.basicStatus();
     const isLeaderChanging = lead === NONE || leadTransferee !== NONE;
@@ -262,7 +264,7 @@ export class RaftDriver {
     this.#propose();
     this.#startReads();
     const { node } = this.#options;
-    // After a restart the core has no output yet, so the loop below would not campaign.
+    // After a restart the core has no Ready yet, so the call inside the loop would not run.
     this.#campaignIfAlone();
     while (node.hasReady()) {
       const ready = node.ready();
@@ -322,7 +324,7 @@ export class RaftDriver {
     for (const listener of [...this.#leaderListeners]) listener();
     if (lead === NONE) return;
     this.#proposeHeld();
-    // The previous leader will not respond to read rounds, and proposals may be waiting for a leader.
+    // The previous leader will not respond to pending ReadIndex requests, and proposals may be waiting for a leader.
     this.#retryReads(true);
     this.wake();
   }

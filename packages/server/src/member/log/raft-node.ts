@@ -1,4 +1,3 @@
-/** Creates the Raft core of a member. */
 import type { Env } from "../../env/env.ts";
 import { RawNode } from "../../raft/raw-node.ts";
 import type { MemberSettings } from "../member-options.ts";
@@ -8,7 +7,6 @@ export interface RaftNodeOptions {
   readonly id: bigint;
   readonly settings: MemberSettings;
   readonly stableLog: StableLog;
-  /** The applied index. */
   readonly applied: number;
   readonly campaignTermMin?: number;
   readonly env: Pick<Env, "random" | "log">;

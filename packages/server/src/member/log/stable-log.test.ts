@@ -29,7 +29,11 @@ test("the log returns its entries, and distinguishes compacted from unavailable 
     log.entries(7, 9, 1_000).map(({ index }) => index),
     [7, 8],
   );
-  assert.equal(log.entries(6, 11, 25).length, 1, "the first one always, then what fits");
+  assert.equal(
+    log.entries(6, 11, 25).length,
+    1,
+    "the first entry is always returned, and later ones only if they fit",
+  );
   assert.equal(log.term(5), 1);
   assert.throws(
     () => log.term(4),
@@ -68,7 +72,7 @@ test("the log is compacted only up to its checkpoint", () => {
   assert.equal(log.snapshot().metadata.index, 20);
 });
 
-test("only a few large entries are packed at a time, but at least as many as were appended", () => {
+test("packing is limited by size but keeps up with appends", () => {
   const log = setUp();
   const data = Buffer.alloc(256 * 1024);
   const long = Array.from({ length: 5000 }, (_none, at): Entry => {

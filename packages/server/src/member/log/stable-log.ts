@@ -1,7 +1,6 @@
 /**
- * The in-memory copy of the stable Raft log. It holds entries from before and after the last checkpoint, all
- * of which are also in the WAL. Entries older than the checkpoint are retained for slightly lagging
- * followers; a follower that is further behind gets a snapshot.
+ * The in-memory copy of the stable Raft log. All of its entries are also in the WAL. Entries older than the last
+ * checkpoint are retained for slightly lagging followers; a follower that is further behind gets a snapshot.
  */
 import { assert } from "../../lib/assert.ts";
 import { RaftError } from "../../raft/errors.ts";
@@ -18,14 +17,13 @@ import type { LogStorage } from "../../raft/storage.ts";
 import { PackedEntries } from "./packed-entries.ts";
 
 /**
- * Between half this many and this many recent entries stay unpacked. Unapplied entries should remain the
- * objects that were proposed, because copies have to be decoded.
+ * The maximum number of recent entries that stay unpacked. Packing leaves at least half as many. Unapplied entries
+ * should stay unpacked, because the original objects can be applied without decoding.
  */
 const RECENT_MAX = 4096;
 /** Maximum bytes copied per event-loop iteration, which takes about a millisecond. */
 const PACKED_BYTES_MAX = 1024 * 1024;
 
-/** A position in the log. */
 export interface LogPosition {
   readonly index: number;
   readonly term: number;
@@ -147,7 +145,7 @@ export class StableLog implements LogStorage {
     this.#previous = { index, term };
   }
 
-  /** Returns the lowest compaction index that leaves at most `bytes`. */
+  /** Returns the lowest compaction index that leaves at most `bytes` bytes of payload in the log. */
   indexRetaining(bytes: number): number {
     const end = this.lastIndex() + 1;
     let [low, high] = [this.firstIndex(), end];

@@ -13,7 +13,7 @@ const responsesOf = (...hashes: number[]) =>
   hashes.map((hash, i) => ({ id: BigInt(i + 1), hash, compactRevision: 1 }));
 const ids = (found: readonly { readonly id: bigint }[]): bigint[] => found.map(({ id }) => id);
 
-test("corruption: members that differ from the majority are flagged, or all of them if there is no majority", () => {
+test("corruption: members outside the majority are flagged, or all if there is no majority", () => {
   assert.deepEqual(ids(findMismatched(responsesOf(7, 7, 7), 3)), []);
   assert.deepEqual(ids(findMismatched(responsesOf(7, 8, 7), 3)), [2n]);
   assert.deepEqual(ids(findMismatched(responsesOf(7, 8), 2)), [1n, 2n]);
@@ -113,7 +113,7 @@ test("corruption: members with other compacted revisions do not prevent a start"
   await check.checkAtStart();
 });
 
-test("corruption: a member with corrupt records is not compared, raises no alarm, and is not reported as passing", async () => {
+test("corruption: a member whose hash fails is skipped, without an alarm or a passed check", async () => {
   const corrupt = (): Promise<never> =>
     Promise.reject(new EtcdError(15, 'kvorum: corrupt on this member: key "k" at revision 2'));
   for (const corruptId of [1n, 2n]) {

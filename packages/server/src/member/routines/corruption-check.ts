@@ -84,7 +84,7 @@ export class CorruptionCheck {
     const others = members().filter((id) => id !== memberId);
     const results = await Promise.all(others.map((id) => this.#fetchHash(id, revision, 1)));
     const responses = results.filter((response) => response !== undefined);
-    // The local hash scans the whole store, so compute it only if a peer responded. None does while the whole
+    // The local hash scans the whole store, so compute it only if a peer responded. No peer responds while the whole
     // cluster is starting.
     const local = responses.length === 0 ? undefined : await this.#fetchHash(memberId, revision, 1);
     const isMismatch = ({ hash, compactRevision }: MemberHash): boolean =>
@@ -100,7 +100,7 @@ export class CorruptionCheck {
     });
   }
 
-  /** Returns true if all members could be compared. */
+  /** Raises alarms for mismatched members. Returns true if all members could be compared. */
   async #compare(revision: number): Promise<boolean> {
     const { members, log } = this.#options;
     const ids = members();
@@ -153,8 +153,8 @@ export class CorruptionCheck {
 }
 
 /**
- * Returns the members that differ from the majority of all members, or all comparable members if there is no
- * majority. Hashes cover only uncompacted revisions, so only members with the same compact revision are
+ * Returns the members whose hash differs from the majority's. If no hash has a majority of the whole cluster, returns
+ * all compared members. Hashes cover only uncompacted revisions, so only members with the same compact revision are
  * compared.
  */
 export function findMismatched(

@@ -21,7 +21,10 @@ export interface HistoryBackfillOptions {
 /** The backoff between rounds doubles while peers have nothing to offer, which is the usual case. */
 const BACKOFF_MS_MIN = 500;
 const BACKOFF_MS_MAX = 60_000;
-/** Under load, a follower typically lags the requesting member by a few entries for about this long. */
+/**
+ * How long to wait for this member to catch up with the requester. Under load, a follower typically lags by a few
+ * entries for about this long.
+ */
 const LAG_MS = 200;
 
 export class HistoryBackfill {

@@ -10,8 +10,8 @@ import type { RaftDriver } from "../log/raft-driver.ts";
 import type { MembershipService } from "../services/membership-service.ts";
 
 /**
- * The maximum lag for promotion. The new voter may be needed for quorum immediately, which would block writes
- * until it catches up. It can replicate this many entries within milliseconds.
+ * The maximum lag for promotion, in entries. The new voter may be needed for quorum immediately, which would block
+ * writes until it catches up. It can replicate this many entries within milliseconds.
  */
 const LAG_MAX = 500;
 

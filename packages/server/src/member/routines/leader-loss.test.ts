@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LeaderLoss } from "./leader-loss.ts";
 
-test("listeners are called once per loss, after three election timeouts, regardless of the clock's initial value", () => {
+test("listeners are called once per loss, after three election timeouts", () => {
   let hasLeader = false;
   let notified = 0;
   const loss = new LeaderLoss({ electionTimeoutMs: 1_000, hasLeader: () => hasLeader });
