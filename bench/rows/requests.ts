@@ -1,4 +1,4 @@
-/** Request throughput rows. Most use etcd's `benchmark` tool as the load generator. */
+/** Request throughput benchmarks. Most use etcd's `benchmark` tool as the load generator. */
 import { type LoadRowOptions, loadRow } from "../load-row.ts";
 import { type Load, runLoad } from "../load.ts";
 import type { Row } from "../row.ts";
@@ -24,7 +24,7 @@ function range(consistency: "l" | "s"): Load {
   return { tool: "benchmark", conns: 100, clients: 1000, args };
 }
 
-/** Writes ten keys for the mixed load. Each read in that load reads one of them. */
+/** Writes the ten keys that the mixed load reads. */
 async function prepareKeys(endpoints: string): Promise<void> {
   const load = benchmark(1, 10, "put", "--key-space-size=10", "--sequential-keys", "--val-size=64");
   await runLoad(load, endpoints, 100);
@@ -58,7 +58,9 @@ const fanOutByBenchmark: Load = {
 
 const atLeast = (ratio: number) => ({ of: "value", atLeast: ratio }) as const;
 const cpu = (ratio: number) => ({ of: "cpuMicros", atMost: ratio }) as const;
-/** These stores use less than 100 MB of memory, half of which is Node itself. */
+/**
+ * The memory goal is lenient because Kvorum uses less than 100 MB in these benchmarks, half of which is Node itself.
+ */
 const MEMORY = { of: "peakMiB", atMost: 1.5 } as const;
 
 const OPTIONS: readonly LoadRowOptions[] = [

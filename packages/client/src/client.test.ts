@@ -35,7 +35,7 @@ function connect(context: TestContext, options: ClientOptions): Client {
   return client;
 }
 
-/** An endpoint without a server. */
+/** Returns an endpoint on which nothing listens. */
 async function deadEndpoint(): Promise<string> {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -160,7 +160,7 @@ describe("unary calls", () => {
     );
     for (const balancing of ["roundRobin", "pinned"] as const) {
       const client = connect(t, { endpoints: [mute.endpoint, good.endpoint], balancing });
-      // Only a call that was sent counts against its endpoint, so the connection must already be established.
+      // Connect first: a timeout counts against an endpoint only if the request was sent.
       isMute = false;
       await client.kv.range({}, { endpoint: mute.endpoint });
       isMute = true;
@@ -194,7 +194,7 @@ describe("unary calls", () => {
     assert.equal((await call).count, 1);
   });
 
-  test("synced endpoints are those of serving members, and known ones keep their spelling", async (t) => {
+  test("syncEndpoints skips learners and unstarted members, and keeps the form of known endpoints", async (t) => {
     const server = new ScriptedServer().unary(rpc.Cluster.memberList, () => {
       const own = rpc.Member.create({ name: "a", clientURLs: [`http://${server.endpoint}`] });
       const other = rpc.Member.create({ name: "b", clientURLs: ["http://b:1", "http://b:2"] });
@@ -225,7 +225,7 @@ describe("unary calls", () => {
     assert.match(String(logged), /permission denied/);
   });
 
-  test("a write goes to the endpoint that can be reached", async (t) => {
+  test("a write goes to the only reachable endpoint", async (t) => {
     const good = await start(
       t,
       new ScriptedServer().unary(rpc.KV.put, () => rpc.PutResponse.create()),
@@ -234,7 +234,7 @@ describe("unary calls", () => {
     assert.ok(await connect(t, { endpoints }).kv.put({}));
   });
 
-  test("an error of the server arrives with its code and text", async (t) => {
+  test("a server error keeps its code and message", async (t) => {
     const server = new ScriptedServer().unary(rpc.KV.compact, () => {
       throw toStatus(EtcdErrors.compacted);
     });
@@ -374,7 +374,7 @@ function eventAt(modRevision: number): Event {
   return Event.create({ kv: KeyValue.create({ modRevision }) });
 }
 
-/** A server that runs the n-th script on the n-th watch stream, after the create request arrives. */
+/** Starts a server that runs the n-th script on the n-th watch stream, after the create request arrives. */
 async function watchServer(
   t: TestContext,
   ...scripts: ((stream: WatchStream, create: rpc.WatchCreateRequest) => void)[]
@@ -402,7 +402,7 @@ async function revisionsOf(
 }
 
 describe("watch", () => {
-  test("resumes after the last revision when the stream breaks", async (t) => {
+  test("a watch resumes after the last revision when the stream breaks", async (t) => {
     const starts: number[] = [];
     const client = await watchServer(
       t,
@@ -481,7 +481,7 @@ describe("watch", () => {
     assert.ok(received?.progressRequest);
   });
 
-  test("cancel ends the loop without an error, even when the client closes", async (t) => {
+  test("cancel ends iteration without an error, even if the client then closes", async (t) => {
     const client = await watchServer(t, (stream) => {
       stream.write(WatchResponse.create({ created: true, header: header(5) }));
     });
@@ -493,7 +493,7 @@ describe("watch", () => {
     assert.equal((await next).done, true);
   });
 
-  test("closing the client ends the loop with an error", async (t) => {
+  test("closing the client ends iteration with an error", async (t) => {
     const client = await watchServer(t, (stream) => {
       stream.write(WatchResponse.create({ created: true, header: header(5) }));
     });
@@ -507,7 +507,7 @@ describe("watch", () => {
 
 type KeepAliveStream = ServerDuplexStream<rpc.LeaseKeepAliveRequest, rpc.LeaseKeepAliveResponse>;
 
-/** A server that responds to keep-alive requests with the given TTLs, in order. */
+/** Starts a server that responds to keep-alive requests with the given TTLs, in order. */
 async function leaseServer(t: TestContext, ...replies: (number | "break")[]): Promise<Client> {
   const server = new ScriptedServer().bidi(rpc.Lease.leaseKeepAlive, (stream: KeepAliveStream) => {
     stream.on("data", ({ ID }: rpc.LeaseKeepAliveRequest) => {
@@ -531,7 +531,7 @@ describe("lease keep-alive", () => {
     await assert.rejects(client.lease.keepAliveOnce(3n), withStatus(EtcdErrors.leaseNotFound));
   });
 
-  test("the loop survives a broken stream and reports a lost lease", async (t) => {
+  test("keepAlive survives a broken stream and reports a lost lease", async (t) => {
     const client = await leaseServer(t, "break", 1, 0);
     const responses = client.lease.keepAlive(3n);
     assert.equal((await responses.next()).value?.TTL, 1);
@@ -564,7 +564,7 @@ describe("lease keep-alive", () => {
     });
   });
 
-  test("an abort ends the loop without an error, closing the client ends it with one", async (t) => {
+  test("keepAlive ends cleanly on abort, and fails when the client closes", async (t) => {
     const client = await leaseServer(t, 60, 60);
     const stop = new AbortController();
     const one = client.lease.keepAlive(3n, { signal: stop.signal });

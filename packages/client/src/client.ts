@@ -14,8 +14,8 @@ export interface ClientOptions extends TransportOptions {
   /** The interval between automatic calls of `syncEndpoints`. Default: disabled. */
   readonly autoSyncIntervalMs?: number | undefined;
   /**
-   * Provides the token that every call carries. Called before the first call, and again when a server
-   * rejects the token. It may use the client itself, with `withoutToken`.
+   * Provides the auth token that is sent with every call. Called before the first call, and again when a server rejects
+   * the token. It may make calls through the client if it sets `withoutToken`.
    */
   readonly authToken?: ((client: Client) => Promise<string | undefined>) | undefined;
 }

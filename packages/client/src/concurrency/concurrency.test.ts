@@ -194,7 +194,7 @@ describe("a session", () => {
     return client;
   }
 
-  test("without keep-alive responses is lost after its TTL", async (t) => {
+  test("is lost after its TTL if keep-alives get no response", async (t) => {
     const session = await (await connect(t, [])).session({ ttlSeconds: 1 });
     assert.equal((await session.done)?.is(EtcdErrors.leaseNotFound), true);
     assert.equal(session.isAlive, false);

@@ -23,7 +23,7 @@ export class KeyCleaner {
   /** True if a delayed put may still create the key. */
   #expectsLatePut = false;
   #stop = new AbortController();
-  /** Never rejects. */
+  /** The background cleanup task. Never rejects. */
   #cleaning: Promise<void> = Promise.resolve();
 
   private constructor(session: Session, key: Uint8Array) {
@@ -45,7 +45,7 @@ export class KeyCleaner {
     this.#expectsLatePut = true;
   }
 
-  /** Finishes pending cleanup, so that it cannot delete the key that the session is about to put. */
+  /** Finishes any pending cleanup, so that the cleanup cannot delete the key that the session is about to put. */
   async settle(scope: CallScope): Promise<void> {
     this.#stop.abort();
     await this.#cleaning;
@@ -64,8 +64,8 @@ export class KeyCleaner {
   }
 
   /**
-   * Deletes the key in the background. Also deletes it after a delayed put, until the session requeues or
-   * expires.
+   * Deletes the key in the background. If a delayed put may arrive, keeps watching and deletes the key again, until the
+   * session requeues or expires.
    */
   clean(): void {
     this.#stop.abort();

@@ -15,7 +15,6 @@ export class KeyUpdater {
   readonly #key: Uint8Array;
   readonly #lease: bigint;
   readonly #mutex = new LocalMutex();
-  /** The key's last known modification revision. */
   #modRevision = 0;
 
   constructor(client: KeyspaceClient, key: Uint8Array, lease: bigint) {

@@ -1,6 +1,5 @@
 import { type Bytes, toBuffer, toBytes } from "@kvorum/proto";
 
-/** Concatenates the parts of a key. */
 export function joinKey(...parts: readonly Bytes[]): Uint8Array {
   return Buffer.concat(parts.map(toBytes));
 }

@@ -25,16 +25,16 @@ export type HeldWork<Result, Args extends unknown[]> = (
   ...args: Args
 ) => Promise<Result>;
 
-/** Acquires a resource within the limits, and runs `work` while holding it. */
+/** Acquires a resource, subject to the timeout and signal in `options`, and runs `work` while holding it. */
 export type Acquire<Result, Args extends unknown[]> = (
   work: HeldWork<Result, Args>,
   limits: WaitOptions,
 ) => Promise<Result>;
 
 /**
- * Reacquires the resource after each loss and reruns `work`, until `work` finishes while the resource is still
- * held. The limits apply to each acquisition. Retries while the cluster is unavailable. Throws errors from
- * `work` and permanent errors.
+ * Acquires the resource and runs `work`. If the resource is lost before `work` finishes, reacquires it and reruns
+ * `work`. The timeout applies to each acquisition. Retries while the cluster is unavailable. Throws errors from `work`
+ * and permanent errors.
  */
 export async function reacquireLoop<Result, Args extends unknown[]>(
   acquire: Acquire<Result, Args>,

@@ -3,7 +3,7 @@ import type { QueueWaiter } from "./queue-waiter.ts";
 import type { Session } from "./session.ts";
 import type { WaitOptions } from "./wait.ts";
 
-/** The creation revision while the lock is not held. No key has it, so `isOwner()` does not hold. */
+/** The create revision while the lock is not held. No key has it, so the `isOwner()` condition is false. */
 const NONE = -1;
 
 /**
@@ -66,9 +66,8 @@ export class QueueLock {
   }
 
   /**
-   * Releases the lock for the next session. Throws `lockReleased` when it is not held here. After any other
-   * error the lock is still held, and `unlock` may be called again. If the session has expired, the lock is
-   * already released.
+   * Releases the lock. Throws `lockReleased` if this object does not hold it. After any other error the lock is still
+   * held, and `unlock` may be called again. If the session has expired, the lock is already released.
    */
   async unlock(options: WaitOptions = {}): Promise<void> {
     if (this.#createRevision === NONE) throw EtcdError.from(EtcdErrors.lockReleased);

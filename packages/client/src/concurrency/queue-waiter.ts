@@ -35,7 +35,7 @@ export interface QueueOptions {
   readonly limit?: number | undefined;
 }
 
-/** Errors after which a member may still have received the request. */
+/** Errors that leave it unknown whether a member received the request. */
 const AMBIGUOUS_CODES: ReadonlySet<number> = new Set([
   GrpcCode.Canceled,
   GrpcCode.DeadlineExceeded,
@@ -57,7 +57,7 @@ export class QueueWaiter {
     this.key = queueKey(this.prefix, session.leaseId);
   }
 
-  /** Returns a scope with the caller's limits that also aborts when the session expires. */
+  /** Returns a scope with the caller's timeout and signal that also aborts when the session expires. */
   scope(options: WaitOptions = {}): CallScope {
     return new CallScope(options.timeoutMs, options.signal, this.#session.signal);
   }
@@ -120,7 +120,9 @@ export class QueueWaiter {
     return this.#cleaner.leave(createRevision, scope);
   }
 
-  /** Retries the put, and records when a member may still apply an earlier attempt. */
+  /**
+   * Sends the put, retrying if the member is unavailable. Tells the cleaner if a failed attempt may still be applied.
+   */
   async #put(request: TxnRequest, scope: CallScope): Promise<TxnResponse> {
     const { kv } = this.#session.client;
     try {

@@ -31,7 +31,7 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   readonly leaseId: bigint;
   /** The TTL that the server granted. */
   readonly ttlSeconds: number;
-  /** Resolves when the session is no longer alive: with the reason if it was lost. Never rejects. */
+  /** Resolves when the session is no longer alive, to the error if it was lost. Never rejects. */
   readonly done: Promise<EtcdError | undefined>;
   readonly #ended = new AbortController();
   readonly #stop = new AbortController();
@@ -46,7 +46,7 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
     this.done = this.#keepAlive(lease);
   }
 
-  /** Throws `leaseNotFound` when the lease of the options does not exist. */
+  /** Throws `leaseNotFound` if `options.leaseId` names a lease that does not exist. */
   static async create<Client extends KeyspaceClient>(
     client: Client,
     options: SessionOptions = {},

@@ -23,12 +23,12 @@ import { repeatable } from "./retry.ts";
 /**
  * The isolation levels of STM transactions, as in clientv3/concurrency:
  *
- * | level | reads | conflicts |
+ * | level | reads | conflicts with concurrent writes to |
  * | --- | --- | --- |
- * | serializableSnapshot | all at one revision | with later writes to keys that it has read or writes |
- * | serializable | all at one revision | with later writes to keys that it has read |
- * | repeatableReads | each key once | with later writes to keys that it has read |
- * | readCommitted | each key once, perhaps an old value | never |
+ * | serializableSnapshot | all at one revision | keys that it reads or writes |
+ * | serializable | all at one revision | keys that it reads |
+ * | repeatableReads | each key once | keys that it reads |
+ * | readCommitted | each key once, possibly stale | nothing |
  */
 export type Isolation =
   | "serializableSnapshot"
@@ -67,13 +67,13 @@ export class StmTransaction {
   readonly #reads = new Map<string, Promise<KeyValue | undefined>>();
   readonly #writes = new Map<string, Write>();
   readonly #prefetched: StmSnapshot | undefined;
-  /** The revision at which a pinned transaction reads. Its first read determines it. */
+  /** The revision of all reads at the two serializable levels. The first read determines it. */
   #base: Promise<number> | undefined;
   #isStale = false;
 
   /**
-   * `prefetched` holds the values that the previous attempt's failed commit returned. A pinned transaction
-   * continues at their revision.
+   * `prefetched` holds the values that the previous attempt's failed commit returned. At the serializable levels, this
+   * attempt reads at their revision.
    */
   constructor(context: StmContext, prefetched?: StmSnapshot) {
     this.#context = context;
@@ -103,29 +103,29 @@ export class StmTransaction {
   }
 
   /**
-   * The modification revision of the stored key, regardless of writes here; 0 when the key does not exist.
+   * Returns the stored key's modification revision, ignoring this transaction's writes, or 0 if the key does not exist.
    */
   async modRevision(key: Bytes): Promise<number> {
     await this.#read([key]);
     return (await this.#reads.get(keyToString(key)))?.modRevision ?? 0;
   }
 
-  /** Writes when the transaction commits. */
+  /** Buffers a put until the transaction commits. */
   put(key: Bytes, value: Bytes, options?: Omit<PutInput, "key" | "value">): void {
     const op = putOp(key, value, options);
     const written = toBuffer(toBytes(value));
     this.#writes.set(keyToString(key), { key: toBytes(key), value: written, op });
   }
 
-  /** Deletes when the transaction commits. */
+  /** Buffers a delete until the transaction commits. */
   delete(key: Bytes): void {
     const op = deleteOp(key);
     this.#writes.set(keyToString(key), { key: toBytes(key), value: undefined, op });
   }
 
   /**
-   * Applies all writes if there is no conflict. After a conflict, a pinned transaction resolves to the current
-   * values, which the next attempt can use.
+   * Applies all writes if there is no conflict. After a conflict at a serializable level, resolves to the current
+   * values of the read set, which the next attempt can use.
    */
   async commit(): Promise<TxnResponse | StmSnapshot | undefined> {
     const { client, scope, isolation } = this.#context;
@@ -163,10 +163,7 @@ export class StmTransaction {
     return compares;
   }
 
-  /**
-   * Adds all keys to the read set. In a pinned transaction, the first read determines the revision of the
-   * others.
-   */
+  /** Reads the keys and adds them to the read set. */
   async #read(keys: readonly Bytes[]): Promise<void> {
     const names = [...new Set(keys.map(keyToString))].filter((name) => !this.#reads.has(name));
     for (const name of names.filter((each) => this.#prefetched?.kvs.has(each))) {
@@ -192,14 +189,13 @@ export class StmTransaction {
     }
     const first = this.#fetchAt(0, names);
     this.#base = first.then(({ revision }) => revision);
-    // The promises of the reads report a failure. This one must not be unhandled.
+    // Avoid an unhandled rejection. The individual reads report the failure.
     this.#base.catch(() => undefined);
     return first;
   }
 
-  // Unpinned reads are serializable in the first attempt, because a stale value causes a conflict at worst.
-  // Later attempts read linearizably, except with readCommitted. Pinned reads are always linearizable,
-  // because a member that lags may not have their revision yet.
+  // Reads at a fixed revision are always linearizable, because a lagging member may not have that revision yet. Other
+  // reads may be stale in the first attempt, where the worst outcome is a conflict, and always with readCommitted.
   async #fetchAt(revision: number, names: readonly string[]): Promise<StmSnapshot> {
     const { client, scope, isolation, attempt } = this.#context;
     const allowsStale = isolation === "readCommitted" || attempt === 0;

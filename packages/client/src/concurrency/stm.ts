@@ -9,7 +9,7 @@ export interface StmOptions extends WaitOptions {
   readonly isolation?: Isolation | undefined;
   /** Keys that every attempt needs. They are read with one request before `apply` runs. */
   readonly prefetch?: readonly Bytes[] | undefined;
-  /** Maximum number of attempts. Default: unlimited, except by timeout and signal. */
+  /** Maximum number of attempts. Default: retry until the timeout or an abort. */
   readonly attemptsMax?: number | undefined;
 }
 
@@ -29,13 +29,12 @@ export class StmConflictError extends EtcdError {
 }
 
 /**
- * Software transactional memory, as in clientv3/concurrency. Runs `apply`, then commits its writes unless
- * they conflict with other writes by the rules of the isolation level. After a conflict it runs `apply`
- * again. `apply` must therefore have no effects except through the transaction. If it throws, nothing is
- * written and the error is passed on.
+ * Software transactional memory, as in clientv3/concurrency. Runs `apply`, then commits its writes unless they conflict
+ * with other writes by the rules of the isolation level. After a conflict it runs `apply` again. `apply` must therefore
+ * have no effects except through the transaction. If it throws, nothing is written and the error is passed on.
  *
- * A commit that may have been processed is not retried. In that case this throws the server's or gRPC's
- * Unavailable, and the caller must check the result.
+ * A commit that may have been processed is not retried: this function throws Unavailable, and the caller must check
+ * whether the writes were applied.
  */
 export async function runStm<Value>(
   client: KeyspaceClient,

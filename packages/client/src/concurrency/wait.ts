@@ -16,13 +16,16 @@ import { throwUnlessTransient } from "./retry.ts";
 
 const RETRY_DELAY_MS = 100;
 
-/** Limits the whole wait. Without a timeout the wait is unlimited, regardless of the client's default. */
+/**
+ * The timeout and signal for the whole wait. Without a timeout the wait is unlimited, regardless of the client's
+ * default.
+ */
 export type WaitOptions = Pick<CallOptions, "timeoutMs" | "signal">;
 
 /**
- * Waits until no key under `prefix` is older than `createRevision`. Watches only the newest of the older keys,
- * so that a deletion wakes only one waiter. It then reads again, because that key may have left the queue
- * before older ones. Throws when the scope is done.
+ * Waits until no key under `prefix` is older than `createRevision`. Watches only the newest of the older keys, so that
+ * a deletion wakes only one waiter. After that key is deleted, reads the queue again, because older keys may remain.
+ * Throws when the scope is done.
  */
 export async function waitForDeletes(
   client: KeyspaceClient,
@@ -128,7 +131,7 @@ export async function waitForChange(
   }
 }
 
-/** Undefined when the watcher is canceled. */
+/** Resolves to undefined if the watcher is canceled. */
 async function firstEvent(watcher: Watcher): Promise<Event | undefined> {
   for await (const { events } of watcher) {
     if (events[0] !== undefined) return events[0];

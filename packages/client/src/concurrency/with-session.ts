@@ -18,8 +18,8 @@ export interface ScopedSessionOptions extends WaitOptions {
 }
 
 /**
- * Runs `work` with a new session, and closes the session even if `work` fails. `limits` has the timeout that
- * remains after creating the session.
+ * Runs `work` with a new session, and closes the session even if `work` fails. `work` receives the timeout that remains
+ * after creating the session.
  */
 export async function withSession<Result>(
   client: KeyspaceClient,

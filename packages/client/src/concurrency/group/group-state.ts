@@ -16,7 +16,7 @@ export interface GroupChange {
 
 export class GroupState {
   readonly #prefix: Uint8Array;
-  /** By name, in the order in which they joined. */
+  /** Keyed by name, in join order. */
   readonly #members = new Map<string, GroupMember>();
   #joined: GroupMember[] = [];
   #left: GroupMember[] = [];
@@ -52,7 +52,7 @@ export class GroupState {
     return { revision, members: [...this.#members.values()], joined, left, changed };
   }
 
-  /** True if something has changed since the last `take`, and before the first one. */
+  /** True if something has changed since the last `take`, or if `take` has never been called. */
   get hasChanges(): boolean {
     return this.#isNew || this.#joined.length + this.#left.length + this.#changed.length > 0;
   }
