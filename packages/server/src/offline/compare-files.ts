@@ -26,7 +26,6 @@ interface Newest {
   readonly checksum: number;
 }
 
-/** Returns the latest version of each key. */
 async function newestVersions(source: RandomAccessSource): Promise<Map<string, Newest>> {
   const newest = new Map<string, Newest>();
   await walk(source, (bucket, { key, value }) => {
@@ -38,7 +37,7 @@ async function newestVersions(source: RandomAccessSource): Promise<Map<string, N
   return newest;
 }
 
-/** Returns the keys of `own` that are missing from `other` or have a different version there. */
+/** Returns the keys in `latest` that are missing from `other` or have a different version there. */
 function differingKeys(
   own: ReadonlyMap<string, Newest>,
   other: ReadonlyMap<string, Newest>,

@@ -3,7 +3,6 @@ import type { Env } from "../env/env.ts";
 import type { Engines } from "../storage/engine.ts";
 import { openStoreDir, requireStore } from "../storage/store-dir.ts";
 
-/** The size on disk before and after, in bytes. */
 export interface Defragmented {
   readonly bytesBefore: number;
   readonly bytesAfter: number;

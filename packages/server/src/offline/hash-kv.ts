@@ -66,13 +66,13 @@ class LatestVersions {
     else this.#byKey.set(userKey, bytesToKey(key));
   }
 
-  /** The records that a compaction keeps. As in etcd, an empty set keeps everything. */
+  /** Returns the keys of the records that a compaction keeps. As in etcd, an empty set keeps everything. */
   kept(): ReadonlySet<string> {
     return new Set(this.#byKey.values());
   }
 }
 
-/** A `revision` of 0 means the latest. Throws `CorruptionError` if the file is not a valid image. */
+/** A `revision` of 0 means the latest. Throws `CorruptionError` if the file is not a valid bbolt database. */
 export async function readHashKv(
   fs: FileSystem,
   path: string,

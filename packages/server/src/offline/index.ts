@@ -34,7 +34,7 @@ async function createDeps(logLevel: LogLevel): Promise<RescueDeps> {
   return { env, engines: classicLevels(env) };
 }
 
-/** Returns the status of a snapshot file. Throws if the file is missing or not a valid image. */
+/** Throws if the file is missing or is not a valid bbolt database. */
 export async function snapshotStatus(path: string): Promise<SnapshotStatus> {
   const { readStatus } = await import("./status.ts");
   return readStatus(createNodeEnv({ logLevel: "warn" }).fs, path);
@@ -79,10 +79,7 @@ export async function defragmentDataDir(dataDir: string): Promise<Defragmented> 
   return defragmentStore(await createDeps("warn"), dataDir);
 }
 
-/**
- * A planned recovery of a cluster that has lost its quorum: the recoverable state, and the action that
- * recovers it.
- */
+/** A planned recovery of a cluster that has lost its quorum. */
 export interface Rescue {
   readonly remains: RecoverableData;
   /**

@@ -7,7 +7,7 @@ import { MemoryEngines } from "../storage/memory.ts";
 import { hasWal, openWal } from "../wal/open-wal.ts";
 import { etcdSnapshot, Machine, restoreDepsOf } from "./testing/restore-machine.ts";
 
-/** Yields one machine for each file system mutation at which a restore can be killed. */
+/** Yields one host per file system mutation, each with a restore that was killed at that mutation. */
 async function* killedRestores(walDir: string): AsyncGenerator<Machine> {
   for (let n = 0, isDone = false; !isDone; n++) {
     const machine = await Machine.with(etcdSnapshot());
@@ -29,7 +29,7 @@ async function* killedRestores(walDir: string): AsyncGenerator<Machine> {
 
 for (const walDir of ["/data/member/wal", "/wal"]) {
   for (const outcome of ["kept", "lost", "random"] as const) {
-    test(`a killed restore is complete or can be rerun (log in ${walDir}, unsynced writes ${outcome})`, async () => {
+    test(`a killed restore is complete or can be rerun (WAL in ${walDir}, unsynced writes ${outcome})`, async () => {
       const prng = new Prng(1);
       const states = new Set<string>();
       for await (const machine of killedRestores(walDir)) {
@@ -57,7 +57,7 @@ for (const walDir of ["/data/member/wal", "/wal"]) {
   }
 }
 
-test("a rerun preserves a log that a member has written to", async () => {
+test("a rerun preserves a WAL that a member has written to", async () => {
   for await (const machine of killedRestores("/wal")) {
     if (!(await hasWal(machine.env.fs, "/wal"))) continue;
     const { wal } = await openWal(machine.env, "/wal");
@@ -67,5 +67,5 @@ test("a rerun preserves a log that a member has written to", async () => {
     assert.ok(await hasWal(machine.env.fs, "/wal"));
     return;
   }
-  assert.fail("no restore wrote a log");
+  assert.fail("no restore wrote a WAL");
 });

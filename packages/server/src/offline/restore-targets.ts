@@ -1,8 +1,8 @@
 /**
- * Makes a restore atomic. It locks the data directory, builds `member` in a staging directory, and commits
- * with a single rename. The staging directory is inside the data directory, which may be a mount point. A
- * separate WAL directory cannot be part of that rename, so its log is written first, and the next run removes
- * it if the commit never happened.
+ * Makes a restore atomic. It locks the data directory, builds `member` in a staging directory, and commits with a
+ * single rename. The staging directory is inside the data directory, which may be a mount point. A separate WAL
+ * directory cannot be part of that rename. It is written first, and the next run removes its files if the commit never
+ * happened.
  */
 import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
@@ -42,7 +42,7 @@ export class RestoreTargets {
   readonly #tryLock: TryLock;
   readonly #dataDir: string;
   readonly #staged: Directories;
-  /** Undefined if the log is inside `member`. */
+  /** Undefined if the WAL is inside `member`. */
   readonly #separateWal: string | undefined;
   /** Cleanup steps for the acquired locks, in order of acquisition. */
   readonly #releases: (() => Promise<void>)[] = [];
@@ -67,7 +67,7 @@ export class RestoreTargets {
   async fill(write: (staged: Directories) => Promise<void>): Promise<void> {
     const [dataDir, walDir] = [this.#dataDir, this.#separateWal];
     const isRerun = await hasUnfinishedRestore(this.#fs, dataDir).catch(() => false);
-    // Reject a member's directories before creating a lock in them.
+    // Check before locking, so that no lock is created in an existing member's directories.
     if (!isRerun) await this.#requireEmpty(false);
     try {
       await this.#lock(dataDir);
@@ -169,8 +169,7 @@ async function isEmpty(
 }
 
 /**
- * Preserves a log that a member has written to: the directory may have been reused since the interrupted
- * restore.
+ * Removes the WAL unless a member has written to it. The directory may have been reused since the interrupted restore.
  */
 async function removeUnusedWal(fs: FileSystem, walDir: string): Promise<void> {
   if (await hasWal(fs, walDir)) {

@@ -65,7 +65,7 @@ test("an etcd snapshot is restored as a member of a new cluster", async () => {
   ]);
 });
 
-test("the log starts after the bootstrap entries, so that no member can be built without the restored data", async () => {
+test("the restored log omits the bootstrap entries, so a new member needs a snapshot", async () => {
   const machine = await Machine.with(etcdSnapshot());
   await machine.restore();
   const { log } = await machine.load();
@@ -74,7 +74,7 @@ test("the log starts after the bootstrap entries, so that no member can be built
   assert.deepEqual(log.entries, []);
 });
 
-test("all members of the new cluster restore the same cluster", async () => {
+test("members restored from one file get distinct member IDs and the same cluster ID", async () => {
   const ids = new Set<bigint>();
   const clusters = new Set<bigint>();
   for (const [name, url] of [
@@ -96,7 +96,7 @@ test("a bumped revision becomes the store's revision, and all earlier ones are c
   const state = await machine.load();
   assert.equal(state.store.currentRevision, 1_000_007);
   assert.equal(state.store.compactRevision, 1_000_007);
-  assert.equal(texts(range(state, "a")).length, 3, "the keys themselves stay");
+  assert.equal(texts(range(state, "a")).length, 3, "the keys are preserved");
 });
 
 /**
@@ -123,7 +123,7 @@ test("etcdutl's revision bump record is not a key, but is included in hashes", a
   const { hash } = await store.hashByRevision(0);
   const emptyHash = crc32c(Buffer.from("key"));
   assert.equal(hash, crc32c(record, emptyHash));
-  // Members of the first release lack the record of a bumped revision. Their hash must still match.
+  // Release 0.1.0 does not store the record of a bumped revision, so the hash for peer checks excludes it.
   assert.equal((await store.hashByRevision(0, true)).hash, emptyHash);
   const txn = store.beginWrite();
   txn.put(Buffer.from("k"), Buffer.from("v"), 0n);
@@ -233,7 +233,7 @@ test("a second restore into the same data directory is rejected", async () => {
   assert.equal((await machine.load()).store.keysTotal, 3);
 });
 
-test("the cluster id depends on the restored data and the revision bump, and on nothing else in the file", async () => {
+test("the cluster ID depends only on the restored data and the revision bump, not on other file contents", async () => {
   const idOf = async (snapshot: Buffer, options: Partial<RestoreOptions> = {}) => {
     const machine = await Machine.with(snapshot);
     await machine.restore(options);
@@ -270,7 +270,7 @@ test("directories with only lost+found are considered empty, and lost+found is p
 });
 
 for (const walDir of ["/data", "/data/wal", "/data/member/wal", "/data/member/logs/wal"]) {
-  test(`the log can be restored into ${walDir}`, async () => {
+  test(`the WAL can be restored into ${walDir}`, async () => {
     const machine = await Machine.with(etcdSnapshot());
     await machine.restore({ walDir });
     assert.equal((await machine.load(walDir)).log.previous.index, 2);
@@ -278,7 +278,7 @@ for (const walDir of ["/data", "/data/wal", "/data/member/wal", "/data/member/lo
 }
 
 for (const dataDir of ["/data", "/other"]) {
-  test(`a concurrent restore into ${dataDir} and the same WAL directory leaves the first one intact`, async () => {
+  test(`a concurrent restore into ${dataDir} with the same WAL directory is rejected`, async () => {
     const machine = await Machine.with(etcdSnapshot());
     const deps = restoreDepsOf(machine.env, machine.engines);
     await Promise.all([

@@ -41,7 +41,7 @@ export interface RestoreOptions {
   readonly name: string;
   /** Must be empty or missing. */
   readonly dataDir: string;
-  /** Must be empty or missing. Empty: inside `dataDir`. */
+  /** Must be empty or missing. An empty string selects `member/wal` in `dataDir`. */
   readonly walDir: string;
   /** `name=url,name=url,…`, as in the daemon's `--initial-cluster`. */
   readonly initialCluster: string;
@@ -160,7 +160,7 @@ async function importFile(source: RandomAccessSource, into: BucketImport): Promi
   }
 }
 
-/** Writes the records that the file lacks, and the checkpoint of the bootstrapped cluster. */
+/** Writes the membership and the revision bump, and checkpoints them at the bootstrap log position. */
 async function writeBootstrapState(
   backend: Backend,
   options: RestoreOptions,

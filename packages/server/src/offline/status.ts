@@ -13,7 +13,7 @@ export function readStatus(fs: FileSystem, path: string): Promise<SnapshotStatus
 
 const discard = (): Promise<void> => Promise.resolve();
 
-/** Runs the import of a restore without an engine, so that both reject the same records. */
+/** Runs the restore's import without an engine, so that status and restore reject the same records. */
 function dryRun(source: RandomAccessSource): Promise<SnapshotStatus> {
   const store = new StoreImport({ write: discard, finish: discard, close: discard });
   return readSnapshotStatus(source, (bucket, entries) => store.write(bucket, entries));

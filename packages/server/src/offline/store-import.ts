@@ -1,9 +1,9 @@
 /**
- * Creates the storage engine's files from a snapshot file. Records keep etcd's format, except for the key
- * history, which the store splits into two parts.
+ * Creates the storage engine's files from a snapshot file. Records keep etcd's format, except that the `key` bucket is
+ * split into metadata and records.
  *
- * The file's members, cluster version, planned downgrade and Raft log position belong to the source cluster
- * and are omitted. Cluster-wide settings carry over to the new cluster.
+ * The file's members, cluster version, planned downgrade and Raft log position belong to the source cluster and are
+ * omitted. Cluster-wide settings carry over to the new cluster.
  */
 import { BUCKET_NAME } from "../backup/buckets/names.ts";
 import { ContentDigest } from "../backup/content-digest.ts";
@@ -43,7 +43,6 @@ export interface Imported {
   readonly digest: Uint8Array;
 }
 
-/** Consumes the entries of a snapshot file. */
 export interface BucketImport {
   /**
    * Imports the next entries of a bucket, in key order. Resolves when it is ready for more and is done with
@@ -103,8 +102,8 @@ export class StoreImport implements BucketImport {
       if (entry.valueLength > 0) {
         importEtcdRecord(this.#store, entry);
       } else {
-        // `etcdutl snapshot restore --bump-revision` leaves a revision without a key. It also sets a compaction
-        // mark, which holds the same revision.
+        // `etcdutl snapshot restore --bump-revision` writes a record without a key at the bumped revision, and a
+        // compaction mark with the same revision.
         this.#skippedTo = Buffer.from(entry.key);
       }
     }

@@ -26,7 +26,7 @@ test("a watcher from the current revision receives each put and delete in its ra
   });
 });
 
-test("watch IDs are assigned in sequence, duplicates are rejected, and canceled IDs are not reused", async () => {
+test("watch IDs are sequential, unique and not reused after a cancel", async () => {
   const w = await TestWatch.open();
   const client = w.client();
   assert.equal(client.watch("a", "", { watchId: 1 }), 1);
@@ -228,7 +228,7 @@ test("a full stream receives no events until it resumes, and then all that it mi
 });
 
 test("a watcher below the compact revision is canceled as soon as its stream has capacity", async () => {
-  // etcd #17529: events were lost when a compaction passed a starved watcher.
+  // etcd #17529: events were lost when a compaction overtook a slow watcher.
   const w = await TestWatch.open();
   const client = w.client(1);
   client.watch("a");
@@ -256,9 +256,9 @@ test("a watcher below the compact revision is canceled as soon as its stream has
   assert.equal(client.stream.cancel(0), false);
 });
 
-test("a watch from below the compact revision is canceled; one from that revision sees a delete at it", async () => {
-  // etcd #18089: a compaction at a delete dropped it for a watch from that revision.
-  // etcd #19179: the same after a restart.
+test("a watch may start at the compact revision and sees a delete there, but not below it", async () => {
+  // etcd #18089: compacting at a delete's revision hid it from a watch that started there. etcd #19179: the same bug
+  // after a restart.
   const w = await TestWatch.open({ windowBytesMax: 0 });
   w.t.put("a", "1");
   w.t.delete("a");
@@ -388,14 +388,14 @@ test("periodic progress notifications for many watchers span several event-loop 
   nowMs = 1000;
   w.watchable.tick();
   const first = client.responses.length;
-  assert.ok(first > 0 && first < 1200, `${first} in the first turn`);
+  assert.ok(first > 0 && first < 1200, `${first} responses in the first iteration`);
   await w.settle();
   assert.equal(new Set(client.responses.map(({ watchId }) => watchId)).size, 1200);
   assert.equal(client.responses.length, 1200);
 });
 
 test("a restore never rewinds a synced, future or blocked watcher", async () => {
-  // etcd #15271, #20221: after a snapshot watchers saw old events again.
+  // etcd #15271, #20221: watchers received old events again after a snapshot was installed.
   const w = await TestWatch.open({ windowBytesMax: 0 });
   const other = await TestWatch.open();
   for (const each of [w, other]) {
@@ -509,7 +509,7 @@ test("watchers with the same ID on different streams share the encoded response"
   assert.ok(seen[0] !== undefined && seen.every((bytes) => bytes === seen[0]));
 });
 
-test("a slow client receives a complete long history despite pausing and resuming mid-batch", async () => {
+test("a slow client that pauses mid-batch receives the complete history", async () => {
   const w = await TestWatch.open({ windowBytesMax: 0, clock: alwaysYieldClock() });
   const value = "v".repeat(4000);
   for (let i = 0; i < 1500; i++) {

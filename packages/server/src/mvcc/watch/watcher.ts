@@ -64,7 +64,10 @@ export class Watcher implements WatchedRange, QueueItem {
     return this.#state === "unsynced" && !this.stream.isClosed;
   }
 
-  /** Changes only the state. The caller moves the watcher between the corresponding collections. */
+  /**
+   * Changes the state and the stream's unsynced count. The caller moves the watcher between the corresponding
+   * collections.
+   */
   moveTo(state: WatcherState): void {
     this.stream.unsyncedCount += Number(isLagging(state)) - Number(isLagging(this.#state));
     this.#state = state;

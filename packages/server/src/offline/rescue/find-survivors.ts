@@ -1,4 +1,4 @@
-/** The recoverable data of a cluster: its surviving data directories, ranked by which member to recover from. */
+/** The surviving data directories of a cluster, ranked with the best one to recover from first. */
 import { ValueError } from "../../lib/value-error.ts";
 import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
 import { rankSurvivors, type SurvivorRanking } from "./rank-survivors.ts";

@@ -9,7 +9,6 @@ export interface RescueDeps {
   readonly engines: Engines;
 }
 
-/** The directories in which a member stores its data. */
 export interface DataLocation {
   readonly dataDir: string;
   readonly walDir: string;

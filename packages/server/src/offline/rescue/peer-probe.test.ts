@@ -4,7 +4,7 @@ import { startPeer } from "../../peer/testing/peer-fixture.ts";
 import { TestCa } from "../../tls/testing/test-ca.ts";
 import { createPeerProbe } from "./peer-probe.ts";
 
-test("a member that requires a certificate is detected, and reports its cluster id to a client that has one", async () => {
+test("a probe detects a member that requires a certificate, and gets its cluster ID with one", async () => {
   const ca = new TestCa();
   const { cert, key } = ca.issue();
   const peer = await startPeer({ id: 2n, tls: { cert, key, ca: ca.cert } });

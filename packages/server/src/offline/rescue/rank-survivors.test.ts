@@ -60,11 +60,11 @@ test("writes may be missing if the lost members form a quorum", () => {
     const [first, ...others] = left.map((id) => survivor(id, size, [1, 5]));
     const { lost, mayLackWrites, isQuorum } = rankSurvivors([first!, ...others]);
     assert.equal(lost.length, size - left.length);
-    assert.deepEqual([mayLackWrites, isQuorum], expected, `${left.length} of ${size} are left`);
+    assert.deepEqual([mayLackWrites, isQuorum], expected, `${left.length} of ${size} survive`);
   }
 });
 
-test("a learner has no vote, so losing it does not affect the result", () => {
+test("a lost learner is not counted as a lost voter", () => {
   const one = survivor(1, 2, [1, 5]);
   const members = [memberOf(1), { ...memberOf(2), isLearner: true }];
   assert.deepEqual(rankSurvivors([{ ...one, members }]).lost, []);

@@ -37,9 +37,8 @@ export function rankSurvivors(found: readonly [Survivor, ...Survivor[]]): Surviv
 }
 
 /**
- * True if another survivor's cluster has removed this member and continued without it. An earlier rescue may
- * have done so without seeing this member's last elections, so the removed member's log can end in a later
- * term.
+ * True if another survivor has removed this member and continued without it, for example in an earlier rescue. The
+ * removed member's log may still end in a later term, so comparing logs is not enough.
  */
 function isSuperseded({ own, hasRemoved }: Survivor, survivors: readonly Survivor[]): boolean {
   return survivors.some((other) => other.hasRemoved(own.id) && !hasRemoved(other.own.id));

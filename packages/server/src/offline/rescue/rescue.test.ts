@@ -43,7 +43,7 @@ async function filesBelow(fs: FileSystem, path: string): Promise<string[]> {
   return (await Promise.all(names.map((name) => filesBelow(fs, `${path}/${name}`)))).flat();
 }
 
-test("inspection changes no file; the newest member becomes a single-member cluster, and the other cannot start", async () => {
+test("a rescue leaves the newest member as the only one and fences the other survivor", async () => {
   const deps = await twoOfThree();
   const before = await filesBelow(deps.env.fs, "/m0");
   const remains = await find(deps);
@@ -91,7 +91,7 @@ test("rerunning a rescue completes it, wherever it was interrupted", async () =>
     assert.ok(survivors[1]?.leftBehind !== undefined, `after ${n} changes`);
     const { content } = await readWal(machine.env.fs, survivors[0].walDir);
     const removed = content.entries.filter(({ type }) => type === "EntryConfChange");
-    assert.equal(removed.length, 2, `each of the others is removed once, after ${n} changes`);
+    assert.equal(removed.length, 2, `each other member is removed once, after ${n} changes`);
   }
 });
 

@@ -1,8 +1,8 @@
 /**
- * Turns the most up-to-date survivor into a single-member cluster. The other survivors are marked first, so
- * that they cannot resume as the old cluster even if the rescue is interrupted. Then the entries that remove
- * the other members are appended to the survivor's log in one durable write; nothing else in it changes.
- * Every step is idempotent, so rerunning an interrupted rescue completes it.
+ * Turns the most up-to-date survivor into a single-member cluster. The other survivors are fenced first, so that they
+ * cannot resume as the old cluster even if the rescue is interrupted. Then the entries that remove the other members
+ * are appended to the survivor's log in one durable write; nothing else in it changes. Every step is idempotent, so
+ * rerunning an interrupted rescue completes it.
  */
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { ValueError } from "../../lib/value-error.ts";
