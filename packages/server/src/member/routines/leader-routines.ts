@@ -1,4 +1,3 @@
-/** Creates the leader's periodic background tasks. */
 import { AlarmRequest_AlarmAction, AlarmType } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { LeaseCheckpointDue } from "../../lease/lessor.ts";

@@ -11,7 +11,6 @@ import type { Proposals } from "../log/proposals.ts";
 export interface LeaseExpiryOptions {
   /** True if any lease may have expired. */
   readonly isAnyDue: () => boolean;
-  /** Returns the IDs of up to `limit` expired leases. */
   readonly expired: (limit: number) => readonly bigint[];
   readonly isLeader: () => boolean;
   /** Calls `action` once a quorum has confirmed the leader. Rejects on timeout. */
@@ -35,7 +34,6 @@ export class LeaseExpiry {
     this.#options = options;
   }
 
-  /** Number of expired leases that this member has revoked. */
   get expiredTotal(): number {
     return this.#expiredTotal;
   }

@@ -5,7 +5,7 @@ import { Reply } from "../../lib/reply.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import { Publisher } from "./publisher.ts";
 
-/** Returns what the leader of a cluster of this version proposes at a tick. */
+/** Returns the requests that a leader proposes on one tick, given the cluster version. */
 function proposedAt(version: string | undefined): unknown[] {
   const proposed: unknown[] = [];
   const publisher = new Publisher({

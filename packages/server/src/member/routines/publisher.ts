@@ -49,7 +49,8 @@ export class Publisher {
     proposals.submit("clusterMemberAttrSet", request, MEMBER).then(
       () => {
         this.#isPublished = true;
-        // The version request assigns the cluster's origin ID, which should precede any client write.
+        // Propose the cluster version first. That request assigns the cluster's origin ID, which should precede any
+        // client write.
         this.tick();
         this.#published.resolve();
       },

@@ -1,10 +1,10 @@
 /**
- * Tracks the Kvorum release that every other member runs or last ran, so that no entry enters the log that
- * one of them would ignore.
+ * Tracks the Kvorum release that every other member runs or last ran, so that the log never gets an entry that one of
+ * them would ignore.
  *
- * Each member publishes its release through the log at startup. Members on the first release publish nothing
- * and ignore what others publish, so they lack that information even after upgrading. Each member therefore
- * also publishes the release that a peer reported on connecting, if it differs from the log.
+ * Each member publishes its release through the log at startup. Members on the first release neither publish theirs nor
+ * record the others', so that information is missing even after they upgrade. Each member therefore also publishes the
+ * release that a peer reported on connecting, if it differs from the recorded one.
  */
 import { MEMBER } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
@@ -28,9 +28,7 @@ const RETRY_MS = 1000;
 
 export class ReleaseTracker {
   readonly #options: ReleaseTrackerOptions;
-  /** Members whose release this member is currently publishing. */
   readonly #publishing = new Set<bigint>();
-  /** Nothing is published before this time. */
   #backoffUntilMs = 0;
 
   constructor(options: ReleaseTrackerOptions) {
@@ -38,8 +36,8 @@ export class ReleaseTracker {
   }
 
   /**
-   * Returns the other members that hold data. Members that never started are excluded, or pending invitations
-   * would block each other. If such a member is too old for the existing log, its peers reject it.
+   * Returns the other members that hold data. Members that never started are excluded, because pending invitations
+   * would otherwise block each other. If such a member is too old for the existing log, its peers reject it.
    */
   list(): MemberRelease[] {
     const { memberId, state, transport } = this.#options;

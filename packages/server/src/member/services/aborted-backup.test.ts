@@ -5,7 +5,7 @@ import { TestStore } from "../../mvcc/testing/test-store.ts";
 import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
 
-test("an aborted backup closes without waiting for its reader, which gets the error instead of a truncated file", async (t) => {
+test("an aborted backup closes without waiting for its reader, and the next read fails", async (t) => {
   const state = await TestStore.open();
   async function* endless() {
     for (;;) yield Buffer.alloc(1);

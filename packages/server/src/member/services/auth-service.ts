@@ -57,8 +57,8 @@ export class AuthService {
   }
 
   /**
-   * Resolves once this member has applied everything committed so far, such as an authentication on another
-   * member. Returns undefined if the client is already known.
+   * Resolves once this member has applied everything committed so far, which may include the client's authentication on
+   * another member. Returns undefined if the client is already known.
    */
   verifyCredentials(credentials: Credentials): AsyncResult<void> | undefined {
     if (!this.isEnabled || this.#knownCaller(credentials) !== undefined) return undefined;
@@ -98,8 +98,8 @@ export class AuthService {
   }
 
   /**
-   * Proposes an auth change, replacing any password with its hash. If it is rejected because users or roles
-   * changed through another member, it is retried with the caller's permissions checked again.
+   * Proposes an auth change, replacing any password with its hash. Retries, checking the caller's permissions again, if
+   * the change is rejected because the auth revision has advanced.
    */
   async change<K extends AuthChangeKind>(
     kind: K,

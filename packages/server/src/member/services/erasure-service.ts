@@ -51,13 +51,14 @@ export class ErasureService {
     this.#options = options;
   }
 
-  /** Yields each member's result. The caller must have checked the client's permission. */
+  /** Yields each member's result. The client's permission must already have been checked. */
   async *eraseAll(request: EraseRequest, getCaller: GetCaller): AsyncGenerator<EraseResponse> {
     const { state, reads } = this.#options;
     await reads.wait();
     await this.#compact(request.compactRevision, getCaller);
     const visited = new Set<bigint>();
-    // A member added in the meantime may receive the old entries before the leader releases them.
+    // Repeat for members added in the meantime, which may have received the old entries before the leader released
+    // them.
     for (;;) {
       const members = state.cluster.members().filter(({ id }) => !visited.has(id));
       if (members.length === 0) return;

@@ -1,4 +1,3 @@
-/** Serves history queries and purges. */
 import {
   ChangesResponse,
   type ChangesRequest,
@@ -128,8 +127,8 @@ export class HistoryService {
   }
 
   /**
-   * Throws an `EtcdError` if the request has no key. Returns a function that throws one unless the caller can
-   * read the range.
+   * Returns a function that throws unless the caller can read the range. Throws an `EtcdError` immediately if the
+   * request has no key.
    */
   #permissionCheck(range: KeyRange, getCaller: GetCaller): () => void {
     if (range.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);

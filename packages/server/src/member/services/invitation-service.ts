@@ -100,8 +100,8 @@ export class InvitationService {
   }
 
   /**
-   * Adds a learner, or returns the one added by an earlier attempt from the same host. `isOpen` means that
-   * clients need no certificate, so anyone can join if authentication is also disabled.
+   * Adds a learner, or returns the one added by an earlier attempt from the same host. `isOpen` is true if clients need
+   * no certificate. In that case anyone can join while authentication is disabled.
    */
   async join(request: JoinRequest, isOpen: boolean): Promise<JoinResponse> {
     const { reads, env, membership } = this.#options;

@@ -44,7 +44,7 @@ export interface KvServiceOptions {
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
   readonly space: SpaceGuard;
-  /** The member's own flag value, which applies unless a cluster setting overrides it. */
+  /** The local `--max-txn-ops`, which applies unless a cluster setting overrides it. */
   readonly txnOpsMax: number;
   /** An upper bound on the target chunk size of a streamed range. */
   readonly requestBytesMax: number;
@@ -152,7 +152,7 @@ export class KvService {
     });
   }
 
-  /** Reserves no memory for an unauthorized caller, whose request is rejected when it takes effect. */
+  /** Reserves memory for the response. Reserves none for an unauthorized caller, whose request is rejected later. */
   #reserve(request: TxnRequest, getCaller: GetCaller, memory: ReadMemory | undefined): void {
     const { state } = this.#options;
     try {

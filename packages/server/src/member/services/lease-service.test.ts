@@ -115,7 +115,7 @@ test("a renewal takes precedence over a concurrent checkpoint of the lease", asy
     save();
     for (const apply of log.splice(0)) apply();
     assert.equal(await renewed, ttlSeconds);
-    // The next leader does the same.
+    // The next leader also gives the lease its full TTL.
     lessor.promote(0);
     assert.equal(lessor.remainingSeconds(id), ttlSeconds);
   };

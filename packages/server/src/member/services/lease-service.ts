@@ -107,9 +107,9 @@ export class LeaseService {
   }
 
   /**
-   * Waits until this member's leadership is confirmed and it has applied all earlier commits, so that it sees
-   * every lease granted before this call. A deposed leader would otherwise promise a TTL that the new leader
-   * does not honor.
+   * Renews the lease once this member's leadership is confirmed and it has applied all earlier commits, so that it sees
+   * every lease granted before this call. Without the confirmation, a deposed leader could promise a TTL that the new
+   * leader does not honor.
    */
   renewAsLeader(id: bigint): Reply<number> {
     const { driver, reads } = this.#options;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
 
-test("leadership: a transfer fails early if the transferee is gone", async () => {
+test("a leader transfer fails early if the transferee becomes unavailable", async () => {
   const clock = new ManualClock();
   const driver = { leader: 1n, run() {} };
   const options = { clock, driver, transferTimeoutMs: 7_000 };

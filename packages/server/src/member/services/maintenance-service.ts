@@ -47,7 +47,7 @@ export interface MaintenanceServiceOptions {
   readonly disk: Pick<LowDiskMonitor, "isLow" | "freeBytes">;
   readonly clock: Clock;
   readonly transferTimeoutMs: number;
-  /** Creates a backup of the live store, as described in `MemberDeps`. */
+  /** See `MemberDeps.openSnapshotFile`. */
   readonly openSnapshotFile: (
     checkpoint: () => Promise<unknown>,
     isPartial: boolean,
@@ -116,7 +116,7 @@ export class MaintenanceService {
   }
 
   /**
-   * `toCompare` means that the hash will be compared with other members', some of which may already have
+   * `forComparison` is true if the hash will be compared with those of other members, some of which may already have
    * compacted to this revision.
    */
   async hashKV(request: HashKVRequest, toCompare = false): Promise<HashKVResponse> {
@@ -143,7 +143,7 @@ export class MaintenanceService {
       await this.#compacted();
       // Deletions that exist only in memory free no space on disk.
       await state.checkpoint();
-      // A running scan would pin the files.
+      // Wait for any live-data scan, which would pin the files.
       await space.live.refresh();
       await timed(clock, measurements.defragment, () => state.backend.defragment());
     } finally {
@@ -193,7 +193,10 @@ export class MaintenanceService {
     for (const backup of this.#backups) backup.abort(reason);
   }
 
-  /** Must not be called during a backup, whose thread reads the engine's current directory. New backups wait. */
+  /**
+   * Must not be called during a backup, because the backup thread reads the engine's current directory. New backups
+   * wait until the store has reopened.
+   */
   async reopenStore(): Promise<void> {
     const reopening = this.#options.state.backend.reopen();
     this.#reopening = reopening.catch(() => undefined);

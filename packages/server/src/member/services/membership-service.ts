@@ -35,7 +35,6 @@ export class MembershipService implements ClusterPort {
     this.#options = options;
   }
 
-  /** Number of learners that this member has promoted as the leader. */
   get promotedTotal(): number {
     return this.#promotedTotal;
   }
