@@ -95,7 +95,6 @@ function handshake(raw: Socket, host: string, tls: TlsOptions): Promise<Handshak
   });
 }
 
-/** Probes one endpoint. */
 class Probe {
   readonly #endpoint: Endpoint;
   readonly #tls: TlsOptions;
@@ -110,7 +109,6 @@ class Probe {
     return address !== undefined && "host" in address ? address.host : "";
   }
 
-  /** True when the server speaks HTTP/2 without TLS. */
   async #speaksPlainText(): Promise<boolean> {
     const socket = await dial(this.#endpoint);
     return !("reason" in socket) && speaksHttp2(await sendPreface(socket));
@@ -124,7 +122,6 @@ class Probe {
     return error === undefined || isAlert(error.code);
   }
 
-  /** The URL of the same endpoint, with TLS or without. */
   #urlWith(isSecure: boolean): string {
     const { target } = this.#endpoint;
     const s = isSecure ? "s" : "";

@@ -23,7 +23,7 @@ describe("parseEndpoint", () => {
     });
   }
 
-  test("the certificate of a socket must have the file's name", () => {
+  test("a Unix socket's TLS server name is its file name", () => {
     assert.equal(parseEndpoint("unixs:///run/localhost:1", true).serverName, "localhost");
   });
 });

@@ -52,7 +52,7 @@ describe("proxyFor", () => {
     });
   }
 
-  test("the proxy may be written without a scheme, with a password, in lowercase", () => {
+  test("a lower-case variable with a password and no scheme is accepted", () => {
     const proxy = proxyFor("db.example", 2379, { https_proxy: "me:p%40ss@proxy.example" });
     const { host, port, credentials } = proxy ?? assert.fail("no proxy");
     assert.deepEqual([host, port, credentials], ["proxy.example", 80, "me:p@ss"]);

@@ -34,7 +34,7 @@ function parseProxy(text: string): Proxy | undefined {
   };
 }
 
-/** True when the host is an address within a range such as "10.0.0.0/8", or equals a single address. */
+/** Reports whether the host is an IP address in `range`, which is a CIDR block or a single address. */
 function isWithin(host: string, range: string): boolean {
   const [address = "", bits] = range.split("/");
   const family = isIP(address);

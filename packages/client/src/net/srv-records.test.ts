@@ -14,7 +14,7 @@ function encodeName(name: string): Buffer {
   return Buffer.concat([...parts, Buffer.alloc(1)]);
 }
 
-/** A response to `query` (RFC 1035) that lists each target, in order of preference. */
+/** Builds a response to `query` (RFC 1035) that lists the targets in order of preference. */
 function reply(query: Buffer, targets: readonly string[]): Buffer {
   const questionEnd = query.indexOf(0, HEADER_BYTES) + 5;
   const header = Buffer.from(query.subarray(0, HEADER_BYTES));
@@ -45,7 +45,7 @@ async function resolverFor(t: TestContext, targets: readonly string[]): Promise<
   return resolver;
 }
 
-test("records become addresses, the preferred one first, without the root", async (t) => {
+test('SRV records are sorted by priority, and the target "." is skipped', async (t) => {
   const resolver = await resolverFor(t, ["a.example", ".", "b.example"]);
   const found = await lookUpService("etcd-server", "example", resolver);
   assert.deepEqual(found, [
@@ -54,7 +54,7 @@ test("records become addresses, the preferred one first, without the root", asyn
   ]);
 });
 
-test("a domain may declare that it does not offer a service", async (t) => {
+test('a lookup fails if the only target is "."', async (t) => {
   const resolver = await resolverFor(t, ["."]);
   await assert.rejects(lookUpService("etcd-server", "example", resolver), {
     message: "lookup _etcd-server._tcp.example: the domain does not offer this service",

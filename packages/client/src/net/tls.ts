@@ -12,13 +12,16 @@ export interface TlsOptions {
   readonly ca?: Buffer | undefined;
   readonly cert?: Buffer | undefined;
   readonly key?: Buffer | undefined;
-  /** Encrypts, but accepts every certificate. */
+  /** Skips verification of the server's certificate. */
   readonly insecureSkipVerify?: boolean | undefined;
   /** The name to verify the server's certificate against, instead of the endpoint's host. */
   readonly serverName?: string | undefined;
 }
 
-/** Like `checkServerIdentity`, which rejects every IPv6 address in some releases of Node.js, such as 22.23. */
+/**
+ * Like `checkServerIdentity`, but works around a bug in some releases of Node.js, such as 22.23, that rejects every
+ * IPv6 address.
+ */
 export function verifyHost(host: string, certificate: PeerCertificate): Error | undefined {
   const isListed =
     isIP(host) === 6 &&

@@ -104,8 +104,9 @@ export class ClusterClient {
   }
 
   /**
-   * Overrides flags on all members (`set`) or removes such overrides (`unset`), for example `changeSettings({
-   * set: { "quota-backend-bytes": "8GiB" } })`. etcd returns Unimplemented.
+   * Overrides flags on all members (`set`) or removes such overrides (`unset`). etcd returns Unimplemented.
+   *
+   * Example: `changeSettings({ set: { "quota-backend-bytes": "8GiB" } })`.
    */
   changeSettings(
     {

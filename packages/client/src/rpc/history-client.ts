@@ -45,7 +45,10 @@ export class HistoryClient {
     }
   }
 
-  /** Reads a key range as of a revision or a time. Within `unknown`, an absent key may have existed. */
+  /**
+   * Reads a key range as of a revision or a time. The result's `unknown` lists the key ranges for which history is
+   * incomplete: a key in them may have existed even if it is not returned.
+   */
   async rangeAt(input: RangeAtInput, options?: CallOptions): Promise<RangeAtResponse> {
     const merged = RangeAtResponse.create();
     for await (const chunk of this.rangeAtStream(input, options)) {

@@ -161,6 +161,6 @@ async function compactedEvents(
     }
     return found;
   } catch {
-    return undefined; // The caller falls back to a full read, which reports a persistent error.
+    return undefined; // The caller falls back to a full read, which surfaces the error if it persists.
   }
 }

@@ -16,7 +16,6 @@ export interface JoinRequest {
   readonly lease: bigint;
 }
 
-/** The new key. */
 export interface Joined {
   /** Includes the sequence number, if there is one. */
   readonly name: string;
@@ -83,7 +82,7 @@ function joinedAt(
   return member?.lease === lease ? member.createRevision : undefined;
 }
 
-/** The keys that the failure branch has read. */
+/** Returns the keys that the transaction's failure branch read. */
 function found({ responses }: TxnResponse): (KeyValue | undefined)[] {
   return responses.map(({ responseRange }) => responseRange?.kvs[0]);
 }

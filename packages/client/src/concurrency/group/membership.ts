@@ -61,7 +61,7 @@ export class Membership {
     return memberKey(this.#prefix, this.#name);
   }
 
-  /** False while its session is lost, and after it has left. */
+  /** False between losing the session and rejoining, and after `leave`. */
   get isMember(): boolean {
     return this.#ownership.held !== undefined;
   }

@@ -138,7 +138,6 @@ export class Election {
   }
 }
 
-/** `prefix` is the election's key prefix. */
 export async function readLeader(
   client: KeyspaceClient,
   prefix: Uint8Array,
@@ -172,8 +171,8 @@ async function* observeLeader(
 }
 
 /**
- * A new read may find the version that was yielded last. Compares for equality, because the key of the next
- * leader can have a lower revision.
+ * Detects a reread of the version that was yielded last. Compares for equality rather than order, because the next
+ * leader's key can have a lower revision.
  */
 function isSameVersion(one: KeyValue, other: KeyValue | undefined): boolean {
   return one.modRevision === other?.modRevision && Buffer.compare(one.key, other.key) === 0;

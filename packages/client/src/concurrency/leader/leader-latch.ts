@@ -42,9 +42,9 @@ export class LeaderLatch {
   }
 
   /**
-   * Waits for leadership. Resolves to a signal that aborts when leadership is lost. Throws
-   * `contextDeadlineExceeded` on timeout, `contextCanceled` on abort or `close`, or the error from `done`. A
-   * timeout or an abort does not withdraw the candidacy.
+   * Waits for leadership. Resolves to a signal that aborts when leadership is lost. Throws `contextDeadlineExceeded` on
+   * timeout, `contextCanceled` on abort or `close`, or the error from `done`. The latch keeps campaigning after a
+   * timeout or an abort.
    */
   lead(options: WaitOptions = {}): Promise<AbortSignal> {
     return this.#ownership.wait(options);

@@ -37,7 +37,8 @@ export class Barrier {
   /** Holds the barrier, so that `wait` blocks. A barrier that is already held keeps its current lease. */
   async hold({ lease = 0n, timeoutMs, signal }: HoldOptions = {}): Promise<void> {
     const scope = this.#callScope(timeoutMs, signal);
-    // The key is created with a temporary lease, so that a stalled member cannot recreate it after its release.
+    // Create the key with a temporary lease first, so that a stalled member that applies the put late cannot recreate
+    // the key after the barrier is released.
     const attempt = await retryTransient(scope, (options) =>
       Session.create(this.#client, { ...options, ttlSeconds: ATTEMPT_TTL_SECONDS }),
     );
@@ -79,7 +80,7 @@ export class Barrier {
     }
   }
 
-  /** Resolves to the revision of the new key; undefined if another client holds the barrier. */
+  /** Resolves to the create revision of the new key, or to undefined if another client holds the barrier. */
   async #put({ leaseId: lease }: Session, scope: CallScope): Promise<number | undefined> {
     const put = {
       compare: [keyMissing(this.key)],

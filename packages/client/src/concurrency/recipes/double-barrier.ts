@@ -52,7 +52,9 @@ export class DoubleBarrier {
   readonly #ready: Uint8Array;
   readonly #name: Bytes;
   readonly #count: number;
-  /** Set while this session is inside: the revisions at which its key was created and the barrier filled up. */
+  /**
+   * Set between `enter` and `leave`: the revisions at which the session's key was created and the barrier filled up.
+   */
   #entry: { readonly createRevision: number; readonly completeAt: number } | undefined;
 
   constructor(session: Session, name: Bytes, count: number) {
@@ -67,8 +69,8 @@ export class DoubleBarrier {
   }
 
   /**
-   * Resolves when `count` sessions have entered. Throws if the barrier is already full, and otherwise like
-   * `Mutex.lock`. After an error the session is not inside.
+   * Resolves when `count` sessions have entered. Throws if the barrier is already full; other errors are those of
+   * `Mutex.lock`. After an error the session has not entered.
    */
   enter(options: WaitOptions = {}): Promise<void> {
     return this.#waiter.attempt(options, async (scope) => {
@@ -79,8 +81,8 @@ export class DoubleBarrier {
   }
 
   /**
-   * Leaves, and resolves when all others have left too. Does nothing when the session is not inside. If the
-   * wait times out or is aborted, the session has still left.
+   * Leaves, and resolves when all others have left too. Does nothing if the session has not entered. The session has
+   * left even if the wait times out or is aborted.
    */
   async leave(options: WaitOptions = {}): Promise<void> {
     if (this.#entry === undefined) return;
@@ -109,8 +111,8 @@ export class DoubleBarrier {
         await this.#complete(createRevision, completeAt, scope);
         continue;
       }
-      // With more than `count` waiters and no `ready` key, one of them has crashed. This session then replaces
-      // it.
+      // If at least `count` waiters are ahead but the barrier has not filled up, one of them may have crashed. Watch
+      // all keys, so that this session can take its place.
       const isFull = before >= this.#count;
       const range = isFull ? prefixRange(queuePrefix(this.#name)) : { key: this.#ready };
       await waitForChange(this.#client, [{ ...range, startRevision: revision + 1 }], scope);
@@ -137,8 +139,8 @@ export class DoubleBarrier {
   }
 
   /**
-   * Go clients do not record the last arrival. After a participant has left, this estimate may select a later
-   * session.
+   * Go clients do not record the last arrival, so it is estimated. The estimate can be too late once a participant has
+   * left.
    */
   #estimateLastArrival(entered: readonly KeyValue[], completeAt: number): number {
     const early = entered.filter(({ createRevision }) => createRevision < completeAt);
@@ -146,8 +148,8 @@ export class DoubleBarrier {
   }
 
   /**
-   * Writes the `ready` key, unless it has changed since `completeAt`. A delayed request has no effect, because
-   * this session's key is deleted by then.
+   * Writes the `ready` key, unless it has changed since `filledRevision`. A request that is applied late has no effect,
+   * because this session's key is gone by then.
    */
   async #complete(createRevision: number, completeAt: number, scope: CallScope): Promise<void> {
     const request = {
@@ -160,7 +162,7 @@ export class DoubleBarrier {
     await retryTransient(scope, (call) => this.#client.kv.txn(request, call));
   }
 
-  /** Deletes the `ready` key, unless it already belongs to the next round. */
+  /** Returns a transaction that deletes the `ready` key, unless it already belongs to the next round. */
   #cleanUp(completeAt: number): Partial<TxnRequest> {
     return {
       compare: [compare(this.#ready, "modRevision", "=", completeAt)],

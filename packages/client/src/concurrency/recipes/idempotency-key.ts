@@ -52,8 +52,8 @@ export class IdempotencyKey {
   }
 
   /**
-   * Deletes the key in the background. After a retry the key remains until the session expires, because a
-   * stalled member may still apply the first attempt.
+   * Deletes the key in the background, unless the transaction was retried. In that case the key remains until the
+   * session expires, because a stalled member may still apply the first attempt.
    */
   discard(): void {
     if (!this.#wasRetried) this.release();

@@ -1,11 +1,11 @@
 /**
  * The keys of a queue. Go's recipes use the first three:
  *
- *     <name>/<time>                   an item of a queue, the oldest first
- *     <name>/<priority>/<number>      an item of a priority queue, in the order of the keys
- *     __<name>/<priority>             is written with every new item of this priority
- *     __<name>/held/<end of the key>  a claim: a consumer is processing this item
- *     __<name>/done/<id>              an idempotency key (idempotency-key.ts)
+ *     <name>/<time>               a queue item; ordered by create revision
+ *     <name>/<priority>/<number>  a priority queue item; ordered by key
+ *     __<name>/<priority>         rewritten with every new item of this priority
+ *     __<name>/held/<item suffix> a claim: a consumer is processing this item
+ *     __<name>/done/<id>          an idempotency key (idempotency-key.ts)
  */
 import { randomInt, randomUUID } from "node:crypto";
 import { type Bytes, queuePrefix } from "@kvorum/proto";
@@ -14,13 +14,11 @@ import { joinKey, keyToString } from "../keys.ts";
 export const PRIORITY_MAX = 65_535;
 const PRIORITY_DIGITS = 5;
 const NUMBER_DIGITS = 16;
-/** Go's keys end with the time in nanoseconds. The digits below a millisecond are random here. */
+/** Go's keys end with the time in nanoseconds. This client fills the digits below a millisecond at random. */
 const NANOSECONDS_PER_MS = 1_000_000;
 
 export class QueueKeys {
-  /** The prefix of all items. */
   readonly items: Uint8Array;
-  /** The prefix of the claim keys. */
   readonly held: Uint8Array;
   readonly #metadata: Uint8Array;
 
@@ -36,7 +34,6 @@ export class QueueKeys {
     return joinKey(this.items, `${Date.now()}${fraction}`);
   }
 
-  /** The prefix of all items of a priority. */
   ofPriority(priority: number): Uint8Array {
     return joinKey(this.items, `${digits(priority, PRIORITY_DIGITS)}/`);
   }

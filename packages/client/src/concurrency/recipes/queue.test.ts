@@ -63,7 +63,7 @@ test("an item whose first response is lost is added once", async (t) => {
   assert.match(toText(key), /^jobs\/\d{19}$/);
 });
 
-test("an attempt that a member processes long after its retry changes nothing", async (t) => {
+test("a first attempt that is applied after its retry has no effect", async (t) => {
   const { queue, applied, txn } = await openQueue(t);
   await queue.add("wash");
   await queue.add("dry");

@@ -129,7 +129,7 @@ export class Queue {
     });
   }
 
-  /** Claims the next item. Without one, resolves to the revision at which there was none. */
+  /** Claims the next item. If there is none, resolves to only the revision at which the queue was read. */
   async #claim<Claimed>(
     claim: Claim<Claimed>,
     scope: CallScope,
@@ -143,7 +143,7 @@ export class Queue {
     }
   }
 
-  /** Ignores the caller's limits, because an item that is removed after a timeout would be lost. */
+  /** Ignores the caller's timeout and signal, because an item that is removed after a timeout would be lost. */
   async #remove(item: KeyValue): Promise<KeyValue | undefined> {
     const idempotencyKey = new IdempotencyKey(this.#session, this.#keys.newIdempotencyKey());
     const removal = {
@@ -212,7 +212,7 @@ class ClaimedItem {
 }
 
 /**
- * Runs `work` in a scope with the caller's limits that also aborts when the session expires. Throws
+ * Runs `work` in a scope with the caller's timeout and signal that also aborts when the session expires. Throws
  * `sessionExpired` in that case.
  */
 async function inSession<Result>(
