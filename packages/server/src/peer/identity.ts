@@ -23,7 +23,6 @@ export function parseHex(text: string | string[] | undefined): bigint | undefine
     : undefined;
 }
 
-/** Returns the headers that identify our cluster in a request or response. */
 export function clusterHeaders({ clusterId, originId }: PeerIdentity): Record<string, string> {
   const origin = originId?.();
   return {

@@ -2,7 +2,7 @@
 import type { Clock } from "../env/env.ts";
 import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
 
-/** Both sides send something every second, so a long gap means that the peer is not receiving our data either. */
+/** Both sides send a heartbeat every second, so a long gap means that the link is down in both directions. */
 export class IdleDetector {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #timeoutMs: number;
@@ -21,7 +21,7 @@ export class IdleDetector {
     this.#receivedMs = this.#clock.monotonicMs();
   }
 
-  /** Reports whether nothing has arrived within the timeout. Call on every heartbeat. */
+  /** Reports whether the timeout has passed since data last arrived. Call this on every heartbeat. */
   hasTimedOut(): boolean {
     const nowMs = this.#clock.monotonicMs();
     const wasPaused = nowMs - this.#checkedMs > 2 * LINK_HEARTBEAT_INTERVAL_MS;

@@ -48,7 +48,6 @@ export interface OutgoingStreamOptions {
   readonly identity: PeerIdentity;
   /** This member's peer URLs, in case the peer does not know this member yet. */
   readonly ownUrls: readonly string[];
-  /** Our `--leader-priority`. */
   readonly leaderPriority: number;
   readonly peerId: bigint;
   readonly traffic: Traffic;
@@ -64,7 +63,6 @@ export interface OutgoingStreamOptions {
   readonly onClusterMismatch: (clusterId: bigint) => void;
 }
 
-/** Describes why a peer rejected our stream. */
 function rejectionReason({ statusCode, headers }: IncomingMessage): string {
   if (statusCode !== STATUS_TOO_OLD) return `peer rejected the stream with status ${statusCode}`;
   const needed = String(headers[HEADERS.neededVersion]);

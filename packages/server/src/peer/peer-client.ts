@@ -5,7 +5,7 @@ import type { Dialer } from "./dialer.ts";
 import { clusterHeaders, formatHex, type PeerIdentity } from "./identity.ts";
 import { HEADERS } from "./protocol.ts";
 
-/** No member sends a larger response. */
+/** The largest response that a member sends. */
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface PeerReply {

@@ -14,17 +14,16 @@ import { closeAfterTest } from "../testing/close-after-test.ts";
 
 const dialer = new Dialer();
 const call: PeerCall = { dialer, method: "GET", path: PATHS.version, timeoutMs: 5_000 };
-/** The maximum number of in-flight requests. */
 const IN_FLIGHT_MAX = 32;
 
 interface Pair {
   readonly one: PeerFixture;
   readonly two: PeerFixture;
-  /** Proxies the peer port of `two`. */
+  /** Proxies the peer port of `receiver`. */
   readonly relay: Relay;
 }
 
-/** Two members. Requests from the first to the second go through the relay. */
+/** Starts two members. Requests from the sender to the receiver go through the relay. */
 async function pair(): Promise<Pair> {
   const [one, two] = [await startPeer({ id: 1n }), await startPeer({ id: 2n })];
   const relay = await Relay.to(two.port);
@@ -72,7 +71,6 @@ test("a non-idempotent request uses a dedicated connection", async () => {
   assert.equal(two.relay.accepted, accepted + 1);
 });
 
-/** Returns the failure reason of each request. */
 async function failures(requests: readonly Promise<unknown>[]): Promise<string[]> {
   const settled = await Promise.allSettled(requests);
   return settled.map((each) => (each.status === "rejected" ? String(each.reason) : "responded"));
@@ -97,7 +95,7 @@ for (const [name, leave] of Object.entries(removals)) {
   });
 }
 
-test("a queued request is subject to the request timeout, and requests fail after close", async () => {
+test("a queued request times out, and requests fail after close", async () => {
   const two = await startPeer({ id: 2n });
   const relay = await Relay.to(two.port);
   relay.isBlackholed = true;
@@ -129,7 +127,11 @@ test("a keep-alive connection that does not complete its next request is closed"
     clock.advance(HEADER_TIMEOUT_MS / 10);
     await new Promise(setImmediate);
   }
-  assert.equal(response, "", "not for the length of what it says");
+  assert.equal(
+    response,
+    "",
+    "the connection is closed by the timeout, not by the header size limit",
+  );
 });
 
 test("a connection serves one request at a time", async () => {

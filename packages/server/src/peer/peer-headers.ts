@@ -25,7 +25,6 @@ export function releaseOf({ headers }: Head): string {
   return isVersion ? version : FIRST_VERSION;
 }
 
-/** The peer's `--leader-priority`. */
 export function leaderPriorityOf({ headers }: Head): number {
   const priority = headers[HEADERS.leaderPriority];
   return typeof priority === "string" && /^-?\d{1,16}$/.test(priority) ? Number(priority) : 0;

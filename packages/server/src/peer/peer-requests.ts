@@ -18,7 +18,6 @@ import { PATHS } from "./protocol.ts";
 export interface PeerRequestsOptions {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
-  /** The id of the peer. */
   readonly to: bigint;
   readonly urls: readonly string[];
   readonly timeoutMs: number;

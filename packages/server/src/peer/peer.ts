@@ -14,7 +14,6 @@ export interface PeerOptions {
   readonly identity: PeerIdentity;
   /** This member's peer URLs, in case the peer does not know this member yet. */
   readonly ownUrls: readonly string[];
-  /** Our `--leader-priority`. */
   readonly leaderPriority: number;
   readonly requestTimeoutMs: number;
   /** The stream is considered dead if nothing is received for this long. */

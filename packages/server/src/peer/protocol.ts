@@ -45,7 +45,6 @@ export const STATUS_MISMATCH = 412;
 /** The sender's release does not support every request type in the cluster's log. */
 export const STATUS_TOO_OLD = 426;
 
-/** The interval between link heartbeats on a stream. */
 export const LINK_HEARTBEAT_INTERVAL_MS = 1_000;
 /** How long to wait for a peer to accept a stream. */
 export const DIAL_TIMEOUT_MS = 5_000;

@@ -23,7 +23,7 @@ export async function fetchRemoteCluster(
   try {
     return await queryRemoteCluster(dialer, peerURL, timeoutMs);
   } catch {
-    // The caller treats an unreachable member and an unrelated server alike: it tries the next URL.
+    // The caller tries the next URL whether the member is unreachable or the server is not a member.
     return undefined;
   }
 }

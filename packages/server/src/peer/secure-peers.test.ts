@@ -39,7 +39,7 @@ test("messages, requests and snapshots are sent over TLS, and requests reuse con
   assert.ok(relay.accepted <= 2, `${relay.accepted} connections`);
   await one.transport.sendSnapshot(createMessage("MsgSnap", 2n), state());
   assert.equal((await two.host.snapshots.next()).length, 10_000_000);
-  // Wait until `two` has learned the URL of `one` and dials it.
+  // Wait until `two` has received the URL of `one` and dials it.
   while (two.transport.peer(1n) === undefined) await new Promise((done) => setImmediate(done));
   assert.equal(await two.transport.peer(1n)?.leaseRenew(3n), 3);
 });

@@ -1,7 +1,4 @@
-/**
- * A member whose release does not support every request type in the log receives no entries until it is
- * upgraded.
- */
+/** A member whose release does not support every request type in the log receives no entries until it is upgraded. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KVORUM_VERSION } from "../lib/version.ts";

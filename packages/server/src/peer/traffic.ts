@@ -4,9 +4,7 @@ import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
 import { formatHex } from "./identity.ts";
 
 export class Traffic {
-  /** True while our stream to the peer is up. */
   isActive = false;
-  /** The number of times the stream was disconnected. */
   disconnects = 0;
   /** Bytes of Raft messages; snapshots are not counted. */
   sentBytes = 0;
@@ -24,7 +22,7 @@ export class Traffic {
   }
 }
 
-/** `receivedBytes` counts the streams that are still open. */
+/** `receivedBytes` covers only the streams that are still open. */
 export interface PeerTraffic {
   readonly id: bigint;
   readonly traffic: Traffic;

@@ -38,7 +38,7 @@ export interface PeerTransportOptions {
   /** An outgoing stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
   readonly receiver: Pick<PeerHost, "reportUnreachable" | "neededRelease">;
-  /** Called when peer `by` reports that this member was removed from the cluster. */
+  /** Called when a peer reports that this member was removed from the cluster. */
   readonly onRemoved: (by: NodeId) => void;
   /** Called when a member of a different cluster responds at the URL of peer `id`. */
   readonly onClusterMismatch: (id: NodeId, clusterId: bigint) => void;
@@ -179,7 +179,6 @@ export class PeerTransport implements Transport {
     return this.#peers.get(id)?.requests;
   }
 
-  /** Returns the traffic statistics for each peer. */
   traffic(): Pick<PeerTraffic, "id" | "traffic">[] {
     return [...this.#peers.values()].map(({ id, traffic }) => ({ id, traffic }));
   }
@@ -192,8 +191,8 @@ export class PeerTransport implements Transport {
   }
 
   /**
-   * Waiting for the peer's release costs nothing: its Raft responses arrive on the same connection that
-   * reports the release.
+   * False until the peer has reported its release. This delays nothing, because the release arrives on the connection
+   * that also carries the peer's Raft responses.
    */
   #supportsLog(id: NodeId): boolean {
     return this.#releases.supportsLog(this.release(id));
@@ -233,7 +232,7 @@ function groupByReceiver(messages: Message[]): Map<NodeId, Message[]> {
   return groups;
 }
 
-/** A snapshot on the wire: the framed Raft message, then the bytes of the state. */
+/** Yields a snapshot upload: the framed Raft message, then the snapshot data. */
 async function* withMessage(
   message: Message,
   chunks: AsyncIterable<Uint8Array>,

@@ -43,7 +43,7 @@ export interface Survivor extends DataLocation {
   readonly leftBehind: string | undefined;
 }
 
-/** A corrupt directory that no member could start from. */
+/** A corrupt directory that no member can start from. */
 export interface CorruptDirectory {
   readonly dataDir: string;
   /** The error message, which names the corrupt file. */

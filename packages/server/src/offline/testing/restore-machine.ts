@@ -97,7 +97,7 @@ export function restoreDepsOf(env: Env, engines: MemoryEngines): RestoreDeps {
   return { env, engines, tryLock, startImport };
 }
 
-/** The state that a member would load. */
+/** The state that a member would load from the restored directory. */
 export interface Restored {
   readonly applied: SnapshotMetadata;
   readonly backend: Backend;
