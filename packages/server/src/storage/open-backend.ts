@@ -28,13 +28,13 @@ export async function openBackend(engine: Engine): Promise<Backend> {
 }
 
 /**
- * The buckets that are read by point lookups and in which a missing entry is meaningful. The other buckets
- * are scanned, or the entry is known to exist.
+ * The buckets that are read by point lookups, where a missing entry would pass for an unset value. In the other
+ * buckets, entries are either scanned or known to exist.
  */
 const POINT_LOOKUP_BUCKETS: readonly (readonly [Bucket, BucketRange])[] = [
   [buckets.backend, {}],
   [buckets.meta, { lt: revisionMetaPrefix }],
-  // Corrupt values are left to their reader, which tolerates them.
+  // Only keys are checked here, because the reader of revision metadata tolerates corrupt values.
   [buckets.meta, { gte: revisionMetaPrefix, lt: prefixEnd(revisionMetaPrefix), keysOnly: true }],
   [buckets.meta, { gte: prefixEnd(revisionMetaPrefix) }],
   [buckets.cluster, {}],

@@ -37,7 +37,7 @@ function crowded(): LimitedSpaceFileSystem {
 
 /** Makes the next write fail in the engine, which then accepts no more writes. */
 async function failWrite(fs: LimitedSpaceFileSystem, store: StoreDir, name: string): Promise<void> {
-  // Writes reach the engine only while there is free space, so make the disk reject this one anyway.
+  // The wrapper checks for free space before it writes, so report free space but fail the write anyway.
   fs.rejectsWrites = true;
   fs.freeMib = 20;
   store.backend.put(buckets.lease, key(name), key(name));
@@ -58,12 +58,12 @@ test("a store recovers from a full disk and has all data after a restart", async
   const view = await store.backend.frozenView(applied(1));
   await failWrite(fs, store, "b");
   assert.notEqual(store.directory, old);
-  assert.equal(view.get(buckets.lease, key("b")), undefined, "the view is of the former engine");
+  assert.equal(view.get(buckets.lease, key("b")), undefined, "the view still reads the old engine");
   await view.close();
   store.backend.put(buckets.lease, key("c"), key("c"));
   await store.backend.checkpoint(applied(3));
   await store.close();
-  assert.equal((await fs.readdir("/data/member")).length, 2, "the former directory is gone");
+  assert.equal((await fs.readdir("/data/member")).length, 2, "the old directory is removed");
 
   const again = await openOn(fs);
   const found = ["a", "b", "c"].map((name) => again.backend.get(buckets.lease, key(name)));
@@ -106,7 +106,7 @@ test("a store can be replaced while it waits for free space", async () => {
   await again.close();
 });
 
-/** Wraps an engine on a disk that has just been full, with the given write behavior. */
+/** Wraps a stub engine whose writes fail with ENOSPC although the disk reports free space. */
 function reopeningEngine(
   engine: Partial<Engine>,
   succeed: ReopeningEngineOptions["openReplacement"],

@@ -20,12 +20,12 @@ import {
 } from "./engine.ts";
 import type { StoreStatus } from "./store-pointer.ts";
 
-/** An engine with the contents of the one that it replaces, and independent of that engine's files. */
+/** An engine with the same contents as the one it replaces. It does not depend on that engine's files. */
 export interface ReplacementEngine {
   readonly engine: Engine;
   /**
-   * Makes this the engine that the next startup opens. On failure it is closed, and startup may open either
-   * one.
+   * Makes this the engine that the next startup opens. On failure, this engine is closed, and startup may open either
+   * the old or the new one.
    */
   readonly commit: () => Promise<void>;
   /** Call this after the old engine is closed. */
@@ -35,7 +35,10 @@ export interface ReplacementEngine {
 export interface ReopeningEngineOptions {
   readonly engine: Engine;
   readonly diskSpace: DiskSpaceMonitor;
-  /** Only the live store waits for free space. Others must not block their own removal, which frees space. */
+  /**
+   * Only the live store waits for free space. A staged or replaced store must not wait, because that would block its
+   * removal, which frees space.
+   */
   readonly status: () => StoreStatus;
   /** Opens a replacement from the current files. Resolves to undefined if the file system does not support it. */
   readonly openReplacement: () => Promise<ReplacementEngine | undefined>;
@@ -111,10 +114,10 @@ class View implements EngineSnapshot {
 export class ReopeningEngine implements Engine {
   readonly #options: ReopeningEngineOptions;
   #generation: Generation;
-  /** True if the engine accepts no more writes. */
+  /** True after a failed write, when the engine accepts no more writes. */
   #isBroken = false;
   #isClosed = false;
-  /** Writes wait for a compaction that may fill the disk. */
+  /** A manual compaction that started with little free space. Writes wait for it, because it may fill the disk. */
   #lowDiskCompaction: Promise<void> | undefined;
   /** False if the file system does not support opening a replacement. */
   #canReopen = true;
@@ -264,7 +267,7 @@ export class ReopeningEngine implements Engine {
     return this.#compactions.run(async () => {
       const replacement = await this.#options.openReplacement();
       if (replacement === undefined) return false;
-      // If the commit fails, a write to the old engine could be lost.
+      // Stop writing to the old engine: if the commit fails, startup may open the new one and lose those writes.
       this.#isBroken = true;
       await replacement.commit();
       const old = this.#generation;

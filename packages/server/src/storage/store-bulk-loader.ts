@@ -23,13 +23,12 @@ export class StoreBulkLoader {
     this.#engine = engine;
   }
 
-  /** For buckets other than key-value and key-meta. */
+  /** Adds an entry to any bucket except `keyValue` and `keyMeta`. */
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void {
     const stored = engineKey(bucket, key);
     this.#pending.others.put(stored, sealValue(stored, value));
   }
 
-  /** Appends a record to the key-value bucket. */
   append(record: EntrySlice): void {
     if (this.#records.add(record)) {
       const { key } = record;
@@ -37,12 +36,12 @@ export class StoreBulkLoader {
     }
   }
 
-  /** Appends an entry to the last key-meta page. Returns false if there is no page or it is full. */
+  /** Appends an entry to the last `keyMeta` page. Returns false if there is no page or it is full. */
   tryExtendMeta(entry: Uint8Array): boolean {
     return this.#pending.meta.tryExtend(entry);
   }
 
-  /** Appends an entry to the key-meta bucket, starting a new page if necessary. */
+  /** Appends an entry to the `keyMeta` bucket, starting a new page if necessary. */
   packMeta(key: Uint8Array, entry: Uint8Array): void {
     this.#pending.meta.pack(key, entry);
   }

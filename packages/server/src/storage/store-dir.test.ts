@@ -239,7 +239,7 @@ async function openInOtherProcess(dataDir: string): Promise<string> {
   return (await promisify(execFile)(process.execPath, args)).stdout;
 }
 
-test("on a real disk: exclusive locking, private modes, swap and reopen", async (t) => {
+test("on a real disk, the store is locked exclusively, has private modes, and survives a swap and a reopen", async (t) => {
   const root = await mkdtemp(join(tmpdir(), "kvorum-store-"));
   const env = createNodeEnv({ logLevel: "fatal" });
   const engines = classicLevels({ clock: env.clock, fs: env.fs });
@@ -260,7 +260,7 @@ test("on a real disk: exclusive locking, private modes, swap and reopen", async 
   const staged = await store.stageStore();
   await fill(staged, "new", 2);
   await staged.activate();
-  // Files that another process is writing can look corrupt.
+  // A live store's files can look corrupt to another process, which must still report the lock.
   const current = join(store.directory, "CURRENT");
   await rename(current, `${current}.away`);
   assert.match(await openInOtherProcess(options.dataDir), /^engine\/locked /);

@@ -79,7 +79,6 @@ export interface StagedStore {
   discard(): Promise<void>;
 }
 
-/** An open engine and its directory number. */
 interface OpenedEngine {
   readonly engine: Engine;
   readonly number: number;
@@ -118,7 +117,6 @@ export class StoreDir {
     this.#originalLive = parts.live;
   }
 
-  /** The live store. */
   get backend(): Backend {
     return this.#store.backend;
   }
@@ -127,12 +125,10 @@ export class StoreDir {
     return this.#options.dataDir;
   }
 
-  /** The directory of the live store. */
   get directory(): string {
     return this.#pathOf(this.#store);
   }
 
-  /** `<data>/member/wal`, for the write-ahead log. */
   get walDir(): string {
     return `${this.#memberDir}/wal`;
   }
@@ -187,8 +183,8 @@ export class StoreDir {
   }
 
   /**
-   * Removes older store directories left by a failed removal, unless `isInUse` reports that one may be
-   * staged. Returns the names of the remaining directories other than the live one.
+   * Removes older store directories left by a failed removal. Removes nothing if `isInUse` returns true, because one of
+   * them may then be a staged store. Returns the names of the remaining directories other than the live one.
    */
   async removeOlderStores(isInUse: () => boolean): Promise<string[]> {
     const { fs } = this.#options.env;
@@ -340,8 +336,8 @@ export async function requireStore(fs: FileSystem, dataDir: string): Promise<voi
 }
 
 /**
- * etcd creates its database before it reads the log, so even a failed etcd start leaves one next to our
- * store.
+ * Rejects a directory that has an etcd database and no `STORE` file. The database alone proves nothing: etcd creates it
+ * before reading the log, so even a failed etcd start leaves one next to our store.
  */
 async function rejectEtcdDirectory(fs: FileSystem, dataDir: string): Promise<void> {
   if ((await tryStat(fs, `${dataDir}/member/${POINTER}`)) !== undefined) return;
@@ -349,7 +345,9 @@ async function rejectEtcdDirectory(fs: FileSystem, dataDir: string): Promise<voi
   throw new StoreFormatError(`data directory ${dataDir} ${ETCD_MESSAGE}`);
 }
 
-/** The files are kept, because etcd may have accepted writes. They may be unreadable if etcd ran as root. */
+/**
+ * etcd's files are left in place, because etcd may have accepted writes. They may be unreadable if etcd ran as root.
+ */
 async function warnAboutEtcdFiles({ env }: StoreDirOptions, memberDir: string): Promise<void> {
   const path = `${memberDir}/${ETCD_DIRECTORY}`;
   if ((await tryStat(env.fs, path)) === undefined) return;

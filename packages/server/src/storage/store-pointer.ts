@@ -55,7 +55,6 @@ export class LivePointer {
     this.#target = target;
   }
 
-  /** Makes this store the live one. */
   pointTo(handle: StoreHandle): Promise<void> {
     return this.#mutex.run(async () => {
       await this.#write(handle.number);
@@ -85,8 +84,8 @@ export function storeName(number: number): string {
 }
 
 /**
- * Creates a store directory numbered `lowest` or higher. It is exclusive, even against a concurrently
- * starting process.
+ * Creates a store directory numbered `lowest` or higher, and returns its number. No other caller gets the same number,
+ * even in a concurrently starting process.
  */
 export async function createStore(
   fs: FileSystem,

@@ -21,7 +21,6 @@ import {
 
 /** A larger record gets its own slab. */
 const SLAB_BYTES = 64 * 1024;
-/** Up to 16 MiB is pooled for the next checkpoint. */
 const POOLED_SLABS_MAX = 256;
 
 /** Creates a pool for the blocks and pages that are waiting for a store's checkpoints. */
@@ -45,7 +44,6 @@ export class AppendedBlocks implements EngineBatch {
     this.#pool = pool;
   }
 
-  /** Number of blocks. */
   get size(): number {
     return this.#blocks.length;
   }

@@ -21,7 +21,6 @@ interface Page {
 /** The new contents of a page, or undefined to delete it. The last change to a page wins. */
 export type PageChange = readonly [key: Uint8Array, page: Uint8Array | undefined];
 
-/** Encodes a block's directory entry. */
 export function directoryEntry(key: Uint8Array): Uint8Array {
   const entry = Buffer.allocUnsafe(1 + key.length);
   entry[0] = key.length;
@@ -31,7 +30,7 @@ export function directoryEntry(key: Uint8Array): Uint8Array {
 
 export class BlockDirectory {
   #pages: Page[] = [];
-  /** Caches the last lookup and its page's blocks, because deletes proceed sequentially through the blocks. */
+  /** The result of the last lookup. Deletes proceed in key order, so they usually hit the same block again. */
   #lastFound = { blocks: [] as readonly string[], at: -1 };
 
   /** Adds a page read from the engine. Pages must arrive in order. */
@@ -117,7 +116,7 @@ function change(key: string, blocks: readonly string[]): PageChange {
   return [keyToBytes(key), entries.length === 0 ? undefined : Buffer.concat(entries)];
 }
 
-/** Binary search for the length of the prefix of items that satisfy `isWithin`. */
+/** Returns the number of leading items that satisfy `isWithin`, by binary search. */
 function countUpTo(length: number, isWithin: (at: number) => boolean): number {
   let low = 0;
   let high = length;

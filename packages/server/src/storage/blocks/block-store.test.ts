@@ -47,7 +47,6 @@ function checkpoint(backend: Backend): Promise<void> {
   return backend.checkpoint(() => ({ index: 1, term: 1, confState: new Uint8Array(0) }));
 }
 
-/** Returns the engine keys of a bucket. */
 async function keysOf(engine: Engine, bucket: number): Promise<Uint8Array[]> {
   const range = { gte: Uint8Array.of(bucket), lt: Uint8Array.of(bucket + 1) };
   const keys: Uint8Array[] = [];

@@ -32,14 +32,17 @@ interface RewriteContext {
   readonly batch: ListBatch;
   readonly emptied: Set<string>;
   readonly arena: SlabArena;
-  /** The current state. Blocks may have been rewritten since the shared read view was taken. */
+  /**
+   * A snapshot of the current state. The shared read view cannot be used, because blocks may have been rewritten since
+   * it was taken.
+   */
   readonly snapshot: EngineSnapshot;
 }
 
 export class BlockStore {
   readonly #engine: Engine;
   readonly #directory = new BlockDirectory();
-  /** The highest durable block. */
+  /** The key of the highest durable block. */
   #durable = "";
   #view: BlockView | undefined = undefined;
   /** Checkpoints since the view was taken. */
@@ -78,7 +81,7 @@ export class BlockStore {
     this.#directory.add(key, beginsPage);
   }
 
-  /** The highest block so far, whether durable or not. */
+  /** The key of the highest block, whether durable or not. */
   get last(): string {
     return this.#directory.last;
   }
@@ -152,10 +155,10 @@ export class BlockStore {
   }
 
   /**
-   * Returns the writes that delete records: blocks rewritten without them, and directory pages without the
-   * blocks that are now empty or were emptied before being written. Calls must not overlap. The batch must be
-   * written, and must come after the directory pages that it modifies. Rewritten blocks are allocated in
-   * `arena`.
+   * Returns the writes that delete `keys`: the affected blocks, rewritten in `arena`, and the directory pages without
+   * the blocks that are now empty. `unwritten` holds the blocks that were emptied before they were ever written.
+   *
+   * Calls must not overlap. The caller must write the batch, after any directory pages that it modifies.
    */
   async buildDeleteBatch(
     keys: ReadonlySet<string>,
@@ -192,7 +195,7 @@ export class BlockStore {
         seen.add(blockKey);
         found.push(blockKey);
       }
-      // The engine reads yield to the event loop.
+      // Rewrite in slices, so that the engine reads yield to the event loop.
       if (++count % KEYS_PER_SLICE === 0) {
         await this.#rewrite(found, keys, ctx);
         found = [];

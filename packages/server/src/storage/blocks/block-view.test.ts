@@ -13,11 +13,9 @@ const { keyValue } = buckets;
 
 interface Fixture {
   readonly backend: Backend;
-  /** Number of engine snapshots taken. */
   taken: number;
   /** The open snapshots, mapped to the underlying engine snapshots. */
   readonly open: Map<EngineSnapshot, EngineSnapshot>;
-  /** Number of reads without a snapshot. */
   viewless: number;
 }
 
@@ -46,7 +44,7 @@ async function setUp(): Promise<Fixture> {
         return getMany(keys);
       }
       const underlying = fixture.open.get(view);
-      assert.ok(underlying !== undefined, "a view is read after its end");
+      assert.ok(underlying !== undefined, "read from a closed snapshot");
       return getMany(keys, underlying);
     },
   });

@@ -9,7 +9,7 @@ import { readBlocks } from "./read-blocks.ts";
 export class BlockView {
   readonly #engine: Engine;
   readonly #snapshot: EngineSnapshot;
-  /** The highest block in the view. */
+  /** The key of the highest block in the view. */
   readonly #last: string;
   #readers = 0;
   #isRetired = false;

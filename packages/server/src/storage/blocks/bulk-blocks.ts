@@ -1,11 +1,12 @@
 /**
- * Builds the record blocks of a store that is being bulk-loaded. Each record is checksummed immediately,
- * because it is neither read nor deleted before it reaches the engine.
+ * Builds the record blocks of a store that is being bulk-loaded. Each record is checksummed immediately, because it is
+ * neither read nor deleted before it reaches the engine.
  *
- *     slab     staged · blocks …      staged: a copy of the source buffer, from which records are moved into blocks
+ *     slab     staging area · blocks …
  *
- * Copying a record from another buffer requires a view, which takes several times as long to create as the
- * copy itself. Copying within one buffer needs no view.
+ * The source buffer is first copied whole into the staging area, and records are moved from there into blocks. Copying
+ * each record directly would need a `subarray`, which takes several times as long to create as the copy itself. Copying
+ * within one buffer needs none.
  */
 import type { EntrySlice } from "../../lib/entry-slice.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
@@ -36,7 +37,6 @@ export class BulkBlocks implements EngineBatch {
   /** The source buffer that is currently staged in the last slab. */
   #staged: Buffer | undefined = undefined;
 
-  /** Number of blocks. */
   get size(): number {
     return this.#blocks.length;
   }

@@ -36,10 +36,7 @@ export class PackedPages implements EngineBatch {
     return this.#starts.length;
   }
 
-  /**
-   * Appends an entry to the last record, or starts a new record under `key` and returns true if it does not
-   * fit.
-   */
+  /** Appends an entry to the last record. If it does not fit, starts a new record under `key` and returns true. */
   pack(key: Uint8Array, entry: Uint8Array): boolean {
     if (this.tryExtend(entry)) return false;
     assert(this.#isNext(key), "packed entries must come in order");

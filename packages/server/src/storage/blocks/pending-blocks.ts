@@ -14,7 +14,10 @@ export class PendingBlocks {
   /** Holds the blocks that were rewritten without their deleted records. */
   readonly #arena: SlabArena;
   readonly #deleted = new Set<string>();
-  /** Deleted records that are still pending. The records in `#deleted` are already in the engine. */
+  /**
+   * Keys that were both appended and deleted since the last checkpoint. In contrast, the records in `#deleted` are in
+   * the engine.
+   */
   readonly #deletedPending = new Set<string>();
   readonly #emptied = new Set<string>();
 
