@@ -19,11 +19,11 @@ const IN_FLIGHT_MAX = 32;
 interface Pair {
   readonly one: PeerFixture;
   readonly two: PeerFixture;
-  /** Proxies the peer port of `receiver`. */
+  /** Proxies the peer port of `two`. */
   readonly relay: Relay;
 }
 
-/** Starts two members. Requests from the sender to the receiver go through the relay. */
+/** Starts two members. Requests from the first to the second go through the relay. */
 async function pair(): Promise<Pair> {
   const [one, two] = [await startPeer({ id: 1n }), await startPeer({ id: 2n })];
   const relay = await Relay.to(two.port);
