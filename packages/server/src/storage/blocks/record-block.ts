@@ -113,7 +113,6 @@ export function findInBlock(block: Uint8Array, key: Uint8Array): Uint8Array | un
   return undefined;
 }
 
-/** True if every record of the block is intact. */
 export function isIntactBlock(block: Uint8Array): boolean {
   let at = 0;
   for (let end = intactEnd(block, at); end > 0; end = intactEnd(block, at)) at = end;

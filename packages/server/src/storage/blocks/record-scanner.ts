@@ -12,10 +12,8 @@ export class EngineRecordScanner implements RecordScanner {
   readonly #inner: EngineIterator;
   #blocks: readonly EngineEntry[] = [];
   #hasCorrupt = false;
-  /** Index of the block after the current one. */
   #next = 0;
   #records = new BlockReader(new Uint8Array(0));
-  /** The in-flight prefetch for the next call. */
   #prefetch: Promise<readonly EngineEntry[]> | undefined = undefined;
 
   constructor(inner: EngineIterator) {

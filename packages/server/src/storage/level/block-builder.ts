@@ -32,7 +32,6 @@ export function unmaskedCrc32c(masked: number): number {
   return ((rotated >>> 17) | (rotated << 15)) >>> 0;
 }
 
-/** Converts a user key to a LevelDB internal key. */
 export function internalKey(key: Uint8Array): Buffer {
   return Buffer.concat([key, KEY_TRAILER]);
 }

@@ -26,7 +26,6 @@ function batchOf(entries: readonly EngineEntry[]): ListBatch {
   return batch;
 }
 
-/** Bulk-loads the directory and opens it. */
 async function bulkLoad(
   directory: string,
   batches: readonly (readonly EngineEntry[])[],
@@ -120,7 +119,7 @@ async function tableIn(directory: string): Promise<Buffer> {
 }
 
 test("a manifest may span several of LevelDB's log blocks", async (t) => {
-  // There is one table per first byte, and the manifest stores its first and last key.
+  // Each distinct first byte gets its own table, and the manifest stores every table's first and last key.
   const entries = Array.from({ length: 256 }, (_none, first): EngineEntry => {
     const key = Buffer.alloc(300 + first, first);
     return [key, Buffer.from([first])];

@@ -13,7 +13,7 @@ import { TableBuilder } from "./table-builder.ts";
 
 /** A larger entry gets its own table. */
 const TABLE_BYTES = 2 * 1024 * 1024;
-/** Maximum concurrent table writes. The source of the entries also needs a thread from the pool. */
+/** Maximum concurrent table writes. It leaves one libuv pool thread free for reading the input. */
 const WRITES_MAX = 3;
 
 const MANIFEST = "MANIFEST-000001";
@@ -27,7 +27,7 @@ export class LevelBulkLoader implements EngineBulkLoader {
   readonly #fs: FileSystem;
   readonly #directory: string;
   readonly #pool = new SlabPool(TABLE_BYTES, WRITES_MAX + 1);
-  /** Open tables, keyed by the first byte of their keys. */
+  /** The table being built for each bucket, which is the first byte of a key. */
   readonly #open = new Map<number, OpenTable>();
   readonly #written: TableFile[] = [];
   readonly #writes: Promise<void>[] = [];

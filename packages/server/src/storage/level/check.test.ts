@@ -102,7 +102,7 @@ test("a bit flip is detected everywhere except in key-value records", async () =
     for (let round = 0; round < 25; round++) {
       const result = await check(
         change(name, (bytes) => {
-          // Skip the last record, which looks like a torn write if its length exceeds the file.
+          // Skip the last record: a flip that makes its length exceed the file looks like a torn write.
           const offset = prng.nextInt(Math.ceil(bytes.length * 0.9));
           bytes[offset]! ^= 1 << prng.nextInt(8);
           return undefined;
@@ -113,7 +113,7 @@ test("a bit flip is detected everywhere except in key-value records", async () =
   }
   const table = nameOf(/ldb$/);
   const size = (await readFile(join(intact, table))).length;
-  // At the end are the footer, index and filters; at the start, the metadata and leases.
+  // The table ends with its filters, index and footer, and starts with the metadata and leases.
   for (const offset of [size - 1, size - 40, size - 60, size - 300, size - 900, 10, 5000]) {
     const result = await check(change(table, (bytes) => void (bytes[offset]! ^= 4)));
     assert.match(result, /^\d+\.ldb: repaired$/, `at ${offset} of ${size}`);
@@ -160,7 +160,7 @@ const tornTails = {
 };
 
 for (const [what, tail] of Object.entries(tornTails)) {
-  test(`LevelDB opens with and without a clone after ${what} in manifest and log`, async () => {
+  test(`LevelDB opens, with or without a clone, when the manifest and log end in ${what}`, async () => {
     const [directory, clone] = [join(root, `copy${copies++}`), join(root, `copy${copies++}`)];
     await cp(intact, directory, { recursive: true });
     await mkdir(clone);
@@ -175,7 +175,7 @@ for (const [what, tail] of Object.entries(tornTails)) {
   });
 }
 
-test("corruption in a manifest record that has taken effect is rejected", async () => {
+test("corruption in an applied manifest record is rejected", async () => {
   const manifest = nameOf(/^MANIFEST/);
   const size = (await readFile(join(intact, manifest))).length;
   const overwrite = (at: number) =>

@@ -40,9 +40,11 @@ const NATIVE_CHECKSUM_BYTES = 64 * 1024 * 1024;
 const CHECK_CONCURRENCY = 4;
 
 /**
- * Returns the files of the database, or none if it has never held data. Throws `CorruptionError`, with file
- * and offset, if a file is missing or corrupt. Key-value records are usually not verified (see `needsCheck`).
- * If the database `isOpen` in this process, its tables are only listed, because writes wait for this check.
+ * Returns the files of the database, or none if it has never held data. Throws `CorruptionError`, with file and offset,
+ * if a file is missing or corrupt. Key-value records are usually not verified (see `createBlockFilter`).
+ *
+ * Set `isOpen` if this process has the database open. Its tables are then listed but not verified, because writes are
+ * blocked during the check.
  */
 export async function checkLevelFiles(
   fs: FileSystem,
@@ -80,7 +82,9 @@ async function requireNoData(
   }
 }
 
-/** A sole manifest must be the current one, because LevelDB deletes old manifests. */
+/**
+ * Suggests how to recreate `CURRENT`. A sole manifest must be the current one, because LevelDB deletes old manifests.
+ */
 function remedy(names: readonly string[]): string {
   const [manifest, ...others] = names.filter((name) => MANIFEST.test(name));
   if (manifest === undefined || others.length > 0) return "";
@@ -118,9 +122,11 @@ function differByOneBit(a: Buffer, b: Buffer): boolean {
 }
 
 /**
- * Key-value records are normally verified on read rather than here. But a table that the manifest does not
- * list indicates an unfinished compaction, possibly because LevelDB could not read a block, so all blocks are
- * verified in that case. The first byte of each key is its bucket.
+ * Returns a predicate that selects the table blocks to verify, given the buckets of their first and last keys. Blocks
+ * that hold only key-value records are normally skipped, because those are verified on read.
+ *
+ * If the directory has a table that the manifest does not list, all blocks are verified: a compaction did not finish,
+ * possibly because LevelDB could not read a block.
  */
 function needsCheck(names: readonly string[], { tables }: Manifest): NeedsCheck {
   const wasCompacting = numbered(names, TABLE).size > tables.size;
@@ -212,7 +218,8 @@ async function checkLogs(
     };
     const patches: Patch[] = [];
     const isHarmless = (record: Buffer): boolean => hasOnlyCorruptRecords(entriesOfBatch(record));
-    // Dropping any other tail is safe: either the WAL replays the batch or startup fails.
+    // A tail that starts with the expected sequence number and ends in a nonzero byte was fully written, so it is
+    // corrupt rather than torn. Dropping any other tail is safe: either the WAL replays the batch or startup fails.
     const isComplete = (tail: Buffer): boolean =>
       sequenceOf(tail) === (next ?? expected) && tail.at(-1) !== 0;
     const file = { path, bytes, mayFollow, isHarmless, isComplete };

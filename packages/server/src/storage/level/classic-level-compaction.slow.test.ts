@@ -94,7 +94,7 @@ test("a deleted key stays deleted when its tombstone and its value were split be
   await db.compactRange("k", userKey(split.firstKey).toString());
   assert.ok(
     engine.get(userKey(split.lastKey)),
-    "LevelDB has lost the defect; remove the workaround",
+    "LevelDB no longer has this bug; remove the workaround",
   );
   await engine.compact();
   assert.deepEqual(await db.keys().all(), []);
@@ -115,7 +115,7 @@ test("an oversized manifest is replaced while views and writes continue", async 
   // The manifest repeats the last key of each table, so a long one fills it quickly.
   const longKey = Buffer.alloc(200_000, 1);
   for (let round = 0; !backend.needsReopen; round++) {
-    assert.ok(round < 100, "the manifest's size goes unnoticed");
+    assert.ok(round < 100, "needsReopen never became true");
     backend.put(buckets.lease, longKey, keyOf(0));
     await backend.checkpoint(applied);
     await backend.defragment();

@@ -40,9 +40,9 @@ async function fill(directory: string, compact: boolean): Promise<void> {
 }
 
 /**
- * Reads everything and fails unless it is exactly the state of some checkpoint. The backend does not know how
- * many entries to expect, so only bucket owners can detect a hole in a table. The same applies to corrupt
- * records, which read as missing.
+ * Reads everything and fails unless it is exactly the state of some checkpoint. If a table was corrupted, missing
+ * records are reported rather than failed: corrupt records read as missing, and only the bucket's owner knows how many
+ * to expect.
  */
 async function verify(backend: Backend, isTable: boolean): Promise<number | "records are lost"> {
   const index = backend.loadApplied()?.index ?? 0;

@@ -55,10 +55,7 @@ const SLICE_BYTES = 384 * 1024;
 /** Bytes that an iterator reads ahead per thread pool round trip. */
 const READ_AHEAD_BYTES = 256 * 1024;
 
-/**
- * Interval between directory scans. Even under heavy write load, a table lives longer than this before it is
- * compacted.
- */
+/** Interval between directory scans. It is shorter than the lifetime of a table, even under heavy write load. */
 const SCAN_INTERVAL_MS = 250;
 
 const FIRST_KEY: Uint8Array = new Uint8Array([0]);
@@ -91,8 +88,8 @@ export const SECONDARY_HANDLE: EngineSharing = {
 
 const MIB = 1024 * 1024;
 /**
- * LevelDB's manifest is append-only. It is oversized beyond this size plus several times what its tables
- * need.
+ * LevelDB's manifest is append-only. It is oversized once it exceeds this size plus `MANIFEST_BYTES_PER_TABLE` for each
+ * live table.
  */
 const MANIFEST_BYTES_MAX = 2 * MIB;
 const MANIFEST_BYTES_PER_TABLE = 512;
@@ -381,7 +378,7 @@ class ClassicLevelEngine implements Engine {
     }
   }
 
-  /** Detects LevelDB's compactions and repairs the keys that they have split. */
+  /** Reads LevelDB's compactions from the manifest, and repairs the keys whose versions they split between tables. */
   #followManifest(): Promise<void> {
     return this.#writes.run(async () => {
       if (this.#failure !== undefined) return;
@@ -410,7 +407,8 @@ class ClassicLevelEngine implements Engine {
   }
 
   async close(): Promise<void> {
-    // The next open starts a new manifest. A read-only handle, such as a backup's, must not write.
+    // Catch up on the manifest now, because the next open starts a new one. A handle that has never scanned, such as a
+    // backup's, is read-only and must not write repairs.
     if (this.#lastScanMs > -Infinity) await this.#followManifest().catch(() => undefined);
     this.#failure ??= new EngineError("engine/closed", `${this.#directory} is closed`);
     await this.#writes.idle;

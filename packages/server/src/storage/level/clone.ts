@@ -40,7 +40,7 @@ export function classicLevels(options: ClassicLevelOptions): Engines {
     throw inUseError(from);
   };
   const openLiveClone: EngineCloneOpener = async (from, into) => {
-    // When the write failed, there may have been no space for the marker either.
+    // Retry the marker, because there may have been no space for it when the write failed.
     await writeEnospcMarker(fs, from);
     try {
       await addFiles(options, await fs.readdir(from), from, into, true);

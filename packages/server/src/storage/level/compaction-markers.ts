@@ -7,7 +7,10 @@ import { type Engine, type EngineBatch, ListBatch } from "../engine.ts";
 import type { TableFile } from "./manifest.ts";
 import { isTombstone, userKey } from "./manifest-follower.ts";
 
-/** Returns one marker per table that overlaps [gte, lt). No other write may run until the batch is written. */
+/**
+ * Returns one marker per table that overlaps [gte, lt). The caller must allow no other writes until the batch is
+ * written.
+ */
 export async function compactionMarkers(
   engine: Pick<Engine, "getMany">,
   tables: Iterable<TableFile>,
@@ -39,7 +42,10 @@ export async function compactionMarkers(
   return markers;
 }
 
-/** Such a table needs no marker, because its value is either live or overlapped by the write that replaced it. */
+/**
+ * True if the table holds exactly one value. Such a table needs no marker, because the value is either live or
+ * overlapped by the write that replaced it.
+ */
 export function isSingleValue({ firstKey, lastKey }: TableFile): boolean {
   return Buffer.compare(firstKey, lastKey) === 0 && !isTombstone(firstKey);
 }

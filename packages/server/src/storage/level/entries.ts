@@ -136,7 +136,9 @@ export function corruptBuckets(
   return corrupt.size > 0 ? corrupt : undefined;
 }
 
-/** True if only key-value records are corrupt. Their readers detect that, so LevelDB may load them. */
+/**
+ * True if there is corruption, but only in key-value records. Readers detect corrupt records, so LevelDB may load them.
+ */
 export function hasOnlyCorruptRecords(entries: readonly LevelEntry[] | undefined): boolean {
   const corrupt = corruptBuckets(entries);
   return corrupt?.size === 1 && corrupt.has(buckets.keyValue);

@@ -6,7 +6,7 @@ import { errorCode } from "../../lib/error-code.ts";
 const HELD = /\.(?:ldb|log)$/;
 const FILES_MAX = 1000;
 /**
- * The fraction of the process's open-file limit to use. LevelDB uses as many, and the rest is for
+ * The fraction of the process's open-file limit to use. LevelDB uses the same fraction, and the rest is for
  * connections.
  */
 const FD_FRACTION = 1 / 5;
@@ -53,7 +53,6 @@ export class HeldFiles {
     this.#filesMax = filesMax;
   }
 
-  /** The names of the held files. */
   get names(): Iterable<string> {
     return this.#files.keys();
   }
@@ -71,7 +70,7 @@ export class HeldFiles {
     }
   }
 
-  /** Reads from a file synchronously (see `File.readNow`). Returns undefined if that is not possible. */
+  /** Reads from a file synchronously (see `File.readSync`). Returns undefined if that is not possible. */
   readNow(name: string, buffer: Uint8Array, position: number): number | undefined {
     return this.#files.get(name)?.file.readSync?.(buffer, position);
   }
@@ -106,7 +105,7 @@ export class HeldFiles {
       this.#files.set(name, { file, reads: 0, idle: undefined });
       this.changes += 1;
     } catch (error) {
-      // LevelDB may have deleted the file already.
+      // Other errors are ignored, because LevelDB may have deleted the file already.
       if (NO_DESCRIPTORS.has(errorCode(error) ?? "")) {
         this.#isClosed = true;
         await this.#release([...this.#files.keys()]);
