@@ -37,7 +37,7 @@ export class Transcript {
     return this.#text;
   }
 
-  /** Replaces `value` with `placeholder` in all later output. */
+  /** Replaces `value` with `mask` in all later output. */
   name(value: string, name: string): void {
     if (value.length < 4) {
       throw new Error(`"${value}" is too short to be distinguished from other text`);
