@@ -1,6 +1,6 @@
 /**
- * Bundles both binaries as in the npm package. A bundle starts with half the work of the compiler's many
- * output files, and a test run starts them thousands of times.
+ * Bundles both binaries as in the npm package. A bundle starts with half the work of the unbundled compiler output,
+ * which matters because a test run starts the binaries thousands of times.
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { buildCli, buildDaemon } from "../../scripts/package/programs.ts";
 import { atExit } from "./cleanup.ts";
 
 const root = join(import.meta.dirname, "../..");
-/** From this directory, the bundles can resolve the native libraries. */
+/** Bundles are written here so that they can resolve the native libraries in node_modules. */
 const cache = join(root, "node_modules/.cache");
 
 /** Resolves to the directory of both launchers. It is removed when this process exits. */

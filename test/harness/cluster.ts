@@ -131,7 +131,7 @@ export class Cluster {
     return new Etcd3({ hosts: this.members.map((member) => member.clientUrl) });
   }
 
-  /** Waits for a leader that is confirmed by itself and by a majority of the running members. */
+  /** Waits until a member reports itself as leader and a majority of the running members agree. */
   leader(): Promise<Member> {
     return waitFor(async () => {
       const running = this.members.filter((member) => member.running);

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import type { Member } from "./member.ts";
 
 /**
- * Flips a bit of a value in a stopped member's tables, as a faulty disk might. The value must be in a table
- * rather than in the engine's log, which a defragmentation ensures.
+ * Flips a bit of a value in a stopped member's SSTables, as a faulty disk might. Defragment the member first, so that
+ * the value is in an SSTable and not in LevelDB's log.
  */
 export function corruptValue(member: Member, value: string): void {
   assert.ok(!member.running, `${member.name} is running`);

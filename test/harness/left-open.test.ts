@@ -13,7 +13,7 @@ const SUITE = fileURLToPath(import.meta.resolve("../suite.ts"));
 /** The watchdog timers need at most six seconds. The rest is slack for a busy host. */
 const TIMEOUT_MS = 60_000;
 
-/** Runs a file whose only test, "a broken test", opens a server and then does `rest`. */
+/** Runs a file whose only test, "a broken test", opens a server and then runs the statement `body`. */
 function runBroken(t: TestContext, rest: string, runner: readonly string[]): Promise<RunResult> {
   const dir = realpathSync(mkdtempSync(join(tmpdir(), "kvorum-left-open-")));
   t.after(() => rmSync(dir, { recursive: true }));
@@ -30,7 +30,7 @@ function runBroken(t: TestContext, rest: string, runner: readonly string[]): Pro
   return runCommand(process.execPath, args, { cwd: dir, timeoutMs: TIMEOUT_MS });
 }
 
-/** Returns a module that runs this one file the way test/unit.ts does. */
+/** Returns the Node arguments that run the file as test/unit.ts does. */
 function asUnitTest(more = ""): string[] {
   const script = [
     `import { limitEachTest, runTestFiles, testThatAllIsClosed } from ${JSON.stringify(RUNNER)};`,
@@ -47,11 +47,11 @@ function check({ code, stdout, stderr }: RunResult): void {
   assert.match(output, /TCPSERVERWRAP of "a broken test"/);
 }
 
-test("a failed unit test that leaves a server open", async (t) => {
+test("a server leaked by a failed unit test is reported", async (t) => {
   check(await runBroken(t, 'throw new Error("failed");', asUnitTest()));
 });
 
-test("a unit test that hangs", async (t) => {
+test("a hanging unit test is aborted and reported", async (t) => {
   const result = await runBroken(
     t,
     "await new Promise(() => 0);",
@@ -61,6 +61,6 @@ test("a unit test that hangs", async (t) => {
   assert.match(result.stderr, /did not end: "a broken test"/);
 });
 
-test("a failed test in a suite that spawns processes", async (t) => {
+test("a server leaked by a failed test in a suite is reported", async (t) => {
   check(await runBroken(t, 'throw new Error("failed");', [SUITE, "broken.test.mts"]));
 });

@@ -14,7 +14,6 @@ import { PermanentError, waitFor } from "./wait-for.ts";
 const READY = "ready to serve client requests";
 const LOG_LINES_MAX = 4_000;
 
-/** A member's exit status. */
 export interface MemberExit {
   readonly code: number | undefined;
   readonly signal: NodeJS.Signals | undefined;
@@ -198,7 +197,6 @@ export class Member {
   }
 }
 
-/** Returns the member's data directory under `root`. */
 export function dataDirOf(root: string, name: string): string {
   return join(root, `${name}.data`);
 }

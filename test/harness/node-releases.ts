@@ -10,7 +10,7 @@ export const CURRENT_MAJOR: number = Number.parseInt(process.versions.node, 10);
 /** The path of the binary, or the reason why it is unavailable on this host. */
 export type NodeRelease = { readonly path: string } | { readonly skip: string };
 
-/** Returns the latest release of a major version, or the cached one if it was fetched earlier. */
+/** Fetches the latest release of a major version, or returns the cached one. */
 export async function nodeRelease(major: number): Promise<NodeRelease> {
   if (major === CURRENT_MAJOR) return { path: process.execPath };
   const installed = await npmInstall(`node-releases/${major}`, `node@${major}`);

@@ -14,7 +14,7 @@ export interface Suite {
   readonly name: string;
   /** The script and its arguments. */
   readonly script: readonly string[];
-  /** Set for a suite that does not use node:test. It counts as one test. */
+  /** Set for a suite that does not use node:test. Such a suite counts as one test. */
   readonly plain?: true;
   /** The Node executable that runs the script. Defaults to the current one. */
   readonly node?: string;

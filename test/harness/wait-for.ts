@@ -4,9 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 export class PermanentError extends Error {}
 
 export interface WaitOptions {
-  /** How long to poll before failing. */
   readonly timeoutMs?: number;
-  /** The polling interval. */
   readonly intervalMs?: number;
 }
 
@@ -39,7 +37,7 @@ export async function waitFor<T>(
   }
 }
 
-/** Waits until `count` has increased by `more`. Times out only if it makes no progress for a minute. */
+/** Waits until `count()` has increased by `increase`. Times out only if it makes no progress for a minute. */
 export async function waitForMore(
   count: () => number,
   more: number,

@@ -18,7 +18,7 @@ import { launcher as commandLine } from "../harness/server-kind.ts";
 
 const launcher = join(import.meta.dirname, "../../bin/compiled.js");
 
-/** Creates a script that prints which code it runs, and returns a function that runs it. */
+/** Creates a fake bundle that prints `content`, with helpers to rewrite it and run it through the code cache. */
 function program(content: string) {
   const dir = makeTempDir("compiled");
   const file = join(dir, "program.cjs");

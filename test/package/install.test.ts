@@ -7,7 +7,7 @@ import { checkUnit, systemdUnavailable } from "./systemd.ts";
 const isOnline = (await runCommand("npm", ["ping"], { env: process.env })).code === 0;
 
 describe("the package, installed with npm alone", {
-  skip: isOnline ? false : "npm reaches no registry here",
+  skip: isOnline ? false : "the npm registry is unreachable",
 }, () => {
   const dir = makeTempDir("installed");
   let binDir = "";

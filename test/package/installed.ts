@@ -47,7 +47,7 @@ async function mustRun(
   return result;
 }
 
-/** Builds the package tarball, once per process. */
+/** Builds the package tarball and returns its path. */
 export async function packTarball(): Promise<string> {
   const dir = makeTempDir("tarball");
   const env = { PATH: process.env["PATH"] };

@@ -1,8 +1,8 @@
 /**
- * Installs the package with every method in the manual, and uses it.
+ * Smoke-tests every documented installation method.
  *
- * Usage: `pnpm test:package [method substring]`, such as `pnpm test:package git`. Installing from a URL uses
- * the committed tree, and takes minutes because it builds the package.
+ * Usage: `pnpm test:package [filter]`, such as `pnpm test:package git`. Installing from a URL uses the committed tree,
+ * and takes minutes because it builds the package.
  */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
