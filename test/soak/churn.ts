@@ -154,7 +154,7 @@ export class Churn {
     for (const { key, value } of kvs) {
       assert.ok(
         this.#acknowledged.get(toText(key))?.value.equals(value),
-        `${toText(key)} at ${endpoint}`,
+        `wrong value for ${toText(key)} on ${endpoint}`,
       );
     }
     await waitFor(async () => (await list("/soak/leased/")).count === 0, "all leases to expire");

@@ -124,7 +124,7 @@ export class KubeApiserver {
           this.#acknowledged.get(metadata.name)?.data.payload === data.payload,
       );
     };
-    await waitFor(() => check("?resourceVersion=0"), "the watch cache", LONG_WAIT);
+    await waitFor(() => check("?resourceVersion=0"), "the watch cache to catch up", LONG_WAIT);
     assert.ok(await check(""), "kube-apiserver's list differs from what it acknowledged");
   }
 

@@ -31,8 +31,8 @@ export function resourcesOf({ pid }: Member): Resources {
 }
 
 /**
- * Compares the medians of the second and last quarters of a run, skipping the first, in which caches warm up.
- * A steady leak would double the median.
+ * Compares the medians of the second and last quarters of a run. The first quarter is skipped because caches warm up in
+ * it. A steady leak would double the median.
  */
 export function assertNoLeak(samples: readonly Resources[]): void {
   const quarter = Math.floor(samples.length / 4);

@@ -14,7 +14,7 @@ export interface SoakOptions {
   /** Data written between faults, as a multiple of the quota. Kills and snapshots alternate. */
   readonly faultInterval: number;
   readonly seed: number;
-  /** The path of the binary. Without it, the run has no Kubernetes load. */
+  /** The path of the kube-apiserver binary. Without it, the run has no Kubernetes load. */
   readonly kubeApiserver?: string | undefined;
   readonly log: (line: string) => void;
 }
@@ -111,7 +111,7 @@ class SoakRun {
     await cluster.dispose();
   }
 
-  /** Just before a compaction, a store retains the current values and the writes of two intervals. */
+  /** The store size limit. Just before a compaction, a store holds the current values and two intervals of writes. */
   get #storeBytesMax(): number {
     return (
       3 * (this.#peakLiveBytes + (2 * this.#options.quotaBytes) / COMPACTIONS_PER_QUOTA) + 64e6

@@ -50,7 +50,6 @@ async function addUsers(client: Client): Promise<void> {
   await client.call(Auth.userGrantRole, { user: USER.name, role: "reader" });
 }
 
-/** Reads the content from the member at `endpoint`. */
 export async function contentOf(
   client: Client,
   endpoint: string,

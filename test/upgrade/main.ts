@@ -45,7 +45,7 @@ async function upgrade(): Promise<void> {
   }
   const from = await commandOf(LAST_RELEASE);
   await compareRestored(from, to);
-  log("members of both releases hash a restored store alike");
+  log("members of both releases report the same hash for a restored store");
   // Only the first release lacks some request types, so only a cluster that includes it exercises the version
   // gate.
   for (const release of [LAST_RELEASE, RELEASES[0]]) {

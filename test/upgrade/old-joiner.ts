@@ -42,7 +42,7 @@ export async function addOldJoiner({ from, to }: OldJoinerOptions): Promise<void
     await waitFor(async () => {
       const { settings } = await client.cluster.settings({ endpoint: joiner.endpoint });
       return settings.some(({ name, cluster: value }) => name === "max-txn-ops" && value === "200");
-    }, "the joiner's settings");
+    }, "the joiner to serve the settings");
   } catch (error) {
     console.error(cluster.logs(15));
     throw error;

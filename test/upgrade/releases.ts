@@ -12,7 +12,6 @@ export const RELEASES = JSON.parse(
   readFileSync(join(import.meta.dirname, "releases.json"), "utf8"),
 ) as readonly [Release, ...Release[]];
 
-/** The most recent release. */
 export const LAST_RELEASE: Release = RELEASES.at(-1)!;
 
 /** True if a release has Kvorum's extensions to etcd: history, cluster settings and invitations. */

@@ -22,8 +22,8 @@ export interface UpgradeOptions {
 
 function flags(puts: number): Record<string, string> {
   return {
-    // Retain fewer entries than are written while a member is down, so that it needs a snapshot from a member
-    // of the other release. Retain most of them, so that it can still catch up under load.
+    // Retain fewer entries than are written while a member is down, so that it needs a snapshot from a member of the
+    // other release. Still retain most of them, so that it can catch up under load after the snapshot.
     "snapshot-count": String(Math.floor(puts / 4)),
     "snapshot-catchup-entries": String(Math.floor((puts * 3) / 4)),
     // The members compare hashes and raise an alarm if they differ.
@@ -106,7 +106,7 @@ async function restartUnderLoad(
   for (const { endpoint } of cluster.members) await load.verify(endpoint);
   const cost = `${elections} elections, ${failures.length} calls failed`;
   log(`${member.name} ${action}: ${acknowledged} puts, ${cost}, nothing missing`);
-  // Let each release take a turn as the leader of the other.
+  // Transfer leadership, so that each release leads members of the other.
   await makeLeader(prepared, member);
 }
 
@@ -166,7 +166,7 @@ async function checkAlarm({ cluster, client }: Prepared): Promise<void> {
 }
 
 /**
- * The upgraded member erases its own files and reports the others as too old. The next step verifies that all
+ * The upgraded member erases its own files and reports the others as too old. The next step verifies that all members
  * keep running.
  */
 async function checkErasure({ client }: Prepared, upgraded: Member): Promise<void> {

@@ -16,7 +16,7 @@ export class SteadyLoad {
 
   readonly #prefix: string;
 
-  /** `label` distinguishes its keys from those of other loads. */
+  /** `label` keeps this load's keys apart from those of other loads. */
   constructor(client: Client, label: string) {
     this.#client = client;
     this.#prefix = `load/${label}/`;

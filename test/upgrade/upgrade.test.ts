@@ -18,7 +18,7 @@ const builds = await Promise.all(
     build:
       serverKind() === "kvorum"
         ? await releasedBuild(release)
-        : ({ skip: "etcd has releases of its own" } as const),
+        : ({ skip: "tests Kvorum releases only" } as const),
   })),
 );
 
@@ -26,12 +26,12 @@ for (const { release, build } of builds) {
   const from = build.skip === false ? build.command : [];
 
   describe(`from release ${release.version}`, { skip: build.skip }, () => {
-    test("its data directory is served", async () => {
+    test("the current build serves its data directory", async () => {
       await checkDataDirUpgrade({ release, from, to, isKilled: true });
     });
 
     if (hasExtensions(release.version)) {
-      test("its invitations and joined members carry over", async () => {
+      test("its invitations and joined members still work after the upgrade", async () => {
         await checkInvitationUpgrade(from, to);
       });
     } else {

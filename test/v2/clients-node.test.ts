@@ -31,7 +31,7 @@ interface Client {
 
 const installed = await npmInstall("node-etcd", "node-etcd@7.0.0", "--ignore-scripts");
 
-/** Its synchronous calls need a native library, which is not installed. */
+/** Loads node-etcd with a stub for `deasync`, the native library that only its synchronous calls need. */
 function load(dir: string): new (hosts: readonly string[]) => Client {
   const require = createRequire(join(dir, "package.json"));
   const unused = require.resolve("deasync");
@@ -41,7 +41,9 @@ function load(dir: string): new (hosts: readonly string[]) => Client {
   ) => Client;
 }
 
-test("npm's node-etcd", { skip: "skip" in installed && installed.skip }, async (t) => {
+test("npm's node-etcd reads, writes and watches keys", {
+  skip: "skip" in installed && installed.skip,
+}, async (t) => {
   assert.ok("dir" in installed);
   const cluster = await startV2Cluster(1);
   t.after(() => cluster.dispose());

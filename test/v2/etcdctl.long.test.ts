@@ -81,7 +81,7 @@ class Session {
     return this.#comparable(`$ ${command}\n${stdout}${stderr}exit ${code}\n`);
   }
 
-  /** Returns the output of `exec-watch` for two changes made after it starts. */
+  /** Returns the output of `etcdctl watch --forever` for three changes. */
   async watch(): Promise<string> {
     const url = ["--endpoints", this.#cluster.member(0).clientUrl];
     await this.run("set /watched/a 0");

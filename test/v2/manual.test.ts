@@ -44,8 +44,8 @@ test("the commands in docs/v2.md work as shown", { skip }, async () => {
   ]) {
     assert.ok(
       printed.some((line) => expected.test(line)),
-      `${String(expected)} in ${stdout}`,
+      `${String(expected)} not found in ${stdout}`,
     );
   }
-  assert.match(stdout, /"value":"80".*\n$/, "the worker can read at the end");
+  assert.match(stdout, /"value":"80".*\n$/, "the worker's final read failed");
 });
