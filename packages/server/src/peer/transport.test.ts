@@ -60,17 +60,17 @@ async function pair(): Promise<[PeerFixture, PeerFixture]> {
   return [one, two];
 }
 
-test("messages arrive in order, and replies to an unknown member go to its advertised URLs", async () => {
+test("messages arrive in order, and an unknown member is reached at its advertised URLs", async () => {
   const [one, two] = await pair();
   await sendWhenUp(one, heartbeat(1n, 2n));
   one.transport.send([{ ...heartbeat(1n, 2n), commit: 1 }]);
   assert.equal((await two.host.messages.next()).commit, 0);
   assert.equal((await two.host.messages.next()).commit, 1);
   assert.notEqual(two.transport.activeSince(1n), undefined);
-  // `one` has not been added as a peer of `two`.
+  // `two` has not added `one` as a peer.
   await sendWhenUp(two, heartbeat(2n, 1n));
   assert.equal((await one.host.messages.next()).from, 2n);
-  // Adding `one` preserves the time since which it has been connected.
+  // Adding `one` as a peer does not reset its connection state.
   two.transport.addPeer(1n, [one.url]);
   assert.notEqual(two.transport.activeSince(1n), undefined);
 });
@@ -93,7 +93,7 @@ test("messages that claim to be from another member are dropped", async () => {
   assert.equal((await two.host.messages.next()).commit, 7);
 });
 
-test("a removed member learns of its removal when it dials", async () => {
+test("a removed member is notified of its removal when it dials", async () => {
   const [one, two] = await pair();
   two.host.removed.add(1n);
   two.transport.removePeer(1n);
@@ -107,7 +107,7 @@ test("a member is notified of each peer that belongs to a different cluster", as
   assert.deepEqual(await one.host.mismatches.next(), { id: 3n, clusterId: 0xfn });
 });
 
-test("clusters with the same members and token are distinguished, even if one learns its origin id late", async () => {
+test("clusters with the same ID are told apart even if one gets its origin ID late", async () => {
   const one = await startPeer({ id: 1n, clock: fastClock });
   const two = await startPeer({ id: 2n });
   two.host.originId = 0xan;
@@ -115,12 +115,12 @@ test("clusters with the same members and token are distinguished, even if one le
   await sendWhenUp(one, heartbeat(1n, 2n));
   one.host.originId = 0xbn;
   assert.deepEqual(await one.host.mismatches.next(), { id: 2n, clusterId: CLUSTER });
-  assert.equal(one.transport.send([heartbeat(1n, 2n)]).length, 1, "they are still connected");
+  assert.equal(one.transport.send([heartbeat(1n, 2n)]).length, 1, "the stream must be closed");
   one.host.originId = 0xan;
   await sendWhenUp(one, heartbeat(1n, 2n));
 });
 
-test("a member that does not know its origin id yet receives the origin id of each sender", async () => {
+test("a member without an origin ID receives the sender's", async () => {
   const [one, two] = [await startPeer({ id: 1n }), await startPeer({ id: 2n })];
   one.host.originId = 0xan;
   one.transport.addPeer(2n, [two.url]);
@@ -343,7 +343,7 @@ test("only members can fetch or erase history", async () => {
   assert.equal(await peer.erase(step), true);
 });
 
-test("the release of a connected peer is known, and defaults to the first release", async () => {
+test("a connected peer's release is tracked, and defaults to the first release", async () => {
   const one = await startPeer({ id: 1n });
   const releaseOf = async (...version: string[]): Promise<string | undefined> => {
     const socket = connect(one.port, "127.0.0.1");

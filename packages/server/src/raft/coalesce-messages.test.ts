@@ -38,7 +38,7 @@ test("appends to the same follower are merged and carry the latest commit index"
   assert.deepEqual(
     given.map((one) => one.entries.length),
     [2, 2, 0, 3, 2],
-    "what was given stays as it is",
+    "the input is not modified",
   );
 });
 

@@ -107,7 +107,6 @@ function decodeConfChangeV2(bytes: Uint8Array): ConfChangeV2 {
   return decode(readConfChangeV2, bytes);
 }
 
-/** Decodes the membership change in an entry and converts it to a ConfChangeV2. */
 export function decodeAsConfChangeV2(entry: Entry): ConfChangeV2 {
   return asConfChangeV2(decodeConfChange(entry));
 }

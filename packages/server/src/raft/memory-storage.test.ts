@@ -88,7 +88,7 @@ test("a snapshot must be within the log and newer than the previous one", () => 
   const storage = createStorage();
   const { metadata } = storage.createSnapshot(5, undefined, Buffer.from("x"));
   assert.deepEqual([metadata.index, metadata.term, metadata.confState.voters], [5, 5, [1n]]);
-  assert.deepEqual(termsOf(storage), [4, 5, 6], "the log stays");
+  assert.deepEqual(termsOf(storage), [4, 5, 6], "the log is unchanged");
   const old = hasErrorCode("ErrSnapOutOfDate");
   assert.throws(() => storage.createSnapshot(5, undefined, EMPTY_BYTES), old);
   assert.throws(() => storage.applySnapshot({ metadata, data: EMPTY_BYTES }), old);

@@ -203,7 +203,7 @@ test("§5.3: a conflicting tail is replaced, and a matching tail survives a dela
     assert.deepEqual(
       stored.map(({ term }) => term),
       expected,
-      "also in storage",
+      "storage must match the log",
     );
   }
 });
@@ -283,7 +283,11 @@ test("§5.4.2: entries of earlier terms are committed only along with one of the
   exchange(leader, messageFrom(2, "MsgAppResp", 3, { index: 3 }));
   assert.equal(leader.raw.basicStatus().commit, 1, "a majority has index 3, of term 2");
   exchange(leader, messageFrom(2, "MsgAppResp", 3, { index: 4 }));
-  assert.equal(leader.raw.basicStatus().commit, 4, "the empty entry of term 3 takes all along");
+  assert.equal(
+    leader.raw.basicStatus().commit,
+    4,
+    "committing the entry of term 3 commits the earlier ones",
+  );
 });
 
 test("§8: a new leader appends an empty entry of its term", () => {

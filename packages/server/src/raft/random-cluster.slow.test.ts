@@ -12,15 +12,19 @@ test("safety holds under random faults, and the group makes progress afterward",
     const cluster = new RandomCluster(seed);
     cluster.run(STEPS);
     cluster.heal(100);
-    assert.equal(cluster.leaders().length, 1, `seed ${seed}: one leader\n${cluster.describe()}`);
+    assert.equal(
+      cluster.leaders().length,
+      1,
+      `seed ${seed}: expected one leader\n${cluster.describe()}`,
+    );
     cluster.proposeAtLeader("after all");
     cluster.heal(20);
     const indexes = new Set(cluster.appliedIndexes());
-    assert.equal(indexes.size, 1, `seed ${seed}: all agree\n${cluster.describe()}`);
+    assert.equal(indexes.size, 1, `seed ${seed}: applied indexes differ\n${cluster.describe()}`);
     applied += cluster.appliedCount;
     reads += cluster.confirmedReads;
   }
-  // If the faults stopped all progress, nothing could go wrong, and the test would prove nothing.
+  // Safety holds trivially if the faults stop all progress, so require some.
   assert.ok(applied > SEEDS * 20, `${applied} entries applied`);
   assert.ok(reads > SEEDS, `${reads} reads confirmed`);
 });

@@ -17,7 +17,7 @@ import { closeAfterTest } from "../../testing/close-after-test.ts";
 
 export const CLUSTER = 0xc1n;
 
-/** An async queue: each value is awaited once, in order. */
+/** Each value is returned once, in order. */
 export class AsyncQueue<T> {
   readonly #values: T[] = [];
   #waiting: ((value: T) => void) | undefined;

@@ -6,7 +6,6 @@ export class Relay {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   #accepted = 0;
-  /** While true, all data is dropped. */
   isBlackholed = false;
 
   private constructor(target: number) {
@@ -31,7 +30,6 @@ export class Relay {
     return `http://127.0.0.1:${typeof address === "object" ? address?.port : ""}`;
   }
 
-  /** Number of connections so far. */
   get accepted(): number {
     return this.#accepted;
   }
