@@ -161,7 +161,7 @@ test("a new commit index alone needs no sync", () => {
   assert.equal(ready.mustSync, false);
 });
 
-test("a leader sends entries in parallel with its own write, but counts itself only after the write", () => {
+test("a leader counts itself toward the quorum only after its own write completes", () => {
   const member = startAsyncLeader();
   const { raw } = member;
   const before = raw.basicStatus().commit;
@@ -206,7 +206,11 @@ test("an acknowledgment from an earlier term releases no unstable entries", () =
   const write = only(raw.ready().messages, LOCAL_APPEND_THREAD);
   raw.step(messageFrom(3, "MsgHeartbeat", 2));
   finish(member, { ...write, responses: write.responses.filter(({ to }) => to === 1n) });
-  assert.equal(raw.raft.log.unstable.length, 1, "storage may not be believed yet");
+  assert.equal(
+    raw.raft.log.unstable.length,
+    1,
+    "entries stay unstable until acknowledged in the current term",
+  );
   const again = only(raw.ready().messages, LOCAL_APPEND_THREAD);
   finish(member, { ...again, responses: again.responses.filter(({ to }) => to === 1n) });
   assert.equal(raw.raft.log.unstable.length, 0);

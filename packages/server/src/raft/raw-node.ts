@@ -57,7 +57,6 @@ export class RawNode {
     this.#prevHardState = this.raft.hardState();
   }
 
-  /** Advances the logical clock by one tick. */
   tick(): void {
     this.raft.tick();
   }
@@ -159,7 +158,6 @@ export class RawNode {
     this.raft.step(message);
   }
 
-  /** Reports whether `ready` would return any work. */
   hasReady(): boolean {
     const raft = this.raft;
     return (

@@ -53,7 +53,7 @@ test("a partitioned leader confirms no reads", () => {
   cluster.tick(1, 1);
   cluster.tick(2, 1);
   cluster.settle();
-  assert.deepEqual(readsOf(cluster, 1), [], "nor does it later");
+  assert.deepEqual(readsOf(cluster, 1), [], "the read is not confirmed after the partition heals");
 });
 
 test("the leader postpones reads until the first commit of its term", () => {

@@ -45,7 +45,7 @@ export class ReadIndexQueue implements AckedIndexer {
     return context;
   }
 
-  /** Records a member's acknowledgment. Ignores a position that no heartbeat can have carried. */
+  /** Records a member's acknowledgment. Ignores a request number that has not been sent in any heartbeat. */
   acknowledge(from: NodeId, context: Uint8Array): void {
     if (context.length !== CONTEXT_BYTES) return;
     const position = viewOf(context).getFloat64(0);

@@ -74,7 +74,7 @@ export function storageAppendMessage(raft: Raft, ready: Ready): Message | undefi
     message.vote = hardState.vote;
     message.commit = hardState.commit;
   }
-  // The leader's self-acknowledgment comes first, while the entries that it counts are still in memory. The
+  // The leader's self-acknowledgment comes first, so that its entries are still in memory when it is processed. The
   // response that releases them comes last.
   message.responses = waiting;
   const response = storageAppendResponse(raft, ready);

@@ -59,8 +59,8 @@ function dryRun(raft: Raft, change: ConfChangeV2): string | undefined {
 }
 
 /**
- * A forwarded proposal may contain arbitrary bytes, but only a valid membership change may enter the log as
- * one.
+ * A forwarded proposal may contain arbitrary bytes. An entry that does not decode must not enter the log as a
+ * membership change.
  */
 function maybeDecode(entry: Entry): ConfChangeV2 | undefined {
   try {

@@ -57,7 +57,6 @@ function orFail<T>(raft: Raft, work: () => T): T {
   }
 }
 
-/** Updates the member's state after a configuration switch. */
 function configSwitched(raft: Raft): ConfState {
   const { config } = raft.tracker;
   raft.config.logger.info(

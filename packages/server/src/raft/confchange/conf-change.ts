@@ -7,7 +7,6 @@ export function isConfChangeV2(change: AnyConfChange): change is ConfChangeV2 {
   return "changes" in change;
 }
 
-/** Converts a change to a ConfChangeV2. */
 export function asConfChangeV2(change: AnyConfChange): ConfChangeV2 {
   if (isConfChangeV2(change)) return change;
   return {

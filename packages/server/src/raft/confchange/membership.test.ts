@@ -55,7 +55,7 @@ test("a member is added as a learner, catches up without a vote, and is promoted
   cluster.isolate(2);
   cluster.propose(1, "b");
   cluster.settle();
-  assert.deepEqual(leader.applied, ["a", "after", "b"], "a learner is not needed");
+  assert.deepEqual(leader.applied, ["a", "after", "b"], "commits do not need the learner");
 
   cluster.heal();
   leader.raw.proposeConfChange(change("v2"));
@@ -65,7 +65,7 @@ test("a member is added as a learner, catches up without a vote, and is promoted
   cluster.isolate(2);
   cluster.propose(1, "c");
   cluster.settle();
-  assert.deepEqual(leader.applied, ["a", "after", "b"], "a voter is");
+  assert.deepEqual(leader.applied, ["a", "after", "b"], "commits need the promoted voter");
 });
 
 test("a second change is rejected until the first is applied", () => {
@@ -127,7 +127,7 @@ test("a removed member does not disturb the others", () => {
   assert.equal(raw.basicStatus().term, 1);
 });
 
-test("a leader that removes itself stays leader until the change is applied, then steps down if configured to", () => {
+test("a leader that removes itself steps down only with stepDownOnRemoval", () => {
   for (const stepDownOnRemoval of [true, false]) {
     const cluster = new TestCluster(3, { stepDownOnRemoval });
     const { raw } = cluster.elect(1);
@@ -189,7 +189,7 @@ test("a leader transfer delays leaving a joint configuration until the transfer 
   assert.equal(configOf(cluster, 2), "voters=(1 2) learners=(3)");
 });
 
-test("an entry that cannot be decoded as a membership change does not enter the log as one", () => {
+test("an undecodable membership change is replaced with an empty entry", () => {
   const cluster = new TestCluster(3);
   const leader = cluster.elect(1);
   const entries = [

@@ -18,7 +18,7 @@ test("without pre-vote, a member that returns from isolation disrupts the leader
   assert.notEqual(cluster.get(1).raw.basicStatus().term, 1);
 });
 
-test("with pre-vote a member that returns from isolation has not raised its term", () => {
+test("with pre-vote, a member that returns from isolation has not raised its term", () => {
   const cluster = new TestCluster(3, { preVote: true });
   cluster.elect(1);
   cluster.isolate(3);
@@ -96,7 +96,7 @@ test("voters with an active leader ignore vote requests from other members", () 
     cluster.get(2),
     messageFrom(3, "MsgVote", 9, { to: 2n, index: 99, logTerm: 8 }),
   );
-  assert.equal(later[0]?.reject, false, "the lease has run out");
+  assert.equal(later[0]?.reject, false, "the lease has expired");
 });
 
 test("a vote request caused by a leader transfer overrides the lease", () => {

@@ -12,8 +12,8 @@ export function admitHigherTerm(raft: Raft, message: Message): boolean {
   const { logger } = raft.config;
   const isRequest = type === "MsgVote" || type === "MsgPreVote";
   if (isRequest && inLease(raft) && !isTransferCampaign(message.context)) {
-    // A member that has lost contact with the leader, perhaps because it was removed, must not disrupt the
-    // members that have not (paper §6).
+    // A member that has lost contact with the leader, perhaps because it was removed, must not disrupt the members that
+    // still have a leader (paper §6).
     logger.info(
       `${hex(raft.id)} ignored ${type} from ${hex(from)} at term ${raft.term}: lease is not ` +
         `expired (remaining ticks: ${raft.config.electionTick - raft.electionElapsed})`,
@@ -39,11 +39,11 @@ function isFromLeader(type: MessageType): boolean {
 /**
  * Ignores a message from a lower term, with three exceptions:
  *
- * - A message from a stale leader, if leases or pre-votes are enabled. This member may be stuck at a higher
- *   term that no election will propagate. An empty response carries the term to that leader and makes it step
+ * - A message from a stale leader, if leases or pre-votes are enabled. This member may be stuck at a higher term, and
+ *   its vote requests cannot spread that term. An empty response carries the term to that leader and makes it step
  *   down.
- * - A pre-vote, which is rejected. Without a response, members with a higher term and members with a longer
- *   log could wait for each other forever.
+ * - A pre-vote, which is rejected. Without a response, members with a higher term and members with a longer log could
+ *   wait for each other forever.
  * - A storage response. Its entries may have been overwritten since, but a snapshot is valid in any term.
  */
 export function handleLowerTerm(raft: Raft, message: Message): void {
