@@ -1,4 +1,3 @@
-/** Serves requests and Raft messages from peers. */
 import type {
   HashKVRequest,
   HashKVResponse,
@@ -57,8 +56,8 @@ export interface PeerServiceOptions {
 }
 
 /**
- * `hasSameId` means that the other cluster has the same ID as this one, because the same members bootstrapped
- * it with the same token.
+ * `hasSameId` is true if the other cluster has the same cluster ID, which happens if the same members bootstrapped it
+ * with the same token.
  */
 function describeMismatch(
   peer: ClusterMember,
@@ -126,9 +125,9 @@ export class PeerService implements PeerHost {
   }
 
   /**
-   * Ignores the report while this member is in contact with its leader. In that case the peer was partitioned
-   * and forced into a single-member cluster. A member that really was removed loses contact with the leader,
-   * and its peers repeat the report a second later.
+   * Ignores the report while this member is in contact with its leader, because the peer must then have been
+   * partitioned and forced into a single-member cluster. If this member really was removed, it loses contact with the
+   * leader, and its peers repeat the report a second later.
    */
   removedFromCluster(by: bigint): void {
     const { log, onRemoved } = this.#options;
@@ -161,7 +160,8 @@ export class PeerService implements PeerHost {
     if (peer === undefined) return;
     const localClusterId = this.#options.member().identity.clusterId;
     const { msg, remedy } = describeMismatch(peer, clusterId === localClusterId);
-    // A restored member that has never had a leader is probably the mismatched one, and would split the cluster.
+    // Do not suggest --force-new-cluster for a restored member that has never had a leader. That member is probably the
+    // misconfigured one, and forcing it would split the cluster.
     const lastResort = isUnusedRestore(this.#options.stableLog)
       ? ""
       : "; if quorum is lost, start this member once with --force-new-cluster";

@@ -61,7 +61,7 @@ test("a voter is added only if there is a quorum without it", async () => {
   (await guardOf([{}, DISCONNECTED], false)).checkAdd(false);
 });
 
-test("a voter is removed only if the rest form a quorum, and a disconnected voter or a learner can always be removed", async () => {
+test("removing a connected voter requires a remaining quorum, unlike a disconnected voter or a learner", async () => {
   (await guardOf([{}, {}])).checkRemove(2n);
   const oneDown = await guardOf([{}, DISCONNECTED]);
   oneDown.checkRemove(3n);

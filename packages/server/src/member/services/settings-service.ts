@@ -17,7 +17,6 @@ export interface SettingsServiceOptions {
   readonly state: StateMachine;
   readonly proposals: Proposals;
   readonly reads: Pick<LinearizableReads, "wait">;
-  /** This member's own flag values. */
   readonly flags: SettingValues;
 }
 
@@ -28,7 +27,7 @@ export class SettingsService {
     this.#options = options;
   }
 
-  /** The cluster-wide settings that are set, by name. */
+  /** The cluster-wide overrides, keyed by setting name. */
   get clusterValues(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#options.state.settings.texts);
   }

@@ -13,7 +13,6 @@ function unstartedLearners({ cluster, invitations }: Members): Member[] {
     .filter(({ id, name, isLearner }) => isLearner && name === "" && !isInvited(id));
 }
 
-/** Returns the unstarted learner with these peer URLs, if any. */
 export function unstartedLearnerAt(
   state: Members,
   peerURLs: readonly string[],
@@ -22,8 +21,8 @@ export function unstartedLearnerAt(
 }
 
 /**
- * Runs `check` for a joining member. If it hits the learner limit, the error names the unstarted learner,
- * which may be the same host started without the peer URL it was added with.
+ * Runs `check` for a joining member. If the learner limit is reached, adds the unstarted learner's URL to the error.
+ * The joining host may be that learner, started without the peer URL it was added with.
  */
 export function withLearnerLimitHint(state: Members, check: () => void): void {
   try {

@@ -89,7 +89,7 @@ test("compaction mode and retention are set and unset together", () => {
   });
 });
 
-test("days and weeks are logged as hours, which release 0.2.0 can parse", () => {
+test("days and weeks are stored as hours, which release 0.2.0 can parse", () => {
   const set = { "history-retention": "1w", "auto-compaction-retention": "1d12h" };
   assert.deepEqual(checked({ set }).set, {
     "auto-compaction-mode": "periodic",

@@ -1,4 +1,3 @@
-/** Validates a settings change before it is proposed. */
 import {
   CLUSTER_SETTINGS,
   type ClusterSetting,

@@ -1,4 +1,3 @@
-/** Cluster settings survive a member's crashes and snapshots. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PutRequest, Setting, SettingsChangeRequest } from "@kvorum/proto";

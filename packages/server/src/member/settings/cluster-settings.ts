@@ -23,7 +23,7 @@ export class ClusterSettings {
     this.#values = valuesOf(this.#texts);
   }
 
-  /** The raw values by name. Contains only the settings that are set. */
+  /** The unparsed values, keyed by name. Contains only the settings that are set. */
   get texts(): SettingTexts {
     return this.#texts;
   }

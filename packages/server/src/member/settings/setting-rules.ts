@@ -1,4 +1,3 @@
-/** The validation rule for a cluster setting's value. */
 import { type ClusterSetting, parseSize } from "@kvorum/proto";
 import { parseCompaction } from "../../config/auto-compaction.ts";
 import { parseQuota } from "./setting-values.ts";

@@ -53,7 +53,7 @@ export function valuesOf(texts: SettingTexts): PartialSettings {
   };
 }
 
-/** Formats the settings canonically, so equal values have equal texts. Omits undefined values. */
+/** Formats the settings canonically, so that equal values produce equal strings. Omits undefined values. */
 export function textsOf(values: PartialSettings): SettingTexts {
   const compaction = compactionTexts(values.autoCompaction);
   const texts: Readonly<Record<ClusterSetting, string | undefined>> = {

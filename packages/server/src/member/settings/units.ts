@@ -12,7 +12,6 @@ export function formatSize(bytes: number): string {
   return String(bytes);
 }
 
-/** Parses a non-negative duration into milliseconds. */
 export function parseNonNegativeMs(text: string): number | undefined {
   const ms = parseDurationMs(text);
   return ms === undefined || ms < 0 ? undefined : ms;

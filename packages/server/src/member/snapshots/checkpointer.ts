@@ -38,9 +38,8 @@ const EAGER_BYTES = 4 * 1024 * 1024;
 /** Applying pauses once this many bytes are pending. */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 /**
- * If the in-memory log exceeds this size, a checkpoint also releases entries retained for followers. It keeps
- * the newest ones, so that a follower that lags slightly or is receiving a snapshot does not need another
- * snapshot.
+ * If the in-memory log exceeds this size, a checkpoint also releases entries retained for followers. The newest entries
+ * are kept, so that a follower that lags slightly or is receiving a snapshot does not need another snapshot.
  */
 export const LOG_BYTES_MAX: number = 256 * 1024 * 1024;
 const RETAINED_FRACTION = 3 / 4;
@@ -90,8 +89,8 @@ export class Checkpointer {
   }
 
   /**
-   * Releases the log early: in memory up to `inMemory`, and on disk up to `onDisk`. A follower that lacks
-   * these entries will need a snapshot.
+   * Releases the log early: in memory up to `memoryIndex`, and on disk up to `diskIndex`. A follower that lacks these
+   * entries will need a snapshot.
    */
   async releaseLog(inMemory: number, onDisk: number): Promise<void> {
     const { stableLog, wal, onFatal } = this.#options;

@@ -11,7 +11,7 @@ test("the hash of all buckets omits records that differ between members", async 
   async function* batches<T>(items: T[]): AsyncGenerator<T[]> {
     yield items;
   }
-  const lengths = (): never => assert.fail("nobody asks");
+  const lengths = (): never => assert.fail("lengths must not be read");
   const alarm = { name: "alarm", entries: () => batches([entry("k", "v")]), lengths };
   const meta = {
     name: "meta",

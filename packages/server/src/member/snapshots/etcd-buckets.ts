@@ -27,9 +27,9 @@ import { entryBatches } from "../../storage/entry-batches.ts";
 import { decodeApplied } from "../apply/applied.ts";
 
 /**
- * Returns all top-level buckets, sorted by name. The view must outlive the sources. Reading corrupt records
- * throws a `CorruptRecordError`, unless `omitted` is given. They are then skipped, and appended to `omitted`
- * when the lengths are read.
+ * Returns all top-level buckets, sorted by name. The view must outlive the sources. Reading a corrupt record throws a
+ * `CorruptRecordError`. If `omitted` is given, corrupt records are skipped instead, and are appended to `omitted` while
+ * the lengths are read.
  */
 export async function etcdBuckets(
   view: FrozenView,

@@ -163,7 +163,7 @@ export class SnapshotReader {
       const whole = Buffer.concat(this.#parts, this.#buffered);
       this.#parts = [];
       this.#buffered = 0;
-      // The header is now complete, and may show that more bytes are needed.
+      // If only the header was buffered, it may show that more bytes are needed.
       if (this.#consume(whole, 0) === 0) this.#buffer(whole);
     }
     return offset;

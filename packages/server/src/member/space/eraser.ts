@@ -1,12 +1,12 @@
 /**
- * Erases from this member's files the values that compactions have dropped and the history does not retain. A
+ * Erases values from this member's files once compactions have dropped them and the history does not retain them. A
  * value is written to three places, and each can hold it after its logical removal:
  *
  *     history            segments that a purge is still rewriting, or that could not be deleted
  *     write-ahead log    the segment with the put, until the log is far past it; copies of torn segments
  *     store              LevelDB's log and tables, until it compacts them; directories of other stores
  *
- * Every step is one that the member would eventually take anyway, so a crash at any point needs no recovery.
+ * The member would eventually perform every step anyway, so a crash at any point needs no recovery.
  */
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { sleep } from "../../env/sleep.ts";
@@ -27,7 +27,7 @@ export interface EraserOptions {
 const PROGRESS_MS = 60_000;
 const PINNED_MS = 20_000;
 const POLL_MS = 20;
-/** Each poll for obsolete files flushes the engine. */
+/** A longer interval, because each poll for obsolete files flushes the engine. */
 const FILES_POLL_MS = 250;
 
 const PINNED = "a backup, a snapshot transfer or a long read pins its files";
@@ -42,7 +42,7 @@ export class Eraser {
     this.#options = options;
   }
 
-  /** Rejects with the reason why the files may still contain purged values. */
+  /** Rejects if the files may still contain purged values. The error gives the reason. */
   async run(step: EraseStep): Promise<void> {
     await this.#settle(step.index);
     if (step.phase === "erase") await this.#jobs.run(() => this.#erase(step));

@@ -1,4 +1,6 @@
-/** Tracks the size of the store's live data, as a scan after each compaction plus the records appended since. */
+/**
+ * Tracks the size of the store's live data: the result of a scan after each compaction, plus the bytes appended since.
+ */
 import type { Log } from "../../env/env.ts";
 import { type LiveExtent, liveExtents } from "../../mvcc/compaction/live-extents.ts";
 import type { Backend } from "../../storage/backend.ts";

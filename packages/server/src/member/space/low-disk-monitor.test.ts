@@ -8,7 +8,10 @@ const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate
 
 type Other = boolean | "gone" | "old";
 
-/** Member 1 of a cluster, low on disk space. The others respond as given; "gone" means disconnected. */
+/**
+ * Runs one check on member 1, which is low on disk space. Each argument describes a peer: true or false for whether it
+ * has free space, "gone" if it is disconnected, and "old" if its release lacks the request.
+ */
 async function runCheck(...others: readonly Other[]) {
   return runCheckAs(1n, others);
 }

@@ -42,7 +42,7 @@ class Fixture {
   }
 }
 
-test("the alarm clears a few seconds after its cause is gone", async () => {
+test("the alarm clears a few seconds after space becomes available", async () => {
   const fixture = new Fixture();
   fixture.alarm.raise("full", 100);
   assert.deepEqual(await fixture.after(60), [OWN]);
@@ -53,11 +53,7 @@ test("the alarm clears a few seconds after its cause is gone", async () => {
   fixture.freeBytes = 0;
   await fixture.after(1);
   fixture.freeBytes = 500;
-  assert.deepEqual(
-    await fixture.after(4),
-    [OWN],
-    "the time counts from the last out-of-space error",
-  );
+  assert.deepEqual(await fixture.after(4), [OWN], "the delay restarts when space runs out again");
   assert.deepEqual(await fixture.after(2), []);
 });
 

@@ -22,8 +22,8 @@ export interface SpaceAlarmOptions {
 }
 
 /**
- * How long the cause must be gone before the alarm is cleared. This prevents flapping, and lets etcd scripts
- * that disarm the alarm themselves still find it.
+ * How long space must be available before the alarm is cleared. This prevents flapping, and lets etcd scripts that
+ * disarm the alarm themselves still find it.
  */
 const CLEAR_DELAY_MS = 5_000;
 
