@@ -43,7 +43,10 @@ test("a slice holds the longest run of entries within its limit, but at least on
       const next = lo + entries.length;
       if (next < hi) {
         const [following] = log.slice(next, next + 1, NO_LIMIT);
-        assert.ok(entriesSize(entries) + entrySize(following!) > maxBytes, "nothing more fits");
+        assert.ok(
+          entriesSize(entries) + entrySize(following!) > maxBytes,
+          "the next entry must not fit",
+        );
       }
     }),
     { numRuns: 1000 },
@@ -82,5 +85,5 @@ test("applied <= applying <= committed always holds", () => {
   assert.throws(() => log.appliedTo(21, 0), /prevApplied\(22\), committed\(25\)/);
   assert.throws(() => log.commitTo(31), /Was the raft log corrupted, truncated, or lost\?/);
   log.commitTo(3);
-  assert.equal(log.committed, 25, "and committed never decreases");
+  assert.equal(log.committed, 25, "committed never decreases");
 });

@@ -193,8 +193,7 @@ export class RaftLog {
     }
     this.applying = index;
     this.#applyingBytes += bytes;
-    // Also pause if the byte limit cut the batch short, because the remaining budget is too small for the
-    // next entry.
+    // Also pause if the byte limit truncated the batch, because the remaining budget is too small for the next entry.
     this.#applyingPaused =
       this.#applyingBytes >= this.#applyingBytesMax || index < this.#appliableIndex(allowUnstable);
   }
@@ -257,7 +256,7 @@ export class RaftLog {
     const budget = maxBytes - entriesSize(stable);
     if (budget <= 0) return stable;
     const tail = this.unstable.slice(this.unstable.offset, hi, budget);
-    // A slice holds at least one entry, even one that does not fit.
+    // `slice` returns at least one entry, even if it exceeds the budget.
     return tail.length === 1 && entrySize(tail[0]!) > budget ? stable : stable.concat(tail);
   }
 

@@ -23,7 +23,7 @@ function termsOf(log: UnstableLog): number[] {
   return log.slice(log.offset, log.offset + log.length, NO_LIMIT).map(({ term }) => term);
 }
 
-test("an append extends, truncates or replaces the tail, and invalidates in-progress writes of truncated entries", () => {
+test("an append extends, truncates or replaces the tail, and replaced entries are written again", () => {
   const cases = [
     { at: 8, terms: [2], expected: [1, 1, 1, 2], offset: 5, next: [2] },
     { at: 7, terms: [2, 2], expected: [1, 1, 2, 2], offset: 5, next: [2, 2] },

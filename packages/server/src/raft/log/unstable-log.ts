@@ -4,15 +4,15 @@ import type { Entry, Snapshot } from "../messages.ts";
 import { limitRange } from "./entry-size.ts";
 
 /**
- * The tail of the log, and perhaps a snapshot before it, that storage has not acknowledged yet. It holds both
- * the entries for the next Ready and the entries being written, so that the whole log stays readable until
- * the write is acknowledged.
+ * The tail of the log that storage has not acknowledged yet, optionally preceded by a snapshot. It holds both the
+ * entries for the next Ready and the entries being written, so that the whole log stays readable until the write is
+ * acknowledged.
  *
  *      offset              offsetInProgress           offset + entries.length
  *        |  being written    |  not yet in a Ready       |
  *
- * `offset` may lie below the end of storage: the next write then truncates the stored log. Invariant: offset
- * <= offsetInProgress <= offset + entries.length, whenever entries remain.
+ * `offset` may lie below the end of storage: the next write then truncates the stored log. Invariant: offset <=
+ * offsetInProgress <= offset + entries.length, whenever entries remain.
  */
 export class UnstableLog {
   snapshot: Snapshot | undefined;

@@ -16,9 +16,9 @@ export function handleAppendResponse(raft: Raft, progress: Progress, message: Me
 }
 
 /**
- * The logs differ at `message.index`. The follower reports an entry of term `logTerm` at `rejectHint`. Terms
- * never decrease along a log, so at or below the hint the logs differ wherever the leader's term is higher
- * than `logTerm`, and the search continues below those entries:
+ * The logs differ at `message.index`. The follower reports an entry of term `logTerm` at `rejectHint`. Terms never
+ * decrease along a log, so a leader entry at or below the hint cannot match if its term is above `logTerm`. The next
+ * probe skips those entries:
  *
  *     index       1 2 3 4 5 6 7 8 9
  *     leader      1 3 3 3 5 5 5 5 5       probe at 9 is rejected with hint 6, term 2,

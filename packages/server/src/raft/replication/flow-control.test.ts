@@ -81,7 +81,7 @@ test("a probed follower gets one append per response", () => {
   assert.equal(appendsTo2(exchange(leader, messageFrom(2, "MsgHeartbeatResp", 1))).length, 1);
   const resumed = exchange(leader, messageFrom(2, "MsgAppResp", 1, { index: 4 }));
   assert.equal(leader.raw.status().progress.get(2n)?.state, "StateReplicate");
-  assert.equal(appendsTo2(resumed).length, 1, "the news of the commit");
+  assert.equal(appendsTo2(resumed).length, 1, "an append carries the new commit index");
 });
 
 test("proposals beyond the uncommitted limit are dropped until some are applied", () => {
@@ -153,9 +153,9 @@ test("nothing else is sent while a snapshot is in flight, so its loss must be re
   cluster.heal();
   cluster.tick(1, 3);
   cluster.settle();
-  assert.equal(raw.status().progress.get(3n)?.state, "StateSnapshot", "nothing tries again");
+  assert.equal(raw.status().progress.get(3n)?.state, "StateSnapshot", "the snapshot is not resent");
   raw.reportSnapshot(3n, "SnapshotFailure");
-  assert.equal(raw.status().progress.get(3n)?.next, 3, "probed from where it was");
+  assert.equal(raw.status().progress.get(3n)?.next, 3, "probing resumes at the previous position");
   cluster.tick(1, 1);
   cluster.settle();
   cluster.tick(1, 1);

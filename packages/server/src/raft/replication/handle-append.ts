@@ -26,8 +26,8 @@ export function handleAppend(raft: Raft, message: Message): void {
 }
 
 /**
- * The rejection hints at the next probe: the highest local entry at or below the requested index whose term
- * the leader's log could have at that index. One probe thus skips a whole tail of later terms.
+ * Sets the hint for the next probe: the highest local entry, at or below the requested index, whose term is at most the
+ * request's `logTerm`. One probe thus skips a whole tail of later terms.
  */
 function reject(raft: Raft, message: Message, response: Message): void {
   const { log } = raft;

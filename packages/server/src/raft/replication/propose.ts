@@ -37,6 +37,6 @@ function admit(raft: Raft, entry: Entry, index: number): Entry {
   if (entry.type !== "EntryNormal" && !admitConfChange(raft, entry, index)) {
     return { term: 0, index: 0, type: "EntryNormal", data: EMPTY_BYTES };
   }
-  // An entry with an index is already in a log, because a forwarded proposal was delivered twice, so copy it.
+  // An entry with an index is already in a log, which happens if a forwarded proposal is delivered twice. Copy it.
   return entry.index === 0 ? entry : { ...entry };
 }

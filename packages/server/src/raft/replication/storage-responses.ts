@@ -35,7 +35,6 @@ function appliedSnapshot(raft: Raft, snapshot: Snapshot): void {
   appliedTo(raft, index, 0);
 }
 
-/** Handles the report that committed entries have been applied. */
 export function handleStorageApplyResponse(raft: Raft, message: Message): void {
   const { entries } = message;
   const last = entries.at(-1);

@@ -1,6 +1,6 @@
 import type { ScriptCommand } from "./datadriven.ts";
 
-/** Returns the node ids among the arguments, which are the arguments without a value. */
+/** Returns the node ids, which are the arguments that have no value. */
 export function nodeIds(command: ScriptCommand): bigint[] {
   return command.args.filter(({ values }) => values.length === 0).map(({ key }) => BigInt(key));
 }

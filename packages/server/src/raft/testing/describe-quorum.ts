@@ -9,7 +9,7 @@ interface Row {
   bar: number;
 }
 
-/** Renders one line per voter, with a bar whose length is the number of voters behind it. */
+/** Renders one line per voter, with a bar whose length is the number of voters with a lower index. */
 export function describeAcked(
   voters: ReadonlySet<NodeId>,
   acked: ReadonlyMap<NodeId, number>,

@@ -49,7 +49,6 @@ const COMMANDS: ReadonlyMap<string, CommandHandler> = new Map<string, CommandHan
   ["transfer-leadership", transferLeadership],
 ]);
 
-/** Starts an interaction script and returns the handler for its commands. */
 export function startInteraction(): (command: ScriptCommand) => string {
   const env = new InteractionEnv();
   return (command) => {

@@ -87,7 +87,7 @@ export class RandomCluster {
     }
   }
 
-  /** Stops all faults and runs this many rounds, after which there must be a leader and all voters must agree. */
+  /** Stops all faults and runs `rounds` rounds, after which there must be a leader and all voters must agree. */
   heal(rounds: number): void {
     this.faults = false;
     for (let i = 0; i < rounds; i++) {
@@ -110,8 +110,8 @@ export class RandomCluster {
   }
 
   /**
-   * Performs the owner's duties: reports lost snapshots, and recreates a snapshot that predates its
-   * receiver's membership, because a member ignores a snapshot whose configuration excludes it.
+   * Does what a RawNode's owner must do: reports lost snapshots and takes a new one. An older snapshot may predate the
+   * receiver's membership, and a member ignores a snapshot whose configuration excludes it.
    */
   #renewSnapshots(member: RandomMember): void {
     for (const [id, { state }] of member.raw.status().progress) {
