@@ -53,7 +53,7 @@ test("the limit is a fifth of the open-file limit, and at most 1,000", () => {
   assert.deepEqual([1024, 4096, 20_000, Infinity].map(heldFilesMax), [204, 819, 1000, 1000]);
 });
 
-test("running out of file descriptors closes all files permanently", async () => {
+test("running out of file descriptors closes all held files and disables holding", async () => {
   const fs = await watched();
   const held = new HeldFiles(fs, "store", 1000);
   fs.descriptors = 3;

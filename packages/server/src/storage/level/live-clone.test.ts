@@ -9,7 +9,7 @@ import { ListBatch } from "../engine.ts";
 import { ENOSPC_MARKER } from "./check.ts";
 import { classicLevels } from "./clone.ts";
 
-test("a live clone accounts for a write that failed with ENOSPC, even if the marker could not be written then", async (t) => {
+test("openLiveClone writes the ENOSPC marker in the source directory and clones its data", async (t) => {
   const root = await mkdtemp(join(tmpdir(), "kvorum-clone-"));
   t.after(() => rm(root, { recursive: true }));
   const [from, into] = [join(root, "from"), join(root, "into")];

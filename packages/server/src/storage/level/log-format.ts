@@ -46,13 +46,13 @@ function encodeFragment(kind: number, content: Buffer): Buffer {
 export interface RecordFile {
   readonly path: string;
   readonly bytes: Buffer;
-  /** True if a later record in the file could start with these bytes. Avoids computing checksums. */
+  /** True if a later record in the file could start with these bytes. A cheap filter that runs before the checksum. */
   readonly mayFollow: (start: Buffer) => boolean;
   /** True if a record may be used despite a checksum mismatch. */
   readonly isHarmless?: (record: Buffer) => boolean;
   /**
-   * True if an unreadable last record, passed with the rest of the file, was fully written and must not be
-   * dropped.
+   * Given the bytes from an unreadable last record to the end of the file, returns true if that record was fully
+   * written and so must not be dropped.
    */
   readonly isComplete?: (tail: Buffer) => boolean;
 }
@@ -186,8 +186,8 @@ function repairLength(bytes: Buffer, at: number): boolean {
 }
 
 /**
- * Throws unless this is a torn tail. A file can grow before its data is on disk, so the tail may hold any
- * bytes.
+ * Throws unless the corrupt record can be dropped as a torn tail. A file can grow before its data is on disk, so a torn
+ * tail may hold any bytes.
  */
 function throwUnlessTorn(file: RecordFile, start: number, at: number): void {
   if (isTorn(file, start, at)) return;

@@ -9,7 +9,6 @@ import { internalKey, SEQUENCE } from "./block-builder.ts";
 import type { Patch } from "./repair.ts";
 import { encodeRecords, readRecords } from "./log-format.ts";
 
-/** A table's metadata in the manifest. */
 export interface TableFile {
   readonly number: number;
   readonly bytes: number;
@@ -94,8 +93,8 @@ function withLength(bytes: Uint8Array): Buffer {
 }
 
 /**
- * Throws `CorruptionError`. An unreadable last record is ignored. LevelDB deletes files only after the record
- * that replaces them is durable, so nothing is lost if the caller finds all files of the resulting state.
+ * Throws `CorruptionError`. An unreadable last record is ignored: LevelDB deletes files only after the record that
+ * replaces them is durable, so no data is lost as long as the caller finds every file that the result lists.
  */
 export function decodeManifest(path: string, bytes: Buffer): Manifest {
   const tables = new Map<number, TableFile>();
@@ -113,7 +112,7 @@ export function decodeManifest(path: string, bytes: Buffer): Manifest {
     throw new CorruptionError(path, end, "it ends before the required file and sequence numbers");
   }
   const tornAt = end < bytes.length ? end : undefined;
-  // A manifest without a log is fully synced before use and never appended to, so it cannot be torn.
+  // A manifest with log number 0 has not been appended to yet, and was fully synced before use, so it cannot be torn.
   if (tornAt !== undefined && logNumber === 0) {
     throw new CorruptionError(path, end, "it is truncated");
   }

@@ -43,7 +43,7 @@ async function contentOf(backend: Backend, bucket: Bucket): Promise<string[]> {
   return entries.map((entry) => entry.map((part) => Buffer.from(part).toString("hex")).join());
 }
 
-/** Returns the contents of the store's clone, after a compaction that has read all of it. */
+/** Clones the store, runs a full compaction so that LevelDB reads every block, and returns the contents. */
 async function contentOfClone(directory: string): Promise<[records: string[], others: string[]]> {
   const into = `${directory}-clone`;
   await mkdir(into);
@@ -119,7 +119,7 @@ for (const place of ["table", "log"]) {
         corrupt,
       );
       assert.ok(remaining.length >= RECORDS - 1, corrupt);
-      assert.deepEqual(await readFile(join(copy, name)), bytes, "the store itself has changed");
+      assert.deepEqual(await readFile(join(copy, name)), bytes, "the original store was modified");
       lost += RECORDS - remaining.length;
     }
     assert.ok(

@@ -59,10 +59,7 @@ function sealBlock(block: Buffer): true {
   return true;
 }
 
-/**
- * Size of a stored offset. A filter block has one before its last byte, pointing to its array of filter
- * offsets.
- */
+/** Size of a stored offset. In a filter block, the offset of the filter-offset array precedes the last byte. */
 const OFFSET_BYTES = 4;
 /** The last byte of a filter block as LevelDB writes it (base lg): each filter covers 2 KiB. */
 const FILTER_BASE_LG = 11;
@@ -82,7 +79,7 @@ export function acceptCorruptRecords(block: Buffer): boolean {
   return hasOnlyCorruptRecords(entriesIn(block)) && sealBlock(block);
 }
 
-/** Like `acceptCorruptRecords`, but also accepts corrupt pages, because their owners rebuild them. */
+/** Like `acceptCorruptRecords`, but also accepts corrupt metadata and directory pages, which can be rebuilt. */
 export function acceptCorruptPages(block: Buffer): boolean {
   return corruptBuckets(entriesIn(block)) !== undefined && sealBlock(block);
 }
@@ -99,9 +96,10 @@ const PADDED_VARINT_BYTES = 5;
 const DELETION_TRAILER = Buffer.from([0, 1, 0, 0, 0, 0, 0, 0]);
 
 /**
- * Replaces an unparsable block of records with a block that holds a single deletion of `key`. The key index
- * lists all records, so reads of the lost ones fail. `key` is undefined if the block holds other entries, in
- * which case this returns false.
+ * Replaces an unparsable block of records with a block that holds a single deletion of `key`. The key index lists all
+ * records, so reads of the lost ones fail.
+ *
+ * Returns false if `key` is undefined, which means that the block also holds entries other than records.
  */
 export function clearBlock(block: Buffer, key: Uint8Array | undefined): boolean {
   if (key === undefined) return false;

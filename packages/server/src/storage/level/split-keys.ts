@@ -11,14 +11,14 @@ import { type Engine, type EngineBatch, ListBatch } from "../engine.ts";
 import type { TableFile } from "./manifest.ts";
 import { userKey } from "./manifest-follower.ts";
 
-/** The number of tracked deletes is between this and twice this. */
+/** With two generations, between 32,768 and 65,536 of the most recent deletes are tracked. */
 const DELETIONS_PER_GENERATION = 32_768;
 
 export class SplitKeys {
   readonly #engine: Pick<Engine, "iterate">;
   /**
-   * Recently deleted keys, in two generations. After a short-lived snapshot, the tombstone can be dropped
-   * before the split is detected, so LevelDB cannot be trusted for these keys.
+   * Recently deleted keys, in two generations. LevelDB cannot be asked about these keys: if the snapshot was
+   * short-lived, it may drop the tombstone before the split is detected.
    */
   #deleted = [new Set<string>(), new Set<string>()] as const;
   /** Split keys that have not been repaired yet. */
@@ -46,7 +46,7 @@ export class SplitKeys {
     }
   }
 
-  /** Returns the batch that repairs all detected splits. No other write may run until it is written. */
+  /** Returns the batch that repairs all detected splits. The caller must allow no other writes until it is written. */
   async repairs(): Promise<EngineBatch> {
     const batch = new ListBatch();
     for (const key of this.#splits) {
@@ -60,8 +60,8 @@ export class SplitKeys {
   }
 
   /**
-   * Uses an iterator, which orders versions by sequence number. A point lookup returns the one on the highest
-   * level.
+   * Uses an iterator, which orders versions by sequence number. A point lookup would return the first version that it
+   * finds, searching from level 0 down.
    */
   async #newestValue(key: Buffer): Promise<Uint8Array | undefined> {
     const iterator = this.#engine.iterate({ gte: key, lt: Buffer.concat([key, Uint8Array.of(0)]) });

@@ -32,11 +32,14 @@ interface Handle {
   readonly offset: number;
   /** Excludes the trailer. */
   readonly bytes: number;
-  /** Set if the block holds only key-value records: a key ≥ its last key and below the next block. */
+  /**
+   * Set only if the block holds nothing but key-value records. It is ≥ the block's last key and below the next block's
+   * first.
+   */
   readonly recordsKey?: Uint8Array | undefined;
 }
 
-/** True if entries whose first key byte is between `first` and `last` must be verified. */
+/** Reports whether a block must be verified, given the buckets (first key bytes) at its two ends. */
 export type NeedsCheck = (first: number, last: number) => boolean;
 
 /** Repair strategies for a block including its trailer, tried in order. See `Handle` for `recordsKey`. */

@@ -78,7 +78,7 @@ export class TableIndex {
     return { offset: reader.next(), bytes: reader.next() };
   }
 
-  /** Returns the number of the first entry ≥ `key`, which must not be below `first`. */
+  /** Returns the position of the first entry ≥ `key`. `key` must not be below `first`. */
   #entryOf(key: Uint8Array): number {
     // Any key between the first and the last one shares their common prefix.
     if (this.#compare(this.#count - 1, key, 0) < 0) return this.#count;

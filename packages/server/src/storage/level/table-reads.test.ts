@@ -22,7 +22,7 @@ function valueOf(at: number, version = 0): Uint8Array {
   return Buffer.alloc((at * 97) % 9000, at + version);
 }
 
-/** Opens an engine whose values are in tables that are open for reading. */
+/** Opens an engine with all values flushed to tables. */
 async function populatedEngine(t: TestContext): Promise<Engine> {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-tables-"));
   const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
@@ -41,7 +41,7 @@ async function populatedEngine(t: TestContext): Promise<Engine> {
   return engine;
 }
 
-/** The engine opens new tables when it scans its directory. */
+/** Calls `sizeBytes`, which rescans the directory, until the engine has opened its new tables. */
 async function scanFiles(engine: Engine): Promise<void> {
   const memory = newMemory();
   for (;;) {
@@ -55,7 +55,7 @@ function newMemory(): SlabArena {
   return new SlabArena(new SlabPool(256 * 1024, 16));
 }
 
-test("values in tables are found in any order; others are left to LevelDB", async (t) => {
+test("getManyStale reads table values in any key order, and returns undefined for other keys", async (t) => {
   const engine = await populatedEngine(t);
   const memory = newMemory();
   // Adjacent keys are read in large chunks, and scattered ones individually.

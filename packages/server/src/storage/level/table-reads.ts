@@ -23,9 +23,12 @@ const INDEX_BYTES_MAX = 8 * 1024 * 1024;
 const CHUNK_BYTES_MAX = 256 * 1024;
 /** Larger chunks are read on the thread pool. For smaller ones, the handoff would cost more than the read. */
 const SYNC_BYTES_MAX = 64 * 1024;
-/** A read that takes longer is assumed to have missed the page cache. */
+/** A synchronous read that takes longer than this is assumed to have missed the page cache. */
 const WARM_MS_MAX = 0.2;
-/** After such misses, this many small chunks are left to LevelDB, which reads them on other threads. */
+/**
+ * After two consecutive page cache misses, this many small chunks are left to LevelDB, which reads them on other
+ * threads.
+ */
 const COLD_CHUNKS = 1000;
 /** Two blocks are read as one chunk if the gap between them is at most this large. */
 const GAP_BYTES_MAX = 8 * 1024;
@@ -61,11 +64,11 @@ export class TableReads {
   readonly #from: Uint8Array;
   /** Sorted by first key. */
   #tables: Table[] = [];
-  /** Index of the table after the one that was found last. */
+  /** The position in `#tables` after the last table found. */
   #lastNext = 0;
   /** The files whose index has been read, whether or not it is usable. */
   #seen = new Set<string>();
-  /** The value of `HeldFiles.changes` at which all files had been seen. */
+  /** The value of `HeldFiles.version` when all held files had last been loaded. */
   #changes = 0;
 
   #wasSlow = false;
@@ -165,8 +168,8 @@ export class TableReads {
   }
 
   /**
-   * Among overlapping tables, prefers the one with the nearest first key, which favors dense tables over
-   * sparse ones. Keys are requested in order.
+   * Among overlapping tables, prefers the one with the nearest first key, which favors dense tables over sparse ones.
+   * Keys arrive in order, so the previous position is tried first.
    */
   #find(key: Uint8Array): Found | undefined {
     const tables = this.#tables;

@@ -45,7 +45,6 @@ async function collect(
   return found;
 }
 
-/** Registers the suite for one implementation. */
 export function engineConformance(name: string, setUp: () => Promise<EngineSetup>): void {
   const withEngine = async (body: (engine: Engine, setup: EngineSetup) => Promise<void>) => {
     const setup = await setUp();
@@ -117,7 +116,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         assert.deepEqual(values, ["=1", "=2"]);
       }));
 
-    test("bounds are raw bytes rather than text, also with keysOnly and valuesOnly", () =>
+    test("bounds are compared as raw bytes, including with keysOnly and valuesOnly", () =>
       withEngine(async (engine) => {
         await engine.write(batchOf({ "\xef\xbf": "1", "\xef\xc0": "2", "\xef\xc1": "3" }));
         const range = { gte: bytes("\xef\xc0"), lt: bytes("\xef\xc1") };
@@ -199,7 +198,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         assert.ok(found.every((entry) => entry.endsWith("=2")));
       }));
 
-    test("random operations agree with a plain map, also after reopens", async () => {
+    test("random operations agree with a plain map across reopens", async () => {
       const setup = await setUp();
       let engine = await setup.open(setup.directory);
       const model = new Map<string, string>();

@@ -13,7 +13,7 @@ import type { AppliedState } from "../backend.ts";
 
 const LOCATION = "bucket backend";
 
-/** Number of checkpoints in the ring. This is more than the engine's log holds, except in idle stores. */
+/** Number of checkpoints in the ring. The engine's log holds fewer than this, unless the store is idle. */
 const RING_SLOTS = 4096;
 
 export const appliedKey: Uint8Array = Buffer.from("applied");

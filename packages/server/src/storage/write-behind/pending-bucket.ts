@@ -19,7 +19,6 @@ export class PendingBucket {
   readonly #pages: PackedPages;
   readonly #changes = new Map<string, PendingChange>();
 
-  /** `pool` provides the memory for the pages. */
   constructor(bucket: number, pool: SlabPool) {
     this.#bucket = bucket;
     this.#pages = new PackedPages(bucket, pool);

@@ -22,7 +22,6 @@ export class PendingChanges {
   /** Size of the appended records and packed entries in the engine. */
   appendedBytes = 0;
 
-  /** `pool` provides the memory for records and pages. */
   constructor(pool: SlabPool) {
     this.#buckets = Array.from(
       { length: bucketsEnd },
@@ -44,8 +43,8 @@ export class PendingChanges {
   }
 
   /**
-   * `text` is the key as a latin1 string, and `block` identifies the record's block. A block is rewritten
-   * once, no matter how many of its records are deleted.
+   * `keyString` is the key as a latin1 string, and `block` identifies the record's block. A block is rewritten once, no
+   * matter how many of its records are deleted.
    */
   deleteRecord(key: Uint8Array, text: string, block: string | undefined): void {
     this.bytes += key.length + OVERHEAD_BYTES + (block === this.#lastBlock ? 0 : BLOCK_BYTES);
@@ -53,10 +52,7 @@ export class PendingChanges {
     this.#blocks.delete(key, text);
   }
 
-  /**
-   * Appends a record. If it starts a new block, calls `onBlock` and reports whether that also starts a
-   * directory page.
-   */
+  /** Appends a record. If it starts a new block, calls `onBlock`, passing whether it also starts a directory page. */
   append(
     key: Uint8Array,
     value: Uint8Array,

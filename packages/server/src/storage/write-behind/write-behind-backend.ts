@@ -50,7 +50,7 @@ interface CheckpointTrailer {
   readonly stored: StoredApplied;
   /** The applied state and the checkpoint number, which come last in the batch. */
   readonly trailerBatch: EngineBatch;
-  /** The highest block in this checkpoint or an earlier one. */
+  /** The key of the highest block in this checkpoint or an earlier one. */
   readonly lastBlock: string;
 }
 
@@ -262,8 +262,8 @@ export class WriteBehindBackend implements Backend {
   }
 
   /**
-   * The caller must have checked, with no await in between, that no checkpoint is in flight, because other
-   * callers are waiting too.
+   * The caller must check that no checkpoint is in flight, and must not await between that check and this call, or
+   * another waiter could start one first.
    */
   #start(applied: AppliedSource, onDurable?: () => void): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
