@@ -19,7 +19,7 @@ export type MemberChangeKind = "add" | "remove" | "update";
 
 /** The attributes that a member publishes about itself. */
 export type Attributes = Pick<Member, "name" | "clientURLs"> & {
-  /** Empty if the member reports none. */
+  /** Empty if the member reports no release. */
   readonly release: string;
 };
 
@@ -74,7 +74,6 @@ export class Cluster {
     return this.#members.size;
   }
 
-  /** The number of removed member IDs. */
   get removedSize(): number {
     return this.#removed.size;
   }
@@ -97,9 +96,9 @@ export class Cluster {
   }
 
   /**
-   * Distinguishes this cluster from another bootstrapped by the same members with the same token, whose other
-   * IDs would all be identical. Undefined until the cluster version is first set, and always undefined in a
-   * cluster created without it (bootstrapped by 0.1.0, or restored by 0.2.0 or older).
+   * Distinguishes this cluster from another bootstrapped by the same members with the same token, which has the same
+   * cluster and member IDs. Undefined until the cluster version is first set. Always undefined in a cluster
+   * bootstrapped by 0.1.0, or restored by 0.2.0 or older.
    */
   get originId(): bigint | undefined {
     return this.#originId;

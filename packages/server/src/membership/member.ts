@@ -46,8 +46,8 @@ export function computeClusterId(memberIds: readonly bigint[]): bigint {
 }
 
 /**
- * Computes the ID of a restored cluster. etcd uses `clusterId`, the ID of an empty cluster with the same
- * members, and therefore cannot distinguish members with different data.
+ * Computes the ID of a restored cluster from `clusterId`, the snapshot's content and the revision bump. etcd uses
+ * `clusterId` alone, which depends only on the members, so it cannot tell restores of different data apart.
  */
 export function computeRestoredClusterId(
   clusterId: bigint,

@@ -9,7 +9,7 @@ export type Labels = string & { readonly "made by labels()": true };
 
 export type Samples<T> = readonly (readonly [labels: Labels, value: T])[];
 
-/** A metric family: a single value, or one value per label set. */
+/** A metric with a single value, or one value per label set. */
 export type Family =
   | {
       readonly type: "counter" | "gauge";

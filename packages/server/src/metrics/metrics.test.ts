@@ -45,7 +45,7 @@ wait_seconds_count{to="a"} 2
   );
 });
 
-test("a family without samples is omitted, because a parser would take its header for a metric", () => {
+test("a family without samples is omitted", () => {
   assert.equal(formatFamilies([gauge("nothing", "None.", [])]), "");
 });
 

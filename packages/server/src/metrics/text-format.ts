@@ -1,4 +1,3 @@
-/** The Prometheus text format, version 0.0.4. */
 import type { Family, Labels } from "./family.ts";
 import type { Histogram } from "./histogram.ts";
 

@@ -52,7 +52,6 @@ export class Change {
     return this.#stored?.length ?? this.key.length;
   }
 
-  /** True once `setPrevious` has been called. */
   get isPreviousLoaded(): boolean {
     return this.#previous !== null;
   }

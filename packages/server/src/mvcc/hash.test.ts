@@ -130,7 +130,7 @@ test("a revision below all others has the empty hash", async () => {
   });
 });
 
-test("the etcd format round-trips through export and import, and lengths are computed without reading values", async () => {
+test("export and import in etcd's format round-trip, and precomputed lengths match", async () => {
   const source = await TestStore.open();
   for (const step of recording("hashkv-etcd-1.json")) {
     if (step.op !== "hash" && step.op !== "restart") await replay(source, step);
@@ -175,6 +175,6 @@ test("hashing yields to requests even while it skips versions", async () => {
   for (let i = 0; i < keys; i++) t.put(`k${i}`, "newer");
   iterations = 0;
   await t.store.hashByRevision(0);
-  assert.ok(iterations >= 2 * keys, `${iterations} turns`);
+  assert.ok(iterations >= 2 * keys, `${iterations} event-loop iterations`);
   await t.close();
 });

@@ -36,8 +36,8 @@ export interface HashScope {
   /** A compaction keeps the tombstones exactly at this revision. Undefined for HashKV. */
   readonly tombstonesAt: number | undefined;
   /**
-   * True for the hash that members compare with each other. It excludes the record at a bumped revision,
-   * which the first release does not have.
+   * True for the hash that members compare with each other. It excludes the record that `--bump-revision` writes, which
+   * the first release does not have.
    */
   readonly isPeerHash: boolean;
 }
@@ -109,7 +109,9 @@ function isKeptAt(
   return keyIndex?.isKeptAt(revision, main, sub, tombstonesAt) ?? false;
 }
 
-/** True if the scope's keep set is not empty. etcd filters nothing if the set is empty. */
+/**
+ * Reports whether a compaction at the scope's revision would keep any version. If none is kept, etcd filters nothing.
+ */
 async function keepsAny(state: StoreState, scope: HashScope, slicer: TimeSlicer): Promise<boolean> {
   let next: string | undefined = "";
   let found = false;

@@ -33,7 +33,7 @@ function write(store: TestStore, random: Prng): void {
   }
 }
 
-/** A member checkpoints continuously, and a compaction that removes a lot waits for those checkpoints. */
+/** Compacts while checkpointing continuously, as a member does. A large compaction waits for those checkpoints. */
 async function compact(store: TestStore, revision: number): Promise<void> {
   let isDone = false;
   const done = store.store.compact(revision).finally(() => {

@@ -1,7 +1,7 @@
 /**
- * Checks the whole store against a model (a plain list of changes). Random writes, compactions, checkpoints,
- * restarts and historical reads run on several stores with different options, which must agree on everything,
- * including hashes. One of them writes an index image on every shutdown.
+ * Checks the whole store against a model (a plain list of changes). Random writes, compactions, checkpoints, restarts
+ * and historical reads run on several stores with different options, which must agree on everything, including hashes.
+ * One of them persists its key index on every shutdown.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -166,7 +166,7 @@ class Rig {
     await Promise.all(this.stores.map((t) => t.checkpoint()));
   }
 
-  /** With `look`, all keys are read after the restart so that no leaf stays frozen. */
+  /** With `readAll`, all keys are read after the restart, so that no index leaf stays frozen. */
   async #restart({ keep, look }: Step & { op: "restart" }): Promise<void> {
     await this.settle();
     await Promise.all(this.#compactions.splice(0));
@@ -243,7 +243,7 @@ class Rig {
   async #hash(share: number): Promise<void> {
     const revision = this.#readable(share);
     if (revision === this.model.compactRevision) {
-      // The result changes when the compaction finishes, and that time is unknown here.
+      // Skip: the hash changes when the compaction finishes, and the test cannot tell when that happens.
       return;
     }
     const hashes = this.stores.map((t) => t.store.hashByRevision(revision));
@@ -271,5 +271,5 @@ test("the store matches its model across writes, compactions and restarts, for a
     }),
     { numRuns: 60 },
   );
-  assert.ok(taken > 0, "no image was ever taken");
+  assert.ok(taken > 0, "the persisted index was never loaded");
 });

@@ -83,7 +83,7 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   assert.equal(state.foreground.hasCompactionDebt, false);
 });
 
-test("space: the size of a snapshot's store is not added to that of the store it replaces", async () => {
+test("space: after a snapshot, the replaced store no longer counts toward the quota", async () => {
   const { state, guard } = await sixtyOfHundred();
   const { backend, store, freeze } = await overwrite(await TestStore.open(), 7);
   Object.assign(state, { backend, store, freeze });
@@ -105,7 +105,7 @@ test("space: the cluster's quota overrides the member's, starting with the next 
 
 const HOUR_MS = 3_600_000;
 
-/** Records one size per hour since startup, and many more in between. */
+/** Records a sample every ten minutes. `sizes` holds the size at the start of each hour. */
 function grown(sizes: readonly number[]): HourlyGrowth {
   const growth = new HourlyGrowth();
   for (const [hour, size] of sizes.entries()) {
@@ -116,7 +116,7 @@ function grown(sizes: readonly number[]): HourlyGrowth {
   return growth;
 }
 
-test("growth: the median hour of the last day, ignoring imports", () => {
+test("growth: the estimate is the median of the last 24 hours, which ignores spikes", () => {
   assert.equal(grown([0, 7, 14, 21, 28, 35]).bytes, undefined, "five hours are too few");
   assert.equal(grown([0, 7, 14, 21, 28, 35, 42]).bytes, 7);
   assert.equal(grown([0, 0, 9000, 9000, 9000, 9000, 9000]).bytes, 0);

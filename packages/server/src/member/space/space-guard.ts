@@ -17,12 +17,14 @@ const HOURS_MIN = 6;
 
 /** Warning thresholds, in percent of the quota. */
 const LEVELS = [90, 75];
-/** A warning clears only this far below its threshold, so that it does not flap with each compaction. */
+/**
+ * A warning clears only this many percentage points below its threshold, so that it does not flap with each compaction.
+ */
 const HYSTERESIS = 5;
 
 export interface SpaceGuardOptions {
   readonly memberId: bigint;
-  /** The member's own flag value, which applies unless the cluster sets a quota. 0 disables the quota. */
+  /** The local `--quota-backend-bytes`, which applies unless the cluster sets a quota. 0 disables the quota. */
   readonly quotaBytes: number;
   readonly state: StateMachine;
   /** The last log index at startup. */
@@ -32,11 +34,10 @@ export interface SpaceGuardOptions {
   readonly log: Log;
 }
 
-/** The size on disk is measured at most this often. */
 const MEASURE_INTERVAL_MS = 1_000;
 /**
- * While a compaction is pending, writes are admitted up to this multiple of the quota and throttled beyond
- * it.
+ * While a compaction is pending, writes are admitted up to this multiple of the quota. Beyond that they are rejected
+ * with `too many requests`.
  */
 const UNSETTLED_QUOTAS_MAX = 2;
 /**
@@ -45,7 +46,10 @@ const UNSETTLED_QUOTAS_MAX = 2;
  */
 const DEBT_FRACTION = 1 / 8;
 const DEBT_BYTES_MIN = 4 * 1024 * 1024;
-/** With this much debt and a second compaction queued, only a few bytes are applied per checkpoint. */
+/**
+ * If the debt exceeds this fraction of the live data and a second compaction is queued, applying is limited to
+ * `THROTTLED_BYTES` per checkpoint.
+ */
 const BACKLOG_FRACTION = 1 / 4;
 const BACKLOG_BYTES_MIN = 32 * 1024 * 1024;
 const THROTTLED_BYTES = 512 * 1024;

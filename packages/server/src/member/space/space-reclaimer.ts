@@ -1,7 +1,6 @@
 /**
- * Returns the space of compacted revisions to the file system. The engine does not do this by itself: it
- * compacts levels by size, so the small tombstones for old revisions never reach the large values they
- * delete.
+ * Returns the space of compacted revisions to the file system. The engine does not do this by itself: it compacts
+ * levels by size, and the tombstones are too small to trigger a compaction of the large values they delete.
  */
 import { AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
@@ -32,7 +31,7 @@ const MIB = 1024 * 1024;
  * around it.
  */
 const TOLERATED_FRACTION = 1 / 4;
-/** A small store tolerates one engine write buffer of garbage, or this fraction of a small quota. */
+/** The minimum tolerated garbage is one engine write buffer, capped at `TOLERATED_QUOTA_FRACTION` of the quota. */
 const TOLERATED_BYTES_MIN = 16 * MIB;
 const TOLERATED_QUOTA_FRACTION = 1 / 8;
 /** An extent is rewritten if it has this much garbage per live byte, which bounds the write amplification. */
@@ -50,7 +49,7 @@ export class SpaceReclaimer {
   #garbageBeforeBackup = 0;
   /** The store's removed-revision count at the last pass. */
   #reclaimedTotal = -1;
-  /** Garbage can survive a pass, for example while a snapshot transfer pins it. */
+  /** The backoff between passes. Garbage can survive a pass, for example while a snapshot transfer pins it. */
   #retry = createBackoff();
   readonly #reopenRetry = createBackoff();
 

@@ -18,10 +18,7 @@ export class HistoryLog {
     return replica;
   }
 
-  /**
-   * Puts a replica in the state that follows a snapshot installation: it has the store but no history
-   * segments.
-   */
+  /** Drops a replica's history segments and keeps its store, as a snapshot installation does. */
   async dropHistory(replica: Replica): Promise<void> {
     const { archive, backend, store } = replica.state;
     const { compactRevision } = store;
@@ -45,7 +42,7 @@ export class HistoryLog {
     await this.#add({ kind: "historyPurge", message });
   }
 
-  /** Waits until the compaction is done. */
+  /** Compacts, and waits until all followers have finished. */
   async compact(revision = this.revision): Promise<void> {
     await this.#add({ kind: "compaction", message: CompactionRequest.create({ revision }) });
     for (const { state } of this.followers) await state.store.compacted;

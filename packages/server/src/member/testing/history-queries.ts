@@ -7,7 +7,7 @@ import type { Replica } from "./replica.ts";
 
 const EVERYTHING = { start: "", end: undefined };
 
-/** `key=value@version`. */
+/** Formats a record as `key=value@version`. */
 export function textOf(record: Uint8Array | undefined): string | undefined {
   if (record === undefined) return undefined;
   const { key, value, version } = KeyValue.decode(record);
