@@ -1,4 +1,4 @@
-/** `kvorum gateway start`: a TCP proxy with etcd's command line. */
+/** `kvorum gateway start`: a TCP proxy that takes the same flags as `etcd gateway start`. */
 import { isIP } from "node:net";
 import type { ServiceAddress } from "@kvorum/client";
 import { supported } from "../config/flags/definition.ts";

@@ -69,7 +69,7 @@ test("an unreachable member is skipped until it is reachable again", async (t) =
   assert.deepEqual(responses, new Set(["a 3", "b 3"]));
 });
 
-test("without a reachable member the client is disconnected", async (t) => {
+test("the client is disconnected if no member is reachable", async (t) => {
   const gone = await member(t, "a");
   gone.server.close();
   await once(gone.server, "close");

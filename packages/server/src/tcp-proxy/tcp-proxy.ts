@@ -17,7 +17,6 @@ const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, ...TCP_KEEP_ALIVE }
 
 export interface TcpProxyOptions {
   readonly endpoints: readonly ServiceAddress[];
-  /** Delay before retrying an unreachable endpoint. */
   readonly retryDelayMs: number;
   readonly clock: Clock;
   readonly log: Log;
@@ -150,7 +149,6 @@ class EndpointPicker {
     return [...this.#unreachable];
   }
 
-  /** Skips the endpoint until `include` is called. */
   exclude(endpoint: ServiceAddress): void {
     this.#unreachable.add(endpoint);
   }

@@ -13,8 +13,8 @@ const ALL_KEYS = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const SAMPLES = 8;
 
 /**
- * Checks that each sampled revision in the retained history has exactly the unpurged versions, and reports
- * the purged ones as unknown.
+ * Checks a sample of the retained revisions. Each must return exactly the versions that were not purged, and report the
+ * purged keys as unknown.
  */
 export async function checkHistory(name: string, api: MemberPort, shadow: Shadow): Promise<void> {
   const { store, purges } = shadow.state;

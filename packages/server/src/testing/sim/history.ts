@@ -1,7 +1,7 @@
 /** The requests made by the clients of a run, and their responses. */
 import type { RangeRequest, RangeResponse } from "@kvorum/proto";
 
-/** An acknowledged write: its revision, and a string that is unique to its request. */
+/** An acknowledged write. `requestText` is the value written, which is unique to the request. */
 export interface AcknowledgedWrite {
   readonly requestText: string;
   readonly revision: number;
@@ -42,7 +42,7 @@ export interface KeepAlive {
 
 export class History {
   readonly writes: AcknowledgedWrite[] = [];
-  /** The request strings of writes that were reported to the client as not applied. */
+  /** The `requestText` of each write that was reported to the client as not applied. */
   readonly unappliedWrites: string[] = [];
   readonly reads: CompletedRead[] = [];
   readonly watches: WatchRecord[] = [];

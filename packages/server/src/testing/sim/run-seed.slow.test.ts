@@ -15,7 +15,7 @@ test("the same seed produces the same run, and a different seed a different one"
   assert.ok(first.acknowledged > 0, "a run without an acknowledged write proves nothing");
 });
 
-test("members shut down gracefully and restart from their index image, and lost machines are replaced", async () => {
+test("some seeds cover a restart from the index image and the replacement of a lost machine", async () => {
   const missing = new Set(["loaded the index from its image", "replacement is done"]);
   const print = (line: string): void => {
     for (const event of missing) if (line.includes(event)) missing.delete(event);
@@ -23,7 +23,7 @@ test("members shut down gracefully and restart from their index image, and lost 
   for (let seed = 1; seed <= SEEDS_MAX && missing.size > 0; seed++) {
     assert.equal((await runSeed({ seed, print })).violation, undefined);
   }
-  assert.deepEqual([...missing], [], `this never happened in ${SEEDS_MAX} seeds`);
+  assert.deepEqual([...missing], [], `events not seen in ${SEEDS_MAX} seeds`);
 });
 
 test("the checks detect a member that acknowledges writes before syncing them", async () => {
@@ -31,5 +31,5 @@ test("the checks detect a member that acknowledges writes before syncing them", 
     const { violation } = await runSeed({ seed, skipsWalSync: true });
     if (violation !== undefined) return;
   }
-  assert.fail(`the planted fault was not found in ${SEEDS_MAX} seeds`);
+  assert.fail(`the injected fault was not detected in ${SEEDS_MAX} seeds`);
 });

@@ -31,7 +31,6 @@ import { Workload } from "./workload.ts";
 
 export interface SeedOptions {
   readonly seed: number;
-  /** Prints every event as it happens. */
   readonly print?: (line: string) => void;
   /** Injects a bug that the checks must detect: writes are acknowledged before they are durable. */
   readonly skipsWalSync?: boolean;
@@ -261,7 +260,7 @@ class Simulation {
     }
   }
 
-  /** `shadowed` is the number of entries that the shadow has applied. */
+  /** `replayedCount` is the number of entries that the reference model has applied. */
   async #checkHistories(shadow: Shadow, shadowed: number): Promise<void> {
     try {
       for (const { api, name } of this.#alive()) {
@@ -296,8 +295,8 @@ class Simulation {
     for (const { api, name } of this.#alive()) {
       if (api === undefined) continue;
       const { hash, compactRevision } = await this.#await(api.hashKV({ revision }));
-      // A stored hash also depends on the previous compaction, which may differ after a snapshot. So only
-      // hashes with the same compacted revision are compared.
+      // A stored hash also depends on the previous compaction, which may differ after a snapshot, so compare only
+      // hashes with the same compacted revision.
       const expected = hashes.get(compactRevision) ?? hash;
       hashes.set(compactRevision, expected);
       if (hash !== expected) {

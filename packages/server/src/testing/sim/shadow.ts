@@ -26,7 +26,7 @@ export interface Shadow {
   /** Every change of every key, in order. */
   readonly events: readonly SeenEvent[];
   readonly leaseRevocations: readonly LeaseRevocation[];
-  /** Returns the main revision after the entry that contains this request string. */
+  /** Returns the revision at which the write with this `requestText` was applied. */
   revisionOf(requestText: string): number | undefined;
 }
 

@@ -34,8 +34,8 @@ export class SimTime {
   }
 
   /**
-   * Creates a clock for one incarnation of a process. Each read of the clock takes `readingMs`, so that code
-   * that checks the clock to decide when to yield does yield.
+   * Creates a clock for one incarnation of a process. Each read of the clock takes `clockReadMs` of simulated time, so
+   * that time-sliced loops eventually yield.
    */
   createClock(readingMs = 0): SimClock {
     return new SimClock(this, readingMs);
@@ -89,7 +89,7 @@ export class SimClock implements Clock {
   #alive = true;
   /** The process is paused or busy until this time. */
   #idleAtMs = 0;
-  /** The simulated time of the event whose `work` call last moved this clock ahead. */
+  /** The global time at the last call to `work`. Until global time advances, this clock runs ahead of it. */
   #aheadOfMs = -1;
   /** Offset of this process's wall clock. */
   wallSkewMs = 0;
@@ -157,7 +157,6 @@ export class SimClock implements Clock {
     }
   }
 
-  /** Sleeps in simulated time. For use by test code. */
   sleep(durationMs: number): Promise<void> {
     return new Promise((resolve) => void this.setTimer(durationMs, resolve));
   }

@@ -1,8 +1,8 @@
 /**
- * A machine's disk as seen by one incarnation of its process. It can stall or be full for a while. It can
- * also fail once, after which this incarnation must assume that it stays broken. Operations do not complete
- * while the process is paused. The data of a failed write stays in the page cache, where the next incarnation
- * reads it as if it were on disk.
+ * A machine's disk as seen by one incarnation of its process. It can stall or be full for a while. It can also fail one
+ * operation, after which the process must treat it as broken. Operations do not complete while the process is paused.
+ *
+ * The data of a failed write stays in the page cache, where the next incarnation reads it as if it were on disk.
  */
 import type { DiskSpace, FileSystem } from "../../env/file-system.ts";
 import {

@@ -154,7 +154,7 @@ export class SimMember {
     this.#incarnation?.clock.pause(durationMs);
   }
 
-  /** Acts like SIGTERM: the member must shut down gracefully within a time limit, and is then restarted. */
+  /** Acts like SIGTERM: the member must shut down gracefully within `STOP_TIMEOUT_MS`, and is then restarted. */
   shutDown(handOver: boolean, restartMs: number): void {
     const incarnation = this.#incarnation;
     const member = incarnation?.member;
@@ -174,7 +174,6 @@ export class SimMember {
     );
   }
 
-  /** Stalls the disk for this duration. */
   stallDisk(durationMs: number): void {
     this.#options.report(`${this.name}'s disk stalls for ${durationMs.toFixed(0)} ms`);
     this.#incarnation?.disk.stall(durationMs);

@@ -30,7 +30,6 @@ export const NO_NETWORK_FAULTS: NetworkFaults = {
   delayMeanMs: 0.5,
 };
 
-/** A member that is running. */
 export interface SimNode {
   readonly host: PeerHost;
   readonly clock: SimClock;
@@ -89,7 +88,9 @@ export class SimNetwork {
     return new SimTransport(this, id, clock);
   }
 
-  /** Runs `deliver` at the receiver: after a delay, never, or (unless `once` is set) twice. */
+  /**
+   * Runs `deliver` at the receiver after a delay. The message may be dropped, or duplicated unless `atMostOnce` is set.
+   */
   transmit(from: NodeId, to: NodeId, deliver: (host: PeerHost) => void, once = false): void {
     const { loss, duplicate } = this.faults;
     if (this.isDisconnected(from, to) || this.#prng.nextFloat() < loss) return;
@@ -228,10 +229,7 @@ export class SimTransport implements Transport {
     return this.activeSince(id) === undefined ? undefined : KVORUM_VERSION;
   }
 
-  /**
-   * Call this for everything received from a peer. Once a peer has dialed this member, it can be responded
-   * to.
-   */
+  /** Call this for everything received from a peer. A peer that has dialed this member becomes reachable from it. */
   markActive(id: NodeId): void {
     this.#peers.add(id);
     const now = this.#clock.monotonicMs();

@@ -44,8 +44,8 @@ export class StalledLeader {
   }
 
   /**
-   * False if the other members are not a quorum, or if the leader has recently transferred leadership and may
-   * therefore back off.
+   * False if the other members are not a quorum, or if the leader has already transferred leadership because of its
+   * disk and may therefore back off.
    */
   get isPossible(): boolean {
     const leader = this.#leader?.member;
@@ -69,8 +69,8 @@ export class StalledLeader {
     if (stall === "disk") leader.stallDisk(STALL_MS);
     else leader.pause(STALL_MS);
     const renewing = this.#keepAlive(leaseEndpoint, lease, endMs);
-    // A disk stall goes undetected without a write. A paused leader gets none, because a write known only to
-    // it would be lost.
+    // A disk stall goes undetected without a write, so send one. Send none to a paused leader, because a write that
+    // reached only that member would be lost.
     const triggerWrite = stall === "disk" ? this.#write(1, this.#others[0]!) : undefined;
     const next = await this.#nextLeader();
     await Promise.all([triggerWrite, this.#write(2, next)]);

@@ -312,7 +312,7 @@ export class Workload {
     await api?.hashKV(HashKVRequest.create({ revision: 0 }));
   }
 
-  /** Some clients stop reading before the end. */
+  /** Takes a backup, and sometimes stops reading it before the end. */
   async #backUp(api: MemberPort | undefined): Promise<void> {
     const { prng } = this.#options;
     const backup = await api?.backup();
