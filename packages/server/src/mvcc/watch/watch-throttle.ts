@@ -1,9 +1,11 @@
 /**
  * Limits the rate of watch responses. Each response adds its cost in milliseconds to a debt that decreases in real
  * time. While there is debt, a recently served stream is throttled and does not receive changes as they happen. Once
- * the debt is paid off, each of its watchers receives the missed changes in one response. ¶ An isolated change is
- * therefore delivered immediately, and under load responses get larger instead of more frequent. Batching pays off
- * because the overhead of a response is several times the cost of an event, for both client and server.
+ * the debt is paid off, each of its watchers receives the missed changes in one response.
+ *
+ * An isolated change is therefore delivered immediately, and under load responses get larger instead of more frequent.
+ * Batching pays off because the overhead of a response is several times the cost of an event, for both client and
+ * server.
  */
 import type { Clock } from "../../env/env.ts";
 
