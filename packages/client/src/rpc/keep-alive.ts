@@ -1,10 +1,10 @@
 /**
  * Keeps any number of leases alive over one stream, which is reopened when it breaks.
  *
- * Each lease is renewed after a third of its TTL. The request is resent every second until a response arrives.
- * After another third, the member is assumed to be stalled or partitioned, and the stream is reopened on
- * another one. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since the
- * last acknowledged request was sent.
+ * Each lease is renewed after a third of its TTL. The request is resent every second until a response arrives. If none
+ * arrives within another third of the TTL, the member is assumed to be stalled or partitioned, and the stream is
+ * reopened on another member. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since
+ * the last acknowledged request was sent.
  */
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import {
@@ -159,7 +159,7 @@ export class KeepAliveLoop {
     void this.#run(scope);
   }
 
-  // A normal stop happens only when no leases remain. When the client closes, the remaining leases fail.
+  // The loop stops when no leases remain or when the client closes. Only the second case leaves leases to fail.
   #failAll(): void {
     if (!this.#invoker.isClosed) return;
     for (const ID of [...this.#leases.keys()]) {

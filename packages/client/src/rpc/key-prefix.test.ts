@@ -49,7 +49,7 @@ describe("prefixInterval", () => {
     });
   }
 
-  test("an empty key throws the server's error instead of naming the prefix", () => {
+  test("an empty key throws emptyKey", () => {
     const isEmptyKey = (error: EtcdError): boolean => error.is(EtcdErrors.emptyKey);
     assert.throws(() => prefixInterval(bytes("pfx/"), toKeyRange("")), isEmptyKey);
     assert.throws(() => spaces.addToPut(PutRequest.create()), isEmptyKey);
@@ -132,7 +132,7 @@ describe("KeyPrefix", () => {
     assert.deepEqual(spaces.keysWithin(keys).map(text), ["a", ""]);
   });
 
-  test("changes nothing when it is empty", () => {
+  test("an empty prefix leaves the request unchanged", () => {
     const none = new KeyPrefix(bytes(""));
     const request = toKeyRange("");
     assert.equal(none.add(request), request);

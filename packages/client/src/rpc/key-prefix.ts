@@ -106,7 +106,7 @@ export class KeyPrefix {
     }
   }
 
-  /** The keys within the namespace, without its prefix. */
+  /** Returns the keys that are within the namespace, with its prefix removed. */
   keysWithin(keys: readonly Uint8Array[]): Uint8Array[] {
     const { length } = this.bytes;
     return keys
@@ -132,9 +132,8 @@ export class KeyPrefix {
 }
 
 /**
- * Converts a range within a namespace to a range of stored keys, like clientv3/namespace: a range without
- * an end stops at the end of the namespace. Throws the server's `emptyKey` for an empty key, which would
- * otherwise name the prefix itself.
+ * Converts a range within a namespace to a range of stored keys, like clientv3/namespace. An open-ended range stops at
+ * the end of the namespace. An empty key would address the prefix itself, so it throws `emptyKey`, as the server would.
  */
 export function prefixInterval(prefix: Uint8Array, { key, rangeEnd }: KeyRange): KeyRange {
   if (key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);

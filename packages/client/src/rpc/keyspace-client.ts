@@ -27,7 +27,7 @@ export class KeyspaceClient {
     return this.#prefix.bytes;
   }
 
-  /** The timeout of calls that do not set their own; undefined: no limit. */
+  /** The timeout of calls that do not set their own, or undefined for no limit. */
   get commandTimeoutMs(): number | undefined {
     return this.#invoker.commandTimeoutMs;
   }
@@ -37,7 +37,6 @@ export class KeyspaceClient {
     return new Watcher(this.#invoker, this.#prefix, options);
   }
 
-  /** Returns a transaction builder. */
   txn(): TxnBuilder {
     return new TxnBuilder((request, options) => this.kv.txn(request, options));
   }

@@ -23,15 +23,15 @@ import { KeyPrefix } from "./key-prefix.ts";
 const NO_PREFIX: KeyPrefix = new KeyPrefix(new Uint8Array());
 
 /**
- * The KV service. Requests have the protocol's fields and accept strings for bytes, as in `{
- * ...prefixRange("a/"), limit: 10 }`. Reads are retried if a server is unavailable. Writes are retried only if
- * the caller declares them repeatable.
+ * The KV service. Requests have the protocol's fields and accept strings for bytes. Reads are retried if a server is
+ * unavailable. Writes are retried only if the caller declares them repeatable.
+ *
+ * Example: `range({ ...prefixRange("a/"), limit: 10 })`.
  */
 export class KvClient {
   readonly #invoker: Invoker;
   readonly #prefix: KeyPrefix;
 
-  /** Adds `prefix` to the keys of requests, and removes it from the keys of responses. */
   constructor(invoker: Invoker, prefix: KeyPrefix = NO_PREFIX) {
     this.#invoker = invoker;
     this.#prefix = prefix;
@@ -53,7 +53,7 @@ export class KvClient {
     return this.#prefix.stripRange(response);
   }
 
-  /** The response of `range` in chunks. Only the last chunk has `header`, `more` and `count`. */
+  /** Streams the result of `range` in chunks. Only the last chunk has `header`, `more` and `count`. */
   async *rangeStream(
     input: RangeInput,
     options?: CallOptions,
@@ -80,7 +80,7 @@ export class KvClient {
     return this.#prefix.stripTxn(await this.#invoker.unary(KV.txn, request, ...write(options)));
   }
 
-  /** Compacts the history of all keys, also when called in a namespace. */
+  /** Compacts the whole store, even when called in a namespace. */
   compact(request: Partial<CompactionRequest>, options?: CallOptions): Promise<CompactionResponse> {
     return this.#invoker.unary(KV.compact, request, "nonRepeatable", options);
   }

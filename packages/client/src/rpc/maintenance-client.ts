@@ -28,8 +28,8 @@ export interface StatusOptions extends CallOptions {
 
 export interface SnapshotOptions extends CallOptions {
   /**
-   * If set, a member with corrupt records sends a snapshot without them instead of failing. If there are any,
-   * this is called with their names before the first chunk. Only Kvorum supports this.
+   * If set, a member with corrupt records omits them from the snapshot instead of failing. The callback receives their
+   * names before the first chunk, and is not called if there are none. Only Kvorum supports this.
    */
   readonly onSkipped?: ((names: string) => void) | undefined;
   /** @deprecated Use `onSkipped`. */
@@ -70,7 +70,7 @@ export class MaintenanceClient {
     return this.#invoker.unary(Maintenance.hash, {}, "repeatable", { ...options, endpoint });
   }
 
-  /** Hash of the history up to a revision, 0 for all. */
+  /** Hashes the key-value history up to `revision`, or all of it if `revision` is 0. */
   hashKV(endpoint: string, revision: number, options?: CallOptions): Promise<HashKVResponse> {
     const call = { ...options, endpoint };
     return this.#invoker.unary(Maintenance.hashKV, { revision }, "repeatable", call);

@@ -11,7 +11,7 @@ async function drain<T>(queue: ResponseQueue<T>): Promise<T[]> {
 }
 
 describe("ResponseQueue", () => {
-  test("keeps the newest when the consumer is slow", async () => {
+  test("drops the oldest items when the consumer is slow", async () => {
     const queue = new ResponseQueue<number>(2);
     for (const item of [1, 2, 3]) queue.push(item);
     queue.end();

@@ -17,13 +17,13 @@ export class ResponseQueue<T> implements AsyncIterable<T> {
     this.#wake?.();
   }
 
-  /** Ends the loop after the queued items. */
+  /** Ends iteration after the queued items. */
   end(): void {
     this.#isEnded = true;
     this.#wake?.();
   }
 
-  /** Makes the loop throw `error` after the queued items. */
+  /** Makes iteration throw `error` after the queued items. */
   fail(error: Error): void {
     this.#error ??= error;
     this.end();

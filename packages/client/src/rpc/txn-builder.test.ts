@@ -37,7 +37,7 @@ describe("compare", () => {
     });
   }
 
-  test("sets the one field that its target names", () => {
+  test("sets only the field for its target", () => {
     const { VERSION, CREATE, MOD, VALUE, LEASE } = Compare_CompareTarget;
     const found = [
       compare("k", "version", "=", 1),

@@ -12,7 +12,8 @@ export type CommitTxn = (request: TxnRequest, options?: WriteOptions) => Promise
  *       .failure(getOp("job"))
  *       .commit();
  *
- * The branches have the protocol's names. A method `then` would make the builder look like a promise.
+ * The branches are named `success` and `failure`, as in the protocol, because a method named `then` would make the
+ * builder look like a promise.
  */
 export class TxnBuilder {
   /** The request built so far. It belongs to the builder. */

@@ -18,7 +18,9 @@ function names(events: readonly Event[]): string[] {
   );
 }
 
-/** The responses of a server from a revision on, each with some revisions, in fragments or not. */
+/**
+ * Returns the responses that a server sends starting at revision `from`, batched and fragmented according to `shape`.
+ */
 function serverResponses(
   history: readonly Event[],
   from: number,
@@ -74,7 +76,7 @@ describe("WatchPosition", () => {
     assert.equal(position.resume(), 8);
   });
 
-  test("however streams break, every event is delivered once, in order, in whole revisions", () => {
+  test("every event is delivered once, in order and in whole revisions, wherever streams break", () => {
     const break_ = fc.record({
       responses: fc.nat(6),
       revisionsEach: fc.integer({ min: 1, max: 3 }),

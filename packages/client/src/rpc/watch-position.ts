@@ -17,7 +17,7 @@ export class WatchPosition {
     this.#next = startRevision;
   }
 
-  /** The `startRevision` of the next create request. Discards the fragments of the last stream. */
+  /** Returns the `startRevision` for the next create request, and discards the fragments of the previous stream. */
   resume(): number {
     this.#fragments = [];
     return this.#next;

@@ -23,7 +23,7 @@ import { WatchPosition } from "./watch-position.ts";
 const REOPEN_INITIAL_MS = 50;
 const REOPEN_MS_MAX = 1000;
 const TOKEN_RETRIES_MAX = 3;
-/** Servers watch this key when the request has an empty one. */
+/** The key that servers watch when a request's key is empty. */
 const FIRST_KEY: Uint8Array = Uint8Array.of(0);
 
 /** Options of a watch. Key, range and most other fields are those of the protocol. */
@@ -67,7 +67,6 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   #wasOpen = false;
   #tokenRetries = 0;
 
-  /** Watches within `prefix`. */
   constructor(invoker: Invoker, prefix: KeyPrefix, options: WatchOptions) {
     this.#invoker = invoker;
     this.#prefix = prefix;
@@ -83,7 +82,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     return this.#responses;
   }
 
-  /** The next response; `done` after the end. */
+  /** Resolves to the next response, or to `done` once the watch has ended. */
   next(): Promise<IteratorResult<WatchResponse, void>> {
     return this.#responses.next();
   }

@@ -37,7 +37,7 @@ export class ScriptedServer {
     return this;
   }
 
-  /** Listens on a port of the kernel's choice. */
+  /** Listens on an ephemeral port. */
   start(): Promise<this> {
     return new Promise((resolve, reject) => {
       const credentials = grpc.ServerCredentials.createInsecure();

@@ -37,7 +37,7 @@ describe("Balancer", () => {
     assert.equal(takeMany(balancer, 4, 9000), "baba");
   });
 
-  test("replaced names keep the current endpoint if it is among them", () => {
+  test("replace keeps the current endpoint if it is still listed", () => {
     const balancer = new Balancer(["a", "b", "c"], "pinned", 1);
     balancer.replace(["c", "d", "b"]);
     assert.equal(take(balancer), "b");

@@ -27,7 +27,7 @@ export class Balancer {
     return this.#names;
   }
 
-  /** The names in the order in which to try them now. */
+  /** Returns the names in the order in which to try them. */
   order(now: number): string[] {
     const all = [...this.#names.slice(this.#next), ...this.#names.slice(0, this.#next)];
     if (this.#avoidedUntil.size === 0) return all;
@@ -39,7 +39,6 @@ export class Balancer {
     return (this.#avoidedUntil.get(name) ?? 0) > now;
   }
 
-  /** Records that a call went to this endpoint. */
   markUsed(name: string): void {
     const index = this.#names.indexOf(name);
     if (index >= 0) {

@@ -47,7 +47,7 @@ describe("CallScope", () => {
     assert.equal(ends, 1);
   });
 
-  test("calls within it get the remaining time and its signals", () => {
+  test("callOptions returns the remaining time and the combined signal", () => {
     assert.deepEqual(new CallScope(undefined).callOptions(), {
       timeoutMs: undefined,
       signal: undefined,

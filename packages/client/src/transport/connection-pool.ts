@@ -67,8 +67,8 @@ export class ConnectionPool {
   }
 
   /**
-   * Replaces the endpoints, of which there must be at least one. An endpoint with the address of an old one
-   * keeps its connection and its old spelling. In-flight calls on removed connections continue.
+   * Replaces the endpoints, of which there must be at least one. If a new endpoint has the same address as an existing
+   * one, the existing string and connection are kept. In-flight calls on removed connections continue.
    */
   setEndpoints(endpoints: readonly string[]): void {
     checkEndpoints(endpoints);

@@ -65,7 +65,6 @@ export class Connection {
     return this.#state() === this.#grpc.connectivityState.TRANSIENT_FAILURE;
   }
 
-  /** Starts to connect if it is not connected. */
   connect(): void {
     if (!this.#isClosed) this.#client.getChannel().getConnectivityState(true);
   }
@@ -257,8 +256,8 @@ function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
 }
 
 /**
- * grpc-js sends every host as the server name (SNI) and has no option against it. RFC 6066 forbids IP addresses
- * there, and Node.js 26 throws. Without a server name, the certificate is still verified against the address.
+ * grpc-js always sends the host as the TLS server name (SNI). RFC 6066 forbids IP addresses there, and Node.js 26
+ * throws on them. Without a server name, the certificate is still verified against the address.
  */
 function omitAddressFromSni(credentials: ChannelCredentials): void {
   const createConnector = credentials._createSecureConnector.bind(credentials);

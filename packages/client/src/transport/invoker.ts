@@ -91,7 +91,7 @@ export class Invoker {
     options: CallOptions & { readonly headers?: ExtraHeaders } = {},
   ): Promise<Response> {
     const call = (): Promise<Response> => this.#unary(method, request, policy, options);
-    // The leader check needs a token, so checking the call that fetches the token would deadlock.
+    // The leader check needs a token, so applying it to the call that fetches the token would deadlock.
     if (this.#leaderCheck === undefined || options.withoutToken === true) return call();
     return this.#leaderCheck.run(call);
   }

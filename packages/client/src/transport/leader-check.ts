@@ -57,7 +57,7 @@ export class LeaderCheck {
 
   /**
    * Calls `onWait` if the response is slow because there is no leader. Returns a function to call when the RPC
-   * has completed.
+   * completes, which calls `onWait(undefined)`.
    */
   #reportSlowResponse(): () => void {
     const onWait = this.#onWait;
@@ -76,7 +76,7 @@ export class LeaderCheck {
   }
 }
 
-/** Returns the status of the member at `endpoint`, or undefined if it does not respond. */
+/** Resolves to undefined if the member does not respond. */
 function statusAt(endpoint: string, invoke: Invoke): Promise<StatusResponse | undefined> {
   const status = invoke(Maintenance.status, {}, { endpoint, timeoutMs: STATUS_TIMEOUT_MS });
   return status.catch(() => undefined);

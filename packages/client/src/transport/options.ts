@@ -5,8 +5,8 @@ import type { RetryPolicy } from "./retry.ts";
 /** Options for connecting to a cluster. Durations are in milliseconds and sizes in bytes. */
 export interface TransportOptions {
   /**
-   * host:port, http://…, https://…, unix://… or unixs://…; at least one. http means no TLS, https and unixs
-   * mean TLS. The others use TLS when `tls` is given.
+   * At least one endpoint, as host:port, http://…, https://…, unix://… or unixs://…. https and unixs always use TLS,
+   * and http never does. The other forms use TLS if `tls` is set.
    */
   readonly endpoints: readonly string[];
   /**
@@ -46,10 +46,10 @@ export interface TransportOptions {
   readonly maxSendBytes?: number | undefined;
   readonly log?: ClientLog | undefined;
   /**
-   * Called before each request is sent, with the method path, such as "/etcdserverpb.KV/Put". If it throws, the
-   * call fails with that error. It is not called for watches and keep-alives, which modify nothing.
+   * Called before each request is sent, with the method path, such as "/etcdserverpb.KV/Put". If it throws, the call
+   * fails with that error. It is not called for watches and keep-alives, which modify nothing.
    *
-   * If the decision depends on where the request goes, the guard returns a check of the endpoint.
+   * If the decision depends on the target endpoint, the guard can return an `EndpointCheck`.
    */
   readonly guard?: ((method: string, request: object) => EndpointCheck | void) | undefined;
 }
@@ -66,7 +66,6 @@ export type ClientLog = (
   fields: Readonly<Record<string, string | number>>,
 ) => void;
 
-/** Options of every call. */
 export interface CallOptions {
   /** The timeout for the whole call, including connecting and retries. 0 means no limit. */
   readonly timeoutMs?: number | undefined;
@@ -76,11 +75,10 @@ export interface CallOptions {
   readonly hasLeader?: boolean | undefined;
   /** Sends the call to this endpoint only. It need not be one of the client's endpoints. */
   readonly endpoint?: string | undefined;
-  /** Send no auth token. */
+  /** Omits the auth token. */
   readonly withoutToken?: boolean | undefined;
 }
 
-/** Options of writes. */
 export interface WriteOptions extends CallOptions {
   /**
    * "repeatable" declares the call idempotent, so that it is retried even if a server may already have

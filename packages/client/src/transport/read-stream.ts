@@ -10,7 +10,7 @@ export function readStream<Request, Response>(
   stream: ClientReadableStream<Response> | ClientDuplexStream<Request, Response>,
   scope: CallScope,
 ): AsyncGenerator<Response, void, void> {
-  // A call also emits an error when it fails while nothing reads it, or when it is canceled at the end.
+  // Avoid an unhandled error event when the stream fails before it is read, or when it is canceled afterward.
   stream.on("error", () => undefined);
   return responsesOf(stream, scope);
 }

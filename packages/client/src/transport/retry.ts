@@ -9,8 +9,8 @@ export const ATTEMPTS_MAX = 100;
 const BACKOFF_MS = 25;
 const BACKOFF_JITTER = 0.1;
 
-// grpc-js transparently retries calls that a server rejected before processing them. The remaining errors of
-// unsent calls are those without a connection.
+// grpc-js itself retries calls that a server rejected before processing them. The only other unsent calls are those
+// that had no connection, which fail with these messages.
 const NOT_SENT = /^(No connection established|Name resolution failed|Channel closed before call)/;
 
 /** True when the request certainly did not reach a server. */
@@ -33,7 +33,10 @@ export function isEndpointFailure(error: EtcdError): boolean {
   );
 }
 
-/** True if a member received the call and may have failed it for lack of a leader. */
+/**
+ * Reports whether a missing leader could explain the error: a member was reached, but the call timed out or got
+ * Unavailable.
+ */
 export function suggestsNoLeader(error: EtcdError): boolean {
   const isTimeout = error.is(EtcdErrors.contextDeadlineExceeded);
   return (
