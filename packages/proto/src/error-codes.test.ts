@@ -18,7 +18,7 @@ describe("errors", () => {
     assert.equal(new EtcdError(GrpcCode.Unknown, "else").status, undefined);
   });
 
-  test("it prints as Go prints a gRPC status", () => {
+  test("toRpcString matches Go's formatting of a gRPC status", () => {
     assert.equal(
       EtcdError.from(EtcdErrors.permissionDenied).toRpcString(),
       "rpc error: code = PermissionDenied desc = etcdserver: permission denied",

@@ -1,9 +1,8 @@
 /**
- * Every error of the etcd v3 API: gRPC code and exact text. Clients compare both.
+ * Every error of the etcd v3 API, with its gRPC code and exact message. Clients compare both.
  *
- * An etcd server sends `memberNotEnoughStarted` and `tooManyRequests` as Unknown, although its clients know
- * them under another code. Errors from its internal packages, whose messages lack "etcdserver:", are Unknown,
- * too.
+ * An etcd server sends `memberNotEnoughStarted` and `tooManyRequests` as Unknown, although its client library declares
+ * them with other codes. Errors from its internal packages, whose messages lack "etcdserver:", are also Unknown.
  */
 import type { GrpcCode } from "./grpc-status.ts";
 
@@ -12,7 +11,7 @@ export interface EtcdStatus {
   readonly message: string;
 }
 
-/** The entries by name, in order of their codes. */
+/** Sorted by code. */
 export const EtcdErrors = {
   // Canceled
   watchCanceled: { code: 1, message: "etcdserver: watch canceled" },
@@ -139,7 +138,6 @@ const byText = new Map<string, EtcdStatus>(
   Object.values(EtcdErrors).map((entry) => [`${entry.code} ${entry.message}`, entry]),
 );
 
-/** The entry of the table with this code and text. */
 export function findEtcdStatus(code: number, message: string): EtcdStatus | undefined {
   return byText.get(`${code} ${message}`);
 }

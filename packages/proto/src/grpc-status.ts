@@ -1,4 +1,3 @@
-/** The status codes of gRPC. */
 export const GrpcCode = {
   OK: 0,
   Canceled: 1,

@@ -22,7 +22,7 @@ export * from "./quorum.ts";
 export * from "./requests/bytes.ts";
 export * from "./requests/compare.ts";
 export * from "./requests/key-range.ts";
-// The generated message of this name has the same fields.
+// Resolves the clash with the generated `KeyRange` message, which has the same fields.
 export type { KeyRange } from "./requests/key-range.ts";
 export * from "./requests/request-input.ts";
 export * from "./requests/request-op.ts";

@@ -7,7 +7,6 @@ export const DETAILS_REQUEST = "kvorum-about";
 export const DETAILS_RESPONSE = "kvorum-about-bin";
 
 export interface MemberDetails {
-  /** The member's Kvorum version. */
   readonly version: string;
   /** The lowest release among the members. */
   readonly clusterVersion: string;
@@ -35,7 +34,6 @@ export interface RejectedMember {
   readonly needed: string;
 }
 
-/** The remaining validity of a certificate. */
 export interface CertificateValidity {
   /** The connections that use the certificate. */
   readonly side: "client" | "peer";

@@ -71,7 +71,7 @@ function fieldArbitrary(field: FieldInfo, depth: number): fc.Arbitrary<unknown> 
   return field.repeated ? fc.array(message, { maxLength: 2 }) : message;
 }
 
-/** Random messages: some fields, at most one of each oneof. */
+/** Generates random messages with a subset of the fields set, and at most one field of each oneof. */
 function arbitrary(type: Type, depth: number): fc.Arbitrary<Message> {
   const fields = type.fields();
   const values = fields.map((field) => fc.option(fieldArbitrary(field, depth), { nil: undefined }));
@@ -127,7 +127,7 @@ describe("messages", () => {
   });
 
   for (const type of types) {
-    test(`${type.typeName} is written as protobufjs writes it, and read back`, () => {
+    test(`${type.typeName} encodes like protobufjs and round-trips`, () => {
       const reflected = schema.lookupType(type.typeName);
       const check = (message: Message): void => {
         const bytes = type.encode(message);
@@ -139,7 +139,7 @@ describe("messages", () => {
     });
   }
 
-  test("random bytes are read, or rejected with a DecodeError", () => {
+  test("random bytes either decode or throw a DecodeError", () => {
     const read = (type: Type, noise: Uint8Array): void => {
       try {
         type.decode(type.encode(type.decode(noise)));
@@ -152,7 +152,7 @@ describe("messages", () => {
     });
   });
 
-  test("every prefix of a message is rejected or is a message", () => {
+  test("a truncated message either decodes or throws a DecodeError", () => {
     const type = proto.TxnRequest as unknown as Type;
     const check = (message: Message): void => {
       const bytes = type.encode(message);
@@ -168,10 +168,10 @@ describe("messages", () => {
   });
 });
 
-describe("protobuf's rules", () => {
+describe("protobuf encoding rules", () => {
   const { Compare, KeyValue, RequestOp, PutRequest, ResponseHeader, WatchCreateRequest } = proto;
 
-  test("fields have their defaults and one order", () => {
+  test("created and decoded messages have the same fields in the same order", () => {
     const decoded = Object.keys(PutRequest.decode(PutRequest.encode(PutRequest.create())));
     const created = Object.keys(PutRequest.create({ lease: 3n, key: Buffer.from("k") }));
     assert.deepEqual(decoded, created);
@@ -203,7 +203,7 @@ describe("protobuf's rules", () => {
     assert.deepEqual([header?.revision, header?.raftTerm], [5, 6]);
   });
 
-  test("repeated enums are read packed and not packed", () => {
+  test("repeated enums decode in both packed and unpacked form", () => {
     assert.deepEqual(WatchCreateRequest.decode(Buffer.of(40, 1, 42, 2, 0, 1)).filters, [1, 0, 1]);
   });
 
@@ -228,7 +228,7 @@ describe("protobuf's rules", () => {
     assert.equal(KeyValue.decode(foreign).key.buffer, foreign.buffer);
   });
 
-  test("an encoded message is not changed by the next one", () => {
+  test("encoding a message does not overwrite the previous result", () => {
     const first = KeyValue.encode(KeyValue.create({ value: Buffer.alloc(3_000_000, 1) }));
     const second = KeyValue.encode(KeyValue.create({ value: Buffer.alloc(3_000_000, 2) }));
     assert.equal(first.at(-1), 1);
@@ -260,7 +260,7 @@ describe("protobuf's rules", () => {
   }
 
   test("a field that runs over the end of its message is rejected", () => {
-    // header of length 1 holds a tag whose varint is the next field's tag.
+    // The header has length 1 and holds only a tag, so its value would be read from the next field.
     const bytes = Buffer.of(10, 1, 24, 16, 1);
     assert.throws(() => proto.DeleteRangeResponse.decode(bytes), proto.DecodeError);
   });

@@ -22,19 +22,18 @@ import {
   type TxnResponse,
 } from "./gen/rpc.ts";
 
-/** The value of a key in the queue, and the lease that deletes the key. */
+/** The value and lease of a key in the queue. */
 export type QueuePut = Pick<PutInput, "value" | "lease" | "ignoreLease">;
 
 /** The state of the queue when the key entered it. */
 export interface QueueEntry {
   readonly createRevision: number;
-  /** The existing key, if its lease had entered the queue before. */
+  /** The existing key, if this lease was already in the queue. */
   readonly before: KeyValue | undefined;
   readonly isHead: boolean;
   readonly header: ResponseHeader | undefined;
 }
 
-/** The common prefix of the queue's keys. */
 export function queuePrefix(name: Bytes): Uint8Array {
   return Buffer.concat([toBytes(name), Buffer.from("/")]);
 }
@@ -43,7 +42,7 @@ export function queueKey(prefix: Uint8Array, lease: bigint): Uint8Array {
   return Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
 }
 
-/** Requests the key at the head. */
+/** Returns a request for the key at the head of the queue. */
 export function queueHead(prefix: Uint8Array): RangeRequest {
   return toRangeRequest({
     ...prefixRange(prefix),
@@ -53,7 +52,7 @@ export function queueHead(prefix: Uint8Array): RangeRequest {
   });
 }
 
-/** Requests the newest of the keys that were created before `createRevision`. */
+/** Returns a request for the newest key created before `createRevision`. */
 export function queueBefore(prefix: Uint8Array, createRevision: number): RangeRequest {
   return toRangeRequest({
     ...prefixRange(prefix),
@@ -78,12 +77,13 @@ export function enterQueue(
   });
 }
 
-/** Reads the response to `enterQueue`. */
+/** Parses the response to `enterQueue`. */
 export function toQueueEntry({ succeeded, header, responses }: TxnResponse): QueueEntry {
   const before = succeeded ? undefined : responses[0]?.responseRange?.kvs[0];
   const createRevision = before?.createRevision ?? header?.revision ?? 0;
   const head = responses[1]?.responseRange?.kvs[0];
-  // Readers of a read-write lock queue with its writers, so their own keys are outside the range that is read.
+  // A reader of a read-write lock competes only with writers, so its own key is outside the range. The head may
+  // therefore be missing or newer than the key.
   const isHead = head === undefined || head.createRevision >= createRevision;
   return { createRevision, before, header, isHead };
 }

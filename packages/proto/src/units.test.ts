@@ -28,7 +28,7 @@ test("a Go integer is never parsed as a size with a unit", () => {
   }
 });
 
-test("durations are Go's, with days and weeks", () => {
+test("durations follow Go's syntax, plus days and weeks", () => {
   const cases: readonly (readonly [string, number | undefined])[] = [
     ["0", 0],
     ["5s", 5000],
@@ -51,7 +51,7 @@ test("durations are Go's, with days and weeks", () => {
   for (const [text, ms] of cases) assert.equal(parseDurationMs(text), ms, text);
 });
 
-test("only days and weeks are rewritten for Go", () => {
+test("toGoDuration rewrites only durations with days or weeks", () => {
   const cases = {
     "7d": "168h",
     "1w1m": "10081m",

@@ -12,7 +12,10 @@ export function parseSize(text: string): number | undefined {
   return bytes <= Number.MAX_SAFE_INTEGER ? Math.round(bytes) : undefined;
 }
 
-/** For flags that read plain numbers by Go's rules, in which `010` is eight and `1.5` is an error. */
+/**
+ * Like `parseSize`, but requires a unit. For flags whose plain numbers follow Go's rules, in which `010` is eight and
+ * `1.5` is an error.
+ */
 export function parseSizeWithUnit(text: string): number | undefined {
   return /b$/i.test(text) ? parseSize(text) : undefined;
 }
@@ -32,10 +35,10 @@ const UNIT_NS: ReadonlyMap<string, number> = new Map([
   ["d", 24 * HOUR_NS],
   ["w", 7 * 24 * HOUR_NS],
 ]);
-/** Further digits of a fraction are below a nanosecond, even in weeks. */
+/** Further fractional digits are worth less than a nanosecond, even if the unit is weeks. */
 const FRACTION_DIGITS_MAX = 15;
 
-/** The failures that Go's error texts distinguish. */
+/** The failures that Go's error messages distinguish. */
 export type DurationError =
   | { readonly failure: "invalid" | "missingUnit" }
   | { readonly failure: "unknownUnit"; readonly unit: string };
@@ -44,7 +47,7 @@ export type ParsedDuration =
   | { readonly nanoseconds: number; readonly failure?: undefined }
   | DurationError;
 
-/** Parses a Go duration (`1h30m`, `-1.5s`, `0`) that may also have days of 24 hours and weeks (`1d12h`, `2w`). */
+/** Parses a Go duration (`1h30m`, `-1.5s`, `0`), extended with 24-hour days and weeks (`1d12h`, `2w`). */
 export function parseDuration(text: string): ParsedDuration {
   let rest = text.replace(/^[+-]/, "");
   if (rest === "0") return { nanoseconds: 0 };
@@ -56,7 +59,7 @@ export function parseDuration(text: string): ParsedDuration {
     if (unit === "") return { failure: "missingUnit" };
     const unitNs = UNIT_NS.get(unit);
     if (unitNs === undefined) return { failure: "unknownUnit", unit };
-    // The fraction is scaled apart, as in Go: 4.35 * 1e9 is not a whole number in floating point.
+    // The fraction is scaled separately, as in Go, because 4.35 * 1e9 is not a whole number in floating point.
     const digits = fraction.slice(0, FRACTION_DIGITS_MAX);
     total += Number(whole) * unitNs + Math.trunc(Number(digits) * (unitNs / 10 ** digits.length));
     rest = rest.slice(part.length);

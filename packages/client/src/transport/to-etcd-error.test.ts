@@ -10,7 +10,7 @@ describe("toEtcdError", () => {
     assert.ok(error.is(EtcdErrors.compacted));
   });
 
-  test("grpc-js's deadline and cancellation messages become Go's", () => {
+  test("grpc-js's deadline and cancellation messages are converted to Go's", () => {
     const late = toEtcdError({ code: 4, details: "Deadline exceeded after 0.1s,LB pick: 0.0s" });
     assert.ok(late.is(EtcdErrors.contextDeadlineExceeded));
     const ended = toEtcdError({ code: 1, details: "Cancelled on client" });
@@ -25,7 +25,7 @@ describe("toEtcdError", () => {
 });
 
 describe("parseCancelReason", () => {
-  test("the text of a status becomes that status", () => {
+  test("a formatted gRPC status is parsed back into its error", () => {
     const text = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
     assert.ok(parseCancelReason(text).is(EtcdErrors.permissionDenied));
   });
@@ -67,7 +67,7 @@ describe("retry", () => {
     assert.deepEqual(pauses, [false, false, true, false, true]);
   });
 
-  test("three errors mean that the token is stale", () => {
+  test("invalidAuthToken, authOldRevision and userEmpty indicate a stale token", () => {
     const { invalidAuthToken, authOldRevision, userEmpty, permissionDenied } = EtcdErrors;
     for (const entry of [invalidAuthToken, authOldRevision, userEmpty]) {
       assert.ok(isStaleToken(EtcdError.from(entry)));

@@ -5,12 +5,12 @@ export function toBytes(bytes: Bytes): Uint8Array {
   return typeof bytes === "string" ? Buffer.from(bytes) : bytes;
 }
 
-/** The UTF-8 text of a key or value; "" for none. */
+/** Decodes a key or value as UTF-8. Returns "" for undefined. */
 export function toText(bytes: Uint8Array | undefined): string {
   return toBuffer(bytes ?? new Uint8Array()).toString();
 }
 
-/** The same memory as a Buffer. */
+/** Returns a Buffer view of the same memory, without copying. */
 export function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes

@@ -51,12 +51,12 @@ export function compare<Field extends keyof CompareFields>(
   });
 }
 
-/** Holds when the key exists, or for a range: when there is a key in it. */
+/** Holds if the key exists, or if the range contains at least one key. */
 export function keyExists(target: KeyTarget): Compare {
   return compare(target, "createRevision", "!=", 0);
 }
 
-/** Holds when the key does not exist, or for a range: when no key is in it. */
+/** Holds if the key does not exist, or if the range is empty. */
 export function keyMissing(target: KeyTarget): Compare {
   return compare(target, "createRevision", "=", 0);
 }

@@ -51,7 +51,7 @@ describe("ranges", () => {
     assert.deepEqual(fromKey(""), allKeys());
   });
 
-  test("accept strings and bytes", () => {
+  test("range helpers accept strings and bytes", () => {
     assert.deepEqual(keyRange("a", "b"), keyRange(Buffer.from("a"), Buffer.from("b")));
     assert.equal(contains(fromKey("b"), Buffer.from("a")), false);
     assert.equal(contains(fromKey("b"), Buffer.from("\xff")), true);

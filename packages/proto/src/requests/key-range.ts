@@ -10,14 +10,14 @@ export interface KeyRange {
   readonly rangeEnd: Uint8Array;
 }
 
-/** One key, or a range made by one of the functions here. */
+/** A single key or a key range. */
 export type KeyTarget = Bytes | KeyRange;
 
 const ZERO: Uint8Array = Buffer.alloc(1);
 
 /**
- * The exclusive end of the keys that begin with `prefix`: the prefix without its trailing 0xff bytes, and
- * with its last byte incremented. Returns "\0", the end of all keys, when no byte is left.
+ * Returns the exclusive end of the range of keys with this prefix: trailing 0xff bytes are dropped, and the last
+ * remaining byte is incremented. If no byte remains, returns "\0", which means no upper bound.
  */
 export function prefixEnd(prefix: Bytes): Uint8Array {
   const bytes = toBytes(prefix);
@@ -43,7 +43,7 @@ export function fromKey(key: Bytes): KeyRange {
   return { key: bytes.length === 0 ? ZERO : bytes, rangeEnd: ZERO };
 }
 
-/** The keys from `key` up to `end`, without `end` itself. None when `end` is not after `key`. */
+/** The half-open range [`key`, `end`). It is empty if `end` is not after `key`. */
 export function keyRange(key: Bytes, end: Bytes): KeyRange {
   return { key: toBytes(key), rangeEnd: toBytes(end) };
 }

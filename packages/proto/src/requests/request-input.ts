@@ -7,7 +7,6 @@ import {
 } from "../gen/rpc.ts";
 import { type Bytes, toBytes } from "./bytes.ts";
 
-/** `T` with strings allowed for byte strings. */
 export type WithText<T> = {
   readonly [Field in keyof T]?: T[Field] extends Uint8Array ? Bytes : T[Field];
 };

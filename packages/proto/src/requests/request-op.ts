@@ -37,7 +37,7 @@ export function deleteOp(
   return RequestOp.create({ requestDeleteRange });
 }
 
-/** A transaction within a transaction, for instance the `request` of a TxnBuilder. */
+/** A nested transaction, for example the `request` of a `TxnBuilder`. */
 export function txnOp(requestTxn: TxnRequest): RequestOp {
   return RequestOp.create({ requestTxn });
 }

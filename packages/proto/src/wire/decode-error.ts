@@ -1,4 +1,4 @@
-/** The bytes are not a valid message of the expected type. No part of it can be used. */
+/** The bytes are not a valid message of the expected type. */
 export class DecodeError extends Error {
   override readonly name: string = "DecodeError";
 }

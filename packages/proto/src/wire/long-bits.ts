@@ -20,7 +20,7 @@ export function toUint64(low: number, high: number): bigint {
   return unsigned[0] as bigint;
 }
 
-/** Stores `value` (modulo 2^64) for `lowHalf` and `highHalf` to pick up. */
+/** Stores `value` (modulo 2^64), to be read with `lowHalf` and `highHalf`. */
 export function splitBigint(value: bigint): void {
   unsigned[0] = value;
 }

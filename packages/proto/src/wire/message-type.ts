@@ -6,25 +6,25 @@ import type { BinaryWriter } from "./writer.ts";
  * its fields in one fixed order, so that V8 sees one shape.
  */
 export interface MessageType<T> {
-  /** Full name, as "etcdserverpb.PutRequest". */
+  /** The full name, such as "etcdserverpb.PutRequest". */
   readonly typeName: string;
   /** A message with the given fields; the others have their default values. */
   create(this: void, init?: Partial<T>): T;
-  /** Appends the fields of `message`, in field-number order, defaults left out. */
+  /** Appends the fields of `message` in field-number order, omitting default values. */
   write(this: void, message: T, writer: BinaryWriter): void;
   /**
-   * Reads up to the position `end`, into `target` if given (a later occurrence of a message field
-   * merges into the earlier). Throws DecodeError.
+   * Reads a message that ends at position `end`. Merges into `target` if given, as protobuf requires when a message
+   * field occurs twice. Throws DecodeError.
    */
   read(this: void, reader: BinaryReader, end: number, target?: T): T;
   /** The message's bytes in a buffer that the caller owns. */
   encode(this: void, message: T): Buffer;
   /**
-   * Fields of type `bytes` are views into `bytes`, not copies: they are valid while its content
-   * is not reused. Throws DecodeError.
+   * Fields of type `bytes` are views into the input, so they are valid only until its memory is reused. Throws
+   * DecodeError.
    */
   decode(this: void, bytes: Uint8Array): T;
-  /** The schema, for code that treats all messages alike: JSON, printers, tests. */
+  /** The schema, for generic code such as JSON conversion, printers and tests. */
   fields(this: void): readonly FieldInfo[];
 }
 
@@ -39,11 +39,10 @@ export type FieldKind =
   | "uint32"
   | "uint64";
 
-/** One field of a message type. */
 export interface FieldInfo {
-  /** Name in the .proto file, "create_revision". */
+  /** The name in the .proto file, such as "create_revision". */
   readonly name: string;
-  /** Property of the message object, "createRevision". */
+  /** The property name on the message object, such as "createRevision". */
   readonly localName: string;
   readonly number: number;
   readonly kind: FieldKind;
@@ -58,13 +57,12 @@ export interface FieldInfo {
   readonly enumType: Readonly<Record<string, number>> | undefined;
 }
 
-/** One RPC of a service. */
 export interface MethodDefinition<Request, Response> {
-  /** As in the HTTP/2 `:path`, "/etcdserverpb.KV/Range". */
+  /** The HTTP/2 `:path`, such as "/etcdserverpb.KV/Range". */
   readonly path: string;
-  /** As "etcdserverpb.KV". */
+  /** For example "etcdserverpb.KV". */
   readonly service: string;
-  /** As "Range". */
+  /** For example "Range". */
   readonly name: string;
   readonly requestType: MessageType<Request>;
   readonly responseType: MessageType<Response>;

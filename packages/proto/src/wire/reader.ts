@@ -1,9 +1,8 @@
 /**
- * Reads protobuf's wire format. Generated code reads the next tag and calls the method for its type.
+ * Reads the protobuf wire format. Generated code reads the next tag and calls the method for its type.
  *
- * Bounds: no method reads outside the buffer. The loop of each message checks once, with `expectEnd`, that
- * no value ran over the end of its message. The fast paths need no check of their own: beyond its end a
- * buffer returns undefined, and `undefined < 128` is false.
+ * No method reads outside the buffer. After each message, `expectEnd` checks that no value ran past the message's end.
+ * The fast paths need no bounds check: indexing past the end returns undefined, and `undefined < 128` is false.
  */
 import { isUtf8 } from "node:buffer";
 import { DecodeError } from "./decode-error.ts";
@@ -30,7 +29,7 @@ export class BinaryReader {
   end = 0;
   #bytes: Buffer = EMPTY_BYTES;
   #depth = 0;
-  // The halves of the 64-bit varint read last, unsigned.
+  // The unsigned halves of the most recently read varint.
   #low = 0;
   #high = 0;
 
@@ -73,7 +72,7 @@ export class BinaryReader {
     this.#depth--;
   }
 
-  /** The end of a run of packed values. */
+  /** Reads the length of a packed field and returns the position of its end. */
   packedEnd(): number {
     const length = this.#length();
     return this.pos + length;
@@ -106,7 +105,7 @@ export class BinaryReader {
     return this.#low;
   }
 
-  /** The nearest double: exact up to 2^53 in either direction. */
+  /** Reads an int64 as the nearest double, which is exact up to ±2^53. */
   int64Number(): number {
     const byte = this.#bytes[this.pos] as number;
     if (byte < 128) {
@@ -117,7 +116,7 @@ export class BinaryReader {
     return (this.#high | 0) * TWO_POW_32 + this.#low;
   }
 
-  /** The nearest double: exact up to 2^53. */
+  /** Reads a uint64 as the nearest double, which is exact up to 2^53. */
   uint64Number(): number {
     const byte = this.#bytes[this.pos] as number;
     if (byte < 128) {
@@ -138,7 +137,7 @@ export class BinaryReader {
     return toUint64(this.#low, this.#high);
   }
 
-  /** A view into the buffer. */
+  /** Returns a view into the buffer, not a copy. */
   bytes(): Uint8Array {
     const length = this.#length();
     if (length === 0) return EMPTY_BYTES;

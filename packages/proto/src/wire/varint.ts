@@ -29,7 +29,10 @@ export function writeVarint(bytes: Uint8Array, start: number, value: number): nu
   return at;
 }
 
-/** Shifts work on 32 bits only. A separate function keeps floating-point arithmetic off the common path. */
+/**
+ * Shifts work on only 32 bits, so large values need floating-point arithmetic. A separate function keeps it off the
+ * common path.
+ */
 function writeLarge(bytes: Uint8Array, start: number, value: number): number {
   let at = start;
   let rest = value;
@@ -60,12 +63,14 @@ export function readVarint(bytes: Uint8Array, start: number): number {
   return -1;
 }
 
-/** The offset after the varint that `readVarint` read last. Exceeds the length if it was truncated. */
+/**
+ * Returns the offset after the varint that `readVarint` last read. It exceeds the buffer's length if the varint was
+ * truncated.
+ */
 export function varintEnd(): number {
   return lastRead.end;
 }
 
-/** Reads consecutive varints. */
 export class VarintReader {
   bytes: Uint8Array;
   /** Position of the next byte; callers may change it. */

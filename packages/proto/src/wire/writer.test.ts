@@ -5,7 +5,7 @@ import { BinaryReader } from "./reader.ts";
 import { BinaryWriter } from "./writer.ts";
 
 describe("BinaryWriter", () => {
-  test("finished buffers are not written to again, whatever their sizes", () => {
+  test("later writes never modify a finished buffer", () => {
     const size = fc.oneof(fc.nat(40), fc.nat(3_000), fc.nat(40_000), fc.nat(600_000));
     const sizes = fc.array(size, { maxLength: 20 });
     const check = (slabBytes: number, lengths: readonly number[]): void => {
@@ -26,7 +26,7 @@ describe("BinaryWriter", () => {
     fc.assert(fc.property(fc.constantFrom(16, 700, 4096), sizes, check), { numRuns: 60 });
   });
 
-  test("a wrong guess of a part's size is corrected, also where the buffer grows", () => {
+  test("join corrects a wrong size estimate, even if the buffer grows", () => {
     const check = (guess: number, length: number): void => {
       const writer = new BinaryWriter(64);
       writer.byte(7);

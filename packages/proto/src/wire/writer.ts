@@ -1,13 +1,12 @@
 /**
- * Writes protobuf's wire format. Messages are written one after another into slabs, so that most of them
- * need neither an allocation of their own nor a copy. A large message is written into a growing buffer and
- * then copied out. That buffer is kept for the next one, because frequent allocations of this size cause
- * long garbage collections.
+ * Writes the protobuf wire format. Messages are written consecutively into slabs, so most need no allocation or copy. A
+ * large message is written into a growing scratch buffer and then copied out. The scratch buffer is reused, because
+ * frequent large allocations cause long garbage collections.
  *
- * A nested message begins with its length, which is not known yet. `fork` reserves as many bytes as the
- * length will probably take. `join` fills it in, and moves the content when the guess was wrong. Generated
- * code guesses from the `bytes` fields, which is nearly always right. Lengths take the fewest bytes
- * possible, so the output equals Go's byte for byte.
+ * A nested message is prefixed with its length, which is not known in advance. `fork` reserves space for an estimated
+ * length. `join` writes the real length, and moves the content if the estimate needed a different number of bytes.
+ * Generated code estimates from the `bytes` fields, which is nearly always close enough. Lengths use the minimal
+ * encoding, so the output matches Go's byte for byte.
  */
 import { highHalf, lowHalf, splitBigint } from "./long-bits.ts";
 import { varintLength, writeVarint } from "./varint.ts";
@@ -20,7 +19,7 @@ const SLAB_BYTES = 16 * 1024;
 const SCRATCH_BYTES_MAX = 256 * 1024;
 /** A slab with less free space than this is replaced before the next message. */
 const SLAB_FREE_MIN = 512;
-/** Up to this size, a loop is faster than a call that copies. */
+/** Up to this size, a byte loop is faster than a native copy. */
 const LOOP_COPY_BYTES_MAX = 64;
 const SHORT_STRING_LENGTH_MAX = 32;
 const VARINT64_BYTES_MAX = 10;
@@ -55,9 +54,8 @@ export class BinaryWriter {
   }
 
   /**
-   * Returns the bytes written since the last `finish`, in a buffer that belongs to the caller and that the
-   * writer does not change again. Small results share their memory with others, like Node's own small
-   * buffers.
+   * Returns the bytes written since the last `finish`. The caller owns them; the writer never modifies them again.
+   * Small results share a slab, like Node's pooled buffers.
    */
   finish(): Buffer {
     const result = this.view();
@@ -67,7 +65,7 @@ export class BinaryWriter {
     return result;
   }
 
-  /** Returns a message that has outgrown the slab, and goes back to the slab. */
+  /** Returns a message that has outgrown the slab, and switches back to the slab. */
   #finishLarge(result: Buffer): Buffer {
     const { length } = this.#buffer;
     const canHandOff = this.#buffer !== this.#scratch && result.length > length * 0.75;
@@ -75,18 +73,17 @@ export class BinaryWriter {
     return canHandOff ? result : Buffer.from(result);
   }
 
-  /** Makes sure that `count` more bytes fit. */
+  /** Ensures that `count` more bytes fit. */
   reserve(count: number): void {
     if (this.#buffer.length - this.pos < count) this.#grow(count);
   }
 
-  /** One byte. */
   byte(value: number): void {
     this.reserve(1);
     this.#buffer[this.pos++] = value;
   }
 
-  /** A field's number and wire type, and every other unsigned 32-bit varint. */
+  /** Writes an unsigned 32-bit varint. Also used for field tags. */
   uint32(value: number): void {
     this.reserve(VARINT64_BYTES_MAX);
     this.#uint32(value);
@@ -96,12 +93,12 @@ export class BinaryWriter {
     this.byte(value ? 1 : 0);
   }
 
-  /** Enums and int32: a negative value takes ten bytes. */
+  /** Writes an int32 or an enum. A negative value takes ten bytes. */
   int32(value: number): void {
     this.int64Number(value | 0);
   }
 
-  /** An int64 from a number. A value outside its range becomes the nearest one within it. */
+  /** Writes a number as an int64, clamping it to the int64 range. */
   int64Number(value: number): void {
     this.reserve(VARINT64_BYTES_MAX);
     if (value >= 0 && value < TWO_POW_32) {
@@ -115,7 +112,7 @@ export class BinaryWriter {
     }
   }
 
-  /** A uint64 from a non-negative number. A value that is too large becomes the largest uint64. */
+  /** Writes a non-negative number as a uint64, clamping it to the uint64 range. */
   uint64Number(value: number): void {
     this.reserve(VARINT64_BYTES_MAX);
     if (value >= 0 && value < TWO_POW_32) {
@@ -127,14 +124,14 @@ export class BinaryWriter {
     }
   }
 
-  /** int64 and uint64: modulo 2^64. */
+  /** Writes an int64 or a uint64, modulo 2^64. */
   bigint(value: bigint): void {
     this.reserve(VARINT64_BYTES_MAX);
     splitBigint(value);
     this.#halves(lowHalf(), highHalf());
   }
 
-  /** Length and content. */
+  /** Writes the bytes with a length prefix. */
   bytes(value: Uint8Array): void {
     const length = value.length;
     this.reserve(length + VARINT64_BYTES_MAX);
@@ -149,14 +146,14 @@ export class BinaryWriter {
     this.pos += length;
   }
 
-  /** Content without a length. */
+  /** Writes the bytes without a length prefix. */
   raw(value: Uint8Array): void {
     this.reserve(value.length);
     this.#buffer.set(value, this.pos);
     this.pos += value.length;
   }
 
-  /** Length and UTF-8. */
+  /** Writes the string as UTF-8 with a length prefix. */
   string(value: string): void {
     const length = value.length;
     this.reserve(length * 3 + VARINT64_BYTES_MAX);
@@ -166,7 +163,7 @@ export class BinaryWriter {
     this.join(mark);
   }
 
-  /** Begins a part that follows its length, probably of `expectedBytes`. Returns a mark for `join`. */
+  /** Begins a length-prefixed value whose estimated size is `expectedBytes`. Returns a mark to pass to `join`. */
   fork(expectedBytes: number): number {
     this.reserve(VARINT64_BYTES_MAX);
     const mark = this.pos;
