@@ -17,7 +17,7 @@ export interface Timer {
 export interface Clock {
   /** Fractional milliseconds since an arbitrary origin. Never decreases. Use this for durations. */
   monotonicMs(): number;
-  /** Milliseconds since the Unix epoch; may jump. For display and log timestamps only. */
+  /** Milliseconds since the Unix epoch. May jump in either direction, so use `monotonicMs` for timeouts. */
   wallMs(): number;
   /** Runs `callback` once, not before `delayMs` milliseconds have passed. Does not keep the process alive. */
   setTimer(delayMs: number, callback: () => void): Timer;
@@ -48,7 +48,8 @@ export type LogFields = Readonly<Record<string, unknown>>;
  * responsible for exiting.
  */
 export interface Log {
-  // `caller` is the line of the call. A wrapper passes `captureCallSite(1)` as `site` to report its own caller.
+  // The `caller` field is the line of the log call. A wrapper passes `captureCallSite(1)` as `site` to report its own
+  // caller.
   debug(msg: string, fields?: LogFields, site?: CallSite): void;
   info(msg: string, fields?: LogFields, site?: CallSite): void;
   warn(msg: string, fields?: LogFields, site?: CallSite): void;
