@@ -127,7 +127,7 @@ export const txn: CommandSpec = {
 
 The input has three sections, each ended by an empty line: the comparisons, the requests to run if every
 comparison holds, and the requests to run otherwise. A comparison tests a key's value, version, create
-revision, mod revision or lease. A request is a get, put or del command.
+revision or mod revision. A request is a get, put or del command.
 
 This input increments a counter only if it is still 41, and reads it otherwise:
 
