@@ -52,11 +52,11 @@ interface Bar {
   readonly factor: number;
 }
 
-function toBar(metric: Summary | undefined, [row, index, field]: Selection): Bar {
+function toBar(metric: Summary | undefined, [benchmark, index, field]: Selection): Bar {
   const pair = field === undefined ? undefined : metric?.[field];
   const ratio = field === undefined ? metric?.ratio : pair && pair[1] / pair[0];
   if (metric === undefined || ratio === undefined) {
-    throw new Error(`metric ${index} of the row ${row} has no ratio to chart`);
+    throw new Error(`metric ${index} of the row ${benchmark} has no ratio to chart`);
   }
   const isThroughput = field === undefined && metric.unit.endsWith("/s");
   const mainLabel = isThroughput ? "throughput" : undefined;
@@ -68,7 +68,7 @@ function toBar(metric: Summary | undefined, [row, index, field]: Selection): Bar
   };
 }
 
-function text(x: number, y: number, anchor: "start" | "end", content: string): string {
+function svgText(x: number, y: number, anchor: "start" | "end", content: string): string {
   const escaped = content.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
   return `<text x="${x}" y="${y}" text-anchor="${anchor}">${escaped}</text>`;
 }
@@ -80,16 +80,16 @@ function drawBar({ label, winner, factor }: Bar, top: number, scale: number): st
   const value = `${factor.toFixed(1)}×`;
   const left = winner === "kvorum" ? AXIS_X : AXIS_X - length;
   return [
-    text(MARGIN, baseline, "start", label),
+    svgText(MARGIN, baseline, "start", label),
     `<rect class="${winner}" x="${left}" y="${top}" width="${length}" height="${BAR_HEIGHT}"/>`,
     winner === "kvorum"
-      ? text(left + length + 6, baseline, "start", value)
-      : text(left - 6, baseline, "end", value),
+      ? svgText(left + length + 6, baseline, "start", value)
+      : svgText(left - 6, baseline, "end", value),
   ];
 }
 
-export function renderChart(figuresOf: (row: string) => readonly Summary[]): string {
-  const bars = SELECTED.map((selection) => toBar(figuresOf(selection[0])[selection[1]], selection));
+export function renderChart(getSummaries: (benchmark: string) => readonly Summary[]): string {
+  const bars = SELECTED.map((selection) => toBar(getSummaries(selection[0])[selection[1]], selection));
   const scale = Math.min(...bars.map((bar) => BAR_LENGTH_MAX[bar.winner] / Math.log(bar.factor)));
   const height = HEADER_HEIGHT + bars.length * LINE_HEIGHT + MARGIN / 2;
   return [
@@ -97,9 +97,9 @@ export function renderChart(figuresOf: (row: string) => readonly Summary[]): str
     "<title>Kvorum compared with etcd</title>",
     `<style>${STYLE}</style>`,
     `<rect class="background" width="${WIDTH}" height="${height}" rx="6"/>`,
-    text(MARGIN, 26, "start", "Factor by which each server is ahead (log scale)"),
-    text(AXIS_X - 10, 26, "end", "← etcd is better"),
-    text(AXIS_X + 10, 26, "start", "Kvorum is better →"),
+    svgText(MARGIN, 26, "start", "Factor by which each server is ahead (log scale)"),
+    svgText(AXIS_X - 10, 26, "end", "← etcd is better"),
+    svgText(AXIS_X + 10, 26, "start", "Kvorum is better →"),
     ...bars.flatMap((bar, line) => drawBar(bar, HEADER_HEIGHT + line * LINE_HEIGHT, scale)),
     `<line class="axis" x1="${AXIS_X}" y1="12" x2="${AXIS_X}" y2="${height - MARGIN / 2}"/>`,
     "</svg>\n",

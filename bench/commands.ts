@@ -7,19 +7,19 @@ import { join } from "node:path";
 import { makeTempDir } from "../test/harness/cleanup.ts";
 import { freePorts } from "../test/harness/free-ports.ts";
 import { goTools } from "../test/harness/go-tools.ts";
-import { bareEnvironment, runCommand, start } from "../test/harness/run-command.ts";
+import { minimalEnv, runCommand, startCommand } from "../test/harness/run-command.ts";
 import { waitFor } from "../test/harness/wait-for.ts";
 import { INSTALLERS, packTarball } from "../test/package/installed.ts";
-import { spreadOf } from "./statistics.ts";
+import { computeSpread } from "./statistics.ts";
 
 const RUNS = 10;
 /** The first runs fill the page cache and kvorumctl's code cache. */
 const WARM_UP = 2;
 /** bash reports user and system time in milliseconds, which is more precise than /proc. */
-const TIMED = `TIMEFORMAT="%3U %3S"; time "$@" >/dev/null`;
+const TIME_SCRIPT = `TIMEFORMAT="%3U %3S"; time "$@" >/dev/null`;
 
-async function cpuMs(command: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
-  const { code, stderr } = await runCommand("bash", ["--norc", "-c", TIMED, "bash", ...command], {
+async function measureCpuMs(command: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+  const { code, stderr } = await runCommand("bash", ["--norc", "-c", TIME_SCRIPT, "bash", ...command], {
     env,
   });
   if (code !== 0) throw new Error(`${command.join(" ")}: ${stderr}`);
@@ -27,8 +27,8 @@ async function cpuMs(command: readonly string[], env: NodeJS.ProcessEnv): Promis
   return (user + system) * 1000;
 }
 
-function sizeOf(folder: string): number {
-  const entries = readdirSync(folder, { recursive: true, withFileTypes: true });
+function directorySize(dir: string): number {
+  const entries = readdirSync(dir, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile());
   return files.reduce(
     (sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size,
@@ -36,16 +36,16 @@ function sizeOf(folder: string): number {
   );
 }
 
-const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+const formatMiB = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 
-const folder = makeTempDir("commands");
+const dir = makeTempDir("commands");
 const tarball = await packTarball();
-const binDir = await INSTALLERS.npm(tarball, folder);
-const size = sizeOf(join(folder, "node_modules"));
+const binDir = await INSTALLERS.npm(tarball, dir);
+const size = directorySize(join(dir, "node_modules"));
 const [port] = await freePorts(1);
-const env = bareEnvironment({ ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` });
+const env = minimalEnv({ ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` });
 const kvorumctl = join(binDir, "kvorumctl");
-start(join(binDir, "kvorum"), ["dev", "--port", String(port)], { env });
+startCommand(join(binDir, "kvorum"), ["dev", "--port", String(port)], { env });
 await waitFor(
   async () => (await runCommand(kvorumctl, ["endpoint", "health"], { env })).code === 0,
   "the member to serve",
@@ -63,19 +63,19 @@ const commands: Readonly<Record<string, readonly string[]>> = {
 const times = new Map<string, number[]>(Object.keys(commands).map((name) => [name, []]));
 for (let run = -WARM_UP; run < RUNS; run++) {
   for (const [name, command] of Object.entries(commands)) {
-    const cpuTime = await cpuMs(command, env);
+    const cpuTime = await measureCpuMs(command, env);
     if (run >= 0) times.get(name)?.push(cpuTime);
   }
 }
 
 console.log("| command | CPU time | ÷ bare Node.js |\n| --- | --- | --- |");
-const bare = spreadOf(times.get("node -e 0") ?? []).typical;
+const baselineMs = computeSpread(times.get("node -e 0") ?? []).typical;
 for (const [name, values] of times) {
-  const { typical, min, max } = spreadOf(values);
+  const { typical, min, max } = computeSpread(values);
   const range = `${typical.toFixed(0)} ms (${min.toFixed(0)}–${max.toFixed(0)})`;
-  console.log(`| \`${name}\` | ${range} | ${(typical / bare).toFixed(2)} |`);
+  console.log(`| \`${name}\` | ${range} | ${(typical / baselineMs).toFixed(2)} |`);
 }
 console.log(
-  `\nThe package tarball is ${mib(statSync(tarball).size)}; the installed size is ${mib(size)}.`,
+  `\nThe package tarball is ${formatMiB(statSync(tarball).size)}; the installed size is ${formatMiB(size)}.`,
 );
 process.exit(0);

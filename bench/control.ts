@@ -1,7 +1,7 @@
 /** Runs etcdctl and bulk-loads keys, in the same way for both servers. */
 import type { Cluster } from "../test/harness/cluster.ts";
 import { goTools } from "../test/harness/go-tools.ts";
-import { bareEnvironment, runCommand } from "../test/harness/run-command.ts";
+import { minimalEnv, runCommand } from "../test/harness/run-command.ts";
 import { asBackground } from "./scheduling.ts";
 import { type Load, runLoad } from "./load.ts";
 
@@ -15,7 +15,7 @@ export async function backgroundEtcdctl(endpoints: string, ...args: string[]): P
   if (tools.skip !== false) throw new Error(tools.skip);
   const flags = [`--endpoints=${endpoints}`, "--command-timeout=2m"];
   const [program = "", ...argv] = asBackground([tools.path.etcdctl, ...flags, ...args]);
-  const options = { env: bareEnvironment(), timeoutMs: TIMEOUT_MS };
+  const options = { env: minimalEnv(), timeoutMs: TIMEOUT_MS };
   const result = await runCommand(program, argv, options);
   if (result.code !== 0) throw new Error(`${program} ${argv.join(" ")}: ${result.stderr}`);
   return result.stdout;

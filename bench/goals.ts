@@ -1,6 +1,6 @@
 /** Checks results against their performance goals. Goals appear in terminal output only, not in the docs. */
 import { type Metric, type Goal, emptySamples } from "./row.ts";
-import { typicalOf } from "./summary.ts";
+import { getTypicalValue } from "./summary.ts";
 
 const METRIC_PREFIXES = {
   value: "",
@@ -11,12 +11,12 @@ const METRIC_PREFIXES = {
 
 /** Returns Kvorum's result divided by the goal's baseline, or NaN if either is missing. */
 function ratioToBaseline(metric: Metric, { of, comparedWith = "etcd" }: Goal): number {
-  const kvorum = typicalOf(metric, "kvorum", of) ?? Number.NaN;
+  const kvorum = getTypicalValue(metric, "kvorum", of) ?? Number.NaN;
   if (comparedWith === "unit") return kvorum;
   const baseline =
     comparedWith === "etcd"
-      ? typicalOf(metric, "etcd", of)
-      : typicalOf({ samples: metric.base ?? emptySamples() }, "kvorum", of);
+      ? getTypicalValue(metric, "etcd", of)
+      : getTypicalValue({ samples: metric.base ?? emptySamples() }, "kvorum", of);
   return kvorum / (baseline ?? Number.NaN);
 }
 

@@ -2,7 +2,7 @@
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { goTools } from "../test/harness/go-tools.ts";
-import { start } from "../test/harness/run-command.ts";
+import { startCommand } from "../test/harness/run-command.ts";
 
 export class IdleWatchers {
   readonly #child: ChildProcess;
@@ -22,7 +22,7 @@ export class IdleWatchers {
     const tools = await goTools("load");
     if (tools.skip !== false) throw new Error(tools.skip);
     const flags = [`--watchers=${watchers}`, `--conns=${streams}`];
-    const child = start(tools.path.load, ["hold", `--endpoints=${endpoints}`, ...flags]);
+    const child = startCommand(tools.path.load, ["hold", `--endpoints=${endpoints}`, ...flags]);
     const idle = new IdleWatchers(child);
     await Promise.race([once(child.stdout!, "data"), idle.#closed]);
     if (child.exitCode !== null) throw new Error(`load hold failed:\n${idle.#stderr}`);

@@ -6,9 +6,9 @@ import { Cluster } from "../test/harness/cluster.ts";
 import type { ServerKind } from "../test/harness/server-kind.ts";
 import { type Load, runLoad } from "./load.ts";
 import { cpuSeconds, exitedChildrenCpuSeconds, peakMiB, resetPeak } from "./process-usage.ts";
-import { type Goal, KINDS, emptySamples, type RunConfig, type Row, type Sample } from "./row.ts";
+import { type Goal, SERVER_KINDS, emptySamples, type RunConfig, type Benchmark, type Sample } from "./row.ts";
 
-export interface LoadRowOptions {
+export interface LoadBenchmarkOptions {
   readonly name: string;
   readonly title: string;
   readonly members?: number;
@@ -32,16 +32,16 @@ interface Target {
 const DEFAULT_WARM_UP = 30_000;
 const FLAGS = { "quota-backend-bytes": String(8 * 1024 ** 3) };
 
-export function loadRow(options: LoadRowOptions): Row {
+export function createLoadBenchmark(options: LoadBenchmarkOptions): Benchmark {
   const { name, title, goals, load, unit = "op/s" } = options;
   const run = async (config: RunConfig) => {
     const samples = emptySamples();
     const targets = new Map<ServerKind, Target>();
     try {
-      for (const kind of KINDS) targets.set(kind, await warmUp(kind, options, config));
-      for (let round = 0; round < config.rounds; round++) {
+      for (const kind of SERVER_KINDS) targets.set(kind, await warmUp(kind, options, config));
+      for (let round = 0; round < config.runs; round++) {
         for (const [kind, { cluster, total }] of targets) {
-          samples[kind].push(perEvent(await measureLoad(cluster, load, total), options));
+          samples[kind].push(toPerEventSample(await measureLoad(cluster, load, total), options));
         }
       }
     } finally {
@@ -54,7 +54,7 @@ export function loadRow(options: LoadRowOptions): Row {
 
 async function warmUp(
   kind: ServerKind,
-  options: LoadRowOptions,
+  options: LoadBenchmarkOptions,
   config: RunConfig,
 ): Promise<Target> {
   const { members: size = 1, load, warmUp: operations = DEFAULT_WARM_UP } = options;
@@ -84,9 +84,9 @@ export async function measureLoad(cluster: Cluster, load: Load, total: number): 
 }
 
 /** Converts CPU costs from per operation to per event, and drops latencies that are not per operation. */
-function perEvent(
+function toPerEventSample(
   { p50Ms, p99Ms, ...sample }: Sample,
-  { withoutLatency = false, eventsPerOperation = 1 }: LoadRowOptions,
+  { withoutLatency = false, eventsPerOperation = 1 }: LoadBenchmarkOptions,
 ): Sample {
   return {
     ...sample,

@@ -14,12 +14,12 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { publish } from "./publish.ts";
 import { terminalTable } from "./report.ts";
-import { describeSetup, type RowResult, Results } from "./results.ts";
-import type { RunConfig, Row } from "./row.ts";
-import { rows } from "./rows.ts";
+import { describeSetup, type BenchmarkResult, Results } from "./results.ts";
+import type { RunConfig, Benchmark } from "./row.ts";
+import { benchmarks } from "./rows.ts";
 
-const QUICK: RunConfig = { rounds: 3, seconds: 2 };
-const FULL: RunConfig = { rounds: 5, seconds: 6 };
+const QUICK: RunConfig = { runs: 3, seconds: 2 };
+const FULL: RunConfig = { runs: 5, seconds: 6 };
 
 const { values: options } = parseArgs({
   options: {
@@ -34,17 +34,17 @@ const { values: options } = parseArgs({
 const mode = options.quick ? "quick" : "full";
 const config = options.quick ? QUICK : FULL;
 
-function selectedRows(): readonly Row[] {
-  const unknown = options.row.filter((name) => !rows.some((row) => row.name === name));
+function selectBenchmarks(): readonly Benchmark[] {
+  const unknown = options.row.filter((name) => !benchmarks.some((benchmark) => benchmark.name === name));
   if (unknown.length > 0) throw new Error(`no such benchmark: ${unknown.join(", ")}; see --list`);
-  if (options.row.length > 0) return rows.filter((row) => options.row.includes(row.name));
-  return rows.filter((row) => !options.quick || row.heavy !== true);
+  if (options.row.length > 0) return benchmarks.filter((benchmark) => options.row.includes(benchmark.name));
+  return benchmarks.filter((benchmark) => !options.quick || benchmark.isSlow !== true);
 }
 
-async function measure(row: Row): Promise<RowResult> {
-  console.error(`measuring ${row.name} …`);
-  const metrics = await row.run(config);
-  return { name: row.name, setup: describeSetup(), metrics };
+async function measure(benchmark: Benchmark): Promise<BenchmarkResult> {
+  console.error(`measuring ${benchmark.name} …`);
+  const metrics = await benchmark.run(config);
+  return { name: benchmark.name, setup: describeSetup(), metrics };
 }
 
 function openResults(name: "quick" | "full"): Results {
@@ -53,31 +53,31 @@ function openResults(name: "quick" | "full"): Results {
 
 function writeReport(): void {
   const full = openResults("full");
-  publish(rows.map((row) => full.get(row.name)).filter(isPresent));
+  publish(benchmarks.map((benchmark) => full.get(benchmark.name)).filter(isPresent));
 }
 
-function isPresent(result: RowResult | undefined): result is RowResult {
+function isPresent(result: BenchmarkResult | undefined): result is BenchmarkResult {
   return result !== undefined;
 }
 
-async function measureAll(selected: readonly Row[]): Promise<void> {
+async function measureAll(selected: readonly Benchmark[]): Promise<void> {
   const results = openResults(mode);
   if (options.fresh) results.clear();
-  for (const row of selected) {
-    if (options.row.length === 0 && results.get(row.name) !== undefined) continue;
-    const result = await measure(row);
+  for (const benchmark of selected) {
+    if (options.row.length === 0 && results.get(benchmark.name) !== undefined) continue;
+    const result = await measure(benchmark);
     results.set(result);
     console.error(terminalTable([result]));
   }
-  console.log(terminalTable(selected.map((row) => results.get(row.name)).filter(isPresent)));
+  console.log(terminalTable(selected.map((benchmark) => results.get(benchmark.name)).filter(isPresent)));
   if (!options.quick && options.row.length === 0) writeReport();
 }
 
 if (options.list) {
-  for (const row of rows) console.log(`${row.name}${row.heavy === true ? " (full only)" : ""}`);
+  for (const benchmark of benchmarks) console.log(`${benchmark.name}${benchmark.isSlow === true ? " (full only)" : ""}`);
 } else if (options.report) {
   writeReport();
 } else {
-  await measureAll(selectedRows());
+  await measureAll(selectBenchmarks());
 }
 process.exit(0);

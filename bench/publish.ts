@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderChart } from "./chart.ts";
 import { markdownTable } from "./report.ts";
-import type { RowResult } from "./results.ts";
+import type { BenchmarkResult } from "./results.ts";
 import { summarize, type Summary } from "./summary.ts";
 
 const DATA_PATH = join(import.meta.dirname, "published.json");
@@ -17,13 +17,13 @@ const CHART_PATH = join(import.meta.dirname, "../docs/benchmarks.svg");
 /** Matches a generated table in the page. The opening marker lists the benchmarks to include. */
 const TABLE = /^(<!-- rows: (.+) -->)\n[\s\S]*?^(<!-- end -->)$/gm;
 
-interface PublishedRow {
+interface PublishedResult {
   readonly setup: string;
   readonly metrics: readonly Summary[];
 }
 
 /** Keyed by benchmark name. */
-type Published = Record<string, PublishedRow>;
+type Published = Record<string, PublishedResult>;
 
 function readPublished(): Published {
   return JSON.parse(readFileSync(DATA_PATH, "utf8")) as Published;
@@ -35,30 +35,30 @@ function readPublished(): Published {
 export function renderPublished(): ReadonlyMap<string, string> {
   const published = readPublished();
   const unused = new Set(Object.keys(published));
-  const rowOf = (name: string): PublishedRow => {
+  const getResult = (name: string): PublishedResult => {
     const row = published[name];
     if (row === undefined) throw new Error(`no published result for the row ${name}`);
     return row;
   };
-  const fill = (_: string, open: string, names: string, close: string): string => {
+  const renderTable = (_: string, open: string, names: string, close: string): string => {
     for (const name of names.split(" ")) unused.delete(name);
-    const rows = names.split(" ").map(rowOf);
+    const rows = names.split(" ").map(getResult);
     const setups = [...new Set(rows.map(({ setup }) => setup))].join("; ");
     const table = markdownTable(rows.flatMap(({ metrics }) => metrics));
     return [open, table, `<sub>${setups}</sub>`, close].join("\n\n");
   };
-  const page = readFileSync(PAGE_PATH, "utf8").replace(TABLE, fill);
+  const page = readFileSync(PAGE_PATH, "utf8").replace(TABLE, renderTable);
   if (unused.size > 0) {
     throw new Error(`add these rows to a marker in docs/benchmarks.md: ${[...unused].join(", ")}`);
   }
   return new Map([
     [PAGE_PATH, page],
-    [CHART_PATH, renderChart((name) => rowOf(name).metrics)],
+    [CHART_PATH, renderChart((name) => getResult(name).metrics)],
   ]);
 }
 
 /** Replaces the published summaries of these benchmarks, then rewrites the page and the chart. */
-export function publish(results: readonly RowResult[]): void {
+export function publish(results: readonly BenchmarkResult[]): void {
   const published = readPublished();
   for (const { name, setup, metrics } of results) {
     published[name] = { setup, metrics: metrics.map(summarize) };

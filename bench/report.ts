@@ -1,7 +1,7 @@
 /** Formats results as tables, for the terminal and for docs/benchmarks.md. */
 import { formatGoal } from "./goals.ts";
-import type { RowResult } from "./results.ts";
-import { noiseOf, type Spread } from "./statistics.ts";
+import type { BenchmarkResult } from "./results.ts";
+import { relativeRange, type Spread } from "./statistics.ts";
 import { type Detail, DETAILS, summarize, type Summary } from "./summary.ts";
 
 const DETAIL_HEADINGS: Readonly<Record<Detail, string>> = {
@@ -37,10 +37,10 @@ function formatSpread(spread: Spread | undefined, unit: string): string {
 }
 
 function isNoisy(spread: Spread | undefined): boolean {
-  return spread !== undefined && noiseOf(spread) > NOISE_THRESHOLD;
+  return spread !== undefined && relativeRange(spread) > NOISE_THRESHOLD;
 }
 
-function cells(summary: Summary): string[] {
+function toCells(summary: Summary): string[] {
   const { title, unit, etcd, kvorum, ratio } = summary;
   const noise = isNoisy(etcd) || isNoisy(kvorum) ? " (noisy)" : "";
   return [
@@ -58,13 +58,13 @@ function withHeadings(headings: readonly string[], lines: readonly string[][]): 
   return [headings, ...lines].map((line) => line.filter((_, column) => isUsed[column]));
 }
 
-export function terminalTable(results: readonly RowResult[]): string {
+export function terminalTable(results: readonly BenchmarkResult[]): string {
   const lines = withHeadings(
     [...HEADINGS, "goal"],
     results
       .flatMap(({ metrics }) => metrics)
       .map((metric) => [
-        ...cells(summarize(metric)),
+        ...toCells(summarize(metric)),
         metric.goals.map((goal) => formatGoal(metric, goal)).join(", "),
       ]),
   );
@@ -74,7 +74,7 @@ export function terminalTable(results: readonly RowResult[]): string {
 }
 
 export function markdownTable(summaries: readonly Summary[]): string {
-  const [headings = [], ...lines] = withHeadings(HEADINGS, summaries.map(cells));
+  const [headings = [], ...lines] = withHeadings(HEADINGS, summaries.map(toCells));
   return [headings, headings.map(() => "---"), ...lines]
     .map((line) => `| ${line.join(" | ")} |`)
     .join("\n");

@@ -8,7 +8,7 @@ import { dirname } from "node:path";
 import { KVORUM_VERSION } from "../packages/server/src/lib/version.ts";
 import type { Metric } from "./row.ts";
 
-export interface RowResult {
+export interface BenchmarkResult {
   readonly name: string;
   /** The release and the host that were measured; see `describeSetup`. */
   readonly setup: string;
@@ -24,34 +24,34 @@ export function describeSetup(): string {
 
 export class Results {
   readonly #path: string;
-  readonly #rows: Map<string, RowResult>;
+  readonly #results: Map<string, BenchmarkResult>;
 
   constructor(path: string) {
     this.#path = path;
-    this.#rows = new Map(read(path).map((row) => [row.name, row]));
+    this.#results = new Map(read(path).map((result) => [result.name, result]));
   }
 
-  get(name: string): RowResult | undefined {
-    return this.#rows.get(name);
+  get(name: string): BenchmarkResult | undefined {
+    return this.#results.get(name);
   }
 
-  set(result: RowResult): void {
-    this.#rows.set(result.name, result);
+  set(result: BenchmarkResult): void {
+    this.#results.set(result.name, result);
     mkdirSync(dirname(this.#path), { recursive: true });
-    writeFileSync(this.#path, `${JSON.stringify([...this.#rows.values()], undefined, 2)}\n`);
+    writeFileSync(this.#path, `${JSON.stringify([...this.#results.values()], undefined, 2)}\n`);
   }
 
   clear(): void {
-    this.#rows.clear();
+    this.#results.clear();
     rmSync(this.#path, { force: true });
   }
 }
 
 /** Treats a missing, truncated or unrecognized file as empty, so that its benchmarks are rerun. */
-function read(path: string): RowResult[] {
+function read(path: string): BenchmarkResult[] {
   try {
     const content: unknown = JSON.parse(readFileSync(path, "utf8"));
-    return Array.isArray(content) ? (content as RowResult[]) : [];
+    return Array.isArray(content) ? (content as BenchmarkResult[]) : [];
   } catch {
     return [];
   }

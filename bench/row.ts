@@ -40,20 +40,20 @@ export interface Metric {
 
 export interface RunConfig {
   /** Number of runs per server. The servers alternate. */
-  readonly rounds: number;
+  readonly runs: number;
   /** Target duration of one run. */
   readonly seconds: number;
 }
 
-export interface Row {
+export interface Benchmark {
   readonly name: string;
   /** True if the benchmark takes minutes. `--quick` skips it. */
-  readonly heavy?: boolean;
+  readonly isSlow?: boolean;
   /** Measures both servers, alternating between them. */
   readonly run: (config: RunConfig) => Promise<Metric[]>;
 }
 
-export const KINDS: readonly ServerKind[] = ["etcd", "kvorum"];
+export const SERVER_KINDS: readonly ServerKind[] = ["etcd", "kvorum"];
 
 export function emptySamples(): Samples {
   return { etcd: [], kvorum: [] };

@@ -1,26 +1,26 @@
-import { bulkCommandsRow } from "./rows/bulk-commands.ts";
-import { disturbancesRow } from "./rows/disturbances.ts";
-import { growthRow } from "./rows/growth.ts";
-import { historyDayRow } from "./rows/history-day.ts";
-import { kubernetesRow, listRows } from "./rows/lists.ts";
-import { manyKeysRow } from "./rows/many-keys.ts";
-import { millionRow } from "./rows/million.ts";
-import { putAmongWatchersRow } from "./rows/put-among-watchers.ts";
-import { requestRows } from "./rows/requests.ts";
-import { watchersRow } from "./rows/watchers.ts";
-import type { Row } from "./row.ts";
+import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
+import { disturbancesBenchmark } from "./rows/disturbances.ts";
+import { storeSizeBenchmark } from "./rows/growth.ts";
+import { historyDayBenchmark } from "./rows/history-day.ts";
+import { kubernetesBenchmark, listBenchmarks } from "./rows/lists.ts";
+import { manyKeysBenchmark } from "./rows/many-keys.ts";
+import { millionKeysBenchmark } from "./rows/million.ts";
+import { putAmongWatchersBenchmark } from "./rows/put-among-watchers.ts";
+import { requestBenchmarks } from "./rows/requests.ts";
+import { watchersBenchmark } from "./rows/watchers.ts";
+import type { Benchmark } from "./row.ts";
 
 /** All benchmarks, in report order. */
-export const rows: readonly Row[] = [
-  ...requestRows,
-  ...listRows,
-  kubernetesRow,
-  watchersRow,
-  putAmongWatchersRow,
-  growthRow,
-  historyDayRow,
-  millionRow,
-  manyKeysRow,
-  bulkCommandsRow,
-  disturbancesRow,
+export const benchmarks: readonly Benchmark[] = [
+  ...requestBenchmarks,
+  ...listBenchmarks,
+  kubernetesBenchmark,
+  watchersBenchmark,
+  putAmongWatchersBenchmark,
+  storeSizeBenchmark,
+  historyDayBenchmark,
+  millionKeysBenchmark,
+  manyKeysBenchmark,
+  bulkCommandsBenchmark,
+  disturbancesBenchmark,
 ];

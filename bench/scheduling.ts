@@ -29,14 +29,14 @@ const IDLE_POLICY: readonly string[] = ["chrt", "--idle", "0"];
 const REALTIME_POLICY: readonly string[] = ["chrt", "--rr", "1"];
 
 /** Returns the first wrapper command that works on this host. */
-function firstAllowed(...wrappers: readonly (readonly string[])[]): readonly string[] {
+function findUsableWrapper(...wrappers: readonly (readonly string[])[]): readonly string[] {
   const isAllowed = ([program = "", ...args]: readonly string[]): boolean =>
     spawnSync(program, [...args, "true"], { stdio: "ignore" }).status === 0;
   return wrappers.find(isAllowed) ?? [];
 }
 
-const backgroundWrapper = firstAllowed([...UPPER_HALF_CPUS, ...IDLE_POLICY], ["nice", "-n", "19"]);
-const realtimeWrapper = firstAllowed([...UPPER_HALF_CPUS, ...REALTIME_POLICY]);
+const backgroundWrapper = findUsableWrapper([...UPPER_HALF_CPUS, ...IDLE_POLICY], ["nice", "-n", "19"]);
+const realtimeWrapper = findUsableWrapper([...UPPER_HALF_CPUS, ...REALTIME_POLICY]);
 
 /** Wraps a command so that it runs only when a CPU is free. */
 export function asBackground(command: readonly string[]): string[] {

@@ -6,7 +6,7 @@ export interface Spread {
 }
 
 /** `values` must not be empty. */
-export function spreadOf(values: readonly number[]): Spread {
+export function computeSpread(values: readonly number[]): Spread {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = sorted.length >>> 1;
   const upper = sorted[middle] ?? Number.NaN;
@@ -21,6 +21,6 @@ export function percentile(values: readonly number[], fraction: number): number 
 }
 
 /** Returns the range of the runs as a fraction of their typical value. */
-export function noiseOf({ typical, min, max }: Spread): number {
+export function relativeRange({ typical, min, max }: Spread): number {
   return typical === 0 ? 0 : (max - min) / Math.abs(typical);
 }

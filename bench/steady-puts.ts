@@ -6,7 +6,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { goTools } from "../test/harness/go-tools.ts";
-import { start } from "../test/harness/run-command.ts";
+import { startCommand } from "../test/harness/run-command.ts";
 import { type LoadReport, parseReport } from "./load.ts";
 import { asRealtime } from "./scheduling.ts";
 
@@ -42,7 +42,7 @@ export class SteadyPuts {
     const flags = [`--rate=${STEADY_RATE}`, `--watchers=${STEADY_WATCHERS}`, `--conns=${CONNS}`];
     const command = [tools.path.load, "steady", `--endpoints=${endpoints}`, ...flags];
     const [program = "", ...args] = asRealtime(command);
-    return new SteadyPuts(start(program, args));
+    return new SteadyPuts(startCommand(program, args));
   }
 
   async stop(): Promise<SteadyReport> {
@@ -57,12 +57,12 @@ export class SteadyPuts {
       ...parseReport(output),
       failed: count("Failed"),
       lost,
-      latenciesMs: latenciesIn(output),
+      latenciesMs: parseLatencies(output),
     };
   }
 }
 
-function latenciesIn(report: string): number[] {
+function parseLatencies(report: string): number[] {
   const [, micros = ""] = /Microseconds:((?: \d+)+)/.exec(report) ?? [];
   return micros
     .trim()

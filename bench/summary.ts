@@ -1,7 +1,7 @@
 /** Reduces the samples of a metric to the values that the tables and the chart display. */
 import type { ServerKind } from "../test/harness/server-kind.ts";
 import type { Metric, Sample } from "./row.ts";
-import { type Spread, spreadOf } from "./statistics.ts";
+import { type Spread, computeSpread } from "./statistics.ts";
 
 /** The metrics that a sample may have in addition to its main value. */
 export const DETAILS = ["p50Ms", "p99Ms", "cpuMicros", "loadCpuMicros", "peakMiB"] as const;
@@ -19,34 +19,34 @@ export interface Summary
 
 type Measured = Pick<Metric, "samples" | "pooled">;
 
-function spreadFor(metric: Measured, kind: ServerKind, field: keyof Sample): Spread | undefined {
+function getSpread(metric: Measured, kind: ServerKind, field: keyof Sample): Spread | undefined {
   const values = metric.samples[kind].flatMap((sample) => sample[field] ?? []);
   if (values.length === 0) return undefined;
   const pooled = field === "value" ? metric.pooled?.[kind] : undefined;
-  const spread = spreadOf(values);
+  const spread = computeSpread(values);
   return { ...spread, typical: pooled ?? spread.typical };
 }
 
 /** Returns the median of a server's runs, or the pooled value if the metric has one. */
-export function typicalOf(
+export function getTypicalValue(
   metric: Measured,
   kind: ServerKind,
   field: keyof Sample,
 ): number | undefined {
-  return spreadFor(metric, kind, field)?.typical;
+  return getSpread(metric, kind, field)?.typical;
 }
 
 export function summarize(metric: Metric): Summary {
-  const etcd = spreadFor(metric, "etcd", "value");
-  const kvorum = spreadFor(metric, "kvorum", "value");
+  const etcd = getSpread(metric, "etcd", "value");
+  const kvorum = getSpread(metric, "kvorum", "value");
   const ratio = (kvorum?.typical ?? Number.NaN) / (etcd?.typical ?? Number.NaN);
   const details: Partial<Record<Detail, [number, number]>> = {};
   for (const field of DETAILS) {
     // A metric in milliseconds is a latency itself, so a p99 column would be redundant.
     if (field === "p99Ms" && metric.unit === "ms") continue;
-    const ofEtcd = typicalOf(metric, "etcd", field);
-    const ofKvorum = typicalOf(metric, "kvorum", field);
-    if (ofEtcd !== undefined && ofKvorum !== undefined) details[field] = [ofEtcd, ofKvorum];
+    const etcdValue = getTypicalValue(metric, "etcd", field);
+    const kvorumValue = getTypicalValue(metric, "kvorum", field);
+    if (etcdValue !== undefined && kvorumValue !== undefined) details[field] = [etcdValue, kvorumValue];
   }
   const { title, unit } = metric;
   return {

@@ -15,7 +15,7 @@ const protoDir = join(import.meta.dirname, "../packages/proto/proto");
 const genDir = join(import.meta.dirname, "../packages/proto/src/gen");
 const HEADER = "// Written by scripts/generate-proto.ts. Do not edit: change the .proto file.\n";
 
-interface Kind {
+interface ScalarKind {
   wire: 0 | 2;
   type: string;
   zero: string;
@@ -24,7 +24,7 @@ interface Kind {
   write: string;
 }
 
-const KINDS: Record<string, Kind> = {
+const KINDS: Record<string, ScalarKind> = {
   bool: { wire: 0, type: "boolean", zero: "false", read: "bool", write: "bool" },
   int32: { wire: 0, type: "number", zero: "0", read: "int32", write: "int32" },
   uint32: { wire: 0, type: "number", zero: "0", read: "uint32", write: "uint32" },
@@ -34,7 +34,7 @@ const KINDS: Record<string, Kind> = {
   string: { wire: 2, type: "string", zero: '""', read: "string", write: "string" },
 };
 
-const NUMBER_KINDS: Record<string, Kind> = {
+const NUMBER_KINDS: Record<string, ScalarKind> = {
   int64: { wire: 0, type: "number", zero: "0", read: "int64Number", write: "int64Number" },
   uint64: { wire: 0, type: "number", zero: "0", read: "uint64Number", write: "uint64Number" },
 };
@@ -43,8 +43,8 @@ function isNumber(field: Field): boolean {
   return field.options?.["jstype"] === "JS_NUMBER";
 }
 
-function kindOf(field: Field): Kind {
-  if (field.resolvedType instanceof protobuf.Enum) return KINDS["int32"] as Kind;
+function getScalarKind(field: Field): ScalarKind {
+  if (field.resolvedType instanceof protobuf.Enum) return KINDS["int32"] as ScalarKind;
   const kind = isNumber(field) ? NUMBER_KINDS[field.type] : KINDS[field.type];
   if (kind === undefined) throw new Error(`${field.fullName}: type ${field.type} is not supported`);
   return kind;
@@ -89,21 +89,21 @@ function isOptional(field: Field): boolean {
 }
 
 function fieldType(field: Field): string {
-  const single = field.resolvedType === null ? kindOf(field).type : resolvedName(field);
+  const single = field.resolvedType === null ? getScalarKind(field).type : resolvedName(field);
   if (field.repeated) return `${single}[]`;
   return isOptional(field) ? `${single} | undefined` : single;
 }
 
 function defaultValue(field: Field): string {
   if (field.repeated) return "[]";
-  return isOptional(field) ? "undefined" : kindOf(field).zero;
+  return isOptional(field) ? "undefined" : getScalarKind(field).zero;
 }
 
 function fieldsInOrder(type: protobuf.Type): Field[] {
   return type.fieldsArray.toSorted((a, b) => a.id - b.id);
 }
 
-function interfaceOf(type: protobuf.Type): string {
+function emitInterface(type: protobuf.Type): string {
   const fields = fieldsInOrder(type).map((field) => {
     const oneof = field.partOf === null ? "" : `One of \`${field.partOf.name}\`.`;
     const comment = [field.comment, oneof].filter(Boolean).join("\n");
@@ -112,7 +112,7 @@ function interfaceOf(type: protobuf.Type): string {
   return `${doc(type.comment, "")}export interface ${typeName(type)} {\n${fields.join("")}}\n`;
 }
 
-function createOf(type: protobuf.Type): string {
+function emitCreate(type: protobuf.Type): string {
   const name = typeName(type);
   const fields = fieldsInOrder(type);
   if (fields.length === 0) return `function create${name}(): ${name} {\n  return {};\n}\n`;
@@ -130,12 +130,12 @@ function createOf(type: protobuf.Type): string {
   );
 }
 
-function tagOf(field: Field, wire: number): number {
+function computeTag(field: Field, wire: number): number {
   return ((field.id << 3) | wire) >>> 0;
 }
 
 function writeTag(field: Field, wire: number): string {
-  const tag = tagOf(field, wire);
+  const tag = computeTag(field, wire);
   return tag < 128 ? `w.byte(${tag});` : `w.uint32(${tag});`;
 }
 
@@ -154,9 +154,9 @@ function writeSingle(field: Field, value: string, indent: string): string {
   if (isMessage(field)) {
     const type = field.resolvedType as protobuf.Type;
     lines.push(writeTag(field, 2), `const mark = w.fork(${sizeEstimate(type, value)});`);
-    lines.push(`${callTo(field, "write")}(${value}, w);`, "w.join(mark);");
+    lines.push(`${codecFunctionName(field, "write")}(${value}, w);`, "w.join(mark);");
   } else {
-    const kind = kindOf(field);
+    const kind = getScalarKind(field);
     lines.push(writeTag(field, kind.wire), `w.${kind.write}(${value});`);
   }
   return lines.map((line) => `${indent}${line}\n`).join("");
@@ -164,11 +164,11 @@ function writeSingle(field: Field, value: string, indent: string): string {
 
 function writeRepeated(field: Field): string {
   const values = `m.${localName(field)}`;
-  if (!isMessage(field) && kindOf(field).wire === 0) {
+  if (!isMessage(field) && getScalarKind(field).wire === 0) {
     return (
       `  if (${values}.length !== 0) {\n    ${writeTag(field, 2)}\n` +
       `    const mark = w.fork(${values}.length);\n` +
-      `    for (const value of ${values}) {\n      w.${kindOf(field).write}(value);\n    }\n` +
+      `    for (const value of ${values}) {\n      w.${getScalarKind(field).write}(value);\n    }\n` +
       `    w.join(mark);\n  }\n`
     );
   }
@@ -185,7 +185,7 @@ function writeField(field: Field): string {
   if (isOptional(field)) {
     return `  if (${value} !== undefined) {\n${writeSingle(field, value, "    ")}  }\n`;
   }
-  const kind = kindOf(field);
+  const kind = getScalarKind(field);
   const test =
     kind.type === "boolean"
       ? value
@@ -195,7 +195,7 @@ function writeField(field: Field): string {
   return `  if (${test}) {\n${writeSingle(field, value, "    ")}  }\n`;
 }
 
-function writeOf(type: protobuf.Type): string {
+function emitWrite(type: protobuf.Type): string {
   const name = typeName(type);
   const fields = fieldsInOrder(type);
   const parameters = fields.length === 0 ? `_m: ${name}, _w` : `m: ${name}, w`;
@@ -206,7 +206,7 @@ function writeOf(type: protobuf.Type): string {
  * Returns the name of the function that reads or writes the field's type. Types in the same file are called
  * directly, and others through their exported object.
  */
-function callTo(field: Field, verb: "read" | "write"): string {
+function codecFunctionName(field: Field, verb: "read" | "write"): string {
   const type = field.resolvedType as protobuf.Type;
   const isLocal = type.filename === (field.parent as protobuf.Type).filename;
   return isLocal ? `${verb}${typeName(type)}` : `${typeName(type)}.${verb}`;
@@ -215,31 +215,31 @@ function callTo(field: Field, verb: "read" | "write"): string {
 function readValue(field: Field, existing: string): string[] {
   const target = `m.${localName(field)}`;
   if (!isMessage(field)) {
-    const value = `r.${kindOf(field).read}()`;
+    const value = `r.${getScalarKind(field).read}()`;
     return [field.repeated ? `${target}.push(${value});` : `${target} = ${value};`];
   }
-  const call = `${callTo(field, "read")}(r, r.enter()${existing})`;
+  const call = `${codecFunctionName(field, "read")}(r, r.enter()${existing})`;
   return [field.repeated ? `${target}.push(${call});` : `${target} = ${call};`, "r.leave();"];
 }
 
 function readField(field: Field): string {
-  const wire = isMessage(field) ? 2 : kindOf(field).wire;
+  const wire = isMessage(field) ? 2 : getScalarKind(field).wire;
   const existing = field.repeated ? "" : `, m.${localName(field)}`;
   const lines = readValue(field, existing);
   for (const other of field.partOf?.fieldsArray ?? []) {
     if (other !== field) lines.push(`m.${localName(other)} = undefined;`);
   }
   const body = lines.map((line) => `        ${line}\n`).join("");
-  const single = `      case ${tagOf(field, wire)}:\n${body}        break;\n`;
+  const single = `      case ${computeTag(field, wire)}:\n${body}        break;\n`;
   if (!field.repeated || wire === 2) return single;
   return (
-    `${single}      case ${tagOf(field, 2)}: {\n        const last = r.packedEnd();\n` +
+    `${single}      case ${computeTag(field, 2)}: {\n        const last = r.packedEnd();\n` +
     `        while (r.pos < last) {\n          ${lines[0]}\n        }\n` +
     `        r.expectEnd(last);\n        break;\n      }\n`
   );
 }
 
-function readOf(type: protobuf.Type): string {
+function emitRead(type: protobuf.Type): string {
   const name = typeName(type);
   const fields = fieldsInOrder(type);
   const empty = fields.length === 0 ? "create" : "empty";
@@ -268,7 +268,7 @@ function fieldInfo(field: Field): string {
   );
 }
 
-function messageOf(type: protobuf.Type): string {
+function emitMessage(type: protobuf.Type): string {
   const name = typeName(type);
   const constant =
     `export const ${name}: MessageType<${name}> = {\n  typeName: "${fullName(type)}",\n` +
@@ -276,10 +276,10 @@ function messageOf(type: protobuf.Type): string {
     `  encode: (message) => encodeWith(message, write${name}),\n` +
     `  decode: (bytes) => decodeWith(bytes, read${name}),\n` +
     `  fields: () => [\n${fieldsInOrder(type).map(fieldInfo).join("")}  ],\n};\n`;
-  return [interfaceOf(type), constant, createOf(type), writeOf(type), readOf(type)].join("\n");
+  return [emitInterface(type), constant, emitCreate(type), emitWrite(type), emitRead(type)].join("\n");
 }
 
-function enumOf(object: protobuf.Enum): string {
+function emitEnum(object: protobuf.Enum): string {
   const name = typeName(object);
   const values = Object.entries(object.values).map(
     ([key, value]) => `${doc(object.comments[key], "  ")}  ${key}: ${value},\n`,
@@ -290,7 +290,7 @@ function enumOf(object: protobuf.Enum): string {
   );
 }
 
-function serviceOf(service: protobuf.Service): string {
+function emitService(service: protobuf.Service): string {
   const full = fullName(service);
   const types = service.methodsArray.map((method) => ({
     method,
@@ -316,31 +316,31 @@ function serviceOf(service: protobuf.Service): string {
 }
 
 /** Returns every type, enum and service that `file` defines, in file order. */
-function definitionsOf(
+function findDefinitions(
   file: string,
   object: protobuf.ReflectionObject,
 ): protobuf.ReflectionObject[] {
   const nested = object instanceof protobuf.Namespace ? object.nestedArray : [];
-  const inside = nested.flatMap((child) => definitionsOf(file, child));
-  const isOurs =
+  const descendants = nested.flatMap((child) => findDefinitions(file, child));
+  const isInFile =
     basename(object.filename ?? "") === file &&
     (object instanceof protobuf.Type ||
       object instanceof protobuf.Enum ||
       object instanceof protobuf.Service);
-  return isOurs ? [object, ...inside] : inside;
+  return isInFile ? [object, ...descendants] : descendants;
 }
 
 function emit(object: protobuf.ReflectionObject): string {
-  if (object instanceof protobuf.Type) return messageOf(object);
-  return object instanceof protobuf.Enum ? enumOf(object) : serviceOf(object as protobuf.Service);
+  if (object instanceof protobuf.Type) return emitMessage(object);
+  return object instanceof protobuf.Enum ? emitEnum(object) : emitService(object as protobuf.Service);
 }
 
 /** Returns the imports for the names that `code` uses from other generated files. */
-function importsOf(code: string, file: string, fileByName: Map<string, string>): string {
+function emitImports(code: string, file: string, fileByName: Map<string, string>): string {
   const namesByFile = new Map<string, string[]>();
-  const bare = code.replace(/"[^"]*"|\/\*\*.*?\*\//gs, "");
+  const codeOnly = code.replace(/"[^"]*"|\/\*\*.*?\*\//gs, "");
   for (const [name, definingFile] of fileByName) {
-    if (definingFile !== file && new RegExp(`\\b${name}\\b`).test(bare)) {
+    if (definingFile !== file && new RegExp(`\\b${name}\\b`).test(codeOnly)) {
       namesByFile.set(definingFile, [...(namesByFile.get(definingFile) ?? []), name]);
     }
   }
@@ -348,7 +348,7 @@ function importsOf(code: string, file: string, fileByName: Map<string, string>):
     .map(([definingFile, names]) => {
       const path = `./${basename(definingFile, ".proto")}.ts`;
       const list = names.map((name) =>
-        new RegExp(`\\b${name}(\\.(read|write)\\(| as MessageType|,)`).test(bare)
+        new RegExp(`\\b${name}(\\.(read|write)\\(| as MessageType|,)`).test(codeOnly)
           ? name
           : `type ${name}`,
       );
@@ -382,7 +382,7 @@ function generate(): void {
   const root = loadSchema(files);
   const fileByName = new Map<string, string>();
   for (const file of files) {
-    for (const object of definitionsOf(file, root)) {
+    for (const object of findDefinitions(file, root)) {
       const name = object instanceof protobuf.Service ? object.name : typeName(object);
       if (fileByName.has(name)) {
         throw new Error(`${name} is defined in ${fileByName.get(name)} and in ${file}`);
@@ -394,12 +394,12 @@ function generate(): void {
   mkdirSync(genDir, { recursive: true });
   for (const file of files) {
     // Services come last, because they use the messages' constants when the module loads.
-    const definitions = definitionsOf(file, root);
+    const definitions = findDefinitions(file, root);
     const services = definitions.filter((object) => object instanceof protobuf.Service);
     const types = definitions.filter((object) => !(object instanceof protobuf.Service));
     const code = [...types, ...services].map(emit).join("\n");
     const header = readFileSync(join(protoDir, file), "utf8").match(/^\/\/ (.*)/)?.[1];
-    const top = `${HEADER}// ${header}\n${wireImports(code)}${importsOf(code, file, fileByName)}\n`;
+    const top = `${HEADER}// ${header}\n${wireImports(code)}${emitImports(code, file, fileByName)}\n`;
     writeFileSync(join(genDir, `${basename(file, ".proto")}.ts`), top + code);
   }
 }

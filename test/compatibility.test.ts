@@ -25,12 +25,12 @@ const sections = {
 };
 
 test("every flag is listed only in the section for its support level", () => {
-  const wrong: string[] = [];
+  const mismatches: string[] = [];
   for (const { name, support } of FLAG_SECTIONS.flatMap(({ flags }) => flags)) {
     for (const [kind, body] of Object.entries(sections)) {
       const listed = new RegExp(`^- .*\`${name}\``, "m").test(body);
-      if (listed !== (kind === support)) wrong.push(`${name}: ${support}, see section ${kind}`);
+      if (listed !== (kind === support)) mismatches.push(`${name}: ${support}, see section ${kind}`);
     }
   }
-  assert.deepEqual(wrong, []);
+  assert.deepEqual(mismatches, []);
 });

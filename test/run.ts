@@ -11,7 +11,7 @@
 import { parseArgs } from "node:util";
 import { bundlePrograms } from "./harness/bundled-programs.ts";
 import { goTools } from "./harness/go-tools.ts";
-import { NODE_MAJORS, nodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
+import { NODE_MAJORS, fetchNodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
 import { type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
 import { allSuites, ON_EVERY_NODE, ON_NEWEST_NODE, tierOf, UNIT } from "./suites.ts";
 
@@ -27,7 +27,7 @@ const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? (isCoreOnly
 
 const outcomes: Outcome[] = [];
 
-async function runAndShow(suite: Suite): Promise<void> {
+async function runAndReport(suite: Suite): Promise<void> {
   const outcome = await runSuite(suite);
   outcomes.push(outcome);
   const mark = outcome.failed > 0 ? "not ok" : "ok";
@@ -44,10 +44,10 @@ async function runAndShow(suite: Suite): Promise<void> {
 }
 
 async function runAll(suites: readonly Suite[], concurrency: number): Promise<void> {
-  const waiting = [...suites];
+  const queue = [...suites];
   const work = async (): Promise<void> => {
-    for (let suite = waiting.shift(); suite !== undefined; suite = waiting.shift()) {
-      await runAndShow(suite);
+    for (let suite = queue.shift(); suite !== undefined; suite = queue.shift()) {
+      await runAndReport(suite);
     }
   };
   await Promise.all(Array.from({ length: concurrency }, work));
@@ -56,13 +56,13 @@ async function runAll(suites: readonly Suite[], concurrency: number): Promise<vo
 const matchesFilter = ({ name }: Suite): boolean => filters.some((part) => name.includes(part));
 
 /** Returns the suites set up to run on another Node.js release, or reports them as skipped if it is unavailable. */
-async function onNode(major: number, suites: readonly Suite[]): Promise<Suite[]> {
-  const chosen = suites.map((suite) => ({ ...suite, name: `${suite.name} (Node ${major})` }));
-  const needed = filters.length === 0 ? chosen : chosen.filter(matchesFilter);
-  if (needed.length === 0) return [];
-  const release = await nodeRelease(major);
-  if ("path" in release) return needed.map((suite) => ({ ...suite, node: release.path }));
-  for (const suite of needed) {
+async function suitesForNode(major: number, suites: readonly Suite[]): Promise<Suite[]> {
+  const labeled = suites.map((suite) => ({ ...suite, name: `${suite.name} (Node ${major})` }));
+  const selected = filters.length === 0 ? labeled : labeled.filter(matchesFilter);
+  if (selected.length === 0) return [];
+  const release = await fetchNodeRelease(major);
+  if ("path" in release) return selected.map((suite) => ({ ...suite, node: release.path }));
+  for (const suite of selected) {
     console.log(`skipped ${suite.name}: ${release.skip}`);
     outcomes.push({ suite, passed: 0, failed: 0, skipped: [release.skip], seconds: 0, output: "" });
   }
@@ -76,7 +76,7 @@ async function nodeMatrix(): Promise<Suite[]> {
     const isNewest = major === others.at(-1);
     const unit = isLong && isNewest ? [UNIT] : [];
     const more = isLong || isNewest ? ON_NEWEST_NODE : [];
-    suites.push(...(await onNode(major, [...unit, ...more, ...ON_EVERY_NODE])));
+    suites.push(...(await suitesForNode(major, [...unit, ...more, ...ON_EVERY_NODE])));
   }
   return suites;
 }
@@ -92,12 +92,12 @@ if (tiers.includes("extended")) {
   // Built once here, so that concurrent suites do not each compile etcd within their time limit.
   await goTools("etcd", "etcdctl", "everyday", "badrequests", "etcdutl").catch(console.error);
 }
-if (options.node !== undefined) suites = await onNode(Number(options.node), suites);
+if (options.node !== undefined) suites = await suitesForNode(Number(options.node), suites);
 else if (tiers.includes("extended")) suites.push(...(await nodeMatrix()));
 await runAll(suites, CONCURRENCY);
 
-const sum = (of: (outcome: Outcome) => number): number =>
-  outcomes.reduce((total, outcome) => total + of(outcome), 0);
+const sum = (select: (outcome: Outcome) => number): number =>
+  outcomes.reduce((total, outcome) => total + select(outcome), 0);
 const failed = sum((outcome) => outcome.failed);
 const skipped = sum((outcome) => outcome.skipped.length);
 console.log(`all suites took ${(performance.now() / 1000).toFixed(0)} s`);

@@ -71,7 +71,7 @@ const SLOW_UNIT: Suite = { name: "unit, slow", script: ["test/unit.ts", "--slow"
 const SIMULATION: Suite = {
   name: "simulation",
   script: ["test/sim/main.ts", "--seeds", String(SIMULATION_SEEDS)],
-  plain: true,
+  isScript: true,
 };
 
 const fileSuite = (file: string): Suite => ({ name: file, script: ["test/suite.ts", file] });

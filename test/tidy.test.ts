@@ -13,12 +13,12 @@ const root = join(import.meta.dirname, "..");
 const SKIPPED = new Set(["node_modules", "dist", "gen", "bin", "testdata", "fixtures", ".git"]);
 const PACKAGES = ["proto", "client", "server", "ctl"] as const;
 
-function filesBelow(directory: string, suffix: RegExp): string[] {
+function listFiles(directory: string, suffix: RegExp): string[] {
   const found: string[] = [];
   if (!existsSync(directory)) return found;
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     const path = join(directory, entry.name);
-    if (entry.isDirectory() && !SKIPPED.has(entry.name)) found.push(...filesBelow(path, suffix));
+    if (entry.isDirectory() && !SKIPPED.has(entry.name)) found.push(...listFiles(path, suffix));
     else if (entry.isFile() && suffix.test(entry.name)) found.push(path);
   }
   return found.sort();
@@ -27,29 +27,29 @@ function filesBelow(directory: string, suffix: RegExp): string[] {
 const LINE_WIDTH = 100;
 /** A single-line statement that may follow a condition on the same line. */
 const SIMPLE_STATEMENT = /^(?!(?:const|let|if|for|while|switch|try|do|function|class)\b)\S.*;$/;
-const named = (file: string): string => relative(root, file);
+const relativePath = (file: string): string => relative(root, file);
 const isTest = (file: string): boolean => /\.test\.tsx?$/.test(file);
 const isTesting = (file: string): boolean => isTest(file) || /\/testing\//.test(file);
-const source = (name: string): string => join(root, "packages", name, "src");
+const srcDirOf = (name: string): string => join(root, "packages", name, "src");
 
-const codes = new Map<string, string>();
+const codeCache = new Map<string, string>();
 
 /** Blanks out comments, because the rules apply only to code. Line numbers stay the same. */
-function codeOf(file: string): string {
-  const known = codes.get(file);
-  if (known !== undefined) return known;
+function readCode(file: string): string {
+  const cached = codeCache.get(file);
+  if (cached !== undefined) return cached;
   const blank = (text: string): string => text.replaceAll(/[^\n]/g, " ");
   const code = readFileSync(file, "utf8")
     .replaceAll(/\/\*[\s\S]*?\*\//g, blank)
     .replaceAll(/(^|[\s;{}(,])\/\/[^\n]*/g, blank);
-  codes.set(file, code);
+  codeCache.set(file, code);
   return code;
 }
 
 function importsOf(file: string): string[] {
   const pattern =
     /(?:^|[;\s])(?:import|export)\s(?:[^"';]*?\sfrom\s)?["']([^"']+)["']|import\(\s*["']([^"']+)["']/g;
-  return [...codeOf(file).matchAll(pattern)].map((match) => match[1] ?? match[2] ?? "");
+  return [...readCode(file).matchAll(pattern)].map((match) => match[1] ?? match[2] ?? "");
 }
 
 type ImportTable = ReadonlyMap<string, readonly string[]>;
@@ -92,7 +92,7 @@ function forbiddenImports(sourceDir: string, table: ImportTable, file: string): 
     table.get(one) ?? table.get(`${dirname(one)}/*`);
   const unit = withParents(path).find((one) => rowOf(one) !== undefined);
   if (unit === undefined) {
-    return path === "index.ts" ? [] : [`${named(file)}: the import table has no row for it`];
+    return path === "index.ts" ? [] : [`${relativePath(file)}: the import table has no row for it`];
   }
   const allowed = [unit, ...(rowOf(unit) ?? []), ...(table.get("*") ?? [])];
   if (allowed.includes("everything")) return [];
@@ -100,20 +100,20 @@ function forbiddenImports(sourceDir: string, table: ImportTable, file: string): 
     .filter((one) => !tableNames(sourceDir, file, one).some((name) => allowed.includes(name)))
     .map(
       (specifier) =>
-        `${named(file)}: ${unit} may not import ${specifier}; allowed: ${allowed.join(", ")}. ` +
+        `${relativePath(file)}: ${unit} may not import ${specifier}; allowed: ${allowed.join(", ")}. ` +
         "Pass a function or own an interface instead, or change the table and say why.",
     );
 }
 
 const productFiles = (name: string): string[] =>
-  filesBelow(source(name), /\.tsx?$/).filter((file) => !isTesting(file));
+  listFiles(srcDirOf(name), /\.tsx?$/).filter((file) => !isTesting(file));
 
 test("each package imports only what its table in ARCHITECTURE.md allows", () => {
   const tables = parseImportTables();
   assert.ok(tables.has("server") && tables.has("ctl"), "ARCHITECTURE.md lacks an import table");
   const violations = [...tables].flatMap(([name, table]) => {
-    assert.ok(existsSync(source(name)), `there is no package ${name}`);
-    return productFiles(name).flatMap((file) => forbiddenImports(source(name), table, file));
+    assert.ok(existsSync(srcDirOf(name)), `there is no package ${name}`);
+    return productFiles(name).flatMap((file) => forbiddenImports(srcDirOf(name), table, file));
   });
   assert.deepEqual(violations, []);
 });
@@ -126,7 +126,7 @@ test("files form no import cycle", () => {
   const visited = new Set<string>();
   const visit = (file: string, stack: readonly string[]): void => {
     const start = stack.indexOf(file);
-    if (start >= 0) cycles.push([...stack.slice(start), file].map(named).join(" -> "));
+    if (start >= 0) cycles.push([...stack.slice(start), file].map(relativePath).join(" -> "));
     if (visited.has(file)) return;
     visited.add(file);
     for (const specifier of importsOf(file).filter((one) => one.startsWith("."))) {
@@ -146,17 +146,17 @@ test("packages import only the public entry points of lower layers", () => {
   };
   const violations: string[] = [];
   for (const name of PACKAGES) {
-    for (const file of filesBelow(source(name), /\.tsx?$/)) {
+    for (const file of listFiles(srcDirOf(name), /\.tsx?$/)) {
       for (const specifier of importsOf(file)) {
-        const leaves =
+        const escapesPackage =
           specifier.startsWith(".") &&
           relative(join(root, "packages", name), resolve(dirname(file), specifier)).startsWith(
             "..",
           );
-        if (leaves) violations.push(`${named(file)}: ${specifier} reaches into another package`);
+        if (escapesPackage) violations.push(`${relativePath(file)}: ${specifier} reaches into another package`);
         if (!specifier.startsWith("@kvorum/") || allowed[name].test(specifier)) continue;
         if (isTesting(file) && /^@kvorum\/[\w-]+$/.test(specifier)) continue;
-        violations.push(`${named(file)}: ${name} may not import ${specifier}`);
+        violations.push(`${relativePath(file)}: ${name} may not import ${specifier}`);
       }
     }
   }
@@ -166,57 +166,57 @@ test("packages import only the public entry points of lower layers", () => {
 interface Ban {
   readonly pattern: RegExp;
   readonly message: string;
-  readonly where: (file: string) => boolean;
+  readonly appliesTo: (file: string) => boolean;
 }
 
 const inServer = (file: string): boolean =>
-  named(file).startsWith("packages/server/src/") && !isTesting(file);
-const inShell = (file: string): boolean => /src\/(env\/|main\.ts)/.test(named(file));
+  relativePath(file).startsWith("packages/server/src/") && !isTesting(file);
+const isEnvOrMain = (file: string): boolean => /src\/(env\/|main\.ts)/.test(relativePath(file));
 
 const BANS: readonly Ban[] = [
   {
     pattern: /\bfrom "\.\.\/(?:services|routines|snapshots|bootstrap)\//,
     message: "what brings entries to the log and applies them knows nothing of who asks for it",
-    where: (file) => inServer(file) && /\/member\/(?:log|apply)\/(?!.*\.test\.)/.test(named(file)),
+    appliesTo: (file) => inServer(file) && /\/member\/(?:log|apply)\/(?!.*\.test\.)/.test(relativePath(file)),
   },
   {
     pattern: /\bMath\.random\(|\bcrypto\.random|\brandomBytes\(|\brandomUUID\(/,
     message: "randomness comes from env's Random",
-    where: (file) => inServer(file) && !inShell(file),
+    appliesTo: (file) => inServer(file) && !isEnvOrMain(file),
   },
   {
     pattern: /\bprocess\.hrtime|\bperformance\.now\(|\bnew Date\(|\bDate\.now\(/,
     message: "time comes from env's Clock",
-    where: (file) => inServer(file) && !inShell(file),
+    appliesTo: (file) => inServer(file) && !isEnvOrMain(file),
   },
   {
     pattern: /^(?!import type\b).*\bfrom "(?:@kvorum\/client|(?:\.\.?\/)+discovery\/)/,
     message: "a gRPC client takes longest of a start: load it with import(), where it is needed",
-    where: (file) => inServer(file) && !named(file).includes("/discovery/"),
+    appliesTo: (file) => inServer(file) && !relativePath(file).includes("/discovery/"),
   },
   {
     pattern: /\b(?:test|it|describe|suite)\.(?:only|skip)\(|\bt\.skip\(\s*\)|\bonly: true/,
     message: "no test stands alone or is switched off; skip with a `skip: reason` option",
-    where: isTest,
+    appliesTo: isTest,
   },
   {
     pattern: /@ts-ignore|@ts-nocheck|oxlint-disable(?!-next-line)|biome-ignore/,
     message: "fix the cause; if the tool is wrong, oxlint-disable-next-line with a reason",
-    where: () => true,
+    appliesTo: () => true,
   },
 ];
 
 test("an `if` body is on the same line if it fits, and in braces otherwise", () => {
   const violations: string[] = [];
-  for (const file of filesBelow(root, /\.tsx?$/)) {
-    const lines = codeOf(file).split("\n");
+  for (const file of listFiles(root, /\.tsx?$/)) {
+    const lines = readCode(file).split("\n");
     for (const [index, line] of lines.entries()) {
       const body = lines[index + 1]?.trim() ?? "";
       const [, indent = "", head = ""] = /^(\s*)(if \(.*\)) \{$/.exec(line) ?? [];
       const isShort = SIMPLE_STATEMENT.test(body) && lines[index + 2] === `${indent}}`;
       const fits = isShort && head !== "" && `${indent}${head} ${body}`.length <= LINE_WIDTH;
-      const isBare = /^\s*(?:(?:else )?(?:if|for|while) \(.*\))$/.test(line) && /^\w/.test(body);
-      if (fits || isBare) violations.push(`${named(file)}:${index + 1}: ${line.trim()}`);
+      const lacksBraces = /^\s*(?:(?:else )?(?:if|for|while) \(.*\))$/.test(line) && /^\w/.test(body);
+      if (fits || lacksBraces) violations.push(`${relativePath(file)}:${index + 1}: ${line.trim()}`);
     }
   }
   assert.deepEqual(violations, []);
@@ -225,19 +225,19 @@ test("an `if` body is on the same line if it fits, and in braces otherwise", () 
 test("no file uses a banned API or pattern", () => {
   const violations: string[] = [];
   const files = ["packages", "test", "scripts"].flatMap((one) =>
-    filesBelow(join(root, one), /\.tsx?$/),
+    listFiles(join(root, one), /\.tsx?$/),
   );
   for (const file of files.filter((one) => basename(one) !== "tidy.test.ts")) {
-    const code = codeOf(file).split("\n");
+    const code = readCode(file).split("\n");
     const text = readFileSync(file, "utf8").split("\n");
-    const bans = BANS.filter(({ where }) => where(file));
+    const bans = BANS.filter(({ appliesTo }) => appliesTo(file));
     for (const [index, line] of text.entries()) {
       if (/\b(?:FIXME|TODO|XXX)\b/.test(line)) {
-        violations.push(`${named(file)}:${index + 1}: finish it or write it down as an issue`);
+        violations.push(`${relativePath(file)}:${index + 1}: finish it or write it down as an issue`);
       }
       for (const ban of bans) {
         if (!ban.pattern.test(code[index] ?? "")) continue;
-        violations.push(`${named(file)}:${index + 1}: ${ban.message}`);
+        violations.push(`${relativePath(file)}:${index + 1}: ${ban.message}`);
       }
     }
   }
@@ -249,30 +249,30 @@ const ENTRY =
   /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/offline\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/etcd\/print-log\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
 
 test("unit test hooks are inside a `describe`, because top-level hooks run for every test of all files", () => {
-  const violations = filesBelow(join(root, "packages"), /\.test\.tsx?$/).filter((file) =>
+  const violations = listFiles(join(root, "packages"), /\.test\.tsx?$/).filter((file) =>
     /^(before|after)Each\(/m.test(readFileSync(file, "utf8")),
   );
-  assert.deepEqual(violations.map(named), []);
+  assert.deepEqual(violations.map(relativePath), []);
 });
 
 test("every file is imported or is an entry point", () => {
   const files = ["packages", "test", "scripts"].flatMap((one) =>
-    filesBelow(join(root, one), /\.tsx?$/),
+    listFiles(join(root, one), /\.tsx?$/),
   );
   // Code that only its own test imports is dead. Files in testing/ are exempt, because they exist for tests.
   const imported = new Set<string>();
   for (const file of files) {
-    const own = isTest(file) && !named(file).startsWith("test/");
+    const own = isTest(file) && !relativePath(file).startsWith("test/");
     for (const specifier of importsOf(file).filter((one) => one.startsWith("."))) {
       const target = resolve(dirname(file), specifier);
       if (!own || isTesting(target)) imported.add(target);
     }
   }
   const orphans = files
-    .filter((file) => !isTest(file) && !imported.has(file) && !ENTRY.test(named(file)))
+    .filter((file) => !isTest(file) && !imported.has(file) && !ENTRY.test(relativePath(file)))
     .map(
       (file) =>
-        `${named(file)}: nothing but its own test imports it; delete it, or name it as an entry`,
+        `${relativePath(file)}: nothing but its own test imports it; delete it, or name it as an entry`,
     );
   assert.deepEqual(orphans, []);
 });
@@ -289,16 +289,16 @@ function anchorsOf(page: string): string[] {
 
 test("documents have one title and no dead link", () => {
   const violations: string[] = [];
-  for (const file of filesBelow(root, /\.md$/)) {
+  for (const file of listFiles(root, /\.md$/)) {
     const text = readFileSync(file, "utf8").replaceAll(/```[\s\S]*?```/g, "");
     const titles = text.match(/^# /gm)?.length ?? 0;
-    if (titles !== 1) violations.push(`${named(file)}: ${titles} titles (#), expected one`);
+    if (titles !== 1) violations.push(`${relativePath(file)}: ${titles} titles (#), expected one`);
     for (const [, link = ""] of text.matchAll(/\]\(([^)\s]+)\)/g)) {
       const [path = "", anchor] = link.split("#");
       if (/^[a-z]+:/.test(path)) continue;
       const target = path === "" ? file : resolve(dirname(file), path);
       if (!existsSync(target) || (anchor !== undefined && !anchorsOf(target).includes(anchor))) {
-        violations.push(`${named(file)}: dead link ${link}`);
+        violations.push(`${relativePath(file)}: dead link ${link}`);
       }
     }
   }

@@ -27,7 +27,7 @@ import {
   RangeResponse,
   ResponseHeader,
 } from "@kvorum/proto";
-import { spreadOf } from "../statistics.ts";
+import { computeSpread } from "../statistics.ts";
 
 const ROUNDS = 5;
 const ROUND_CPU_MICROS = 40_000;
@@ -48,7 +48,7 @@ const FIELD_TYPES: Readonly<Record<FieldKind, Type>> = {
 const localName = ({ typeName }: MessageType<unknown>): string => typeName.replaceAll(".", "_");
 
 /** Builds the protobuf-es descriptor of a message from the schema of the generated codec. */
-function descriptorOf(root: MessageType<unknown>): DescMessage {
+function buildDescriptor(root: MessageType<unknown>): DescMessage {
   const types = new Set([root]);
   for (const type of types) {
     for (const { messageType } of type.fields()) types.add(messageType ?? type);
@@ -89,14 +89,14 @@ function compare(title: string, ours: () => unknown, theirs: () => unknown): voi
     kvorum: measure(ours),
     other: measure(theirs),
   }));
-  const kvorum = spreadOf(rounds.map((round) => round.kvorum)).typical;
-  const other = spreadOf(rounds.map((round) => round.other)).typical;
+  const kvorum = computeSpread(rounds.map((round) => round.kvorum)).typical;
+  const other = computeSpread(rounds.map((round) => round.other)).typical;
   const ratio = (other / kvorum).toFixed(1);
   console.log(`| ${title} | ${kvorum.toFixed(0)} ns | ${other.toFixed(0)} ns | ${ratio} |`);
 }
 
 function benchmark<T>(title: string, type: MessageType<T>, message: T): void {
-  const schema = descriptorOf(type);
+  const schema = buildDescriptor(type);
   const bytes = type.encode(message);
   const theirMessage = fromBinary(schema, bytes);
   assert.deepEqual(Buffer.from(toBinary(schema, theirMessage)), bytes, "the encodings differ");

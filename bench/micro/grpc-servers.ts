@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { type ClientHttp2Session, connect } from "node:http2";
 import { join } from "node:path";
-import { spreadOf } from "../statistics.ts";
+import { computeSpread } from "../statistics.ts";
 
 const IMPLEMENTATIONS = ["Kvorum", "node:http2", "grpc-js"];
 const PATH = "/bench.Bench/Echo";
@@ -88,10 +88,10 @@ for (let round = 0; round < ROUNDS; round++) {
   for (const target of targets) target.samples.push(await measure(target, ROUND_CALLS));
 }
 
-const baseline = spreadOf(targets[0]!.samples).typical;
+const baseline = computeSpread(targets[0]!.samples).typical;
 console.log("| server | CPU per call | ÷ Kvorum |\n| --- | --- | --- |");
 for (const { name, samples } of targets) {
-  const { typical, min, max } = spreadOf(samples);
+  const { typical, min, max } = computeSpread(samples);
   const range = `${min.toFixed(1)}–${max.toFixed(1)}`;
   console.log(
     `| ${name} | ${typical.toFixed(1)} µs (${range}) | ${(typical / baseline).toFixed(1)} |`,

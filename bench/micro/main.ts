@@ -11,8 +11,8 @@ import { TreeIndex } from "../../packages/server/src/mvcc/index/tree-index.ts";
 import { encodeRevision } from "../../packages/server/src/mvcc/revision.ts";
 import { blockSlabs } from "../../packages/server/src/storage/blocks/appended-blocks.ts";
 import { PendingChanges } from "../../packages/server/src/storage/write-behind/pending-changes.ts";
-import { Group } from "../../packages/server/src/wal/group.ts";
-import { unaryCalls } from "./unary-call.ts";
+import { WriteGroup } from "../../packages/server/src/wal/group.ts";
+import { createUnaryCaller } from "./unary-call.ts";
 
 const ROUNDS = 5;
 const ROUND_MS = 150;
@@ -33,18 +33,18 @@ const head = {
 };
 
 /** 100,000 pregenerated keys in random order. */
-const keys = Array.from({ length: 100_000 }, (_none, at) => `k/${(at * 2_654_435_761) % 2 ** 32}`);
+const keys = Array.from({ length: 100_000 }, (_none, cursor) => `k/${(cursor * 2_654_435_761) % 2 ** 32}`);
 
 const index = new TreeIndex();
 for (const [position, each] of keys.entries()) index.getOrCreate(each).put(position + 2, 0);
-const group = new Group(head);
+const group = new WriteGroup(head);
 const slabs = blockSlabs();
 let pending = new PendingChanges(slabs);
 const ignoreBlock = (): void => undefined;
 let tree = new BPlusTree<number>();
-let at = 0;
+let cursor = 0;
 
-const call = unaryCalls(100);
+const call = createUnaryCaller(100);
 
 const BENCHMARKS: Readonly<Record<string, () => unknown>> = {
   "proto: encode InternalRaftRequest of a put": () => InternalRaftRequest.encode(internal),
@@ -56,17 +56,17 @@ const BENCHMARKS: Readonly<Record<string, () => unknown>> = {
   "lib: crc32c of 256 bytes": () => crc32c(value),
   "lib: bytesToKey": () => bytesToKey(key),
   "lib: B+ tree, random insert": () => {
-    if (at >= keys.length) {
-      at = 0;
+    if (cursor >= keys.length) {
+      cursor = 0;
       tree = new BPlusTree();
     }
-    tree.set(keys[at]!, at++);
+    tree.set(keys[cursor]!, cursor++);
   },
-  "mvcc: index lookup": () => index.get(keys[(at = (at + 1) % keys.length)]!),
+  "mvcc: index lookup": () => index.get(keys[(cursor = (cursor + 1) % keys.length)]!),
   "mvcc: encodeRevision": () => encodeRevision(123_456, 0),
   "storage: buffer a change": () => {
-    pending.append(encodeRevision(++at, 0), recordBytes, ignoreBlock);
-    if (at % 10_000 === 0) {
+    pending.append(encodeRevision(++cursor, 0), recordBytes, ignoreBlock);
+    if (cursor % 10_000 === 0) {
       pending.release();
       pending = new PendingChanges(slabs);
     }
@@ -74,7 +74,7 @@ const BENCHMARKS: Readonly<Record<string, () => unknown>> = {
   "rpc: unary call, 100-byte echo": call,
   "wal: encode an entry": () => {
     if (group.length > 1_000_000) group.reset(head);
-    group.addEntry({ index: ++at, term: 1, type: "EntryNormal", data: internalBytes });
+    group.addEntry({ index: ++cursor, term: 1, type: "EntryNormal", data: internalBytes });
   },
 };
 
@@ -112,7 +112,7 @@ function bytesAllocated(action: () => unknown): number {
 const filter = process.argv[2] ?? "";
 for (const [name, action] of Object.entries(BENCHMARKS)) {
   if (!name.includes(filter)) continue;
-  at = 0;
+  cursor = 0;
   const { nanoseconds, bytes } = measure(action);
   console.log(
     `${nanoseconds.toFixed(0).padStart(7)} ns ${bytes.toFixed(0).padStart(6)} B  ${name}`,

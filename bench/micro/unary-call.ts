@@ -77,12 +77,12 @@ function requestHeaderBlock(): Buffer {
   };
   const fields = Object.entries(headers).map(([name, value]) => new OutgoingField(name, value));
   const encoder = new HpackEncoder();
-  const block = Buffer.alloc(encoder.bound(fields));
+  const block = Buffer.alloc(encoder.maxEncodedBytes(fields));
   return block.subarray(0, encoder.write(block, 0, fields));
 }
 
 /** Returns a function that makes one call whenever it runs, always on the same connection. */
-export function unaryCalls(messageBytes: number): () => void {
+export function createUnaryCaller(messageBytes: number): () => void {
   const message = Buffer.alloc(5 + messageBytes, 7);
   message.writeUIntBE(messageBytes, 0, 5);
   const head = requestHeaderBlock();

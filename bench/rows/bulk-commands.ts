@@ -11,7 +11,7 @@ import { Cluster } from "../../test/harness/cluster.ts";
 import { runCommand } from "../../test/harness/run-command.ts";
 import { launcher, type ServerKind } from "../../test/harness/server-kind.ts";
 import { cpuSeconds, exitedChildrenCpuSeconds } from "../process-usage.ts";
-import { type Metric, KINDS, emptySamples, type Row, type Sample } from "../row.ts";
+import { type Metric, SERVER_KINDS, emptySamples, type Benchmark, type Sample } from "../row.ts";
 
 const [FEW, MANY] = [20_000, 200_000];
 const VALUE_BYTES = 1024;
@@ -52,11 +52,11 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
   const ctl = async (title: string, ...args: string[]): Promise<void> => {
     const [before, memberBefore] = [cpu(), memberCpu()];
     const global = [`--endpoints=${cluster.endpoints}`, "--command-timeout=120s"];
-    const line = [node, "--import", PEAK_REPORTER, ...program, ...global, ...args];
+    const argv = [node, "--import", PEAK_REPORTER, ...program, ...global, ...args];
     const options = { env: { PEAK_FILE: peak }, timeoutMs: TIMEOUT_MS };
     const { code, stderr } = await runCommand(
       "/bin/sh",
-      ["-c", 'exec "$@" >/dev/null', "-", ...line],
+      ["-c", 'exec "$@" >/dev/null', "-", ...argv],
       options,
     );
     if (code !== 0) throw new Error(`${title}: ${stderr}`);
@@ -72,10 +72,10 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
   try {
     await writeInput(input, keys);
     await ctl("import", "import", input);
-    const filled = String(await revision());
+    const revisionAfterImport = String(await revision());
     await ctl("export as YAML", "export", "/app/", "--format=yaml", "--output", yaml);
     await ctl("mv --prefix", "mv", "--prefix", "/app/", "/moved/");
-    await ctl("undo --prefix", "undo", "--prefix", "/app/", "--to", filled);
+    await ctl("undo --prefix", "undo", "--prefix", "/app/", "--to", revisionAfterImport);
     await ctl("del --prefix", "del", "--prefix", "/app/");
     await ctl("apply of the exported YAML", "apply", yaml, "--prune");
     if (kind === "etcd") return samples;
@@ -93,12 +93,12 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
   }
 }
 
-export const bulkCommandsRow: Row = {
+export const bulkCommandsBenchmark: Benchmark = {
   name: "bulk-commands",
-  heavy: true,
+  isSlow: true,
   async run(): Promise<Metric[]> {
     const metrics = new Map<string, Metric>();
-    for (const kind of KINDS) {
+    for (const kind of SERVER_KINDS) {
       const [few, many] = [await measure(kind, FEW), await measure(kind, MANY)];
       for (const [title, sample] of many) {
         const metric: Metric = metrics.get(title) ?? {

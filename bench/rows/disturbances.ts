@@ -14,14 +14,14 @@ import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { makeRamDiskDir, keepCpusBusy } from "../scheduling.ts";
 import { backgroundEtcdctl, fill } from "../control.ts";
 import { joinAndLeave } from "../join.ts";
-import { type Metric, KINDS, type RunConfig, type Row } from "../row.ts";
+import { type Metric, SERVER_KINDS, type RunConfig, type Benchmark } from "../row.ts";
 import { withStallProbe, stallsSince } from "../stalls.ts";
 import { percentile } from "../statistics.ts";
 import { STEADY_RATE, STEADY_WATCHERS, SteadyPuts } from "../steady-puts.ts";
 
 const KEYS = 200_000;
 const VALUE_BYTES = 256;
-const COMPACTED = 1_000_000;
+const COMPACTED_REVISIONS = 1_000_000;
 const READ_KEYS = 100_000;
 const LEAD_IN_MS = 1000;
 
@@ -55,7 +55,7 @@ const DISTURBANCES: readonly Disturbance[] = [
   },
   {
     name: "compaction of 1 M revisions",
-    prepare: (cluster) => fill(cluster, { keys: KEYS, puts: COMPACTED, valueBytes: VALUE_BYTES }),
+    prepare: (cluster) => fill(cluster, { keys: KEYS, puts: COMPACTED_REVISIONS, valueBytes: VALUE_BYTES }),
     disturb: async (cluster) => {
       const { revision } = await cluster.statusOf(cluster.member(0));
       await backgroundEtcdctl(cluster.endpoints, "compaction", String(revision), "--physical");
@@ -69,11 +69,11 @@ const DISTURBANCES: readonly Disturbance[] = [
   {
     name: "snapshot save",
     disturb: async ({ endpoints }) => {
-      const folder = makeRamDiskDir();
+      const dir = makeRamDiskDir();
       try {
-        await backgroundEtcdctl(endpoints, "snapshot", "save", join(folder, "backup.db"));
+        await backgroundEtcdctl(endpoints, "snapshot", "save", join(dir, "backup.db"));
       } finally {
-        rmSync(folder, { recursive: true });
+        rmSync(dir, { recursive: true });
       }
     },
     isRepeated: true,
@@ -106,7 +106,7 @@ async function start(kind: ServerKind): Promise<Cluster> {
   return cluster;
 }
 
-async function termOf(cluster: Cluster): Promise<number> {
+async function getTerm(cluster: Cluster): Promise<number> {
   const status = await cluster.clientOf(cluster.member(0)).maintenance.status();
   return Number(status.raftTerm);
 }
@@ -117,18 +117,18 @@ async function measure(
   seconds: number,
 ): Promise<Measurement> {
   await prepare?.(cluster);
-  const term = await termOf(cluster);
+  const term = await getTerm(cluster);
   const member = cluster.member(0);
   const puts = await SteadyPuts.start(cluster.endpoints);
   await sleep(LEAD_IN_MS);
   const sinceMs = Date.now();
-  const isOver = (): boolean => Date.now() - sinceMs >= seconds * 1000;
+  const isTimeUp = (): boolean => Date.now() - sinceMs >= seconds * 1000;
   do await disturb?.(cluster, seconds);
-  while (isRepeated && !isOver());
-  while (!isOver()) await sleep(100);
+  while (isRepeated && !isTimeUp());
+  while (!isTimeUp()) await sleep(100);
   const { cpuMs: stallMs, wallMs: lateMs } = stallsSince(member, sinceMs);
   const { failed, lost, latenciesMs, p50Ms, p99Ms, slowestMs } = await puts.stop();
-  const faults = failed + lost + (await termOf(cluster)) - term;
+  const faults = failed + lost + (await getTerm(cluster)) - term;
   return { latenciesMs, p50Ms, p99Ms, slowestMs, stallMs, lateMs, faults };
 }
 
@@ -156,8 +156,8 @@ function p99Metrics(results: Measurements): Metric[] {
     const samples = perServer(name, (runs) =>
       runs.map(({ p99Ms, p50Ms }) => ({ value: p99Ms, p50Ms })),
     );
-    const line = { title, unit: "ms", samples, pooled: perServer(name, p99) };
-    return isControl ? { ...line, goals: [] } : { ...line, goals, base, baseName: "when quiet" };
+    const metric = { title, unit: "ms", samples, pooled: perServer(name, p99) };
+    return isControl ? { ...metric, goals: [] } : { ...metric, goals, base, baseName: "when quiet" };
   });
 }
 
@@ -171,27 +171,27 @@ function stallMetrics(results: Measurements): Metric[] {
 }
 
 function faultMetric(results: Measurements): Metric {
-  const of = (kind: ServerKind) =>
-    [...results.values()].flatMap((both) => both[kind].map(({ faults }) => ({ value: faults })));
+  const samplesFor = (kind: ServerKind) =>
+    [...results.values()].flatMap((byServer) => byServer[kind].map(({ faults }) => ({ value: faults })));
   return {
     title: "… leader changes, rejected or lost puts, watchers with missed events",
     unit: "",
     goals: [{ of: "value", atMost: 0, comparedWith: "unit" }],
-    samples: { etcd: of("etcd"), kvorum: of("kvorum") },
+    samples: { etcd: samplesFor("etcd"), kvorum: samplesFor("kvorum") },
   };
 }
 
-export const disturbancesRow: Row = {
+export const disturbancesBenchmark: Benchmark = {
   name: "disturbances",
-  heavy: true,
+  isSlow: true,
   async run(config: RunConfig): Promise<Metric[]> {
     const results: Measurements = new Map(
       DISTURBANCES.map(({ name }) => [name, { etcd: [], kvorum: [] }]),
     );
     const clusters = new Map<ServerKind, Cluster>();
     try {
-      for (const kind of KINDS) clusters.set(kind, await start(kind));
-      for (let round = 0; round < config.rounds; round++) {
+      for (const kind of SERVER_KINDS) clusters.set(kind, await start(kind));
+      for (let round = 0; round < config.runs; round++) {
         for (const disturbance of DISTURBANCES) {
           for (const [kind, cluster] of clusters) {
             const measured = await measure(cluster, disturbance, config.seconds);

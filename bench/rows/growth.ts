@@ -7,10 +7,10 @@ import { measureLoad } from "../load-row.ts";
 import { type Load, runLoad } from "../load.ts";
 import {
   type Metric,
-  KINDS,
+  SERVER_KINDS,
   emptySamples,
   type RunConfig,
-  type Row,
+  type Benchmark,
   type Samples,
 } from "../row.ts";
 
@@ -18,7 +18,7 @@ const SIZES = [10_000, 100_000, 1_000_000];
 const VALUE_BYTES = 64;
 const WARM_UP = 20_000;
 
-const sizeText = (keys: number): string => (keys < 1e6 ? `${keys / 1000} k` : `${keys / 1e6} M`);
+const formatKeyCount = (keys: number): string => (keys < 1e6 ? `${keys / 1000} k` : `${keys / 1e6} M`);
 
 interface Target {
   readonly kind: ServerKind;
@@ -48,25 +48,25 @@ async function start(kind: ServerKind, keys: number, seconds: number): Promise<T
   return { kind, keys, cluster, total: Math.ceil((WARM_UP / warmUp.seconds) * seconds) };
 }
 
-function metricOf(keys: number, base: Samples): Metric {
-  const title = `put, 10 connections, 100 clients, ${sizeText(keys)} keys in the store`;
+function createMetric(keys: number, base: Samples): Metric {
+  const title = `put, 10 connections, 100 clients, ${formatKeyCount(keys)} keys in the store`;
   if (keys === SIZES[0]) return { title, unit: "op/s", goals: [], samples: base };
   const goals = [{ of: "value", atLeast: 0.8, comparedWith: "base" } as const];
   return { title, unit: "op/s", goals, samples: emptySamples(), base, baseName: "with 10 k" };
 }
 
-export const growthRow: Row = {
+export const storeSizeBenchmark: Benchmark = {
   name: "growth",
-  heavy: true,
+  isSlow: true,
   async run(config: RunConfig): Promise<Metric[]> {
     const base = emptySamples();
-    const metrics = new Map(SIZES.map((keys) => [keys, metricOf(keys, base)]));
+    const metrics = new Map(SIZES.map((keys) => [keys, createMetric(keys, base)]));
     const targets: Target[] = [];
     try {
-      for (const kind of KINDS) {
+      for (const kind of SERVER_KINDS) {
         for (const keys of SIZES) targets.push(await start(kind, keys, config.seconds / 2));
       }
-      for (let round = 0; round < config.rounds; round++) {
+      for (let round = 0; round < config.runs; round++) {
         for (const target of targets) {
           const { kind, keys, cluster, total } = target;
           metrics.get(keys)!.samples[kind].push(await measureLoad(cluster, put(keys), total));

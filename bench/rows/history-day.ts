@@ -7,7 +7,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, createClient } from "@kvorum/client";
 import { Cluster } from "../../test/harness/cluster.ts";
-import { type Metric, emptySamples, type Row } from "../row.ts";
+import { type Metric, emptySamples, type Benchmark } from "../row.ts";
 
 const WRITES_PER_SECOND = 100;
 const PERIOD_SECONDS = 5 * 60;
@@ -17,24 +17,24 @@ const KEYS = 50;
 const CLIENTS = 50;
 const GB = 1e9;
 
-type ValueOf = (write: number) => Buffer;
+type ValueGenerator = (write: number) => Buffer;
 
 /** A Kubernetes node lease, renewed every ten seconds: 460 bytes in which only the timestamp changes. */
-const lease: ValueOf = (write) => {
+const lease: ValueGenerator = (write) => {
   const renewTime = new Date(1_800_000_000_000 + write * 10).toISOString();
   const spec = { holderIdentity: `node-${write % KEYS}`, leaseDurationSeconds: 40, renewTime };
   const text = JSON.stringify({ kind: "Lease", apiVersion: "coordination.k8s.io/v1", spec });
   return Buffer.from(text.padEnd(460, "uid 0f3c7a52 "));
 };
 
-const halfRandom: ValueOf = () => Buffer.concat([randomBytes(512), Buffer.alloc(512, "x")]);
+const halfRandom: ValueGenerator = () => Buffer.concat([randomBytes(512), Buffer.alloc(512, "x")]);
 
-async function writePeriod(client: Client, valueOf: ValueOf): Promise<void> {
+async function writePeriod(client: Client, generateValue: ValueGenerator): Promise<void> {
   let remaining = WRITES_PER_SECOND * PERIOD_SECONDS;
   const write = async (): Promise<void> => {
     while (remaining > 0) {
       const number = remaining--;
-      await client.kv.put({ key: Buffer.from(`/day/${number % KEYS}`), value: valueOf(number) });
+      await client.kv.put({ key: Buffer.from(`/day/${number % KEYS}`), value: generateValue(number) });
     }
   };
   await Promise.all(Array.from({ length: CLIENTS }, write));
@@ -42,11 +42,11 @@ async function writePeriod(client: Client, valueOf: ValueOf): Promise<void> {
   await client.kv.compact({ revision: header?.revision ?? 0, physical: true });
 }
 
-async function gigabytesPerDay(valueOf: ValueOf): Promise<number> {
+async function gigabytesPerDay(generateValue: ValueGenerator): Promise<number> {
   const cluster = await Cluster.start({ size: 1, kind: "kvorum" });
   const client = createClient({ endpoints: [cluster.endpoints] });
   try {
-    for (let period = 0; period < PERIODS; period++) await writePeriod(client, valueOf);
+    for (let period = 0; period < PERIODS; period++) await writePeriod(client, generateValue);
     const dir = join(cluster.member(0).dataDir, "member/history");
     const bytes = readdirSync(dir).reduce((sum, name) => sum + statSync(join(dir, name)).size, 0);
     return (bytes / (PERIODS * PERIOD_SECONDS)) * (DAY_SECONDS / GB);
@@ -56,7 +56,7 @@ async function gigabytesPerDay(valueOf: ValueOf): Promise<number> {
   }
 }
 
-export const historyDayRow: Row = {
+export const historyDayBenchmark: Benchmark = {
   name: "history-day",
   async run(): Promise<Metric[]> {
     const values = {
@@ -64,9 +64,9 @@ export const historyDayRow: Row = {
       "1 KiB values, half random": halfRandom,
     };
     const metrics: Metric[] = [];
-    for (const [name, valueOf] of Object.entries(values)) {
+    for (const [name, generateValue] of Object.entries(values)) {
       const samples = emptySamples();
-      samples.kvorum.push({ value: await gigabytesPerDay(valueOf) });
+      samples.kvorum.push({ value: await gigabytesPerDay(generateValue) });
       const title = `history size per day at ${WRITES_PER_SECOND} writes/s: ${name}`;
       metrics.push({ title, unit: "GB", goals: [], samples });
     }

@@ -3,9 +3,9 @@ import { Cluster } from "../../test/harness/cluster.ts";
 import { goTools } from "../../test/harness/go-tools.ts";
 import { runCommand } from "../../test/harness/run-command.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
-import { loadRow, measureLoad } from "../load-row.ts";
+import { createLoadBenchmark, measureLoad } from "../load-row.ts";
 import type { Load } from "../load.ts";
-import { type Metric, type Goal, KINDS, emptySamples, type RunConfig, type Row } from "../row.ts";
+import { type Metric, type Goal, SERVER_KINDS, emptySamples, type RunConfig, type Benchmark } from "../row.ts";
 
 const KEYS = 10_000;
 const PAGE_KEYS = 500;
@@ -41,9 +41,9 @@ async function start(kind: ServerKind, valueBytes: number): Promise<Cluster> {
   return cluster;
 }
 
-function listRow(valueBytes: number): Row {
+function createListBenchmark(valueBytes: number): Benchmark {
   const size = `${valueBytes / 1024} KiB`;
-  const run = async ({ rounds, seconds }: RunConfig): Promise<Metric[]> => {
+  const run = async ({ runs, seconds }: RunConfig): Promise<Metric[]> => {
     const modes = [
       {
         title: `list latency, 10 k keys × ${size}, streamed`,
@@ -54,10 +54,10 @@ function listRow(valueBytes: number): Row {
     ];
     const clusters = new Map<ServerKind, Cluster>();
     try {
-      for (const kind of KINDS) clusters.set(kind, await start(kind, valueBytes));
+      for (const kind of SERVER_KINDS) clusters.set(kind, await start(kind, valueBytes));
       for (const { load, samples } of modes) {
         for (const cluster of clusters.values()) await measureLoad(cluster, load, WARM_UP);
-        for (let round = 0; round < rounds; round++) {
+        for (let round = 0; round < runs; round++) {
           for (const [kind, cluster] of clusters) {
             const sample = await measureLoad(cluster, load, seconds * LISTS_PER_SECOND);
             samples[kind].push({ ...sample, value: sample.p50Ms ?? Number.NaN });
@@ -72,7 +72,7 @@ function listRow(valueBytes: number): Row {
   return { name: `lists-${valueBytes / 1024}k`, run };
 }
 
-export const listRows: readonly Row[] = [1024, 10_240].map(listRow);
+export const listBenchmarks: readonly Benchmark[] = [1024, 10_240].map(createListBenchmark);
 
 /**
  * Out of every 50 operations, 47 are compare-and-swap updates, one lists a page of 500 keys, one streams 500
@@ -85,7 +85,7 @@ const kubernetes: Load = {
   args: (total) => ["mix", "--watchers=500", `--keys=${KEYS}`, `--total=${total}`],
 };
 
-export const kubernetesRow: Row = loadRow({
+export const kubernetesBenchmark: Benchmark = createLoadBenchmark({
   name: "kubernetes",
   title: "Kubernetes mix: lists, watches, conditional updates, leases",
   load: kubernetes,

@@ -5,11 +5,11 @@
 import { rmSync } from "node:fs";
 import { Cluster } from "../../test/harness/cluster.ts";
 import { goTools } from "../../test/harness/go-tools.ts";
-import { bareEnvironment, runCommand } from "../../test/harness/run-command.ts";
+import { minimalEnv, runCommand } from "../../test/harness/run-command.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { runLoad } from "../load.ts";
 import { cpuSeconds, peakMiB } from "../process-usage.ts";
-import { type Metric, type Goal, KINDS, emptySamples, type Row } from "../row.ts";
+import { type Metric, type Goal, SERVER_KINDS, emptySamples, type Benchmark } from "../row.ts";
 
 const KEYS = Number(process.env["KVORUM_BENCH_KEYS"] ?? 10_000_000);
 const TXN_KEYS = 100;
@@ -61,7 +61,7 @@ async function measure(kind: ServerKind, metrics: ManyKeysMetrics): Promise<void
     const startMs = performance.now();
     member.spawn();
     const firstRead = ["first-read", `--endpoints=${member.endpoint}`];
-    const options = { env: bareEnvironment(), timeoutMs: START_TIMEOUT_MS };
+    const options = { env: minimalEnv(), timeoutMs: START_TIMEOUT_MS };
     const { code, stderr } = await runCommand(tools.path.load, firstRead, options);
     if (code !== 0) throw new Error(stderr);
     metrics.start.samples[kind].push({ value: (performance.now() - startMs) / 1000 });
@@ -72,12 +72,12 @@ async function measure(kind: ServerKind, metrics: ManyKeysMetrics): Promise<void
   }
 }
 
-export const manyKeysRow: Row = {
+export const manyKeysBenchmark: Benchmark = {
   name: "many-keys",
-  heavy: true,
+  isSlow: true,
   async run(): Promise<Metric[]> {
     const metrics = createMetrics();
-    for (const kind of KINDS) await measure(kind, metrics);
+    for (const kind of SERVER_KINDS) await measure(kind, metrics);
     return Object.values(metrics);
   },
 };

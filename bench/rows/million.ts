@@ -7,17 +7,17 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { Cluster } from "../../test/harness/cluster.ts";
 import { goTools } from "../../test/harness/go-tools.ts";
-import { bareEnvironment, runCommand } from "../../test/harness/run-command.ts";
+import { minimalEnv, runCommand } from "../../test/harness/run-command.ts";
 import { launcher, type ServerKind } from "../../test/harness/server-kind.ts";
 import { type Load, runLoad } from "../load.ts";
 import { residentMiB } from "../process-usage.ts";
 import {
   type Metric,
   type Goal,
-  KINDS,
+  SERVER_KINDS,
   emptySamples,
   type RunConfig,
-  type Row,
+  type Benchmark,
   type Sample,
 } from "../row.ts";
 
@@ -46,10 +46,10 @@ const atMost = (ratio: number): Goal[] => [{ of: "value", atMost: ratio }];
 class MetricSet {
   readonly #byTitle = new Map<string, Metric>();
 
-  add(kind: ServerKind, line: Omit<Metric, "samples">, sample: Sample): void {
-    const metric = this.#byTitle.get(line.title) ?? { ...line, samples: emptySamples() };
+  add(kind: ServerKind, definition: Omit<Metric, "samples">, sample: Sample): void {
+    const metric = this.#byTitle.get(definition.title) ?? { ...definition, samples: emptySamples() };
     metric.samples[kind].push(sample);
-    this.#byTitle.set(line.title, metric);
+    this.#byTitle.set(definition.title, metric);
   }
 
   get all(): Metric[] {
@@ -63,9 +63,9 @@ async function timed(action: () => Promise<unknown>): Promise<Sample> {
   return { value: (performance.now() - startMs) / 1000 };
 }
 
-async function command(argv: readonly string[]): Promise<void> {
+async function runOrThrow(argv: readonly string[]): Promise<void> {
   const [program = "", ...args] = argv;
-  const options = { env: bareEnvironment(), timeoutMs: COMMAND_TIMEOUT_MS };
+  const options = { env: minimalEnv(), timeoutMs: COMMAND_TIMEOUT_MS };
   const result = await runCommand(program, args, options);
   if (result.code !== 0) throw new Error(`${argv.join(" ")}:\n${result.stdout}${result.stderr}`);
 }
@@ -100,12 +100,12 @@ async function restart(kind: ServerKind, cluster: Cluster, metrics: MetricSet): 
     await member.stop();
     const firstRead = [tools.path.load, "first-read", `--endpoints=${member.endpoint}`];
     member.spawn();
-    metrics.add(kind, start, await timed(() => command(firstRead)));
+    metrics.add(kind, start, await timed(() => runOrThrow(firstRead)));
     await member.ready();
   }
   await pause(SETTLE_MS);
-  const line = { title: "… resident memory after a restart", unit: "MiB", goals: atMost(1) };
-  metrics.add(kind, line, { value: residentMiB([member.pid]) });
+  const definition = { title: "… resident memory after a restart", unit: "MiB", goals: atMost(1) };
+  metrics.add(kind, definition, { value: residentMiB([member.pid]) });
 }
 
 /**
@@ -121,7 +121,7 @@ async function backUp(kind: ServerKind, cluster: Cluster, metrics: MetricSet): P
   const save = [tools.path.etcdctl, endpoints, "--command-timeout=5m", "snapshot", "save", file];
   const saved = { title: "1 M keys × 256 B: snapshot save", unit: "s", goals: atMost(1) };
   for (let round = 0; round < BACKUPS; round++) {
-    metrics.add(kind, saved, await timed(() => command(save)));
+    metrics.add(kind, saved, await timed(() => runOrThrow(save)));
   }
   const size = { title: "… snapshot size", unit: "MiB", goals: [] };
   metrics.add(kind, size, { value: statSync(file).size / 1024 ** 2 });
@@ -153,23 +153,23 @@ async function restore(
   const serving = { title: "… restore plus startup to first read", unit: "s", goals: atMost(1) };
   for (let round = 0; round < BACKUPS; round++) {
     member.wipe();
-    const first = await timed(() => command([...argv, ...bootstrapFlags]));
+    const first = await timed(() => runOrThrow([...argv, ...bootstrapFlags]));
     metrics.add(kind, restored, first);
     member.spawn();
     const firstRead = [tools.path.load, "first-read", `--endpoints=${member.endpoint}`];
-    const second = await timed(() => command(firstRead));
+    const second = await timed(() => runOrThrow(firstRead));
     metrics.add(kind, serving, { value: first.value + second.value });
     await member.ready();
     await member.stop();
   }
 }
 
-export const millionRow: Row = {
+export const millionKeysBenchmark: Benchmark = {
   name: "million-keys",
-  heavy: true,
+  isSlow: true,
   async run(_config: RunConfig): Promise<Metric[]> {
     const metrics = new MetricSet();
-    for (const kind of KINDS) await measure(kind, metrics);
+    for (const kind of SERVER_KINDS) await measure(kind, metrics);
     return metrics.all;
   },
 };

@@ -6,15 +6,15 @@ import { measureLoad } from "../load-row.ts";
 import { type Load, runLoad } from "../load.ts";
 import {
   type Metric,
-  KINDS,
+  SERVER_KINDS,
   emptySamples,
   type RunConfig,
-  type Row,
+  type Benchmark,
   type Sample,
   type Samples,
 } from "../row.ts";
 
-const COUNTS = [1, 100, 1000, 10_000, 100_000];
+const WATCHER_COUNTS = [1, 100, 1000, 10_000, 100_000];
 const STREAMS = 100;
 const WARM_UP = 20_000;
 
@@ -52,9 +52,9 @@ async function measure({ cluster, total }: Target, watchers: number): Promise<Sa
   return sample;
 }
 
-function metricOf(watchers: number, base: Samples): Metric {
+function createMetric(watchers: number, base: Samples): Metric {
   const title = `put with 1 watcher on the key, ${watchers - 1} on other keys`;
-  if (watchers === COUNTS[0]) return { title, unit: "op/s", goals: [], samples: base };
+  if (watchers === WATCHER_COUNTS[0]) return { title, unit: "op/s", goals: [], samples: base };
   const goals = [{ of: "value", atLeast: 0.8, comparedWith: "base" } as const];
   return {
     title,
@@ -66,16 +66,16 @@ function metricOf(watchers: number, base: Samples): Metric {
   };
 }
 
-export const putAmongWatchersRow: Row = {
+export const putAmongWatchersBenchmark: Benchmark = {
   name: "put-among-watchers",
-  heavy: true,
+  isSlow: true,
   async run(config: RunConfig): Promise<Metric[]> {
     const base = emptySamples();
-    const metrics = new Map(COUNTS.map((watchers) => [watchers, metricOf(watchers, base)]));
+    const metrics = new Map(WATCHER_COUNTS.map((watchers) => [watchers, createMetric(watchers, base)]));
     const targets = new Map<ServerKind, Target>();
     try {
-      for (const kind of KINDS) targets.set(kind, await start(kind, config.seconds / 2));
-      for (let round = 0; round < config.rounds; round++) {
+      for (const kind of SERVER_KINDS) targets.set(kind, await start(kind, config.seconds / 2));
+      for (let round = 0; round < config.runs; round++) {
         for (const [watchers, { samples }] of metrics) {
           for (const [kind, target] of targets) {
             samples[kind].push(await measure(target, watchers));

@@ -1,17 +1,17 @@
-/** Request throughput benchmarks. Most use etcd's `benchmark` tool as the load generator. */
-import { type LoadRowOptions, loadRow } from "../load-row.ts";
+/** Request throughput benchmarks. Most use etcd's `benchmarkToolLoad` tool as the load generator. */
+import { type LoadBenchmarkOptions, createLoadBenchmark } from "../load-row.ts";
 import { type Load, runLoad } from "../load.ts";
-import type { Row } from "../row.ts";
+import type { Benchmark } from "../row.ts";
 
-const KEYS = ["--key-size=16", "--val-size=64", "--key-space-size=10000"];
+const KEY_FLAGS = ["--key-size=16", "--val-size=64", "--key-space-size=10000"];
 
-function benchmark(conns: number, clients: number, command: string, ...flags: string[]): Load {
+function benchmarkToolLoad(conns: number, clients: number, command: string, ...flags: string[]): Load {
   const args = (total: number) => [command, ...flags, `--total=${total}`];
   return { tool: "benchmark", conns, clients, args };
 }
 
 function put(conns: number, clients: number): Load {
-  return benchmark(conns, clients, "put", ...KEYS);
+  return benchmarkToolLoad(conns, clients, "put", ...KEY_FLAGS);
 }
 
 function range(consistency: "l" | "s"): Load {
@@ -26,7 +26,7 @@ function range(consistency: "l" | "s"): Load {
 
 /** Writes the ten keys that the mixed load reads. */
 async function prepareKeys(endpoints: string): Promise<void> {
-  const load = benchmark(1, 10, "put", "--key-space-size=10", "--sequential-keys", "--val-size=64");
+  const load = benchmarkToolLoad(1, 10, "put", "--key-space-size=10", "--sequential-keys", "--val-size=64");
   await runLoad(load, endpoints, 100);
 }
 
@@ -48,8 +48,8 @@ const fanOut: Load = {
   args: (total) => ["fan-out", "--watchers=1000", `--total=${total}`],
 };
 
-/** The same load from etcd's `benchmark` tool, which spends more time per event than either server. */
-const fanOutByBenchmark: Load = {
+/** The same load from etcd's `benchmarkToolLoad` tool, which spends more time per event than either server. */
+const fanOutWithEtcdTool: Load = {
   tool: "benchmark",
   conns: 10,
   clients: 10,
@@ -57,30 +57,30 @@ const fanOutByBenchmark: Load = {
 };
 
 const atLeast = (ratio: number) => ({ of: "value", atLeast: ratio }) as const;
-const cpu = (ratio: number) => ({ of: "cpuMicros", atMost: ratio }) as const;
+const cpuAtMost = (ratio: number) => ({ of: "cpuMicros", atMost: ratio }) as const;
 /**
  * The memory goal is lenient because Kvorum uses less than 100 MB in these benchmarks, half of which is Node itself.
  */
-const MEMORY = { of: "peakMiB", atMost: 1.5 } as const;
+const MEMORY_GOAL = { of: "peakMiB", atMost: 1.5 } as const;
 
-const OPTIONS: readonly LoadRowOptions[] = [
+const OPTIONS: readonly LoadBenchmarkOptions[] = [
   {
     name: "put-100x1000",
     title: "put, 1 member, 100 connections, 1000 clients",
     load: put(100, 1000),
-    goals: [atLeast(2.2), cpu(0.25), { of: "p99Ms", atMost: 0.5 }, MEMORY],
+    goals: [atLeast(2.2), cpuAtMost(0.25), { of: "p99Ms", atMost: 0.5 }, MEMORY_GOAL],
   },
   {
     name: "put-10x100",
     title: "put, 1 member, 10 connections, 100 clients",
     load: put(10, 100),
-    goals: [atLeast(2), MEMORY],
+    goals: [atLeast(2), MEMORY_GOAL],
   },
   {
     name: "put-1x1",
     title: "put, 1 member, 1 client",
     load: put(1, 1),
-    goals: [atLeast(1), MEMORY],
+    goals: [atLeast(1), MEMORY_GOAL],
     warmUp: 2000,
   },
   {
@@ -88,44 +88,44 @@ const OPTIONS: readonly LoadRowOptions[] = [
     title: "put, 3 members, 100 connections, 1000 clients",
     members: 3,
     load: put(100, 1000),
-    goals: [atLeast(2), cpu(0.4), MEMORY],
+    goals: [atLeast(2), cpuAtMost(0.4), MEMORY_GOAL],
   },
   {
     name: "range-linearizable",
     title: "range of one key, linearizable",
     load: range("l"),
-    goals: [atLeast(2.2), cpu(0.15), MEMORY],
+    goals: [atLeast(2.2), cpuAtMost(0.15), MEMORY_GOAL],
   },
   {
     name: "range-serializable",
     title: "range of one key, serializable",
     load: range("s"),
-    goals: [atLeast(2.2), cpu(0.15), MEMORY],
+    goals: [atLeast(2.2), cpuAtMost(0.15), MEMORY_GOAL],
   },
   {
     name: "txn-mixed",
     title: "transactions, half reads half writes",
-    load: benchmark(100, 1000, "txn-mixed", "--key-space-size=10", "--limit=1", "--val-size=64"),
-    goals: [atLeast(2), MEMORY],
+    load: benchmarkToolLoad(100, 1000, "txn-mixed", "--key-space-size=10", "--limit=1", "--val-size=64"),
+    goals: [atLeast(2), MEMORY_GOAL],
     prepare: prepareKeys,
   },
   {
     name: "lease-grant",
     title: "lease grant",
     load: leaseGrant,
-    goals: [atLeast(2), MEMORY],
+    goals: [atLeast(2), MEMORY_GOAL],
   },
   {
     name: "lease-keepalive",
     title: "lease keepalive, one stream per lease",
-    load: benchmark(100, 1000, "lease-keepalive"),
-    goals: [atLeast(2), MEMORY],
+    load: benchmarkToolLoad(100, 1000, "lease-keepalive"),
+    goals: [atLeast(2), MEMORY_GOAL],
   },
   {
     name: "watch-fan-out",
     title: "watch, 1000 watchers on one key",
     load: fanOut,
-    goals: [atLeast(2), MEMORY],
+    goals: [atLeast(2), MEMORY_GOAL],
     unit: "events/s",
     eventsPerOperation: 1000,
     warmUp: 2000,
@@ -134,7 +134,7 @@ const OPTIONS: readonly LoadRowOptions[] = [
   {
     name: "watch-fan-out-benchmark",
     title: "… with etcd's client library and benchmark tool",
-    load: fanOutByBenchmark,
+    load: fanOutWithEtcdTool,
     goals: [],
     unit: "events/s",
     eventsPerOperation: 1000,
@@ -143,4 +143,4 @@ const OPTIONS: readonly LoadRowOptions[] = [
   },
 ];
 
-export const requestRows: readonly Row[] = OPTIONS.map(loadRow);
+export const requestBenchmarks: readonly Benchmark[] = OPTIONS.map(createLoadBenchmark);

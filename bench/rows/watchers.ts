@@ -7,7 +7,7 @@ import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { IdleWatchers } from "../idle-watchers.ts";
 import { peakMiB, residentMiB, resetPeak } from "../process-usage.ts";
-import { type Metric, type Goal, KINDS, emptySamples, type RunConfig, type Row } from "../row.ts";
+import { type Metric, type Goal, SERVER_KINDS, emptySamples, type RunConfig, type Benchmark } from "../row.ts";
 import { withStallProbe, stallsSince } from "../stalls.ts";
 
 const WATCHERS = 100_000;
@@ -20,8 +20,8 @@ async function start(kind: ServerKind): Promise<Cluster> {
   const cluster = await Cluster.create({ size: 1, kind });
   if (kind === "kvorum") withStallProbe(cluster, cluster.member(0));
   await cluster.startAll();
-  const few = await IdleWatchers.create(cluster.endpoints, WATCHERS / 100, STREAMS);
-  await few.close();
+  const warmUpWatchers = await IdleWatchers.create(cluster.endpoints, WATCHERS / 100, STREAMS);
+  await warmUpWatchers.close();
   await pause(SETTLE_MS);
   return cluster;
 }
@@ -56,18 +56,18 @@ async function measureMemory(kind: ServerKind): Promise<Memory> {
 }
 
 /** Measures the stalls with all watchers on one stream. */
-async function measureStalls(): Promise<{ readonly madeMs: number; readonly lostMs: number }> {
+async function measureStalls(): Promise<{ readonly createStallMs: number; readonly dropStallMs: number }> {
   const cluster = await start("kvorum");
   try {
     const member = cluster.member(0);
     const createStartMs = Date.now();
     const idle = await IdleWatchers.create(cluster.endpoints, WATCHERS, 1);
     await pause(SETTLE_MS);
-    const { cpuMs: madeMs } = stallsSince(member, createStartMs);
+    const { cpuMs: createStallMs } = stallsSince(member, createStartMs);
     const dropStartMs = Date.now();
     await idle.close();
     await pause(SETTLE_MS);
-    return { madeMs, lostMs: stallsSince(member, dropStartMs).cpuMs };
+    return { createStallMs, dropStallMs: stallsSince(member, dropStartMs).cpuMs };
   } finally {
     await cluster.dispose();
   }
@@ -77,25 +77,25 @@ function metric(title: string, unit: string, goal: Goal): Metric {
   return { title, unit, goals: [goal], samples: emptySamples() };
 }
 
-export const watchersRow: Row = {
+export const watchersBenchmark: Benchmark = {
   name: "watchers-100k",
-  heavy: true,
+  isSlow: true,
   async run(config: RunConfig): Promise<Metric[]> {
     const atMostEtcd = { of: "value", atMost: 1 } as const;
-    const short = { of: "value", atMost: 10, comparedWith: "unit" } as const;
+    const stallGoal = { of: "value", atMost: 10, comparedWith: "unit" } as const;
     const resident = metric("100 k watchers on distinct keys: memory", "KiB each", atMostEtcd);
     const peak = metric("… peak during creation", "KiB each", atMostEtcd);
-    const created = metric("… created on one stream: longest stall", "ms", short);
-    const dropped = metric("… dropped with their stream: longest stall", "ms", short);
-    for (let round = 0; round < Math.min(config.rounds, ROUNDS_MAX); round++) {
-      for (const kind of KINDS) {
+    const created = metric("… created on one stream: longest stall", "ms", stallGoal);
+    const dropped = metric("… dropped with their stream: longest stall", "ms", stallGoal);
+    for (let round = 0; round < Math.min(config.runs, ROUNDS_MAX); round++) {
+      for (const kind of SERVER_KINDS) {
         const { residentKiB, peakKiB } = await measureMemory(kind);
         resident.samples[kind].push({ value: residentKiB });
         peak.samples[kind].push({ value: peakKiB });
       }
-      const { madeMs, lostMs } = await measureStalls();
-      created.samples.kvorum.push({ value: madeMs });
-      dropped.samples.kvorum.push({ value: lostMs });
+      const { createStallMs, dropStallMs } = await measureStalls();
+      created.samples.kvorum.push({ value: createStallMs });
+      dropped.samples.kvorum.push({ value: dropStallMs });
     }
     return [resident, peak, created, dropped];
   },

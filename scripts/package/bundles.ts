@@ -56,7 +56,7 @@ export async function buildModules(root: string, target: string): Promise<string
     writeFileSync(output.path, output.contents);
     writeLineTable(output.path, output, outputFiles);
   }
-  return inputsOf(metafile);
+  return listInputs(metafile);
 }
 
 /** Bundles the standalone client. Its only dependency is installed separately. */
@@ -73,7 +73,7 @@ export async function buildClient(root: string, target: string): Promise<void> {
   });
 }
 
-export function inputsOf(metafile: Metafile): string[] {
+export function listInputs(metafile: Metafile): string[] {
   return Object.values(metafile.outputs).flatMap((output) =>
     Object.entries(output.inputs).flatMap(([path, { bytesInOutput }]) =>
       bytesInOutput > 0 ? [path] : [],

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 
 const SPECIFIER = /((?:from|import)\s*\(?\s*")([^"]+)(")/g;
-const OWN_PACKAGE = /^@kvorum\/([a-z]+)$/;
+const WORKSPACE_PACKAGE = /^@kvorum\/([a-z]+)$/;
 
 /**
  * Copies `entry`, a path relative to `packages`, and all workspace files that it imports. For example,
@@ -17,13 +17,13 @@ export function copyDeclarations(packages: string, entry: string, target: string
   for (let file = pending.pop(); file !== undefined; file = pending.pop()) {
     const destination = destinationOf(file);
     const rewriteImport = (
-      whole: string,
+      match: string,
       before: string,
       specifier: string,
       after: string,
     ): string => {
-      const imported = declarationOf(packages, file!, specifier);
-      if (imported === undefined) return whole;
+      const imported = resolveDeclaration(packages, file!, specifier);
+      if (imported === undefined) return match;
       if (!seen.has(imported)) pending.push(imported);
       seen.add(imported);
       const path = relativeSpecifier(dirname(destination), destinationOf(imported)).replace(
@@ -43,8 +43,8 @@ function relativeSpecifier(from: string, to: string): string {
 }
 
 /** Resolves a workspace import to its declaration file. Returns undefined for third-party imports. */
-function declarationOf(packages: string, file: string, specifier: string): string | undefined {
-  const name = OWN_PACKAGE.exec(specifier)?.[1];
+function resolveDeclaration(packages: string, file: string, specifier: string): string | undefined {
+  const name = WORKSPACE_PACKAGE.exec(specifier)?.[1];
   if (name !== undefined) return join(packages, name, "dist/index.d.ts");
   if (!specifier.startsWith(".")) return undefined;
   return join(dirname(file), specifier.replace(/\.(ts|js)$/, ".d.ts"));

@@ -9,7 +9,7 @@ import { lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync
 import { basename, join } from "node:path";
 
 /** Returns the path of npm's global link to this clone, if there is one. */
-function linkToClone(name) {
+function findLinkToClone(name) {
   // A developer's own clone, installed with `npm install -g .`, remains a link.
   if (process.env.npm_config_global !== "true" || !/^git-clone/.test(basename(process.cwd()))) {
     return undefined;
@@ -25,7 +25,7 @@ function linkToClone(name) {
  */
 export function unpackBesideClone(npm) {
   const { name, dependencies, optionalDependencies } = JSON.parse(readFileSync("package.json"));
-  const place = linkToClone(name);
+  const place = findLinkToClone(name);
   if (place === undefined) return;
   rmSync(place);
   mkdirSync(place);

@@ -14,18 +14,18 @@ interface Manifest {
  */
 export function thirdPartyNotices(root: string, inputs: ReadonlySet<string>): string {
   const directories = new Set(
-    [...inputs].filter((path) => path.includes("node_modules/")).map((path) => packageOf(path)),
+    [...inputs].filter((path) => path.includes("node_modules/")).map((path) => packageDir(path)),
   );
-  const titles = new Map<string, Set<string>>();
+  const packagesByLicense = new Map<string, Set<string>>();
   for (const directory of directories) {
     const file = join(root, directory, "package.json");
     const { name, version, license } = JSON.parse(readFileSync(file, "utf8")) as Manifest;
     const text = licenseText(join(root, directory));
-    const covered = titles.get(text) ?? new Set();
-    titles.set(text, covered.add(`${name} ${version} (${license})`));
+    const packages = packagesByLicense.get(text) ?? new Set();
+    packagesByLicense.set(text, packages.add(`${name} ${version} (${license})`));
   }
-  const sections = [...titles].map(
-    ([text, covered]) => `${[...covered].sort().join("\n")}\n\n${text}`,
+  const sections = [...packagesByLicense].map(
+    ([text, packages]) => `${[...packages].sort().join("\n")}\n\n${text}`,
   );
   const rule = `\n${"-".repeat(80)}\n\n`;
   return `Kvorum bundles code from the following libraries.\n${rule}${sections.sort().join(rule)}`;
@@ -35,7 +35,7 @@ export function thirdPartyNotices(root: string, inputs: ReadonlySet<string>): st
  * Returns the directory of the package that contains a file. For a scoped package, it is two levels below
  * node_modules.
  */
-function packageOf(path: string): string {
+function packageDir(path: string): string {
   const end = path.lastIndexOf("node_modules/") + "node_modules/".length;
   const names = path.slice(end).split("/");
   return path.slice(0, end) + names.slice(0, names[0]!.startsWith("@") ? 2 : 1).join("/");

@@ -14,10 +14,10 @@ function npm(...args) {
 
 const isNpm = process.env.npm_config_user_agent?.startsWith("npm/") ?? false;
 // npm prepares a cloned URL twice: while installing the clone's dependencies, and again before packing it.
-const isFirstOfTwo = process.env._PACOTE_NO_PREPARE_ !== undefined;
+const isFirstPrepare = process.env._PACOTE_NO_PREPARE_ !== undefined;
 const isPrepare = process.env.npm_lifecycle_event === "prepare";
 
-if (isNpm === isPrepare && !isFirstOfTwo) {
+if (isNpm === isPrepare && !isFirstPrepare) {
   if (!existsSync("node_modules/typescript")) {
     npm("install", "--no-global", "--include=dev", "--ignore-scripts", "--no-save", "--no-audit");
   }

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
-import { commonOptions, inputsOf, WITH_SOURCE_MAP } from "./bundles.ts";
+import { commonOptions, listInputs, WITH_SOURCE_MAP } from "./bundles.ts";
 import { type Layout, writeLineTable } from "./line-tables.ts";
 
 /** These libraries are half of the daemon's code, but few members need them. Loading them lazily saves memory. */
@@ -53,7 +53,7 @@ export async function buildDaemon(root: string, target: string): Promise<string[
     outfile: join(target, "rare-libraries.cjs"),
   });
   writeFileSync(join(target, "rare-libraries.cjs"), libraries.outputFiles[0]!.text);
-  return [...inputsOf(daemon.metafile), ...inputsOf(libraries.metafile)];
+  return [...listInputs(daemon.metafile), ...listInputs(libraries.metafile)];
 }
 
 export async function buildCli(root: string, target: string): Promise<string[]> {
@@ -71,7 +71,7 @@ export async function buildCli(root: string, target: string): Promise<string[]> 
   // Cached code cannot use dynamic import, even for Node's built-in modules.
   const text = outputFiles[0]!.text.replaceAll(/\bimport\((?="(?:\.\/|node:))/g, "importBeside(");
   writeProgram(join(target, "kvorumctl.cjs"), text);
-  return inputsOf(metafile);
+  return listInputs(metafile);
 }
 
 /**
@@ -80,15 +80,15 @@ export async function buildCli(root: string, target: string): Promise<string[]> 
  * regular expressions.
  */
 function writeProgram(file: string, text: string): Layout {
-  const escape = (code: string): string => code.replaceAll(/[^\0-\x7f]/g, escaped);
+  const escape = (code: string): string => code.replaceAll(/[^\0-\x7f]/g, escapeCodeUnit);
   const ascii = escape(text);
-  const content = createHash("sha256").update(ascii).digest("hex").slice(0, 16);
-  const head = `// ${content}\n(function(require,importBeside,moduleUrl){`;
+  const hash = createHash("sha256").update(ascii).digest("hex").slice(0, 16);
+  const head = `// ${hash}\n(function(require,importBeside,moduleUrl){`;
   writeFileSync(file, `${head}${ascii}\n})`);
   return { start: head.length, escape };
 }
 
-function escaped(unit: string): string {
+function escapeCodeUnit(unit: string): string {
   return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 

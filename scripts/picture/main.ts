@@ -26,12 +26,12 @@ async function seed(client: Client): Promise<void> {
 }
 
 /** Generates a varying write load for the request rate chart. */
-async function load(client: Client, until: number): Promise<void> {
-  while (performance.now() < until) {
-    const busy = 1 + Math.sin(performance.now() / 6000) + Math.sin(performance.now() / 2500) / 3;
+async function load(client: Client, deadline: number): Promise<void> {
+  while (performance.now() < deadline) {
+    const intensity = 1 + Math.sin(performance.now() / 6000) + Math.sin(performance.now() / 2500) / 3;
     const order = 1 + Math.floor(performance.now() % 1204);
     await client.kv.put({ key: `/shop/orders/${order}`, value: "packed" });
-    await sleep(8 / (0.2 + Math.max(busy, 0)));
+    await sleep(8 / (0.2 + Math.max(intensity, 0)));
   }
 }
 
@@ -44,21 +44,21 @@ const screen = new Screen(command, SIZE);
 const screens: string[] = [];
 const record = (): void => void screens.push(drawScreen(screen.buffer, SIZE.rows));
 
-await screen.shows("config", "customers/", "1,204", "currency");
+await screen.waitForText("config", "customers/", "1,204", "currency");
 record();
 screen.press("h");
-await screen.shows("created", "@@");
+await screen.waitForText("created", "@@");
 record();
 screen.press("2");
 await load(client, performance.now() + LOAD_MS);
 record();
 screen.press("3");
-await screen.shows("waiting");
+await screen.waitForText("waiting");
 await load(client, performance.now() + 2000);
 record();
 
 screen.press("q");
-await screen.ended;
+await screen.exited;
 client.close();
 await cluster.dispose();
 const file = join(import.meta.dirname, "../../docs/ui.svg");

@@ -18,7 +18,7 @@ interface Word {
 
 const isShape = (text: string): boolean =>
   text !== "" && (text === DIVIDER || BLOCKS.includes(text));
-const escaped = (text: string): string => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
+const escapeXml = (text: string): string => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 
 function classesOf(cell: IBufferCell): string {
   const color = cell.isFgPalette() ? COLORS[cell.getFgColor()] : undefined;
@@ -35,17 +35,17 @@ function cellsOf(line: IBufferLine): readonly (readonly [IBufferCell, column: nu
 /** Each word is positioned separately, so that font metrics cannot shift the columns. */
 function wordsOf(line: IBufferLine): readonly Word[] {
   const words: Word[] = [];
-  let open: Word | undefined;
+  let current: Word | undefined;
   for (const [cell, column] of cellsOf(line)) {
     const [text, columns, classes] = [cell.getChars(), cell.getWidth(), classesOf(cell)];
     if (text.trim() === "" || isShape(text)) {
-      open = undefined;
-    } else if (open?.classes === classes) {
-      open.text += text;
-      open.columns += columns;
+      current = undefined;
+    } else if (current?.classes === classes) {
+      current.text += text;
+      current.columns += columns;
     } else {
-      open = { column, classes, text, columns };
-      words.push(open);
+      current = { column, classes, text, columns };
+      words.push(current);
     }
   }
   return words;
@@ -55,7 +55,7 @@ function drawWord({ column, columns, classes, text }: Word, row: number): string
   const [x, width] = [column * WIDTH, columns * WIDTH].map((length) => length.toFixed(1));
   const style = classes === "" ? "" : ` class="${classes}"`;
   const position = `x="${x}" y="${row * HEIGHT + FONT_SIZE}" textLength="${width}"`;
-  return `<text ${position}${style}>${escaped(text)}</text>\n`;
+  return `<text ${position}${style}>${escapeXml(text)}</text>\n`;
 }
 
 /** Blocks and dividers are drawn as paths, because fonts leave gaps between them. */

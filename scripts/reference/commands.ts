@@ -1,16 +1,16 @@
 /** Renders commands.md from the kvorumctl command specs. */
-import { examplesOf } from "../../packages/ctl/src/commands/examples.ts";
+import { getExamples } from "../../packages/ctl/src/commands/examples.ts";
 import { ROOT } from "../../packages/ctl/src/commands/root.ts";
 import {
-  commandOf,
+  leafCommand,
   type CommandPath,
   type FlagSpec,
   isExtensionCommand,
   isRunnable,
-  pathName,
+  fullCommandName,
 } from "../../packages/ctl/src/grammar/command-spec.ts";
-import { variableOf } from "../../packages/ctl/src/grammar/environment.ts";
-import { defaultOf, isDefaultZero, valueText } from "../../packages/ctl/src/grammar/flag-values.ts";
+import { toEnvName } from "../../packages/ctl/src/grammar/environment.ts";
+import { defaultValue, isDefaultZero, formatFlagValue } from "../../packages/ctl/src/grammar/flag-values.ts";
 import { byName, code, codeBlock, escapeText, table } from "./markdown.ts";
 
 const EXTENSION = " †";
@@ -23,7 +23,7 @@ export function commandsPage(): string[] {
     "Commands and flags marked † are Kvorum extensions that etcdctl does not have. See also " +
       "[output formats](json-output.md) and [exit codes](exit-codes.md).",
     ...groups.map((group) =>
-      index(
+      renderIndex(
         group,
         topLevel.filter((path) => groupOf(path) === group),
       ),
@@ -34,30 +34,30 @@ export function commandsPage(): string[] {
       ["Flag", "Environment variable", "Type", "Default", "Description"],
       (ROOT.persistentFlags ?? [])
         .toSorted(byName)
-        .map((flag) => flagRow(flag).toSpliced(1, 0, code(variableOf(flag.name)))),
+        .map((flag) => flagRow(flag).toSpliced(1, 0, code(toEnvName(flag.name)))),
     ),
-    ...topLevel.flatMap(section),
+    ...topLevel.flatMap(renderSection),
   ];
 }
 
 function children(path: CommandPath): CommandPath[] {
-  return (commandOf(path).commands ?? []).toSorted(byName).map((child) => [...path, child]);
+  return (leafCommand(path).commands ?? []).toSorted(byName).map((child) => [...path, child]);
 }
 
 function groupOf(path: CommandPath): string {
-  return commandOf(path).group ?? "Other commands";
+  return leafCommand(path).group ?? "Other commands";
 }
 
 /** Returns the command as typed after the binary name, such as "lease grant". */
 function shortName(path: CommandPath): string {
-  return pathName(path).slice(ROOT.name.length + 1);
+  return fullCommandName(path).slice(ROOT.name.length + 1);
 }
 
-function index(heading: string, paths: readonly CommandPath[]): string {
+function renderIndex(heading: string, paths: readonly CommandPath[]): string {
   const rows = paths.map((path) => {
     const name = shortName(path);
     const link = `[${code(name)}](#${name.replaceAll(" ", "-")})`;
-    return [link + (isExtensionCommand(path) ? EXTENSION : ""), escapeText(commandOf(path).short)];
+    return [link + (isExtensionCommand(path) ? EXTENSION : ""), escapeText(leafCommand(path).short)];
   });
   return table([heading, "Description"], rows);
 }
@@ -67,13 +67,13 @@ function flagRow(flag: FlagSpec): string[] {
   return [
     shorthand + code(`--${flag.name}`) + (flag.extension === true ? EXTENSION : ""),
     flag.unit === undefined ? flag.kind : `${flag.kind} (${flag.unit})`,
-    isDefaultZero(flag) ? "" : code(valueText(flag.kind, defaultOf(flag))),
+    isDefaultZero(flag) ? "" : code(formatFlagValue(flag.kind, defaultValue(flag))),
     escapeText(flag.usage),
   ];
 }
 
 /** Renders a help description. Runs of paragraphs with indented or aligned lines become one code block. */
-function description(text: string): string[] {
+function renderDescription(text: string): string[] {
   const blocks: { text: string; isCode: boolean }[] = [];
   for (const paragraph of text.trim().split(/\n{2,}/)) {
     const isCode = /^[ \t#]|\S {3,}\S/m.test(paragraph);
@@ -87,26 +87,26 @@ function description(text: string): string[] {
 }
 
 /** Renders a command followed by its subcommands. */
-function section(path: CommandPath): string[] {
-  const command = commandOf(path);
+function renderSection(path: CommandPath): string[] {
+  const command = leafCommand(path);
   const subcommands = children(path);
   const parents = path.slice(0, -1).map(({ name }) => name);
   const usage = [
     ...(isRunnable(command) ? [[...parents, command.use].join(" ")] : []),
-    ...(subcommands.length > 0 ? [`${pathName(path)} <command>`] : []),
+    ...(subcommands.length > 0 ? [`${fullCommandName(path)} <command>`] : []),
   ];
   const inherited = path.slice(1).flatMap(({ persistentFlags = [] }) => persistentFlags);
   const flags = [...(command.flags ?? []), ...inherited].filter(({ hidden }) => hidden !== true);
-  const examples = examplesOf(path)?.replace(/^ {2}/gm, "").trim();
+  const examples = getExamples(path)?.replace(/^ {2}/gm, "").trim();
   return [
     `${"#".repeat(path.length)} ${shortName(path)}`,
-    ...description(command.long ?? command.short),
+    ...renderDescription(command.long ?? command.short),
     codeBlock("text", usage.join("\n")),
-    ...(subcommands.length > 0 ? [index("Subcommand", subcommands)] : []),
+    ...(subcommands.length > 0 ? [renderIndex("Subcommand", subcommands)] : []),
     ...(flags.length > 0
       ? [table(["Flag", "Type", "Default", "Description"], flags.toSorted(byName).map(flagRow))]
       : []),
     ...(examples === undefined ? [] : ["Examples:", codeBlock("sh", examples)]),
-    ...subcommands.flatMap(section),
+    ...subcommands.flatMap(renderSection),
   ];
 }

@@ -3,7 +3,7 @@ import { environmentName } from "../../packages/server/src/config/environment.ts
 import type { FlagDefinition } from "../../packages/server/src/config/flags/definition.ts";
 import { FLAG_SECTIONS, FLAGS } from "../../packages/server/src/config/flags/flags.ts";
 import type { Subcommand } from "../../packages/server/src/config/flags/subcommand.ts";
-import { explain } from "../../packages/server/src/config/help.ts";
+import { describeFlag } from "../../packages/server/src/config/help.ts";
 import { COMMAND as DEV } from "../../packages/server/src/embed/dev-command.ts";
 import { COMMAND as GATEWAY } from "../../packages/server/src/tcp-proxy/gateway-command.ts";
 import { code, codeBlock, escapeText, table } from "./markdown.ts";
@@ -35,10 +35,10 @@ export function flagsPage(): string[] {
 function flagRow(flag: FlagDefinition): string[] {
   const values = flag.valid === undefined ? "" : `: ${flag.valid.map(code).join(", ")}`;
   return [
-    code(`--${flag.name}`) + (flag.own === true ? " †" : ""),
+    code(`--${flag.name}`) + (flag.extension === true ? " †" : ""),
     flag.kind + values,
     code(flag.displayedDefault ?? flag.default),
-    escapeText([explain(flag), flag.deprecation ?? ""].join(" ").trim()),
+    escapeText([describeFlag(flag), flag.deprecation ?? ""].join(" ").trim()),
   ];
 }
 

@@ -49,9 +49,9 @@ async function populate(cluster: Cluster): Promise<void> {
 }
 
 /** Reads everything that a client can see: keys, values, revisions and leases. */
-async function contents(member: Member, ...more: string[]): Promise<unknown> {
+async function readContents(member: Member, ...extraArgs: string[]): Promise<unknown> {
   const ctl = etcdctl(member);
-  const { kvs } = await ctl.json<{ kvs: unknown }>("get", "", "--prefix", ...more);
+  const { kvs } = await ctl.json<{ kvs: unknown }>("get", "", "--prefix", ...extraArgs);
   const { leases } = await ctl.json<{ leases: unknown }>("lease", "list");
   return { kvs, leases };
 }
@@ -80,57 +80,57 @@ async function restoreAll(cluster: Cluster, file: string, bumpRevision = 0n): Pr
   }
 }
 
-async function restoreWithEtcdutl(member: Member, file: string, ...more: string[]): Promise<void> {
+async function restoreWithEtcdutl(member: Member, file: string, ...extraArgs: string[]): Promise<void> {
   await etcdutl(
     ...["snapshot", "restore", file, "--data-dir", member.dataDir, "--name", member.name],
     ...["--initial-cluster", String(member.flags["initial-cluster"])],
     ...["--initial-cluster-token", String(member.flags["initial-cluster-token"])],
-    ...["--initial-advertise-peer-urls", member.peerUrl, ...more],
+    ...["--initial-advertise-peer-urls", member.peerUrl, ...extraArgs],
   );
 }
 
 test("an etcd snapshot restores to three Kvorum members, and a fourth can join", {
   skip,
 }, async () => {
-  const old = await Cluster.start({ size: 1, kind: "etcd" });
-  after(() => old.dispose());
-  await populate(old);
+  const source = await Cluster.start({ size: 1, kind: "etcd" });
+  after(() => source.dispose());
+  await populate(source);
   const file = join(dir, "from-etcd.db");
-  await etcdctl(old.member(0)).out("snapshot", "save", file);
-  const expected = await contents(old.member(0));
-  const expectedHistorical = await contents(old.member(0), "--rev=500");
+  await etcdctl(source.member(0)).out("snapshot", "save", file);
+  const expected = await readContents(source.member(0));
+  const expectedHistorical = await readContents(source.member(0), "--rev=500");
 
   const cluster = await Cluster.create({ size: 3, kind: "kvorum" });
   after(() => cluster.dispose());
   await restoreAll(cluster, file);
   await cluster.startAll();
   for (const member of cluster.members) {
-    assert.deepEqual(await contents(member), expected, member.name);
-    assert.deepEqual(await contents(member, "--rev=500"), expectedHistorical, member.name);
+    assert.deepEqual(await readContents(member), expected, member.name);
+    assert.deepEqual(await readContents(member, "--rev=500"), expectedHistorical, member.name);
   }
   const historical = await etcdctl(cluster.member(0)).run(["get", "key-1", "--rev=449"]);
   assert.match(historical.stderr, /required revision has been compacted/);
 
-  const late = await cluster.newMember("late");
+  const joiner = await cluster.newMember("late");
   const ctl = etcdctl(cluster.member(0));
   // A member can be added only after the others have been connected for five seconds.
-  const add = ["member", "add", "late", `--peer-urls=${late.peerUrl}`];
+  const add = ["member", "add", "late", `--peer-urls=${joiner.peerUrl}`];
   await waitFor(() => ctl.out(...add), "the fourth member to be added", { intervalMs: 500 });
-  late.flags["initial-cluster-state"] = "existing";
-  late.flags["initial-cluster"] = cluster.members
+  joiner.flags["initial-cluster-state"] = "existing";
+  joiner.flags["initial-cluster"] = cluster.members
     .map((member) => `${member.name}=${member.peerUrl}`)
     .join(",");
-  await late.start();
-  assert.deepEqual(await contents(late), expected);
+  await joiner.start();
+  assert.deepEqual(await readContents(joiner), expected);
   assert.equal(new Set((await cluster.hashes()).values()).size, 1, "members disagree");
 });
 
 test("a Kvorum snapshot restores to etcd", { skip }, async () => {
-  const old = await Cluster.start({ size: 1, kind: "kvorum" });
-  after(() => old.dispose());
-  await populate(old);
+  const source = await Cluster.start({ size: 1, kind: "kvorum" });
+  after(() => source.dispose());
+  await populate(source);
   const file = join(dir, "from-kvorum.db");
-  await etcdctl(old.member(0)).out("snapshot", "save", file);
+  await etcdctl(source.member(0)).out("snapshot", "save", file);
   const status = await statusOf(file);
   assert.deepEqual(JSON.parse(await etcdutl("snapshot", "status", file, "-w", "json")), status);
 
@@ -139,18 +139,18 @@ test("a Kvorum snapshot restores to etcd", { skip }, async () => {
   const member = cluster.member(0);
   await restoreWithEtcdutl(member, file);
   await cluster.startAll();
-  assert.deepEqual(await contents(member), await contents(old.member(0)));
-  assert.equal(await revisionOf(member), await revisionOf(old.member(0)));
+  assert.deepEqual(await readContents(member), await readContents(source.member(0)));
+  assert.equal(await revisionOf(member), await revisionOf(source.member(0)));
 });
 
 test("a revision bumped by either tool is compacted, and writes continue", { skip }, async () => {
-  const old = await Cluster.start({ size: 1, kind: "etcd" });
-  after(() => old.dispose());
-  await populate(old);
+  const source = await Cluster.start({ size: 1, kind: "etcd" });
+  after(() => source.dispose());
+  await populate(source);
   const file = join(dir, "bump.db");
-  await etcdctl(old.member(0)).out("snapshot", "save", file);
-  const revision = await revisionOf(old.member(0));
-  const expected = await contents(old.member(0));
+  await etcdctl(source.member(0)).out("snapshot", "save", file);
+  const revision = await revisionOf(source.member(0));
+  const expected = await readContents(source.member(0));
 
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   after(() => cluster.dispose());
@@ -158,13 +158,13 @@ test("a revision bumped by either tool is compacted, and writes continue", { ski
   await restoreAll(cluster, file, 1_000_000n);
   await cluster.startAll();
   assert.equal(await revisionOf(member), revision + 1_000_000);
-  assert.deepEqual(await contents(member), expected);
+  assert.deepEqual(await readContents(member), expected);
   const historical = await etcdctl(member).run(["get", "key-1", `--rev=${revision}`]);
   assert.match(historical.stderr, /required revision has been compacted/);
   await member.stop();
   await member.start();
   assert.equal(await revisionOf(member), revision + 1_000_000);
-  assert.deepEqual(await contents(member), expected);
+  assert.deepEqual(await readContents(member), expected);
 });
 
 /** Returns HashKV at the latest revision, with the revision range that it covers. */
@@ -179,42 +179,42 @@ async function hashOf(member: Member): Promise<unknown> {
 test("etcd and Kvorum report the same HashKV after a revision bump and in later snapshots", {
   skip,
 }, async () => {
-  const old = await Cluster.start({ size: 1, kind: "etcd" });
-  after(() => old.dispose());
-  await populate(old);
+  const source = await Cluster.start({ size: 1, kind: "etcd" });
+  after(() => source.dispose());
+  await populate(source);
   const file = join(dir, "hashes.db");
-  await etcdctl(old.member(0)).out("snapshot", "save", file);
+  await etcdctl(source.member(0)).out("snapshot", "save", file);
 
-  const theirs = await Cluster.create({ size: 1, kind: "etcd" });
-  const ours = await Cluster.create({ size: 1, kind: "kvorum" });
-  const again = await Cluster.create({ size: 1, kind: "kvorum" });
-  after(() => Promise.all([theirs, ours, again].map((cluster) => cluster.dispose())));
-  await restoreWithEtcdutl(theirs.member(0), file, "--bump-revision=1000", "--mark-compacted");
-  await restoreAll(ours, file, 1000n);
-  await Promise.all([theirs.startAll(), ours.startAll()]);
-  const members = [theirs.member(0), ours.member(0)];
-  const same = async (when: string): Promise<unknown> => {
+  const etcd = await Cluster.create({ size: 1, kind: "etcd" });
+  const kvorum = await Cluster.create({ size: 1, kind: "kvorum" });
+  const restored = await Cluster.create({ size: 1, kind: "kvorum" });
+  after(() => Promise.all([etcd, kvorum, restored].map((cluster) => cluster.dispose())));
+  await restoreWithEtcdutl(etcd.member(0), file, "--bump-revision=1000", "--mark-compacted");
+  await restoreAll(kvorum, file, 1000n);
+  await Promise.all([etcd.startAll(), kvorum.startAll()]);
+  const members = [etcd.member(0), kvorum.member(0)];
+  const assertSameHash = async (when: string): Promise<unknown> => {
     const [expected, actual] = await Promise.all(members.map(hashOf));
     assert.deepEqual(actual, expected, when);
     return expected;
   };
-  await same("after the restore");
+  await assertSameHash("after the restore");
   for (const member of members) {
     const ctl = etcdctl(member);
     await ctl.out("put", "key-1", "after");
     await ctl.out("put", "key-1", "once more");
     await ctl.out("compact", String((await revisionOf(member)) - 1), "--physical");
   }
-  const expected = await same("after a compaction");
+  const expected = await assertSameHash("after a compaction");
 
   const saved = join(dir, "hashes-again.db");
   for (const member of members) {
     await etcdctl(member).out("snapshot", "save", `${saved}.${member.name}`);
   }
-  await restoreAll(again, `${saved}.${theirs.member(0).name}`);
-  await again.startAll();
-  assert.deepEqual(await hashOf(again.member(0)), expected, "hash of etcd's snapshot");
-  const ofFile = await etcdutl("hashkv", `${saved}.${ours.member(0).name}`, "-w", "json");
-  const { hash } = JSON.parse(ofFile) as { hash: number };
+  await restoreAll(restored, `${saved}.${etcd.member(0).name}`);
+  await restored.startAll();
+  assert.deepEqual(await hashOf(restored.member(0)), expected, "hash of etcd's snapshot");
+  const fileHashJson = await etcdutl("hashkv", `${saved}.${kvorum.member(0).name}`, "-w", "json");
+  const { hash } = JSON.parse(fileHashJson) as { hash: number };
   assert.equal(hash, (expected as { hash: number }).hash, "hash of Kvorum's snapshot");
 });

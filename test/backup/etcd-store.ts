@@ -108,7 +108,7 @@ function keyBucket(shape: StoreShape): BucketSource {
   };
 }
 
-function record(write: number): Omit<KeyValue, "key" | "value"> {
+function keyMetadata(write: number): Omit<KeyValue, "key" | "value"> {
   const revision = write + 2;
   const lease = keyName(write) === LEASED_KEY ? LEASE_ID : 0n;
   return { createRevision: revision, modRevision: revision, version: 1, lease };
@@ -120,7 +120,7 @@ function entryOf(write: number, shape: StoreShape): BucketEntry {
   const key = Buffer.from(keyName(index));
   const value = isTombstone
     ? KeyValue.create({ key })
-    : { ...record(write), key, value: valueOf(index, shape) };
+    : { ...keyMetadata(write), key, value: valueOf(index, shape) };
   return {
     key: encodeRevisionKey({ main: write + 2, sub: 0, isTombstone }),
     value: KeyValue.encode(value),

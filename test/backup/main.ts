@@ -52,7 +52,7 @@ async function run(...command: string[]): Promise<string> {
   return result.stdout;
 }
 
-function keyAt(index: number): string {
+function keyName(index: number): string {
   return `key/${String(index).padStart(9, "0")}`;
 }
 
@@ -63,7 +63,7 @@ async function fill(client: Client, first: number, count: number, lease = 0n): P
     for (let start = batches.shift(); start !== undefined; start = batches.shift()) {
       const end = Math.min(start + BATCH, first + count);
       const ops = Array.from({ length: end - start }, (_, i) =>
-        putOp(keyAt(start! + i), VALUE + String(start! + i), { lease }),
+        putOp(keyName(start! + i), VALUE + String(start! + i), { lease }),
       );
       await client
         .txn()
@@ -84,7 +84,7 @@ async function populate(client: Client): Promise<void> {
   const { header } = await client.kv.range({ key: "x" });
   await client.kv.compact({ revision: header?.revision ?? 1 });
   await fill(client, Math.floor(KEYS / 2), Math.floor(KEYS / 5));
-  await client.kv.deleteRange({ key: keyAt(KEYS - KEYS / 20), rangeEnd: keyAt(KEYS) });
+  await client.kv.deleteRange({ key: keyName(KEYS - KEYS / 20), rangeEnd: keyName(KEYS) });
 }
 
 /** Writes continuously, so that the store changes during the backup. Returns a function that stops the writes. */
@@ -108,7 +108,7 @@ function bootstrapFlags(member: Member): string[] {
 }
 
 /** Runs the command and returns its peak RSS in MB, sampled from /proc. */
-async function peakRssOf(command: readonly string[]): Promise<number> {
+async function measurePeakRss(command: readonly string[]): Promise<number> {
   const [program = "", ...args] = command;
   const child = spawn(program, args, { stdio: ["ignore", "ignore", "pipe"] });
   let stderr = "";
@@ -170,14 +170,14 @@ async function saveUnderLoad(member: Member, file: string): Promise<number> {
   return (ours as { revision: number }).revision;
 }
 
-async function fromKvorum(): Promise<void> {
+async function testKvorumSnapshot(): Promise<void> {
   const source = await Cluster.start({ size: 1, kind: "kvorum" });
   const file = join(dir, "kvorum.db");
   const revision = await saveUnderLoad(source.member(0), file);
   const expected = await summarize(source.member(0), revision);
 
-  const three = await Cluster.create({ size: 3, kind: "kvorum" });
-  for (const member of three.members) {
+  const restored = await Cluster.create({ size: 3, kind: "kvorum" });
+  for (const member of restored.members) {
     const restore = [
       ...launcher("kvorumctl"),
       "snapshot",
@@ -185,16 +185,16 @@ async function fromKvorum(): Promise<void> {
       file,
       ...bootstrapFlags(member),
     ];
-    const peak = await peakRssOf(restore);
+    const peak = await measurePeakRss(restore);
     assert.ok(peak < RESTORE_RSS_MB_MAX, `the restore used ${peak.toFixed(0)} MB`);
     console.log(`       peak restore memory: ${peak.toFixed(0)} MB`);
   }
-  await three.startAll();
-  for (const member of three.members) {
+  await restored.startAll();
+  for (const member of restored.members) {
     assert.deepEqual(await summarize(member, revision), expected, member.name);
   }
   pass(`restored into three Kvorum members: ${JSON.stringify(expected)}`);
-  await three.dispose();
+  await restored.dispose();
 
   const etcd = await Cluster.create({ size: 1, kind: "etcd" });
   await run(etcdutl, "snapshot", "restore", file, ...bootstrapFlags(etcd.member(0)));
@@ -205,7 +205,7 @@ async function fromKvorum(): Promise<void> {
   await source.dispose();
 }
 
-async function fromEtcd(): Promise<void> {
+async function testEtcdSnapshot(): Promise<void> {
   const source = await Cluster.start({ size: 1, kind: "etcd" });
   const file = join(dir, "etcd.db");
   const revision = await saveUnderLoad(source.member(0), file);
@@ -221,12 +221,12 @@ async function fromEtcd(): Promise<void> {
 }
 
 let failed = 0;
-for (const part of [fromKvorum, fromEtcd]) {
+for (const scenario of [testKvorumSnapshot, testEtcdSnapshot]) {
   try {
-    await part();
+    await scenario();
   } catch (error) {
     failed++;
-    console.log(`not ok ${part.name}: ${error instanceof Error ? error.stack : String(error)}`);
+    console.log(`not ok ${scenario.name}: ${error instanceof Error ? error.stack : String(error)}`);
   }
 }
 console.log(`${passed} passed, ${failed} failed`);

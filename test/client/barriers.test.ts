@@ -5,11 +5,11 @@ import { Barrier, type Client, createClient, DoubleBarrier, prefixRange } from "
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
 
-const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
+const isError = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
 const cluster = await startCluster({ after }, { size: 1 });
 const client = connect({ after }, cluster);
 
-async function countOf(prefix: string): Promise<number> {
+async function countKeys(prefix: string): Promise<number> {
   return (await client.kv.range({ ...prefixRange(prefix), countOnly: true })).count;
 }
 
@@ -34,7 +34,7 @@ describe("a barrier", () => {
     await barrier.hold();
     const waiting = [barrier.wait(), new Barrier(client, "gate").wait()];
     const late = barrier.wait({ timeoutMs: 100 });
-    await assert.rejects(late, is(EtcdErrors.contextDeadlineExceeded));
+    await assert.rejects(late, isError(EtcdErrors.contextDeadlineExceeded));
     await barrier.release();
     await Promise.all(waiting);
     await barrier.release();
@@ -61,17 +61,17 @@ describe("a double barrier", () => {
     const all = await Promise.all([1, 2, 3].map(() => join("start", 3)));
     const seen = { entered: 0, left: 0 };
     for (let round = 1; round <= 3; round++) {
-      const rounds = all.map(async (barrier) => {
+      const participants = all.map(async (barrier) => {
         await barrier.enter();
         seen.entered++;
         await barrier.leave();
         assert.equal(seen.entered, 3 * round);
         seen.left++;
       });
-      await Promise.all(rounds);
+      await Promise.all(participants);
     }
     assert.deepEqual(seen, { entered: 9, left: 9 });
-    assert.equal(await countOf("start/"), 0);
+    assert.equal(await countKeys("start/"), 0);
   });
 
   test("rejects a late participant without affecting the others", async () => {
@@ -79,35 +79,35 @@ describe("a double barrier", () => {
     await Promise.all([first?.enter(), second?.enter()]);
     await assert.rejects(async () => third?.enter(), /the double barrier is in use/);
     await Promise.all([first?.leave(), second?.leave()]);
-    await waitFor(async () => (await countOf("full/")) === 0, "the barrier keys to be deleted");
+    await waitFor(async () => (await countKeys("full/")) === 0, "the barrier keys to be deleted");
   });
 
   test("does not let a late participant replace one that has already left", async (t) => {
     const [first, second, third] = await Promise.all(
       [1, 2, 3].map(async () => {
-        const own = createClient({ endpoints: [cluster.endpoints] });
-        t.after(() => own.close());
-        const barrier = new DoubleBarrier(await own.session({ ttlSeconds: 30 }), "swap", 2);
-        return { barrier, delay: (after: number) => delayTransactions(own, after) };
+        const ownClient = createClient({ endpoints: [cluster.endpoints] });
+        t.after(() => ownClient.close());
+        const barrier = new DoubleBarrier(await ownClient.session({ ttlSeconds: 30 }), "swap", 2);
+        return { barrier, delay: (after: number) => delayTransactions(ownClient, after) };
       }),
     );
     assert.ok(first !== undefined && second !== undefined && third !== undefined);
     const entering = first.barrier.enter();
-    await waitFor(async () => (await countOf("swap/")) === 1, "the first participant to register");
-    const complete = second.delay(2); // Paused after it registers and sees that it is the last participant.
+    await waitFor(async () => (await countKeys("swap/")) === 1, "the first participant to register");
+    const resumeSecond = second.delay(2); // Paused after it registers and sees that it is the last participant.
     const last = second.barrier.enter();
-    await waitFor(async () => (await countOf("swap/")) === 2, "the second participant to register");
-    const look = third.delay(1); // Paused after it registers.
+    await waitFor(async () => (await countKeys("swap/")) === 2, "the second participant to register");
+    const resumeThird = third.delay(1); // Paused after it registers.
     const late = third.barrier.enter();
-    await waitFor(async () => (await countOf("swap/")) === 3, "the third participant to register");
-    complete();
+    await waitFor(async () => (await countKeys("swap/")) === 3, "the third participant to register");
+    resumeSecond();
     await Promise.all([entering, last]);
     const leaving = first.barrier.leave();
     await waitFor(
-      async () => (await countOf("swap/waiters/")) === 2,
+      async () => (await countKeys("swap/waiters/")) === 2,
       "the first participant to leave",
     );
-    look();
+    resumeThird();
     await assert.rejects(late, /the double barrier is in use/);
     await Promise.all([leaving, second.barrier.leave()]);
   });
@@ -115,19 +115,19 @@ describe("a double barrier", () => {
   test("a participant that cancels leaves no keys, and one that crashes can be replaced", async () => {
     const [first, second] = await Promise.all([1, 2].map(() => join("crash", 2)));
     const late = first?.enter({ timeoutMs: 100 });
-    await assert.rejects(async () => late, is(EtcdErrors.contextDeadlineExceeded));
+    await assert.rejects(async () => late, isError(EtcdErrors.contextDeadlineExceeded));
     await waitFor(
-      async () => (await countOf("crash/")) === 0,
+      async () => (await countKeys("crash/")) === 0,
       "the canceled participant's key to be deleted",
     );
-    const lost = await client.session({ ttlSeconds: 5 });
-    const dying = new DoubleBarrier(lost, "crash", 2).enter();
+    const crashedSession = await client.session({ ttlSeconds: 5 });
+    const crashedEnter = new DoubleBarrier(crashedSession, "crash", 2).enter();
     await waitFor(
-      async () => (await countOf("crash/")) === 1,
+      async () => (await countKeys("crash/")) === 1,
       "the participant that will crash to register",
     );
-    await client.lease.revoke(lost.leaseId);
-    await assert.rejects(dying, is(EtcdErrors.sessionExpired));
+    await client.lease.revoke(crashedSession.leaseId);
+    await assert.rejects(crashedEnter, isError(EtcdErrors.sessionExpired));
     await Promise.all([first?.enter(), second?.enter()]);
     const leaving = first?.leave();
     await second?.leave();
@@ -138,11 +138,11 @@ describe("a double barrier", () => {
     const dead = await client.session({ ttlSeconds: 5 });
     const waiting = await join("room", 2);
     const first = waiting.enter();
-    await waitFor(async () => (await countOf("room/")) === 1, "the first participant to register");
+    await waitFor(async () => (await countKeys("room/")) === 1, "the first participant to register");
     // The key of a process that crashed before it could signal that all participants had arrived.
     await client.kv.put({ key: "room/waiters/dead", lease: dead.leaseId });
     const replacement = (await join("room", 2)).enter();
-    await waitFor(async () => (await countOf("room/")) === 3, "the replacement to register");
+    await waitFor(async () => (await countKeys("room/")) === 3, "the replacement to register");
     await dead.close();
     await Promise.all([first, replacement]);
   });

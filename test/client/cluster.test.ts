@@ -19,14 +19,14 @@ describe("members", () => {
     const id = added.member?.ID ?? 0n;
     assert.deepEqual([added.member?.isLearner, added.members.length], [true, 2]);
     const overlapping = [...peerURLs, "http://127.0.0.1:2"];
-    const again = client.cluster.memberAdd({ peerURLs: overlapping, isLearner: true });
-    await assert.rejects(again, (error: EtcdError) => error.is(EtcdErrors.peerUrlExists));
-    const early = client.cluster.memberPromote(id);
-    await assert.rejects(early, (error: EtcdError) => error.is(EtcdErrors.learnerNotReady));
+    const duplicateAdd = client.cluster.memberAdd({ peerURLs: overlapping, isLearner: true });
+    await assert.rejects(duplicateAdd, (error: EtcdError) => error.is(EtcdErrors.peerUrlExists));
+    const earlyPromote = client.cluster.memberPromote(id);
+    await assert.rejects(earlyPromote, (error: EtcdError) => error.is(EtcdErrors.learnerNotReady));
     const removed = await client.cluster.memberRemove(id);
     assert.equal(removed.members.length, 1);
-    const twice = client.cluster.memberRemove(id);
-    await assert.rejects(twice, (error: EtcdError) => error.is(EtcdErrors.memberNotFound));
+    const secondRemove = client.cluster.memberRemove(id);
+    await assert.rejects(secondRemove, (error: EtcdError) => error.is(EtcdErrors.memberNotFound));
   });
 });
 
@@ -69,13 +69,13 @@ describe("failover", () => {
       await member.kill();
     }
     const endpoint = survivor?.endpoint ?? "";
-    const serial = { key: bytes("k"), serializable: true };
-    assert.equal((await client.kv.range(serial, { endpoint })).count, 1);
+    const serializableRange = { key: bytes("k"), serializable: true };
+    assert.equal((await client.kv.range(serializableRange, { endpoint })).count, 1);
     const watcher = client.watch({ key: bytes("k"), hasLeader: true, endpoint });
-    const all = async (): Promise<void> => {
+    const drainWatcher = async (): Promise<void> => {
       while ((await watcher.next()).done !== true);
     };
-    await assert.rejects(all, (error: EtcdError) => error.is(EtcdErrors.noLeader));
+    await assert.rejects(drainWatcher, (error: EtcdError) => error.is(EtcdErrors.noLeader));
     const write = client.kv.put({ key: bytes("k") }, { hasLeader: true, endpoint });
     await assert.rejects(write, (error: EtcdError) => error.is(EtcdErrors.noLeader));
   });

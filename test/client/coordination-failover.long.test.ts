@@ -8,72 +8,72 @@ import { connect, startCluster } from "./connect.ts";
 import { retryUnavailable } from "./retry-unavailable.ts";
 
 const LIMIT = 2;
-const ROUNDS_EACH = 5;
+const PROGRESS_STEPS = 5;
 
 /** Kills each member while `progress` increases, and restarts it once the workload has progressed without it. */
-async function killEach(cluster: Cluster, progress: () => number): Promise<void> {
-  const hasProgressed = (): Promise<boolean> => {
+async function killMembersInTurn(cluster: Cluster, progress: () => number): Promise<void> {
+  const waitForProgress = (): Promise<boolean> => {
     const before = progress();
-    return waitFor(() => progress() >= before + ROUNDS_EACH, "the workload to make progress");
+    return waitFor(() => progress() >= before + PROGRESS_STEPS, "the workload to make progress");
   };
   for (const member of cluster.members) {
-    await hasProgressed();
+    await waitForProgress();
     await member.kill();
-    await hasProgressed();
+    await waitForProgress();
     await cluster.startAll();
   }
 }
 
 test("a semaphore has as many holders as its limit, and no more", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
-  const state = { inside: 0, most: 0, entered: 0, isOver: false };
+  const state = { holders: 0, maxHolders: 0, entered: 0, isDone: false };
   const contend = async (client: Client): Promise<Session> => {
     const session = await client.session({ ttlSeconds: 30 });
     const semaphore = new Semaphore(session, "slots", LIMIT);
-    while (!state.isOver) {
+    while (!state.isDone) {
       await retryUnavailable(() => semaphore.lock());
-      state.most = Math.max(state.most, ++state.inside);
+      state.maxHolders = Math.max(state.maxHolders, ++state.holders);
       await retryUnavailable(() => client.kv.put({ key: "k" }, { retry: "repeatable" }));
-      state.inside--;
+      state.holders--;
       state.entered++;
       await retryUnavailable(() => semaphore.unlock());
     }
     return session;
   };
   const contending = [1, 2, 3, 4, 5].map(() => contend(connect(t, cluster)));
-  await killEach(cluster, () => state.entered);
-  state.isOver = true;
+  await killMembersInTurn(cluster, () => state.entered);
+  state.isDone = true;
   const sessions = await Promise.all(contending);
-  assert.equal(state.most, LIMIT);
+  assert.equal(state.maxHolders, LIMIT);
   assert.ok(sessions.every(({ isAlive }) => isAlive));
 });
 
 test("leader latches take turns, and only one leads at a time", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
-  const state = { leaders: 0, reigns: 0, isOver: false };
+  const state = { leaders: 0, terms: 0, isDone: false };
   const holdLeadership = async (client: Client): Promise<void> => {
-    while (!state.isOver) {
+    while (!state.isDone) {
       const latch = new LeaderLatch(client, "office", { ttlSeconds: 30 });
-      const lead = await latch.lead();
-      assert.deepEqual([++state.leaders, lead.aborted], [1, false]);
+      const leadership = await latch.lead();
+      assert.deepEqual([++state.leaders, leadership.aborted], [1, false]);
       await retryUnavailable(() => client.kv.put({ key: "k" }, { retry: "repeatable" }));
       state.leaders--;
-      state.reigns++;
+      state.terms++;
       await latch.close();
     }
   };
   const leading = [1, 2, 3].map(() => holdLeadership(connect(t, cluster)));
-  await killEach(cluster, () => state.reigns);
-  state.isOver = true;
+  await killMembersInTurn(cluster, () => state.terms);
+  state.isDone = true;
   await Promise.all(leading);
 });
 
 test("a group's sequence numbers are unique and increasing, and its watch sees each member once", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const joined: string[] = [];
-  const state = { isOver: false };
+  const state = { isDone: false };
   const joinAndLeave = async (client: Client): Promise<void> => {
-    while (!state.isOver) {
+    while (!state.isDone) {
       const member = await new Group(client, "jobs").join("worker", { sequential: true });
       joined.push(member.name);
       await member.leave();
@@ -89,8 +89,8 @@ test("a group's sequence numbers are unique and increasing, and its watch sees e
     }
   })();
   const joining = [1, 2, 3].map(() => joinAndLeave(connect(t, cluster)));
-  await killEach(cluster, () => joined.length);
-  state.isOver = true;
+  await killMembersInTurn(cluster, () => joined.length);
+  state.isDone = true;
   await Promise.all(joining);
   await waitFor(() => seen.left.length >= joined.length, "the last member to leave");
   stop.abort();

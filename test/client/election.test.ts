@@ -6,14 +6,14 @@ import { waitFor } from "../harness/wait-for.ts";
 import { connect, sharedCluster, startCluster, text } from "./connect.ts";
 import { retryUnavailable } from "./retry-unavailable.ts";
 
-const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
+const isError = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
 
-async function candidate(client: Client, ttlSeconds = 30): Promise<[Election, Session]> {
+async function createCandidate(client: Client, ttlSeconds = 30): Promise<[Election, Session]> {
   const session = await client.session({ ttlSeconds });
   return [new Election(session, "job"), session];
 }
 
-function candidates(client: Client, count: number): Promise<boolean> {
+function waitForCandidates(client: Client, count: number): Promise<boolean> {
   const condition = async (): Promise<boolean> =>
     (await client.kv.range({ ...prefixRange("job/"), countOnly: true })).count === count;
   return waitFor(condition, `${count} candidates`);
@@ -29,8 +29,8 @@ const singleMember = sharedCluster({ size: 1 });
 describe("elections", () => {
   test("the first candidate becomes leader, updates its value and resigns, and the next one takes over", async (t) => {
     const client = connect(t, await singleMember());
-    const [a, sessionA] = await candidate(client);
-    const [b] = await candidate(client);
+    const [a, sessionA] = await createCandidate(client);
+    const [b] = await createCandidate(client);
     assert.equal(await a.leader(), undefined);
     await a.campaign("a");
     assert.equal(text(a.key), `job/${sessionA.leaseId.toString(16)}`);
@@ -38,19 +38,19 @@ describe("elections", () => {
     assert.deepEqual([text(leader?.key), text(leader?.value)], [text(a.key), "a"]);
     assert.equal(leader?.createRevision, a.createRevision);
     const waiting = b.campaign("b");
-    await candidates(client, 2);
-    await assert.rejects(b.proclaim("no"), is(EtcdErrors.electionNotLeader));
+    await waitForCandidates(client, 2);
+    await assert.rejects(b.proclaim("no"), isError(EtcdErrors.electionNotLeader));
     await a.proclaim("a2");
     assert.equal(text((await b.leader())?.value), "a2");
     await a.resign();
     await waiting;
     assert.equal(text((await a.leader())?.value), "b");
-    await assert.rejects(a.proclaim("no"), is(EtcdErrors.electionNotLeader));
+    await assert.rejects(a.proclaim("no"), isError(EtcdErrors.electionNotLeader));
   });
 
   test("a leader that campaigns again stays the leader, with the new value", async (t) => {
     const client = connect(t, await singleMember());
-    const [a] = await candidate(client);
+    const [a] = await createCandidate(client);
     await a.campaign("one");
     const before = a.createRevision;
     await a.campaign("two");
@@ -59,45 +59,45 @@ describe("elections", () => {
 
   test("a leader resumes its leadership after a restart with the same lease", async (t) => {
     const client = connect(t, await singleMember());
-    const [a, session] = await candidate(client);
+    const [a, session] = await createCandidate(client);
     await a.campaign("a");
     const { createRevision = 0 } = a;
     await session.orphan();
     assert.equal(a.createRevision, undefined);
-    const again = await Session.create(client, { leaseId: session.leaseId });
-    const resumed = Election.resume(again, "job", createRevision);
+    const resumedSession = await Session.create(client, { leaseId: session.leaseId });
+    const resumed = Election.resume(resumedSession, "job", createRevision);
     await resumed.proclaim("still a");
     assert.equal(text((await resumed.leader())?.value), "still a");
   });
 
   test("a candidate that cancels or loses its session leaves the election", async (t) => {
     const client = connect(t, await singleMember());
-    const [a] = await candidate(client);
-    const [b, sessionB] = await candidate(client, 2);
+    const [a] = await createCandidate(client);
+    const [b, sessionB] = await createCandidate(client, 2);
     await a.campaign("a");
     await assert.rejects(
       b.campaign("b", { timeoutMs: 100 }),
-      is(EtcdErrors.contextDeadlineExceeded),
+      isError(EtcdErrors.contextDeadlineExceeded),
     );
-    await candidates(client, 1);
+    await waitForCandidates(client, 1);
     const waiting = b.campaign("b");
-    await candidates(client, 2);
+    await waitForCandidates(client, 2);
     await client.lease.revoke(sessionB.leaseId);
-    await assert.rejects(waiting, is(EtcdErrors.sessionExpired));
-    await candidates(client, 1);
+    await assert.rejects(waiting, isError(EtcdErrors.sessionExpired));
+    await waitForCandidates(client, 1);
   });
 
   test("observers see every leader, even one whose key is older than the last leader's value", async (t) => {
     const client = connect(t, await singleMember());
-    const [a] = await candidate(client);
-    const [b] = await candidate(client);
+    const [a] = await createCandidate(client);
+    const [b] = await createCandidate(client);
     const stop = new AbortController();
     const leaders = new Election(await client.session(), "job").observe({ signal: stop.signal });
     const first = nextValue(leaders);
     await a.campaign("a");
     assert.equal(await first, "a");
     const waiting = b.campaign("b");
-    await candidates(client, 2);
+    await waitForCandidates(client, 2);
     await a.proclaim("a2");
     assert.equal(await nextValue(leaders), "a2");
     await a.resign();
@@ -115,17 +115,17 @@ describe("elections", () => {
   test("there is one leader at a time, and observers follow it, while members are killed in turn", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const [client, other] = [connect(t, cluster), connect(t, cluster)];
-    const [a] = await candidate(client);
-    const [b] = await candidate(other);
+    const [a] = await createCandidate(client);
+    const [b] = await createCandidate(other);
     const leaders = b.observe();
-    const both = [a, b] as const;
+    const elections = [a, b] as const;
     let leading: Election = a;
     await a.campaign("m");
     assert.equal(await nextValue(leaders), "m");
     for (const member of cluster.members) {
-      const [next] = both.filter((each) => each !== leading) as [Election];
+      const [next] = elections.filter((each) => each !== leading) as [Election];
       const waiting = retryUnavailable(() => next.campaign(member.name));
-      await candidates(client, 2);
+      await waitForCandidates(client, 2);
       await member.kill();
       assert.equal(next.createRevision, undefined);
       await retryUnavailable(() => leading.resign());

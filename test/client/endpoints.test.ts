@@ -6,7 +6,7 @@ import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
 
 /** Returns the IDs of the members that serve `count` consecutive reads. */
-async function responders(client: Client, count: number): Promise<Set<bigint>> {
+async function sampleMemberIds(client: Client, count: number): Promise<Set<bigint>> {
   const members = new Set<bigint>();
   for (let i = 0; i < count; i++) {
     const { header } = await client.kv.range({ key: "k" });
@@ -15,14 +15,14 @@ async function responders(client: Client, count: number): Promise<Set<bigint>> {
   return members;
 }
 
-function allResponders(client: Client, count: number): Promise<boolean> {
+function waitForResponders(client: Client, count: number): Promise<boolean> {
   return waitFor(
-    async () => (await responders(client, 6)).size === count,
+    async () => (await sampleMemberIds(client, 6)).size === count,
     `${count} members to respond`,
   );
 }
 
-function urls(cluster: Cluster): string[] {
+function clientUrls(cluster: Cluster): string[] {
   return cluster.members.map((member) => member.clientUrl);
 }
 
@@ -30,24 +30,24 @@ describe("endpoints", () => {
   test("requests are balanced round-robin, and go to the remaining members when one dies", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
-    await allResponders(client, 3);
+    await waitForResponders(client, 3);
     await cluster.member(0).kill();
-    await allResponders(client, 2);
+    await waitForResponders(client, 2);
     await cluster.startAll();
-    await allResponders(client, 3);
+    await waitForResponders(client, 3);
   });
 
   test("a pinned client uses one member until that member fails", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster, { balancing: "pinned" });
-    const [first] = await responders(client, 6);
-    assert.deepEqual(await responders(client, 6), new Set([first]));
+    const [first] = await sampleMemberIds(client, 6);
+    assert.deepEqual(await sampleMemberIds(client, 6), new Set([first]));
     const ids = await Promise.all(
       cluster.members.map(async (member) => (await cluster.statusOf(member)).id),
     );
     await cluster.member(ids.indexOf(String(first))).kill();
     await client.kv.put({ key: "k" }, { retry: "repeatable" });
-    const later = await responders(client, 6);
+    const later = await sampleMemberIds(client, 6);
     assert.equal(later.size, 1);
     assert.equal(later.has(first ?? 0n), false);
   });
@@ -55,7 +55,7 @@ describe("endpoints", () => {
   test("a stalled member delays one request, then other members respond", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
-    await allResponders(client, 3);
+    await waitForResponders(client, 3);
     const leader = await cluster.leader();
     const stalled = cluster.members.find((member) => member !== leader);
     stalled?.pause();
@@ -71,15 +71,15 @@ describe("endpoints", () => {
     const cluster = await startCluster(t, { size: 3 });
     const { endpoint } = cluster.member(1);
     const client = connect(t, cluster, { endpoints: [endpoint] });
-    assert.equal((await responders(client, 3)).size, 1);
+    assert.equal((await sampleMemberIds(client, 3)).size, 1);
     const watcher = client.watch({ key: "k" });
     await watcher.next();
     await client.syncEndpoints();
     const known = client.endpoints.map((each) => each.replace(/^(?!http)/, "http://"));
-    assert.deepEqual(new Set(known), new Set(urls(cluster)));
-    await allResponders(client, 3);
+    assert.deepEqual(new Set(known), new Set(clientUrls(cluster)));
+    await waitForResponders(client, 3);
     client.setEndpoints([cluster.member(2).endpoint]);
-    assert.equal((await responders(client, 6)).size, 1);
+    assert.equal((await sampleMemberIds(client, 6)).size, 1);
     await client.kv.put({ key: "k" });
     assert.equal((await watcher.next()).value?.events.length, 1);
   });
@@ -88,6 +88,6 @@ describe("endpoints", () => {
     const cluster = await startCluster(t, { size: 3 });
     const { endpoint } = cluster.member(0);
     const client = connect(t, cluster, { endpoints: [endpoint], autoSyncIntervalMs: 100 });
-    await allResponders(client, 3);
+    await waitForResponders(client, 3);
   });
 });

@@ -36,14 +36,14 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
     const mutex = new Mutex(await client.session({ ttlSeconds: 30 }), "shared");
     await mutex.lock();
     const running = runContender(program, cluster, "lock");
-    await waitForTwo(client);
+    await waitForBothQueued(client);
     await mutex.unlock();
     for (let round = 0; round < ROUNDS; round++) {
       await mutex.lock();
       await assertExclusive(client);
       await mutex.unlock();
     }
-    assert.deepEqual(await outcome(running), `entered ${ROUNDS} times\n`);
+    assert.deepEqual(await readOutput(running), `entered ${ROUNDS} times\n`);
   });
 
   test("only one client is the leader at a time", async (t) => {
@@ -52,7 +52,7 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
     const election = new Election(await client.session({ ttlSeconds: 30 }), "shared");
     await election.campaign("ours");
     const running = runContender(program, cluster, "election");
-    await waitForTwo(client);
+    await waitForBothQueued(client);
     await election.resign();
     for (let round = 0; round < ROUNDS; round += 2) {
       await election.campaign("ours");
@@ -60,18 +60,18 @@ describe("mutual exclusion with Go programs", { skip: tools.skip }, () => {
       await election.resign();
       await client.withLead("shared", () => assertExclusive(client));
     }
-    assert.deepEqual(await outcome(running), `entered ${ROUNDS} times\n`);
+    assert.deepEqual(await readOutput(running), `entered ${ROUNDS} times\n`);
   });
 });
 
 /** Waits until both clients are queued, so that the Go client has to wait at least once. */
-function waitForTwo(client: Client): Promise<boolean> {
+function waitForBothQueued(client: Client): Promise<boolean> {
   const range = { key: "shared/", rangeEnd: "shared0", countOnly: true };
   const condition = async (): Promise<boolean> => (await client.kv.range(range)).count === 2;
   return waitFor(condition, "the Go client to queue");
 }
 
-async function outcome(running: Promise<RunResult>): Promise<string> {
+async function readOutput(running: Promise<RunResult>): Promise<string> {
   const { code, stdout, stderr } = await running;
   assert.equal(code, 0, stderr);
   return stdout;

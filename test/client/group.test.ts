@@ -5,17 +5,17 @@ import { Group, type GroupChange, type GroupMember, putOp } from "@kvorum/client
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
 
-const named = (members: readonly GroupMember[]): string[] =>
+const formatMembers = (members: readonly GroupMember[]): string[] =>
   members.map(({ name, value }) => `${name}=${toText(value)}`);
 
 function formatChange({ joined, left, changed }: GroupChange): string {
   const parts = { joined, left, changed };
   return Object.entries(parts)
-    .flatMap(([what, members]) => named(members).map((name) => `${what} ${name}`))
+    .flatMap(([kind, members]) => formatMembers(members).map((name) => `${kind} ${name}`))
     .join(", ");
 }
 
-async function next(changes: AsyncGenerator<GroupChange, void, void>): Promise<GroupChange> {
+async function nextChange(changes: AsyncGenerator<GroupChange, void, void>): Promise<GroupChange> {
   const { value } = await changes.next();
   assert.ok(value !== undefined, "the watch has ended");
   return value;
@@ -31,10 +31,10 @@ describe("groups", () => {
     await b.update("3");
     await client.kv.put({ key: "/web/config", value: "no member" });
     await new Group(client, "/web/inner").join("c");
-    assert.deepEqual(named(await group.members()), ["b=3", "a=2"]);
+    assert.deepEqual(formatMembers(await group.members()), ["b=3", "a=2"]);
     assert.deepEqual([toText(a.key), a.name, a.isMember], ["/web/a", "a", true]);
     await a.leave();
-    assert.deepEqual([named(await group.members()), a.isMember], [["b=3"], false]);
+    assert.deepEqual([formatMembers(await group.members()), a.isMember], [["b=3"], false]);
     for (const name of ["", "x/y"]) await assert.rejects(group.join(name), RangeError);
   });
 
@@ -46,10 +46,10 @@ describe("groups", () => {
     await assert.rejects(late, (error: EtcdError) => error.is(EtcdErrors.contextDeadlineExceeded));
     assert.equal((await client.lease.leases()).leases.length, leases.length);
     const second = group.join("a", { value: "second" });
-    assert.deepEqual(named(await group.members()), ["a=first"]);
+    assert.deepEqual(formatMembers(await group.members()), ["a=first"]);
     await first.leave();
     await (await second).update("2nd");
-    assert.deepEqual(named(await group.members()), ["a=2nd"]);
+    assert.deepEqual(formatMembers(await group.members()), ["a=2nd"]);
   });
 
   test("a sequential join appends a unique, increasing number", async () => {
@@ -79,23 +79,23 @@ describe("groups", () => {
     const a = await group.join("a", { value: "1" });
     const stop = new AbortController();
     const changes = group.watch({ signal: stop.signal });
-    assert.equal(formatChange(await next(changes)), "joined a=1");
+    assert.equal(formatChange(await nextChange(changes)), "joined a=1");
     await a.update("2");
     const b = await group.join("b");
     await a.leave();
-    assert.equal(formatChange(await next(changes)), "changed a=2");
-    assert.equal(formatChange(await next(changes)), "joined b=");
-    const { members, ...change } = await next(changes);
-    assert.deepEqual([formatChange({ members, ...change }), named(members)], ["left a=2", ["b="]]);
+    assert.equal(formatChange(await nextChange(changes)), "changed a=2");
+    assert.equal(formatChange(await nextChange(changes)), "joined b=");
+    const { members, ...change } = await nextChange(changes);
+    assert.deepEqual([formatChange({ members, ...change }), formatMembers(members)], ["left a=2", ["b="]]);
     const { ID: lease } = await client.lease.grant({ TTL: 60 });
-    const both = [putOp("news/c", "3", { lease }), putOp("news/d", "4", { lease })];
+    const puts = [putOp("news/c", "3", { lease }), putOp("news/d", "4", { lease })];
     await client
       .txn()
-      .success(...both)
+      .success(...puts)
       .commit();
-    assert.equal(formatChange(await next(changes)), "joined c=3, joined d=4");
+    assert.equal(formatChange(await nextChange(changes)), "joined c=3, joined d=4");
     await b.leave();
-    assert.equal(formatChange(await next(changes)), "left b=");
+    assert.equal(formatChange(await nextChange(changes)), "left b=");
     const end = changes.next();
     stop.abort();
     assert.equal((await end).done, true);
@@ -110,13 +110,13 @@ describe("groups", () => {
     const [before] = await group.members();
     await client.lease.revoke(before?.leaseId ?? 0n);
     await waitFor(() => observed.length === 2, "the member to rejoin");
-    const [now] = await group.members();
+    const [rejoined] = await group.members();
     assert.deepEqual(
-      [observed, member.name, now?.name],
+      [observed, member.name, rejoined?.name],
       [[false, true], before?.name, before?.name],
     );
-    assert.notEqual(now?.leaseId, before?.leaseId);
-    assert.equal(toText(now?.value), "2");
+    assert.notEqual(rejoined?.leaseId, before?.leaseId);
+    assert.equal(toText(rejoined?.value), "2");
     await member.leave();
     assert.equal(await member.done, undefined);
     assert.deepEqual(await group.members(), []);
@@ -127,10 +127,10 @@ test("a group watch delivers changes that were compacted while its server was do
   const cluster = await startCluster(t, { size: 3 });
   const [first, ...others] = cluster.members;
   assert.ok(first !== undefined);
-  const watching = connect(t, cluster, { endpoints: [first.endpoint] });
+  const watchClient = connect(t, cluster, { endpoints: [first.endpoint] });
   const client = connect(t, cluster, { endpoints: others.map(({ endpoint }) => endpoint) });
-  const changes = new Group(watching, "web").watch();
-  assert.equal(formatChange(await next(changes)), "");
+  const changes = new Group(watchClient, "web").watch();
+  assert.equal(formatChange(await nextChange(changes)), "");
   const change = changes.next();
   await first.kill();
   const member = await new Group(client, "web").join("a", { value: "short" });
@@ -141,7 +141,7 @@ test("a group watch delivers changes that were compacted while its server was do
   await new Group(client, "web").join("b");
   const { value } = await change;
   assert.equal(value && formatChange(value), "joined a=short");
-  assert.equal(formatChange(await next(changes)), "left a=short");
-  assert.equal(formatChange(await next(changes)), "joined b=");
+  assert.equal(formatChange(await nextChange(changes)), "left a=short");
+  assert.equal(formatChange(await nextChange(changes)), "joined b=");
   await changes.return();
 });

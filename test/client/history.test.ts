@@ -16,15 +16,15 @@ import {
 import { allKeys, type Client, fromKey, passwordToken, prefixRange, toText } from "@kvorum/client";
 import { connect, startCluster } from "./connect.ts";
 
-async function changesOf(parts: AsyncIterable<ChangesResponse>): Promise<string[]> {
-  const found: string[] = [];
-  for await (const { changes } of parts) {
+async function collectChanges(responses: AsyncIterable<ChangesResponse>): Promise<string[]> {
+  const lines: string[] = [];
+  for await (const { changes } of responses) {
     for (const { event, origin } of changes) {
       const { key, value, modRevision } = event!.kv!;
-      found.push([modRevision, toText(key), toText(value), origin?.user].join(" "));
+      lines.push([modRevision, toText(key), toText(value), origin?.user].join(" "));
     }
   }
-  return found;
+  return lines;
 }
 
 test("all members serve history after a compaction, but the etcd API does not", async (t) => {
@@ -40,23 +40,23 @@ test("all members serve history after a compaction, but the etcd API does not", 
   const isCompacted = (error: EtcdError): boolean => error.is(EtcdErrors.compacted);
   await assert.rejects(kv.get("a/1", { revision: first }), isCompacted);
   for (const endpoint of cluster.endpoints.split(",")) {
-    const at = await history.rangeAt(
+    const result = await history.rangeAt(
       { ...allKeys(), revision: first, origins: true },
       { endpoint },
     );
     assert.deepEqual(
-      at.kvs.map(({ value }) => toText(value)),
+      result.kvs.map(({ value }) => toText(value)),
       ["one"],
     );
-    assert.equal(at.origins[0]!.address, "127.0.0.1");
-    assert.equal(at.reach?.revision, 0);
-    const { revision, time } = await history.revisionAt({ time: at.time }, { endpoint });
-    assert.deepEqual([revision, time], [first, at.time]);
+    assert.equal(result.origins[0]!.address, "127.0.0.1");
+    assert.equal(result.reach?.revision, 0);
+    const { revision, time } = await history.revisionAt({ time: result.time }, { endpoint });
+    assert.deepEqual([revision, time], [first, result.time]);
     const limited = history.changes({ ...allKeys(), newestFirst: true, limit: 2 }, { endpoint });
-    assert.deepEqual(await changesOf(limited), [`${first + 3} b three `, `${first + 2} a/1  `]);
+    assert.deepEqual(await collectChanges(limited), [`${first + 3} b three `, `${first + 2} a/1  `]);
   }
   await history.purge(prefixRange("a/"));
-  assert.deepEqual(await changesOf(history.changes(allKeys())), [`${first + 3} b three `]);
+  assert.deepEqual(await collectChanges(history.changes(allKeys())), [`${first + 3} b three `]);
 });
 
 async function enableAuth(client: Client): Promise<void> {
@@ -82,22 +82,22 @@ test("history reads require read permission on the whole range, and purge requir
   await anonymous.kv.put({ key: "a/1", value: "one" });
   await anonymous.kv.put({ key: "b", value: "hidden" });
   await enableAuth(anonymous);
-  const as = (name: string): Client =>
+  const connectAs = (name: string): Client =>
     connect(t, cluster, {
       authToken: (client) => passwordToken(client, { name, password: "secret" }, 5000),
     });
-  const [root, reader] = [as("root"), as("reader")];
+  const [root, reader] = [connectAs("root"), connectAs("reader")];
   await root.kv.put({ key: "a/1", value: "two" });
 
-  const own = await changesOf(reader.history.changes(prefixRange("a/")));
-  assert.deepEqual(own, ["2 a/1 one ", "4 a/1 two root"]);
+  const visible = await collectChanges(reader.history.changes(prefixRange("a/")));
+  assert.deepEqual(visible, ["2 a/1 one ", "4 a/1 two root"]);
   const isDenied = (error: EtcdError): boolean => error.is(EtcdErrors.permissionDenied);
   for (const range of [allKeys(), fromKey("a/"), { key: "b" }]) {
-    await assert.rejects(changesOf(reader.history.changes(range)), isDenied);
+    await assert.rejects(collectChanges(reader.history.changes(range)), isDenied);
     await assert.rejects(reader.history.rangeAt({ ...range, revision: 2 }), isDenied);
   }
   await assert.rejects(reader.history.purge(prefixRange("a/")), isDenied);
   await root.history.purge(prefixRange("a/"));
-  const isUnknown = (error: EtcdError): boolean => error.is(EtcdErrors.userEmpty);
-  await assert.rejects(anonymous.history.rangeAt({ key: "a/1" }), isUnknown);
+  const isUserEmpty = (error: EtcdError): boolean => error.is(EtcdErrors.userEmpty);
+  await assert.rejects(anonymous.history.rangeAt({ key: "a/1" }), isUserEmpty);
 });

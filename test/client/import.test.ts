@@ -25,6 +25,6 @@ test("a client loads grpc-js on its first request, and does not keep the process
 });
 
 test("the client can also be imported from its legacy path", async () => {
-  const former = await import("@kvorum/proto/client");
-  assert.equal(former.createClient, (await import("@kvorum/client")).createClient);
+  const legacy = await import("@kvorum/proto/client");
+  assert.equal(legacy.createClient, (await import("@kvorum/client")).createClient);
 });

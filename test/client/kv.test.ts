@@ -20,7 +20,7 @@ import { type Client, createClient } from "@kvorum/client";
 import { Cluster } from "../harness/cluster.ts";
 import { bytes, text } from "./connect.ts";
 
-function withStatus(entry: EtcdStatus): (error: EtcdError) => true {
+function expectStatus(entry: EtcdStatus): (error: EtcdError) => true {
   return (error) => {
     assert.deepEqual([error.code, error.message], [entry.code, entry.message]);
     return true;
@@ -106,14 +106,14 @@ describe("keys and values", () => {
       await put(`s/${String(i).padStart(2, "0")}`, "v".repeat(100));
     }
     const range = { key: bytes("s/"), rangeEnd: bytes("s0") };
-    const whole = await client.kv.range(range);
+    const unary = await client.kv.range(range);
     const kvs: KeyValue[] = [];
     let count = 0;
     for await (const chunk of client.kv.rangeStream(range)) {
       kvs.push(...chunk.kvs);
       count = chunk.count;
     }
-    assert.deepEqual(kvs, whole.kvs);
+    assert.deepEqual(kvs, unary.kvs);
     assert.equal(count, 40);
   });
 
@@ -135,13 +135,13 @@ describe("keys and values", () => {
       ],
       failure: [rangeOp("t")],
     };
-    const won = await client.kv.txn(request);
-    assert.deepEqual([won.succeeded, won.header?.revision], [true, revision + 1]);
-    const nested = won.responses[1]?.responseTxn?.responses[0]?.responseRange;
+    const succeeded = await client.kv.txn(request);
+    assert.deepEqual([succeeded.succeeded, succeeded.header?.revision], [true, revision + 1]);
+    const nested = succeeded.responses[1]?.responseTxn?.responses[0]?.responseRange;
     assert.equal(text(nested?.kvs[0]?.value), "2");
-    const lost = await client.kv.txn(request);
-    assert.deepEqual([lost.succeeded, lost.header?.revision], [false, revision + 1]);
-    assert.equal(text(lost.responses[0]?.responseRange?.kvs[0]?.value), "2");
+    const failed = await client.kv.txn(request);
+    assert.deepEqual([failed.succeeded, failed.header?.revision], [false, revision + 1]);
+    assert.equal(text(failed.responses[0]?.responseRange?.kvs[0]?.value), "2");
   });
 
   test("delete returns the deleted keys", async () => {
@@ -179,7 +179,7 @@ describe("keys and values", () => {
       ],
     ];
     for (const [call, entry] of cases) {
-      await assert.rejects(call, withStatus(entry));
+      await assert.rejects(call, expectStatus(entry));
     }
   });
 
@@ -188,9 +188,9 @@ describe("keys and values", () => {
     await put("c", "2");
     await client.kv.compact({ revision: revision + 1, physical: true });
     const old = client.kv.range({ key: bytes("c"), revision });
-    await assert.rejects(old, withStatus(EtcdErrors.compacted));
-    const again = client.kv.compact({ revision });
-    await assert.rejects(again, withStatus(EtcdErrors.compacted));
+    await assert.rejects(old, expectStatus(EtcdErrors.compacted));
+    const recompact = client.kv.compact({ revision });
+    await assert.rejects(recompact, expectStatus(EtcdErrors.compacted));
   });
 
   test("concurrent requests share the connection and each gets its own response", async () => {
@@ -207,23 +207,23 @@ describe("keys and values", () => {
   test("ranges of large values stay intact when they are read concurrently at different speeds", async () => {
     const count = 1000;
     const range = { key: bytes("l/"), rangeEnd: bytes("l0") };
-    const key = (at: number): string => `l/${String(at).padStart(4, "0")}`;
-    const value = (at: number): Buffer => Buffer.alloc(20_000, `${key(at)} `);
+    const key = (index: number): string => `l/${String(index).padStart(4, "0")}`;
+    const value = (index: number): Buffer => Buffer.alloc(20_000, `${key(index)} `);
     for (let start = 0; start < count; start += 100) {
-      const some = Array.from({ length: 100 }, (_, at) => start + at);
-      await Promise.all(some.map((at) => client.kv.put({ key: bytes(key(at)), value: value(at) })));
+      const indexes = Array.from({ length: 100 }, (_, index) => start + index);
+      await Promise.all(indexes.map((index) => client.kv.put({ key: bytes(key(index)), value: value(index) })));
     }
     const list = async (pauseMs: number): Promise<void> => {
-      let at = 0;
+      let index = 0;
       for await (const { kvs } of client.kv.rangeStream(range)) {
         for (const kv of kvs) {
-          assert.ok(value(at).equals(kv.value), `wrong value for ${key(at)}`);
-          at++;
+          assert.ok(value(index).equals(kv.value), `wrong value for ${key(index)}`);
+          index++;
         }
         // A slow reader, whose responses are queued in the server while others are read and sent.
         if (pauseMs > 0) await setTimeout(pauseMs);
       }
-      assert.equal(at, count);
+      assert.equal(index, count);
     };
     await Promise.all([0, 0, 10].map(list));
   });

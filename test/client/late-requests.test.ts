@@ -16,13 +16,13 @@ import { connect, startCluster } from "./connect.ts";
 
 const cluster = await startCluster({ after }, { size: 1 });
 const client = connect({ after }, cluster);
-const isLate = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
+const isTimeout = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
 
 interface StalledMember {
   /** The writes that the member has received. */
   readonly received: (() => Promise<unknown>)[];
   /** Routes the client's further requests to another member. */
-  replace(): void;
+  failOver(): void;
   /** Processes all received writes. */
   resume(): Promise<void>;
 }
@@ -35,120 +35,120 @@ function stall({ kv }: Client, responses = 0): StalledMember {
   const put = kv.put.bind(kv);
   const deleteRange = kv.deleteRange.bind(kv);
   const receive =
-    <Input, Output>(change: (input: Input) => Promise<Output>) =>
+    <Input, Output>(write: (input: Input) => Promise<Output>) =>
     (input: Input): Promise<Output> => {
-      if (remaining-- > 0) return change(input);
-      received.push(() => change(input));
+      if (remaining-- > 0) return write(input);
+      received.push(() => write(input));
       return Promise.reject(EtcdError.from(EtcdErrors.contextDeadlineExceeded));
     };
   Object.assign(kv, { txn: receive(txn), put: receive(put), deleteRange: receive(deleteRange) });
   return {
     received,
-    replace: () => void Object.assign(kv, { txn, put, deleteRange }),
-    resume: async () => void (await Promise.allSettled(received.map((change) => change()))),
+    failOver: () => void Object.assign(kv, { txn, put, deleteRange }),
+    resume: async () => void (await Promise.allSettled(received.map((write) => write()))),
   };
 }
 
-async function countOf(prefix: string): Promise<number> {
+async function countKeys(prefix: string): Promise<number> {
   return (await client.kv.range({ ...prefixRange(prefix), countOnly: true })).count;
 }
 
 test("a delayed delete does not release a lock that the session has since acquired", async (t) => {
-  const slow = connect(t, cluster);
+  const slowClient = connect(t, cluster);
   const other = new Mutex(await client.session(), "again");
-  const mutex = new Mutex(await slow.session(), "again");
+  const mutex = new Mutex(await slowClient.session(), "again");
   await other.lock();
   const stop = new AbortController();
   const waiting = mutex.lock({ signal: stop.signal });
-  await waitFor(async () => (await countOf("again/")) === 2, "the second session to queue");
-  const member = stall(slow);
+  await waitFor(async () => (await countKeys("again/")) === 2, "the second session to queue");
+  const member = stall(slowClient);
   stop.abort();
   await assert.rejects(waiting);
   await waitFor(() => member.received.length > 0, "the delete to be sent");
-  member.replace();
-  const again = mutex.lock();
+  member.failOver();
+  const relocking = mutex.lock();
   await other.unlock();
-  await again;
+  await relocking;
   await member.resume();
   assert.equal(await other.tryLock(), false);
 });
 
 test("a wait-queue entry that is created late is removed", async (t) => {
-  const slow = connect(t, cluster);
-  const mutex = new Mutex(await slow.session(), "late");
-  const member = stall(slow);
-  await assert.rejects(mutex.lock(), isLate);
-  member.replace();
+  const slowClient = connect(t, cluster);
+  const mutex = new Mutex(await slowClient.session(), "late");
+  const member = stall(slowClient);
+  await assert.rejects(mutex.lock(), isTimeout);
+  member.failOver();
   await member.received[0]?.();
   const other = new Mutex(await client.session(), "late");
   await waitFor(() => other.tryLock(), "the lock to be free");
 });
 
 test("a delayed hold does not block a released barrier", async (t) => {
-  const slow = connect(t, cluster);
-  const barrier = new Barrier(slow, "gate");
-  const member = stall(slow);
+  const slowClient = connect(t, cluster);
+  const barrier = new Barrier(slowClient, "gate");
+  const member = stall(slowClient);
   const holding = barrier.hold();
   await waitFor(() => member.received.length > 0, "the hold request to be sent");
-  member.replace();
+  member.failOver();
   await holding;
-  assert.equal(await countOf("gate"), 1);
+  assert.equal(await countKeys("gate"), 1);
   await barrier.release();
   await member.resume();
-  assert.equal(await countOf("gate"), 0);
+  assert.equal(await countKeys("gate"), 0);
 });
 
 test("a delayed request does not open a double barrier", async (t) => {
-  const slow = connect(t, cluster);
+  const slowClient = connect(t, cluster);
   const first = new DoubleBarrier(await client.session(), "meet", 2);
-  const last = new DoubleBarrier(await slow.session(), "meet", 2);
+  const last = new DoubleBarrier(await slowClient.session(), "meet", 2);
   const entering = first.enter();
-  await waitFor(async () => (await countOf("meet/")) === 1, "the first participant to register");
+  await waitFor(async () => (await countKeys("meet/")) === 1, "the first participant to register");
   // The member responds while the last participant registers and counts the others, then stalls when that
   // participant opens the barrier.
-  const member = stall(slow, 2);
+  const member = stall(slowClient, 2);
   const both = Promise.all([entering, last.enter()]);
   await waitFor(() => member.received.length > 0, "the request that opens the barrier to be sent");
-  member.replace();
+  member.failOver();
   await both;
   await Promise.all([first.leave(), last.leave()]);
   await member.resume();
-  assert.equal(await countOf("meet/"), 0);
+  assert.equal(await countKeys("meet/"), 0);
 });
 
 /** Recipes that publish and update a value. */
 const PUBLISHERS = {
-  leader: async (slow: Client, name: string) => {
-    const election = new Election(await slow.session(), name);
+  leader: async (slowClient: Client, name: string) => {
+    const election = new Election(await slowClient.session(), name);
     await election.campaign("old");
     return { key: election.key, say: (value: string) => election.proclaim(value) };
   },
-  member: async (slow: Client, name: string) => {
-    const member = await new Group(slow, name).join("a", { value: "old" });
+  member: async (slowClient: Client, name: string) => {
+    const member = await new Group(slowClient, name).join("a", { value: "old" });
     return { key: member.key, say: (value: string) => member.update(value) };
   },
 };
-for (const [who, publish] of Object.entries(PUBLISHERS)) {
-  test(`a delayed update from a ${who} does not overwrite a newer one`, async (t) => {
-    const slow = connect(t, cluster);
-    const { key, say } = await publish(slow, `${who} before`);
-    const stalled = stall(slow);
-    await assert.rejects(say("late"), isLate);
-    stalled.replace();
-    await say("new");
+for (const [role, publish] of Object.entries(PUBLISHERS)) {
+  test(`a delayed update from a ${role} does not overwrite a newer one`, async (t) => {
+    const slowClient = connect(t, cluster);
+    const { key, say: update } = await publish(slowClient, `${role} before`);
+    const stalled = stall(slowClient);
+    await assert.rejects(update("late"), isTimeout);
+    stalled.failOver();
+    await update("new");
     await stalled.resume();
     assert.equal(toText((await client.kv.get(key))?.value), "new");
   });
 
-  test(`a new update from a ${who} overwrites a delayed one`, async (t) => {
-    const slow = connect(t, cluster);
-    const { key, say } = await publish(slow, `${who} after`);
-    const stalled = stall(slow);
-    await assert.rejects(say("late"), isLate);
-    stalled.replace();
+  test(`a new update from a ${role} overwrites a delayed one`, async (t) => {
+    const slowClient = connect(t, cluster);
+    const { key, say: update } = await publish(slowClient, `${role} after`);
+    const stalled = stall(slowClient);
+    await assert.rejects(update("late"), isTimeout);
+    stalled.failOver();
     await stalled.resume();
     assert.equal(toText((await client.kv.get(key))?.value), "late");
-    for (const value of ["new", "newest"]) await say(value);
+    for (const value of ["new", "newest"]) await update(value);
     assert.equal(toText((await client.kv.get(key))?.value), "newest");
   });
 }

@@ -14,7 +14,7 @@ import { connect, startCluster } from "./connect.ts";
 const client = connect({ after }, await startCluster({ after }, { size: 1 }));
 
 describe("leader latches", () => {
-  function candidates(name: string, count: number): Promise<boolean> {
+  function waitForCandidates(name: string, count: number): Promise<boolean> {
     const condition = async (): Promise<boolean> =>
       (await client.kv.range({ ...prefixRange(`${name}/`), countOnly: true })).count === count;
     return waitFor(condition, `${count} candidates`);
@@ -22,27 +22,27 @@ describe("leader latches", () => {
 
   test("latches and elections share one leader, and the next candidate succeeds it", async () => {
     const first = new LeaderLatch(client, "office", { value: "first" });
-    const lead = await first.lead();
+    const leadership = await first.lead();
     const election = new Election(await client.session(), "office");
     const campaign = election.campaign("second");
-    await candidates("office", 2);
+    await waitForCandidates("office", 2);
     const third = new LeaderLatch(client, "office", { value: "third" });
-    await candidates("office", 3);
+    await waitForCandidates("office", 3);
     const observed: boolean[] = [];
     third.onChange((isLeader) => observed.push(isLeader));
-    const late = third.lead({ timeoutMs: 50 });
-    await assert.rejects(late, (error: EtcdError) => error.is(EtcdErrors.contextDeadlineExceeded));
-    assert.deepEqual([first.isLeader, third.isLeader, lead.aborted], [true, false, false]);
+    const timedOut = third.lead({ timeoutMs: 50 });
+    await assert.rejects(timedOut, (error: EtcdError) => error.is(EtcdErrors.contextDeadlineExceeded));
+    assert.deepEqual([first.isLeader, third.isLeader, leadership.aborted], [true, false, false]);
     assert.equal(toText((await third.leader())?.value), "first");
     await first.close();
     await campaign;
-    assert.deepEqual([first.isLeader, third.isLeader, lead.aborted], [false, false, true]);
+    assert.deepEqual([first.isLeader, third.isLeader, leadership.aborted], [false, false, true]);
     await election.resign();
     await third.lead();
     await third.close();
     assert.deepEqual(observed, [true, false]);
     assert.equal(await third.done, undefined);
-    await candidates("office", 0);
+    await waitForCandidates("office", 0);
   });
 
   test("a leader whose session is lost or whose key is deleted is notified and campaigns again", async () => {
@@ -57,11 +57,11 @@ describe("leader latches", () => {
       },
     ];
     for (const lose of losses) {
-      const lead = await latch.lead();
+      const leadership = await latch.lead();
       const other = new LeaderLatch(client, "loss");
-      await candidates("loss", 2);
+      await waitForCandidates("loss", 2);
       await lose();
-      await waitFor(() => lead.aborted, "the leadership signal to abort");
+      await waitFor(() => leadership.aborted, "the leadership signal to abort");
       await other.close();
     }
     await latch.lead();
@@ -72,16 +72,16 @@ describe("leader latches", () => {
     let runs = 0;
     const result = await client.withLeadership(
       "work",
-      async (lead, election) => {
+      async (leadership, election) => {
         if (++runs === 2) return toText((await election.leader())?.value);
         await client.kv.deleteRange({ key: election.key });
-        await waitFor(() => lead.aborted, "the leadership signal to abort");
+        await waitFor(() => leadership.aborted, "the leadership signal to abort");
         throw new Error("no longer the leader");
       },
       { value: "me", requeue: true },
     );
     assert.deepEqual([result, runs], ["me", 2]);
-    await candidates("work", 0);
+    await waitForCandidates("work", 0);
     const failing = client.withLeadership("work", () => Promise.reject(new Error("no")), {
       requeue: true,
     });
@@ -90,10 +90,10 @@ describe("leader latches", () => {
 
   test("the deprecated withLead and its option `again` still requeue", async () => {
     let runs = 0;
-    const work: LeaderWork<void> = async (lead, election) => {
+    const work: LeaderWork<void> = async (leadership, election) => {
       if (++runs === 2) return;
       await client.kv.deleteRange({ key: election.key });
-      await waitFor(() => lead.aborted, "the leadership signal to abort");
+      await waitFor(() => leadership.aborted, "the leadership signal to abort");
     };
     const options: LeadOptions = { again: true };
     await client.withLead("deprecated", work, options);

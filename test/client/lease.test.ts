@@ -11,13 +11,13 @@ describe("leases", () => {
     const { ID, TTL, error } = await client.lease.grant({ TTL: 60 });
     assert.deepEqual([TTL, error], [60, ""]);
     await client.kv.put({ key: bytes("k"), lease: ID });
-    const chosen = await client.lease.grant({ TTL: 60, ID: 0x1234n });
-    assert.equal(chosen.ID, 0x1234n);
+    const explicit = await client.lease.grant({ TTL: 60, ID: 0x1234n });
+    assert.equal(explicit.ID, 0x1234n);
     const { leases } = await client.lease.leases();
     assert.deepEqual(new Set(leases.map((lease) => lease.ID)), new Set([ID, 0x1234n]));
-    const look = await client.lease.timeToLive({ ID, keys: true });
-    assert.equal(look.grantedTTL, 60);
-    assert.deepEqual(look.keys.map(text), ["k"]);
+    const leaseInfo = await client.lease.timeToLive({ ID, keys: true });
+    assert.equal(leaseInfo.grantedTTL, 60);
+    assert.deepEqual(leaseInfo.keys.map(text), ["k"]);
     await client.lease.revoke(ID);
     assert.equal((await client.kv.range({ key: bytes("k") })).count, 0);
     assert.equal((await client.lease.timeToLive({ ID })).TTL, -1);
@@ -26,11 +26,11 @@ describe("leases", () => {
   test("errors have etcd's codes and messages", async (t) => {
     const client = connect(t, await singleMember());
     await client.lease.grant({ TTL: 60, ID: 7n });
-    const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
-    await assert.rejects(client.lease.grant({ TTL: 60, ID: 7n }), is(EtcdErrors.leaseExists));
-    await assert.rejects(client.lease.grant({ TTL: 9e9 + 1 }), is(EtcdErrors.leaseTtlTooLarge));
-    await assert.rejects(client.lease.revoke(8n), is(EtcdErrors.leaseNotFound));
-    await assert.rejects(client.lease.keepAliveOnce(8n), is(EtcdErrors.leaseNotFound));
+    const isError = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
+    await assert.rejects(client.lease.grant({ TTL: 60, ID: 7n }), isError(EtcdErrors.leaseExists));
+    await assert.rejects(client.lease.grant({ TTL: 9e9 + 1 }), isError(EtcdErrors.leaseTtlTooLarge));
+    await assert.rejects(client.lease.revoke(8n), isError(EtcdErrors.leaseNotFound));
+    await assert.rejects(client.lease.keepAliveOnce(8n), isError(EtcdErrors.leaseNotFound));
   });
 
   test("a lease that is kept alive outlives its TTL, and its loss is reported", async (t) => {
@@ -45,12 +45,12 @@ describe("leases", () => {
     }
     assert.equal((await client.kv.range({ key: bytes("k") })).count, 1);
     await client.lease.revoke(ID);
-    const rest = async (): Promise<never> => {
+    const drain = async (): Promise<never> => {
       for (;;) {
         await responses.next();
       }
     };
-    await assert.rejects(rest, (error: EtcdError) => error.is(EtcdErrors.leaseNotFound));
+    await assert.rejects(drain, (error: EtcdError) => error.is(EtcdErrors.leaseNotFound));
   });
 
   test("a lease that is not kept alive expires with its keys", async (t) => {

@@ -7,13 +7,13 @@ import { waitFor } from "../harness/wait-for.ts";
 import { connect, sharedCluster, startCluster, text } from "./connect.ts";
 import { retryUnavailable } from "./retry-unavailable.ts";
 
-const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
+const isError = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
 
 function openSession(client: Client, ttlSeconds = 30): Promise<Session> {
   return client.session({ ttlSeconds });
 }
 
-function waiters(client: Client, count: number): Promise<boolean> {
+function waitForLockKeys(client: Client, count: number): Promise<boolean> {
   const condition = async (): Promise<boolean> =>
     (await client.kv.range({ ...prefixRange("lock/"), countOnly: true })).count === count;
   return waitFor(condition, `${count} lock keys`);
@@ -32,9 +32,9 @@ describe("locks", () => {
     assert.equal(await new Mutex(await openSession(client), "lock").tryLock(), false);
     const order: string[] = [];
     const waiting = second.lock().then(() => order.push("second"));
-    await waiters(client, 2);
+    await waitForLockKeys(client, 2);
     const last = third.lock().then(() => order.push("third"));
-    await waiters(client, 3);
+    await waitForLockKeys(client, 3);
     assert.deepEqual(order, []);
     await first.unlock();
     await waiting;
@@ -60,7 +60,7 @@ describe("locks", () => {
     assert.equal((await late.commit()).succeeded, false);
     const unowned = client.txn().if(mutex.isOwner()).success(putOp("k", "unowned"));
     assert.equal((await unowned.commit()).succeeded, false);
-    await assert.rejects(mutex.unlock(), is(EtcdErrors.lockReleased));
+    await assert.rejects(mutex.unlock(), isError(EtcdErrors.lockReleased));
   });
 
   test("a session that cancels its wait leaves no key and can retry", async (t) => {
@@ -69,14 +69,14 @@ describe("locks", () => {
     const other = new Mutex(await openSession(client), "lock");
     await holder.lock();
     const late = other.lock({ timeoutMs: 100 });
-    await assert.rejects(late, is(EtcdErrors.contextDeadlineExceeded));
-    await waiters(client, 1);
+    await assert.rejects(late, isError(EtcdErrors.contextDeadlineExceeded));
+    await waitForLockKeys(client, 1);
     const stop = new AbortController();
     const stopped = other.lock({ signal: stop.signal });
-    await waiters(client, 2);
+    await waitForLockKeys(client, 2);
     stop.abort();
-    await assert.rejects(stopped, is(EtcdErrors.contextCanceled));
-    await waiters(client, 1);
+    await assert.rejects(stopped, isError(EtcdErrors.contextCanceled));
+    await waitForLockKeys(client, 1);
     const waiting = other.lock();
     await holder.unlock();
     await waiting;
@@ -89,10 +89,10 @@ describe("locks", () => {
     const session = await openSession(client, 2);
     await holder.lock();
     const waiting = new Mutex(session, "lock").lock();
-    await waiters(client, 2);
+    await waitForLockKeys(client, 2);
     await client.lease.revoke(session.leaseId);
-    await assert.rejects(waiting, is(EtcdErrors.sessionExpired));
-    await assert.rejects(new Mutex(session, "lock").tryLock(), is(EtcdErrors.sessionExpired));
+    await assert.rejects(waiting, isError(EtcdErrors.sessionExpired));
+    await assert.rejects(new Mutex(session, "lock").tryLock(), isError(EtcdErrors.sessionExpired));
   });
 
   test("a lock survives the compaction of all earlier revisions", async (t) => {
@@ -101,7 +101,7 @@ describe("locks", () => {
     const other = new Mutex(await openSession(client), "lock");
     await holder.lock();
     const waiting = other.lock();
-    await waiters(client, 2);
+    await waitForLockKeys(client, 2);
     const { header } = await client.kv.put({ key: "k" });
     await client.kv.compact({ revision: header?.revision ?? 0 });
     await holder.unlock();
@@ -110,13 +110,13 @@ describe("locks", () => {
 
   test("withLock also excludes callers in the same process, and always releases the lock", async (t) => {
     const client = connect(t, await singleMember());
-    let inside = 0;
+    let holders = 0;
     const results = await Promise.all(
       [1, 2, 3].map((i) =>
         client.withLock("lock", async (signal) => {
-          assert.equal(++inside, 1);
+          assert.equal(++holders, 1);
           await client.kv.put({ key: "k" });
-          inside--;
+          holders--;
           assert.equal(signal.aborted, false);
           return i;
         }),
@@ -125,7 +125,7 @@ describe("locks", () => {
     assert.deepEqual(results, [1, 2, 3]);
     const failing = client.withLock("lock", () => Promise.reject(new Error("no")));
     await assert.rejects(failing, /^Error: no$/);
-    await waiters(client, 0);
+    await waitForLockKeys(client, 0);
     assert.deepEqual((await client.lease.leases()).leases, []);
   });
 
@@ -133,12 +133,12 @@ describe("locks", () => {
     const cluster = await startCluster(t, { size: 3 });
     const clients = [1, 2, 3].map(() => connect(t, cluster));
     const sessions = await Promise.all(clients.map((client) => openSession(client)));
-    const state = { inside: 0, entered: 0, isDone: false };
+    const state = { holders: 0, entered: 0, isDone: false };
     const contending = sessions.map(async (session) => {
       const mutex = new Mutex(session, "lock");
       while (!state.isDone) await enterOnce(mutex, session, state);
     });
-    await killEach(cluster, state);
+    await killMembersInTurn(cluster, state);
     state.isDone = true;
     await Promise.all(contending);
     assert.deepEqual(
@@ -150,31 +150,31 @@ describe("locks", () => {
 });
 
 interface State {
-  inside: number;
+  holders: number;
   entered: number;
   isDone: boolean;
 }
 
 async function enterOnce(mutex: Mutex, session: Session, state: State): Promise<void> {
   await retryUnavailable(() => mutex.lock());
-  assert.equal(++state.inside, 1);
+  assert.equal(++state.holders, 1);
   const owned = { compare: [mutex.isOwner()], success: [putOp("k", mutex.key)] };
   const { succeeded } = await retryUnavailable(() => session.client.kv.txn(owned));
   assert.equal(succeeded, true);
   state.entered++;
-  state.inside--;
+  state.holders--;
   await retryUnavailable(() => mutex.unlock());
 }
 
 /** Kills each member during the workload, and restarts it once the workload has progressed without it. */
-async function killEach(cluster: Cluster, state: State): Promise<void> {
+async function killMembersInTurn(cluster: Cluster, state: State): Promise<void> {
   for (const member of cluster.members) {
     const before = state.entered;
     await waitFor(() => state.entered > before + 3, "the workload to make progress");
     await member.kill();
-    const without = state.entered;
+    const afterKill = state.entered;
     await waitFor(
-      () => state.entered > without + 3,
+      () => state.entered > afterKill + 3,
       "the workload to make progress with a member down",
     );
     await cluster.startAll();

@@ -59,10 +59,10 @@ describe("maintenance", () => {
       assert.ok(part.remainingBytes <= remaining);
       remaining = part.remainingBytes;
     }
-    const whole = Buffer.concat(blobs);
-    const digest = createHash("sha256").update(whole.subarray(0, -32)).digest();
-    assert.deepEqual(whole.subarray(-32), digest);
-    assert.equal((whole.length - 32) % 512, 0);
+    const snapshot = Buffer.concat(blobs);
+    const digest = createHash("sha256").update(snapshot.subarray(0, -32)).digest();
+    assert.deepEqual(snapshot.subarray(-32), digest);
+    assert.equal((snapshot.length - 32) % 512, 0);
     assert.equal(remaining, 0);
   });
 
@@ -118,8 +118,8 @@ describe("maintenance", () => {
     const alarm = { memberID: header?.memberId ?? 0n, alarm: 1 };
     await client.maintenance.alarm({ action: AlarmRequest_AlarmAction.ACTIVATE, ...alarm });
     assert.deepEqual((await client.maintenance.alarm({})).alarms, [alarm]);
-    const full = client.kv.put({ key: bytes("k") });
-    await assert.rejects(full, (error: EtcdError) => error.is(EtcdErrors.noSpace));
+    const rejectedPut = client.kv.put({ key: bytes("k") });
+    await assert.rejects(rejectedPut, (error: EtcdError) => error.is(EtcdErrors.noSpace));
     await client.maintenance.alarm({ action: AlarmRequest_AlarmAction.DEACTIVATE, ...alarm });
     assert.deepEqual((await client.maintenance.alarm({})).alarms, []);
     await client.kv.put({ key: bytes("k") });

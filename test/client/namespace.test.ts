@@ -21,27 +21,27 @@ const singleMember = sharedCluster({ size: 1 });
 describe("namespaces", () => {
   test("keys are relative to the prefix, and other keys are not visible", async (t) => {
     const client = connect(t, await singleMember());
-    const space = client.namespace("app/");
+    const namespaced = client.namespace("app/");
     await client.kv.put({ key: "a", value: "outside" });
     await client.kv.put({ key: "app0", value: "after" });
-    await space.kv.put({ key: "a", value: "1" });
-    const { prevKv } = await space.kv.put({ key: "a", value: "2", prevKv: true });
+    await namespaced.kv.put({ key: "a", value: "1" });
+    const { prevKv } = await namespaced.kv.put({ key: "a", value: "2", prevKv: true });
     assert.deepEqual([text(prevKv?.key), text(prevKv?.value)], ["a", "1"]);
     assert.equal(toText((await client.kv.get("app/a"))?.value), "2");
-    await space.kv.put({ key: "b", value: "3" });
+    await namespaced.kv.put({ key: "b", value: "3" });
     for (const range of [allKeys(), fromKey("a"), prefixRange("")]) {
-      const { kvs } = await space.kv.range(range);
+      const { kvs } = await namespaced.kv.range(range);
       assert.deepEqual(
         kvs.map((kv) => text(kv.key)),
         ["a", "b"],
       );
     }
     const chunks: string[] = [];
-    for await (const { kvs } of space.kv.rangeStream(allKeys())) {
+    for await (const { kvs } of namespaced.kv.rangeStream(allKeys())) {
       chunks.push(...kvs.map((kv) => text(kv.key)));
     }
     assert.deepEqual(chunks, ["a", "b"]);
-    const deleted = await space.kv.deleteRange({ ...allKeys(), prevKv: true });
+    const deleted = await namespaced.kv.deleteRange({ ...allKeys(), prevKv: true });
     assert.deepEqual(
       deleted.prevKvs.map((kv) => text(kv.key)),
       ["a", "b"],
@@ -72,10 +72,10 @@ describe("namespaces", () => {
     const { revision } = header!;
     for (const range of [allKeys(), prefixRange("a"), { key: "a", rangeEnd: "" }]) {
       const { unknown } = await history.rangeAt({ ...range, revision });
-      const ends = [range, ...unknown].map(({ key, rangeEnd }) =>
+      const bounds = [range, ...unknown].map(({ key, rangeEnd }) =>
         [key, rangeEnd].map((end) => Buffer.from(end).toString("hex")),
       );
-      assert.deepEqual(ends.slice(1), [ends[0]]);
+      assert.deepEqual(bounds.slice(1), [bounds[0]]);
     }
   });
 
@@ -90,13 +90,13 @@ describe("namespaces", () => {
 
   test("nested transactions and nested namespaces stay within the prefix", async (t) => {
     const client = connect(t, await singleMember());
-    const space = client.namespace("app/").namespace("x/");
+    const namespaced = client.namespace("app/").namespace("x/");
     await client.kv.put({ key: "k", value: "outside" });
-    const inner = space
+    const inner = namespaced
       .txn()
       .if(keyMissing("k"), compare(prefixRange("n"), "version", "<", 5))
       .success(putOp("k", "inside"), getOp(allKeys()));
-    const outer = await space
+    const outer = await namespaced
       .txn()
       .if(keyMissing("k"))
       .success(putOp("n", "1"), txnOp(inner.request))
@@ -115,16 +115,16 @@ describe("namespaces", () => {
 
   test("watches see the namespace only", async (t) => {
     const client = connect(t, await singleMember());
-    const space = client.namespace("app/");
+    const namespaced = client.namespace("app/");
     const { header } = await client.kv.put({ key: "app0", value: "after" });
-    const watcher = space.watch({
+    const watcher = namespaced.watch({
       ...allKeys(),
       prevKv: true,
       startRevision: header?.revision ?? 0,
     });
     await client.kv.put({ key: "a", value: "outside" });
-    await space.kv.put({ key: "a", value: "1" });
-    await space.kv.deleteRange({ key: "a" });
+    await namespaced.kv.put({ key: "a", value: "1" });
+    await namespaced.kv.deleteRange({ key: "a" });
     const events = watcher.events();
     const put = (await events.next()).value;
     const deletion = (await events.next()).value;
@@ -134,12 +134,12 @@ describe("namespaces", () => {
 
   test("a lease lists only the namespace's keys, and the namespace has its own locks", async (t) => {
     const client = connect(t, await singleMember());
-    const space = client.namespace("app/");
-    const session = await space.session({ ttlSeconds: 20 });
+    const namespaced = client.namespace("app/");
+    const session = await namespaced.session({ ttlSeconds: 20 });
     const other = await client.session({ ttlSeconds: 20 });
-    await space.kv.put({ key: "k", lease: session.leaseId });
+    await namespaced.kv.put({ key: "k", lease: session.leaseId });
     await client.kv.put({ key: "k", lease: session.leaseId });
-    const { keys } = await space.lease.timeToLive({ ID: session.leaseId, keys: true });
+    const { keys } = await namespaced.lease.timeToLive({ ID: session.leaseId, keys: true });
     assert.deepEqual(keys.map(text), ["k"]);
     await new Mutex(session, "lock").lock();
     assert.equal(await new Mutex(other, "lock").tryLock(), true);

@@ -8,14 +8,14 @@ import { connect, startCluster } from "./connect.ts";
 const cluster = await startCluster({ after }, { size: 1 });
 const client = connect({ after }, cluster);
 
-async function open(name: string): Promise<Queue> {
+async function openQueue(name: string): Promise<Queue> {
   return new Queue(await client.session({ ttlSeconds: 5 }), name);
 }
 
 const valueOf = (item: KeyValue | undefined): string => toText(item?.value);
 
 /** Waits until the queue has no keys but its items and the counters of its priorities. */
-async function onlyItemsLeft(name: string, items: number): Promise<void> {
+async function waitForOnlyItems(name: string, items: number): Promise<void> {
   const counts = async (): Promise<readonly number[]> => {
     const prefixes = [`${name}/`, `__${name}/held/`, `__${name}/done/`];
     const all = prefixes.map((prefix) =>
@@ -31,15 +31,15 @@ async function onlyItemsLeft(name: string, items: number): Promise<void> {
 
 describe("a queue", () => {
   test("delivers items in FIFO order", async () => {
-    const queue = await open("jobs");
+    const queue = await openQueue("jobs");
     assert.equal(await queue.tryTake(), undefined);
     for (const value of ["a", "b", "c", "d"]) await queue.add(value);
     assert.equal(valueOf(await queue.take()), "a");
     assert.equal(valueOf(await queue.tryTake()), "b");
-    assert.equal(valueOf(await (await open("jobs")).take()), "c");
-    await onlyItemsLeft("jobs", 1);
+    assert.equal(valueOf(await (await openQueue("jobs")).take()), "c");
+    await waitForOnlyItems("jobs", 1);
     assert.equal(valueOf(await queue.take()), "d");
-    await onlyItemsLeft("jobs", 0);
+    await waitForOnlyItems("jobs", 0);
   });
 
   test("delivers many items intact and in order", async () => {
@@ -48,14 +48,14 @@ describe("a queue", () => {
     for (const [i, value] of values.entries()) {
       await client.kv.put({ key: `many/${1000 - i}`, value });
     }
-    const queue = await open("many");
+    const queue = await openQueue("many");
     const taken: string[] = [];
     for (let i = 0; i < 5; i++) taken.push(valueOf(await queue.take()));
     assert.deepEqual(taken, values.slice(0, 5));
   });
 
   test("delivers the item with the lowest priority number first", async () => {
-    const queue = await open("urgent");
+    const queue = await openQueue("urgent");
     await queue.add("later", { priority: 300 });
     await queue.add("second", { priority: 7 });
     await queue.add("third", { priority: 7 });
@@ -63,40 +63,40 @@ describe("a queue", () => {
     const order: string[] = [];
     for (let i = 0; i < 4; i++) order.push(valueOf(await queue.take()));
     assert.deepEqual(order, ["first", "second", "third", "later"]);
-    await onlyItemsLeft("urgent", 0);
+    await waitForOnlyItems("urgent", 0);
     for (const priority of [-1, 65_536, 1.5]) {
       await assert.rejects(queue.add("x", { priority }), /priority must be an integer/);
     }
   });
 
   test("delivers each item to exactly one of many waiting consumers", async () => {
-    const consumers = await Promise.all([1, 2, 3, 4].map(() => open("shared")));
+    const consumers = await Promise.all([1, 2, 3, 4].map(() => openQueue("shared")));
     const taken = consumers.flatMap((queue) =>
       [1, 2, 3, 4, 5].map(() => queue.take().then(valueOf)),
     );
-    const adding = await Promise.all([1, 2].map(() => open("shared")));
+    const producers = await Promise.all([1, 2].map(() => openQueue("shared")));
     const values = Array.from({ length: 20 }, (_, i) => String(i));
-    await Promise.all(values.map((value, i) => adding[i % 2]?.add(value)));
-    const got = (await Promise.all(taken)).toSorted((a, b) => Number(a) - Number(b));
-    assert.deepEqual(got, values);
-    await onlyItemsLeft("shared", 0);
+    await Promise.all(values.map((value, i) => producers[i % 2]?.add(value)));
+    const received = (await Promise.all(taken)).toSorted((a, b) => Number(a) - Number(b));
+    assert.deepEqual(received, values);
+    await waitForOnlyItems("shared", 0);
   });
 
   test("consumers that cancel leave no keys and do not block later consumers", async () => {
-    const queue = await open("empty");
-    const isLate = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
-    const late = [1, 2].map(() => assert.rejects(queue.take({ timeoutMs: 100 }), isLate));
+    const queue = await openQueue("empty");
+    const isTimeout = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
+    const timedOut = [1, 2].map(() => assert.rejects(queue.take({ timeoutMs: 100 }), isTimeout));
     const waiter = queue.take();
-    await Promise.all(late);
+    await Promise.all(timedOut);
     await queue.add("x");
     assert.equal(valueOf(await waiter), "x");
-    await onlyItemsLeft("empty", 0);
+    await waitForOnlyItems("empty", 0);
   });
 });
 
 describe("processing an item", () => {
   test("removes it after the work, while other consumers get the next items", async () => {
-    const [queue, other] = await Promise.all([open("work"), open("work")]);
+    const [queue, other] = await Promise.all([openQueue("work"), openQueue("work")]);
     await queue.add("a");
     await queue.add("b");
     await queue.process(async (item, signal) => {
@@ -106,11 +106,11 @@ describe("processing an item", () => {
       assert.equal(await other.tryTake(), undefined);
     });
     assert.equal(await queue.tryProcess(() => Promise.reject(new Error("nothing"))), false);
-    await onlyItemsLeft("work", 0);
+    await waitForOnlyItems("work", 0);
   });
 
   test("keeps the item for a waiting consumer when the work fails or the session closes", async () => {
-    const [queue, other] = await Promise.all([open("failing"), open("failing")]);
+    const [queue, other] = await Promise.all([openQueue("failing"), openQueue("failing")]);
     await queue.add("precious");
     let next: Promise<KeyValue> | undefined;
     const failing = queue.process(() => {
@@ -120,14 +120,14 @@ describe("processing an item", () => {
     await assert.rejects(failing, /^Error: no luck$/);
     assert.equal(valueOf(await next), "precious");
     await queue.add("again");
-    const doomed = await client.session({ ttlSeconds: 5 });
-    const dying = new Queue(doomed, "failing").process(async (_item, signal) => {
+    const revokedSession = await client.session({ ttlSeconds: 5 });
+    const processing = new Queue(revokedSession, "failing").process(async (_item, signal) => {
       next = other.take();
-      await client.lease.revoke(doomed.leaseId);
+      await client.lease.revoke(revokedSession.leaseId);
       await waitFor(() => signal.aborted, "the signal to abort");
     });
-    await assert.rejects(dying, (error: EtcdError) => error.is(EtcdErrors.sessionExpired));
+    await assert.rejects(processing, (error: EtcdError) => error.is(EtcdErrors.sessionExpired));
     assert.equal(valueOf(await next), "again");
-    await onlyItemsLeft("failing", 0);
+    await waitForOnlyItems("failing", 0);
   });
 });

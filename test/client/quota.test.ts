@@ -14,26 +14,26 @@ const VALUE_BYTES = 4096;
 /** Bounds the test in case the quota is not enforced. */
 const PUTS_MAX = 100;
 
-const isFull = (error: EtcdError): boolean => error.is(EtcdErrors.noSpace);
+const isNoSpace = (error: EtcdError): boolean => error.is(EtcdErrors.noSpace);
 
 /** Starts a cluster whose store is full of old versions of one key. */
-async function fullStore(t: TestContext) {
+async function startFullStore(t: TestContext) {
   const flags = { "quota-backend-bytes": String(QUOTA_BYTES) };
   const cluster = await startCluster(t, { size: 1, flags });
   const { kv, maintenance } = connect(t, cluster);
   const put = () => kv.put({ key: bytes("overwritten"), value: randomBytes(VALUE_BYTES) });
 
-  let taken = 0;
+  let accepted = 0;
   const fill = async (): Promise<void> => {
-    for (; taken < PUTS_MAX; taken++) await put();
+    for (; accepted < PUTS_MAX; accepted++) await put();
   };
-  await assert.rejects(fill, isFull);
-  assert.ok(taken > 0 && taken * VALUE_BYTES <= QUOTA_BYTES, `accepted ${taken} puts`);
-  return { cluster, kv, maintenance, put, revision: taken + 1 };
+  await assert.rejects(fill, isNoSpace);
+  assert.ok(accepted > 0 && accepted * VALUE_BYTES <= QUOTA_BYTES, `accepted ${accepted} puts`);
+  return { cluster, kv, maintenance, put, revision: accepted + 1 };
 }
 
 test("a full store accepts writes again after a compaction", async (t) => {
-  const { kv, maintenance, put, revision } = await fullStore(t);
+  const { kv, maintenance, put, revision } = await startFullStore(t);
   await kv.compact({ revision, physical: true });
   await waitFor(
     async () => (await maintenance.alarm({})).alarms.length === 0,
@@ -43,7 +43,7 @@ test("a full store accepts writes again after a compaction", async (t) => {
 });
 
 test("a full store can be recovered with etcd's procedure", async (t) => {
-  const { cluster, kv, maintenance, put, revision } = await fullStore(t);
+  const { cluster, kv, maintenance, put, revision } = await startFullStore(t);
   await kv.compact({ revision, physical: true });
   await maintenance.defragment(cluster.endpoints);
   const { dbSize } = await maintenance.status(cluster.endpoints);

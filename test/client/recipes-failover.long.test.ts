@@ -7,30 +7,30 @@ import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
 
 /** Stops each member during the workload, and resumes it once the workload has progressed without it. */
-async function stopEach(
+async function stopMembersInTurn(
   cluster: Cluster,
   progress: () => number,
-  isKilled: boolean = true,
+  shouldKill: boolean = true,
 ): Promise<void> {
-  const untilMore = (what: string): Promise<boolean> => {
+  const waitForProgress = (what: string): Promise<boolean> => {
     const before = progress();
     return waitFor(() => progress() > before + 3, what);
   };
   for (const member of cluster.members) {
-    await untilMore("the work to go on");
-    if (isKilled) await member.kill();
+    await waitForProgress("the work to go on");
+    if (shouldKill) await member.kill();
     else member.pause();
-    await untilMore("the work to go on without a member");
-    if (isKilled) await cluster.startAll();
+    await waitForProgress("the work to go on without a member");
+    if (shouldKill) await cluster.startAll();
     else member.resume();
   }
 }
 
-for (const isKilled of [true, false]) {
-  const what = isKilled ? "are killed" : "hang";
+for (const shouldKill of [true, false]) {
+  const what = shouldKill ? "are killed" : "hang";
   test(`every queue item is enqueued and dequeued exactly once while members ${what}`, async (t) => {
     const cluster = await startCluster(t, { size: 3 });
-    const open = async (): Promise<Queue> => {
+    const openQueue = async (): Promise<Queue> => {
       return new Queue(
         await connect(t, cluster, { commandTimeoutMs: 2000 }).session({ ttlSeconds: 30 }),
         "jobs",
@@ -39,16 +39,16 @@ for (const isKilled of [true, false]) {
     const added: string[] = [];
     const taken: string[] = [];
     let isDone = false;
-    const adding = [1, 2].map(async (producer) => {
-      const queue = await open();
+    const producers = [1, 2].map(async (producer) => {
+      const queue = await openQueue();
       for (let i = 0; !isDone; i++) {
         await queue.add(`${producer}-${i}`, { timeoutMs: 0 });
         added.push(`${producer}-${i}`);
         await waitFor(() => taken.length > added.length - 5, "the consumers to keep up");
       }
     });
-    const taking = [1, 2, 3].map(async (consumer) => {
-      const queue = await open();
+    const consumers = [1, 2, 3].map(async (consumer) => {
+      const queue = await openQueue();
       for (let value = ""; value !== "end"; ) {
         if (consumer === 1) {
           await queue.process((item) => {
@@ -61,12 +61,12 @@ for (const isKilled of [true, false]) {
         taken.push(value);
       }
     });
-    await stopEach(cluster, () => taken.length, isKilled);
+    await stopMembersInTurn(cluster, () => taken.length, shouldKill);
     isDone = true;
-    await Promise.all(adding);
-    const last = await open();
-    for (let i = 0; i < taking.length; i++) await last.add("end", { timeoutMs: 0 });
-    await Promise.all(taking);
+    await Promise.all(producers);
+    const last = await openQueue();
+    for (let i = 0; i < consumers.length; i++) await last.add("end", { timeoutMs: 0 });
+    await Promise.all(consumers);
     assert.deepEqual(taken.filter((value) => value !== "end").toSorted(), added.toSorted());
   });
 }
@@ -74,7 +74,7 @@ for (const isKilled of [true, false]) {
 test("no participant leaves a double barrier before all have entered", async (t) => {
   const cluster = await startCluster(t, { size: 3 });
   const state = { entered: 0, left: 0, lastRound: Infinity };
-  const rounds = [1, 2].map(async () => {
+  const participants = [1, 2].map(async () => {
     const session = await connect(t, cluster).session({ ttlSeconds: 30 });
     const barrier = new DoubleBarrier(session, "meet", 2);
     for (let round = 1; round <= state.lastRound; round++) {
@@ -88,7 +88,7 @@ test("no participant leaves a double barrier before all have entered", async (t)
       state.left++;
     }
   });
-  await stopEach(cluster, () => state.left);
+  await stopMembersInTurn(cluster, () => state.left);
   state.lastRound = Math.ceil(state.entered / 2) + 1; // No participant is past that round.
-  await Promise.all(rounds);
+  await Promise.all(participants);
 });

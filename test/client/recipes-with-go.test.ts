@@ -38,7 +38,7 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
   });
 
   /** Runs a Go program and returns its output lines: `recipes` for barriers and queues (-do), `contender` for locks. */
-  async function go(
+  async function runGo(
     flags: Readonly<Record<string, string | number>>,
     ...values: readonly string[]
   ): Promise<string[]> {
@@ -51,7 +51,7 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
     return result.stdout.split("\n").slice(0, -1);
   }
 
-  function untilCount(prefix: string, count: number): Promise<boolean> {
+  function waitForKeyCount(prefix: string, count: number): Promise<boolean> {
     const range = { ...prefixRange(prefix), countOnly: true };
     const condition = async (): Promise<boolean> => (await client.kv.range(range)).count === count;
     return waitFor(condition, `${count} keys under ${prefix}`);
@@ -60,12 +60,12 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
   test("either client can hold a barrier that the other waits on", async () => {
     const barrier = new Barrier(client, "gate");
     await barrier.hold();
-    const waiting = go({ do: "wait", name: "gate" });
+    const waiting = runGo({ do: "wait", name: "gate" });
     await barrier.release();
     await waiting;
-    await go({ do: "hold", name: "gate" });
+    await runGo({ do: "hold", name: "gate" });
     const ours = barrier.wait();
-    await go({ do: "release", name: "gate" });
+    await runGo({ do: "release", name: "gate" });
     await ours;
   });
 
@@ -74,34 +74,34 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
     for (const isFirst of [true, false]) {
       const flags = { do: "enter", name: "meet", count: 3 };
       const early = isFirst ? barrier.enter() : undefined;
-      if (isFirst) await untilCount("meet/waiters/", 1);
-      const others = [go(flags), go(flags)];
-      if (!isFirst) await untilCount("meet/waiters/", 2);
+      if (isFirst) await waitForKeyCount("meet/waiters/", 1);
+      const others = [runGo(flags), runGo(flags)];
+      if (!isFirst) await waitForKeyCount("meet/waiters/", 2);
       await (early ?? barrier.enter());
       await barrier.leave();
       assert.deepEqual(await Promise.all(others), [
         ["entered", "left"],
         ["entered", "left"],
       ]);
-      await untilCount("meet/waiters/", 0);
+      await waitForKeyCount("meet/waiters/", 0);
     }
   });
 
   test("both clients see the same order in a queue and a priority queue", async () => {
     const session = await client.session({ ttlSeconds: 20 });
     const plain = new Queue(session, "jobs");
-    await go({ do: "add", name: "jobs" }, "a", "b");
+    await runGo({ do: "add", name: "jobs" }, "a", "b");
     await plain.add("c");
     assert.equal(toText((await plain.take()).value), "a");
-    assert.deepEqual(await go({ do: "take", name: "jobs", count: 2 }), ["b", "c"]);
+    assert.deepEqual(await runGo({ do: "take", name: "jobs", count: 2 }), ["b", "c"]);
 
     const urgent = new Queue(session, "urgent");
-    await go({ do: "add", name: "urgent", priority: 5 }, "5a", "5b");
+    await runGo({ do: "add", name: "urgent", priority: 5 }, "5a", "5b");
     await urgent.add("5c", { priority: 5 });
     await urgent.add("4", { priority: 4 });
-    await go({ do: "add", name: "urgent", priority: 5 }, "5d");
+    await runGo({ do: "add", name: "urgent", priority: 5 }, "5d");
     const take = { do: "take", name: "urgent", priority: 0, count: 2 };
-    assert.deepEqual(await go(take), ["4", "5a"]);
+    assert.deepEqual(await runGo(take), ["4", "5a"]);
     const rest = [await urgent.take(), await urgent.take(), await urgent.take()];
     assert.deepEqual(
       rest.map(({ value }) => toText(value)),
@@ -111,7 +111,7 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
 
   test("each queue item goes to exactly one consumer across both clients", async () => {
     const queue = new Queue(await client.session({ ttlSeconds: 20 }), "crowd");
-    const theirs = [1, 2].map(() => go({ do: "take", name: "crowd", count: ROUNDS }));
+    const theirs = [1, 2].map(() => runGo({ do: "take", name: "crowd", count: ROUNDS }));
     const ours = Array.from({ length: ROUNDS }, async () => toText((await queue.take()).value));
     const values = Array.from({ length: 3 * ROUNDS }, (_, i) => String(i));
     for (const value of values) await queue.add(value);
@@ -124,8 +124,8 @@ describe("recipes interoperate with Go programs", { skip: tools.skip }, () => {
     const lock = new RwLock(await client.session({ ttlSeconds: 20 }), "shared");
     await lock.read.lock();
     const flags = { kind: "writer", name: "shared", guard: "guard", rounds: ROUNDS };
-    const running = go(flags);
-    await untilCount("shared/write/", 1);
+    const running = runGo(flags);
+    await waitForKeyCount("shared/write/", 1);
     await lock.read.unlock();
     for (let round = 0; round < ROUNDS; round++) {
       await lock.write.lock();

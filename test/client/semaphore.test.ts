@@ -8,11 +8,11 @@ import { connect, startCluster } from "./connect.ts";
 const client = connect({ after }, await startCluster({ after }, { size: 1 }));
 
 describe("semaphores", () => {
-  async function open(name: string, limit = 2): Promise<Semaphore> {
+  async function createSemaphore(name: string, limit = 2): Promise<Semaphore> {
     return new Semaphore(await client.session({ ttlSeconds: 30 }), name, limit);
   }
 
-  function queued(name: string, count: number): Promise<boolean> {
+  function waitForQueued(name: string, count: number): Promise<boolean> {
     const condition = async (): Promise<boolean> =>
       (await client.kv.range({ ...prefixRange(`${name}/`), countOnly: true })).count === count;
     return waitFor(condition, `${count} keys under ${name}`);
@@ -22,53 +22,53 @@ describe("semaphores", () => {
   async function queueSessions(
     name: string,
     count: number,
-  ): Promise<{ all: Semaphore[]; inside: number[] }> {
-    const all: Semaphore[] = [];
-    const inside: number[] = [];
+  ): Promise<{ semaphores: Semaphore[]; holders: number[] }> {
+    const semaphores: Semaphore[] = [];
+    const holders: number[] = [];
     for (let i = 0; i < count; i++) {
-      const semaphore = await open(name);
-      all.push(semaphore);
+      const semaphore = await createSemaphore(name);
+      semaphores.push(semaphore);
       void semaphore.lock().then(
-        () => inside.push(i),
+        () => holders.push(i),
         () => undefined,
       );
-      await queued(name, i + 1);
+      await waitForQueued(name, i + 1);
     }
-    return { all, inside };
+    return { semaphores, holders };
   }
 
   test("admits sessions up to the limit, and the others in FIFO order", async () => {
-    const { all, inside } = await queueSessions("order", 5);
-    await waitFor(() => inside.length === 2, "two holders");
-    assert.equal(await (await open("order")).tryLock(), false);
-    await all[1]?.unlock();
-    await waitFor(() => inside.length === 3, "the third session to acquire a permit");
-    await Promise.all([all[0]?.unlock(), all[2]?.unlock()]);
-    await waitFor(() => inside.length === 5, "the remaining sessions to acquire permits");
-    assert.deepEqual(inside.slice(0, 3), [0, 1, 2]);
+    const { semaphores, holders } = await queueSessions("order", 5);
+    await waitFor(() => holders.length === 2, "two holders");
+    assert.equal(await (await createSemaphore("order")).tryLock(), false);
+    await semaphores[1]?.unlock();
+    await waitFor(() => holders.length === 3, "the third session to acquire a permit");
+    await Promise.all([semaphores[0]?.unlock(), semaphores[2]?.unlock()]);
+    await waitFor(() => holders.length === 5, "the remaining sessions to acquire permits");
+    assert.deepEqual(holders.slice(0, 3), [0, 1, 2]);
     assert.deepEqual(
-      all.map(({ isLocked }) => isLocked),
+      semaphores.map(({ isLocked }) => isLocked),
       [false, false, false, true, true],
     );
-    await all[3]?.unlock();
-    assert.equal(await (await open("order")).tryLock(), true);
+    await semaphores[3]?.unlock();
+    assert.equal(await (await createSemaphore("order")).tryLock(), true);
   });
 
   test("a waiter that cancels leaves no key and admits no other waiter", async () => {
-    const { all, inside } = await queueSessions("patience", 2);
-    await waitFor(() => inside.length === 2, "two holders");
+    const { semaphores, holders } = await queueSessions("patience", 2);
+    await waitFor(() => holders.length === 2, "two holders");
     const stop = new AbortController();
-    const canceling = (await open("patience")).lock({ signal: stop.signal });
-    await queued("patience", 3);
-    const last = await open("patience");
+    const canceling = (await createSemaphore("patience")).lock({ signal: stop.signal });
+    await waitForQueued("patience", 3);
+    const last = await createSemaphore("patience");
     const waiting = last.lock();
-    await queued("patience", 4);
+    await waitForQueued("patience", 4);
     stop.abort();
     await assert.rejects(canceling, (error: EtcdError) => error.is(EtcdErrors.contextCanceled));
-    await queued("patience", 3);
-    assert.equal(await (await open("patience")).tryLock(), false);
+    await waitForQueued("patience", 3);
+    assert.equal(await (await createSemaphore("patience")).tryLock(), false);
     assert.equal(last.isLocked, false);
-    await all[0]?.unlock();
+    await semaphores[0]?.unlock();
     await waiting;
   });
 
@@ -76,9 +76,9 @@ describe("semaphores", () => {
     const session = await client.session({ ttlSeconds: 2 });
     await new Semaphore(session, "loss", 1).lock();
     const mutex = new Mutex(await client.session(), "loss");
-    const third = await open("loss");
+    const third = await createSemaphore("loss");
     const waiting = Promise.all([mutex.lock(), third.lock()]);
-    await queued("loss", 3);
+    await waitForQueued("loss", 3);
     const { header } = await client.kv.put({ key: "k" });
     await client.kv.compact({ revision: header?.revision ?? 0 });
     await session.orphan(); // as if its process had died
@@ -86,17 +86,17 @@ describe("semaphores", () => {
   });
 
   test("withSemaphore also limits callers in the same process", async () => {
-    let inside = 0;
+    let holders = 0;
     let maxConcurrent = 0;
     const work = async (): Promise<void> => {
-      maxConcurrent = Math.max(maxConcurrent, ++inside);
+      maxConcurrent = Math.max(maxConcurrent, ++holders);
       await client.kv.put({ key: "k" });
-      inside--;
+      holders--;
     };
     await Promise.all(Array.from({ length: 7 }, () => client.withSemaphore("calls", 3, work)));
     assert.ok(maxConcurrent <= 3, `${maxConcurrent} concurrent holders`);
-    await queued("calls", 0);
+    await waitForQueued("calls", 0);
     await assert.rejects(client.withSemaphore("calls", 0, work), RangeError);
-    await queued("calls", 0);
+    await waitForQueued("calls", 0);
   });
 });

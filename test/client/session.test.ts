@@ -41,8 +41,8 @@ describe("sessions", () => {
     assert.deepEqual([second.leaseId, second.ttlSeconds], [first.leaseId, 20]);
     assert.ok(await client.kv.get("here"));
     await second.close();
-    const gone = Session.create(client, { leaseId: first.leaseId });
-    await assert.rejects(gone, (error: EtcdError) => error.is(EtcdErrors.leaseNotFound));
+    const adoptRevoked = Session.create(client, { leaseId: first.leaseId });
+    await assert.rejects(adoptRevoked, (error: EtcdError) => error.is(EtcdErrors.leaseNotFound));
   });
 
   test("a session survives while every member is killed in turn", async (t) => {
@@ -69,17 +69,17 @@ describe("sessions", () => {
     const [stalled, ...others] = cluster.members.filter((member) => member !== leader);
     stalled?.pause();
     const endpoints = [leader, ...others].map((member) => member.endpoint);
-    const elsewhere = connect(t, cluster, { endpoints });
-    const { ID } = await elsewhere.lease.grant({ TTL: 9 });
-    const { header } = await elsewhere.kv.put({ key: "clock", lease: ID });
+    const otherClient = connect(t, cluster, { endpoints });
+    const { ID } = await otherClient.lease.grant({ TTL: 9 });
+    const { header } = await otherClient.kv.put({ key: "clock", lease: ID });
     const startRevision = (header?.revision ?? 0) + 1;
-    const expired = await elsewhere.watch({ key: "clock", startRevision }).events().next();
+    const expired = await otherClient.watch({ key: "clock", startRevision }).events().next();
     assert.equal(expired.value?.type, Event_EventType.DELETE);
-    assert.ok(await elsewhere.kv.get("here"));
+    assert.ok(await otherClient.kv.get("here"));
     assert.equal(session.isAlive, true);
     stalled?.resume();
     await session.close({ timeoutMs: 30_000 });
-    assert.equal(await elsewhere.kv.get("here"), undefined);
+    assert.equal(await otherClient.kv.get("here"), undefined);
   });
 
   test("a session that cannot reach any member is lost after its TTL", async (t) => {

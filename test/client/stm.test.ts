@@ -19,7 +19,7 @@ const LEVELS = [
   "readCommitted",
 ] as const satisfies Isolation[];
 
-async function numberOf(transaction: StmTransaction, key: string): Promise<number> {
+async function getNumber(transaction: StmTransaction, key: string): Promise<number> {
   return Number((await transaction.get(key))?.toString() ?? 0);
 }
 
@@ -28,7 +28,7 @@ async function read(client: Client, key: string): Promise<string> {
 }
 
 /** Runs an STM transaction, calling `between` after the first attempt's read. Returns the number of attempts. */
-async function interfere(
+async function runWithInterference(
   client: Client,
   options: StmOptions,
   between: () => Promise<unknown>,
@@ -88,9 +88,9 @@ describe("software transactional memory", () => {
         const seen = (await transaction.get("read"))?.toString();
         transaction.put("written", `${seen} in attempt ${attempt}`);
       };
-      assert.equal(await interfere(client, { isolation }, change("written"), write), afterWrite);
+      assert.equal(await runWithInterference(client, { isolation }, change("written"), write), afterWrite);
       assert.equal(await read(client, "written"), `0 in attempt ${afterWrite}`);
-      assert.equal(await interfere(client, { isolation }, change("read"), write), afterRead);
+      assert.equal(await runWithInterference(client, { isolation }, change("read"), write), afterRead);
       const seen = afterRead === 1 ? "0" : "changed";
       assert.equal(await read(client, "written"), `${seen} in attempt ${afterRead}`);
     });
@@ -105,10 +105,10 @@ describe("software transactional memory", () => {
         await client.kv.put({ key: "other", value: "new" });
       };
       await client.kv.put({ key: "other", value: "old" });
-      await interfere(client, { isolation }, change, async (transaction) => {
-        const once = String(await transaction.get("other"));
+      await runWithInterference(client, { isolation }, change, async (transaction) => {
+        const firstRead = String(await transaction.get("other"));
         if (seen.length === 0) await client.kv.put({ key: "other", value: "newer" });
-        seen.push([once, String(await transaction.get("other"))]);
+        seen.push([firstRead, String(await transaction.get("other"))]);
       });
       const expected = {
         serializableSnapshot: [
@@ -136,7 +136,7 @@ describe("software transactional memory", () => {
       const { header } = await client.kv.put({ key: "other", value: "1" });
       await client.kv.compact({ revision: header?.revision ?? 0 });
     };
-    const attempts = await interfere(client, {}, compact, async (transaction) => {
+    const attempts = await runWithInterference(client, {}, compact, async (transaction) => {
       transaction.put("sum", String(await transaction.get("other")));
     });
     assert.deepEqual([attempts, await read(client, "sum")], [2, "1"]);
@@ -148,11 +148,11 @@ describe("software transactional memory", () => {
     const options = { prefetch: ["a", "b"], attemptsMax: 2 };
     const { value } = await client.stm((transaction) => transaction.getAll(["b", "a"]), options);
     assert.deepEqual(value.map(String), ["undefined", "1"]);
-    const hopeless = client.stm(async (transaction) => {
+    const alwaysConflicting = client.stm(async (transaction) => {
       await transaction.get("a");
       await client.kv.put({ key: "a" });
     }, options);
-    await assert.rejects(hopeless, StmConflictError);
+    await assert.rejects(alwaysConflicting, StmConflictError);
     const aborted = client.stm((transaction) => transaction.get("a"), {
       signal: AbortSignal.abort(),
     });
@@ -165,24 +165,24 @@ describe("software transactional memory", () => {
     const [client] = clients as [Client];
     const accounts = ["a", "b", "c", "d"];
     for (const key of accounts) await client.kv.put({ key, value: "100" });
-    const state = { done: 0, isOver: false };
-    const working = clients.map(async (each, i) => {
-      for (let n = i; !state.isOver; n++) {
+    const state = { transfers: 0, isDone: false };
+    const workers = clients.map(async (each, i) => {
+      for (let n = i; !state.isDone; n++) {
         const from = accounts[n % 4] ?? "";
         const to = accounts[(n + 1 + (n % 3)) % 4] ?? "";
-        if (await isTransferred(each, from, to, 1 + (n % 5))) state.done++;
+        if (await tryTransfer(each, from, to, 1 + (n % 5))) state.transfers++;
       }
     });
     for (const member of cluster.members) {
-      const before = state.done;
-      await waitFor(() => state.done > before + 5, "transfers");
+      const before = state.transfers;
+      await waitFor(() => state.transfers > before + 5, "transfers");
       await member.kill();
-      const without = state.done;
-      await waitFor(() => state.done > without + 5, "transfers with a member down");
+      const afterKill = state.transfers;
+      await waitFor(() => state.transfers > afterKill + 5, "transfers with a member down");
       await cluster.startAll();
     }
-    state.isOver = true;
-    await Promise.all(working);
+    state.isDone = true;
+    await Promise.all(workers);
     const balances = await Promise.all(accounts.map((key) => read(client, key)));
     assert.equal(
       balances.map(Number).reduce((a, b) => a + b),
@@ -193,7 +193,7 @@ describe("software transactional memory", () => {
 });
 
 /** Returns false if the commit's result is unknown. The sum is the same whether or not it was applied. */
-async function isTransferred(
+async function tryTransfer(
   client: Client,
   from: string,
   to: string,
@@ -201,7 +201,7 @@ async function isTransferred(
 ): Promise<boolean> {
   try {
     await client.stm(async (transaction) => {
-      const [source, target] = [await numberOf(transaction, from), await numberOf(transaction, to)];
+      const [source, target] = [await getNumber(transaction, from), await getNumber(transaction, to)];
       transaction.put(from, String(source - amount));
       transaction.put(to, String(target + amount));
     });

@@ -15,7 +15,7 @@ function describeEvent(event: Event): string {
   return `${kind} ${text(event.kv?.key)}=${text(event.kv?.value)}`;
 }
 
-async function take(watcher: Watcher, count: number): Promise<Event[]> {
+async function takeEvents(watcher: Watcher, count: number): Promise<Event[]> {
   const events: Event[] = [];
   while (events.length < count) {
     const { done, value } = await watcher.next();
@@ -25,7 +25,7 @@ async function take(watcher: Watcher, count: number): Promise<Event[]> {
   return events;
 }
 
-async function created(watcher: Watcher): Promise<WatchResponse> {
+async function waitForCreated(watcher: Watcher): Promise<WatchResponse> {
   const { value } = await watcher.next();
   assert.equal(value?.created, true);
   return value as WatchResponse;
@@ -36,7 +36,7 @@ async function put(client: Client, key: string, value: string): Promise<number> 
   return header?.revision ?? 0;
 }
 
-const everything = { key: bytes("\0"), rangeEnd: bytes("\0") };
+const ALL_KEYS = { key: bytes("\0"), rangeEnd: bytes("\0") };
 
 const singleMember = sharedCluster({ size: 1 });
 
@@ -44,12 +44,12 @@ describe("watch", () => {
   test("reports puts and deletes, with the previous versions", async (t) => {
     const client = connect(t, await singleMember());
     const watcher = client.watch({ key: bytes("k"), prevKv: true });
-    await created(watcher);
+    await waitForCreated(watcher);
     await put(client, "other", "0");
     await put(client, "k", "1");
     await put(client, "k", "2");
     await client.kv.deleteRange({ key: bytes("k") });
-    const events = await take(watcher, 3);
+    const events = await takeEvents(watcher, 3);
     assert.deepEqual(events.map(describeEvent), ["PUT k=1", "PUT k=2", "DELETE k="]);
     assert.deepEqual(
       events.map((event) => text(event.prevKv?.value)),
@@ -62,11 +62,11 @@ describe("watch", () => {
     const first = await put(client, "k", "1");
     await client.kv.deleteRange({ key: bytes("k") });
     await put(client, "k", "2");
-    const past = client.watch({ key: bytes("k"), startRevision: first });
-    assert.equal((await take(past, 3)).length, 3);
+    const historical = client.watch({ key: bytes("k"), startRevision: first });
+    assert.equal((await takeEvents(historical, 3)).length, 3);
     const filters = [WatchCreateRequest_FilterType.NOPUT];
     const deletes = client.watch({ key: bytes("k"), startRevision: first, filters });
-    assert.deepEqual((await take(deletes, 1)).map(describeEvent), ["DELETE k="]);
+    assert.deepEqual((await takeEvents(deletes, 1)).map(describeEvent), ["DELETE k="]);
   });
 
   test("a compacted start revision is reported with the oldest available revision", async (t) => {
@@ -76,7 +76,7 @@ describe("watch", () => {
     const last = await put(client, "k", "3");
     await client.kv.compact({ revision: last });
     const watcher = client.watch({ key: bytes("k"), startRevision: first });
-    await created(watcher);
+    await waitForCreated(watcher);
     await assert.rejects(watcher.next(), (error: WatchCompactedError) => {
       assert.ok(error instanceof WatchCompactedError);
       assert.ok(error.is(EtcdErrors.compacted));
@@ -94,7 +94,7 @@ describe("watch", () => {
   test("a progress request reports the current revision", async (t) => {
     const client = connect(t, await singleMember());
     const watcher = client.watch({ key: bytes("k") });
-    await created(watcher);
+    await waitForCreated(watcher);
     const revision = await put(client, "other", "1");
     watcher.requestProgress();
     const { value } = await watcher.next();
@@ -113,7 +113,7 @@ describe("watch", () => {
       prevKv: true,
       fragment: true,
     });
-    await created(watcher);
+    await waitForCreated(watcher);
     await client.kv.deleteRange({ key: bytes("k/"), rangeEnd: bytes("k0") });
     const { value: response } = await watcher.next();
     assert.deepEqual(
@@ -126,39 +126,39 @@ describe("watch", () => {
   test("resumes when the member restarts, without missing or repeated events", async (t) => {
     const cluster = await startCluster(t, { size: 1 });
     const client = connect(t, cluster);
-    const watcher = client.watch(everything);
-    await created(watcher);
+    const watcher = client.watch(ALL_KEYS);
+    await waitForCreated(watcher);
     await put(client, "a", "1");
     await put(client, "b", "2");
-    const before = await take(watcher, 2);
+    const before = await takeEvents(watcher, 2);
     await cluster.member(0).kill();
     await cluster.startAll();
     await put(client, "c", "3");
     await cluster.member(0).stop();
     await cluster.startAll();
     await put(client, "d", "4");
-    const events = [...before, ...(await take(watcher, 2))];
+    const events = [...before, ...(await takeEvents(watcher, 2))];
     assert.deepEqual(events.map(describeEvent), ["PUT a=1", "PUT b=2", "PUT c=3", "PUT d=4"]);
   });
 
   test("fails over to another member when its member dies", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
-    const others = connect(t, cluster);
-    const watcher = client.watch(everything);
-    await created(watcher);
+    const writer = connect(t, cluster);
+    const watcher = client.watch(ALL_KEYS);
+    await waitForCreated(watcher);
     const keys: string[] = [];
     for (const member of cluster.members) {
       for (let i = 0; i < 20; i++) {
         keys.push(`${member.name}/${i}`);
-        await putUntilDone(others, `${member.name}/${i}`);
+        await putWithRetry(writer, `${member.name}/${i}`);
       }
       await member.kill();
-      await putUntilDone(others, member.name);
+      await putWithRetry(writer, member.name);
       keys.push(member.name);
       await cluster.startAll();
     }
-    const events = await take(watcher, keys.length);
+    const events = await takeEvents(watcher, keys.length);
     const revisions = events.map((event) => event.kv?.modRevision ?? 0);
     assert.deepEqual(
       revisions,
@@ -170,7 +170,7 @@ describe("watch", () => {
 });
 
 /** Retries a put whose result is unknown, so the key is written at least once. */
-async function putUntilDone(client: Client, key: string): Promise<void> {
+async function putWithRetry(client: Client, key: string): Promise<void> {
   for (;;) {
     try {
       await put(client, key, "");

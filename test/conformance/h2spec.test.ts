@@ -34,27 +34,27 @@ function readReport(file: string): Report {
   return { cases: cases.length, failed };
 }
 
-async function run(port: number, more: readonly string[]): Promise<Report> {
+async function runH2spec(port: number, extraArgs: readonly string[]): Promise<Report> {
   assert.ok(tools.skip === false);
   const report = join(mkdtempSync(join(tmpdir(), "kvorum-h2spec-")), "report.xml");
-  const args = ["-h", "127.0.0.1", "-p", String(port), "--strict", "-j", report, ...more];
+  const args = ["-h", "127.0.0.1", "-p", String(port), "--strict", "-j", report, ...extraArgs];
   await runCommand(tools.path.h2spec, args, { timeoutMs: 120_000 });
   return readReport(report);
 }
 
-function check({ cases, failed }: Report): void {
+function assertAllPassed({ cases, failed }: Report): void {
   assert.ok(cases >= CASES_MIN, `only ${cases} cases ran`);
   assert.deepEqual(failed, []);
 }
 
 test("h2spec, strict, plaintext", { skip: tools.skip }, async () => {
   const service = await startHttpService();
-  check(await run(service.port, []));
+  assertAllPassed(await runH2spec(service.port, []));
   await service.close();
 });
 
 test("h2spec, strict, over TLS", { skip: tools.skip }, async () => {
   const service = await startHttpService({ key: certificate.key, cert: certificate.cert });
-  check(await run(service.port, ["-t", "-k"]));
+  assertAllPassed(await runH2spec(service.port, ["-t", "-k"]));
   await service.close();
 });

@@ -11,8 +11,8 @@ import { startInteropService } from "./interop-service.ts";
 const dir = makeTempDir("http-tools");
 /** An empty gRPC message, and a method that accepts it. */
 const MESSAGE = Buffer.alloc(5);
-const message = join(dir, "message");
-writeFileSync(message, MESSAGE);
+const messageFile = join(dir, "message");
+writeFileSync(messageFile, MESSAGE);
 const PATH = "/grpc.testing.TestService/EmptyCall";
 const CALLS = 5000;
 
@@ -42,31 +42,31 @@ const GRPC = ["-H", "content-type: application/grpc", "-H", "te: trailers"];
 async function curl(origin: string): Promise<void> {
   const body = join(dir, "body");
   const version = origin.startsWith("https") ? "--http2" : "--http2-prior-knowledge";
-  const trust = ["--cacert", certificate.caFile];
-  const post = ["--data-binary", `@${message}`, ...GRPC];
-  const args = [version, ...trust, "-sS", "-D", "-", "-o", body, ...post, `${origin}${PATH}`];
+  const tlsArgs = ["--cacert", certificate.caFile];
+  const post = ["--data-binary", `@${messageFile}`, ...GRPC];
+  const args = [version, ...tlsArgs, "-sS", "-D", "-", "-o", body, ...post, `${origin}${PATH}`];
   const headers = await run("curl", args);
   assert.match(headers, /^HTTP\/2 200/);
   assert.match(headers, /^grpc-status: 0/m);
   assert.deepEqual(readFileSync(body), MESSAGE);
-  const rejected = await run("curl", [version, ...trust, "-sS", "-D", "-", `${origin}/`]);
+  const rejected = await run("curl", [version, ...tlsArgs, "-sS", "-D", "-", `${origin}/`]);
   assert.match(rejected, /^HTTP\/2 415/);
 }
 
 async function nghttp(origin: string): Promise<void> {
-  const args = ["-v", "-d", message, "-H", ":method: POST", ...GRPC, `${origin}${PATH}`];
+  const args = ["-v", "-d", messageFile, "-H", ":method: POST", ...GRPC, `${origin}${PATH}`];
   const output = await run("nghttp", args);
   assert.match(output, /:status: 200/);
   assert.match(output, /grpc-status: 0/);
   // Send 100 requests on one connection, with padded frames and a header table size of zero.
-  const odd = ["-n", "-m", "100", "-b", "255", "--header-table-size=0", "-s"];
-  const many = await run("nghttp", [...odd, ...args.slice(1)]);
-  assert.equal(many.match(/ 200 /g)?.length, 100, many);
+  const edgeCaseFlags = ["-n", "-m", "100", "-b", "255", "--header-table-size=0", "-s"];
+  const batchOutput = await run("nghttp", [...edgeCaseFlags, ...args.slice(1)]);
+  assert.equal(batchOutput.match(/ 200 /g)?.length, 100, batchOutput);
 }
 
 async function h2load(origin: string): Promise<void> {
   const load = ["-n", String(CALLS), "-c", "10", "-m", "100"];
-  const report = await run("h2load", [...load, "-d", message, ...GRPC, `${origin}${PATH}`]);
+  const report = await run("h2load", [...load, "-d", messageFile, ...GRPC, `${origin}${PATH}`]);
   assert.match(report, new RegExp(`status codes: ${CALLS} 2xx`));
   assert.match(report, / 0 failed, 0 errored, 0 timeout/);
 }
@@ -77,16 +77,16 @@ const TOOLS = [
   ["h2load", noH2load, h2load],
 ] as const;
 
-for (const [name, skip, use] of TOOLS) {
+for (const [name, skip, exercise] of TOOLS) {
   test(`${name}, plaintext`, { skip }, async () => {
     const service = await startInteropService();
-    await use(`http://127.0.0.1:${service.port}`);
+    await exercise(`http://127.0.0.1:${service.port}`);
     await service.close();
   });
 
   test(`${name}, over TLS`, { skip }, async () => {
     const service = await startInteropService({ cert: certificate.cert, key: certificate.key });
-    await use(`https://127.0.0.1:${service.port}`);
+    await exercise(`https://127.0.0.1:${service.port}`);
     await service.close();
   });
 }

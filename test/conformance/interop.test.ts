@@ -26,7 +26,7 @@ const CASES: readonly string[] = [
   "channel_soak",
 ];
 /** The latency limits are generous, so that a loaded host does not fail the test. */
-const SOAK = [
+const SOAK_FLAGS = [
   "-soak_per_iteration_max_acceptable_latency_ms=10000",
   "-soak_overall_timeout_seconds=60",
 ];
@@ -34,10 +34,10 @@ const SOAK = [
 const tools = await goTools("interop");
 const certificate = createCertificate();
 
-async function run(port: number, name: string, more: readonly string[] = []): Promise<void> {
+async function runInteropCase(port: number, name: string, extraArgs: readonly string[] = []): Promise<void> {
   assert.ok(tools.skip === false);
   const args = ["-server_host=127.0.0.1", `-server_port=${port}`, `-test_case=${name}`];
-  const result = await runCommand(tools.path.interop, [...args, ...SOAK, ...more], {
+  const result = await runCommand(tools.path.interop, [...args, ...SOAK_FLAGS, ...extraArgs], {
     timeoutMs: 90_000,
   });
   assert.equal(result.code, 0, result.stderr);
@@ -46,14 +46,14 @@ async function run(port: number, name: string, more: readonly string[] = []): Pr
 for (const name of CASES) {
   test(`${name}, plaintext`, { skip: tools.skip }, async () => {
     const service = await startInteropService();
-    await run(service.port, name);
+    await runInteropCase(service.port, name);
     await service.close();
   });
 
   test(`${name}, over TLS`, { skip: tools.skip }, async () => {
     const { caFile, cert, key } = certificate;
     const service = await startInteropService({ cert, key });
-    await run(service.port, name, ["-use_tls", "-use_test_ca", `-ca_file=${caFile}`]);
+    await runInteropCase(service.port, name, ["-use_tls", "-use_test_ca", `-ca_file=${caFile}`]);
     await service.close();
   });
 }

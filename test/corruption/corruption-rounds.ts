@@ -12,14 +12,14 @@ import { basename, join } from "node:path";
 import { Etcd3 } from "etcd3";
 import { dataDirOf, type Member } from "../harness/member.ts";
 import type { Corruption } from "./corruptions.ts";
-import { type Content, contentOf, type PreparedStore, storedKey } from "./prepared-store.ts";
+import { type Content, readContent, type PreparedStore, toStoredKey } from "./prepared-store.ts";
 
 /** A member that neither serves nor exits within this time is considered hung. */
 const START_TIMEOUT_MS = 60_000;
 
 export type Outcome = "served" | "refused" | "read refused";
 
-export interface RoundOptions {
+export interface RunOptions {
   readonly concurrency: number;
   readonly log: (line: string) => void;
 }
@@ -27,10 +27,10 @@ export interface RoundOptions {
 /**
  * Returns the count of each outcome. Throws one error that lists every data loss, data change and unexplained failure.
  */
-export async function runCorruptionRounds(
+export async function runCorruptionCases(
   store: PreparedStore,
   corruptions: readonly Corruption[],
-  { concurrency, log }: RoundOptions,
+  { concurrency, log }: RunOptions,
 ): Promise<ReadonlyMap<Outcome, number>> {
   const counts = new Map<Outcome, number>();
   const failures: string[] = [];
@@ -38,13 +38,13 @@ export async function runCorruptionRounds(
   const work = async (worker: number): Promise<void> => {
     const member = await store.cluster.newMember(`damaged${worker}`);
     member.flags["name"] = store.cluster.member(0).name;
-    for (const [at, corruption] of queue) {
-      const dataDir = dataDirOf(store.cluster.dir, `copy${at}`);
+    for (const [index, corruption] of queue) {
+      const dataDir = dataDirOf(store.cluster.dir, `copy${index}`);
       cpSync(store.dataDir, dataDir, { recursive: true, preserveTimestamps: true });
       corruption.apply(dataDir);
       const name = `${corruption.file} ${corruption.description}`;
       try {
-        const outcome = await outcomeOf(store, member, { corruption, dataDir });
+        const outcome = await runCase(store, member, { corruption, dataDir });
         counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
         log(`${outcome.padEnd(12)} ${name}`);
       } catch (error) {
@@ -61,26 +61,26 @@ export async function runCorruptionRounds(
   return counts;
 }
 
-async function outcomeOf(
-  { content, history }: PreparedStore,
+async function runCase(
+  { content, revisionsBack }: PreparedStore,
   member: Member,
   { corruption, dataDir }: { readonly corruption: Corruption; readonly dataDir: string },
 ): Promise<Outcome> {
-  const before = digestsOf(dataDir);
+  const before = digestFiles(dataDir);
   member.flags["data-dir"] = dataDir;
   member.spawn();
   const isServing = await member.ready(START_TIMEOUT_MS).then(
     () => true,
     () => false,
   );
-  if (isServing) return checkServed(member, content, history);
+  if (isServing) return checkServed(member, content, revisionsBack);
   const { code, signal } = await member.exited();
   assert.equal(code, 1, `the member exited with ${code ?? signal}`);
   assert.ok(
     member.hasLogged(expectedNameInError(corruption.file)),
     "the message does not name the file",
   );
-  assert.deepEqual(digestsOf(dataDir), before, "the directory has changed");
+  assert.deepEqual(digestFiles(dataDir), before, "the directory has changed");
   return "refused";
 }
 
@@ -92,10 +92,10 @@ function expectedNameInError(file: string): string {
   return file.endsWith(".wal") ? "member/wal" : basename(file);
 }
 
-async function checkServed(member: Member, content: Content, history: number): Promise<Outcome> {
+async function checkServed(member: Member, content: Content, revisionsBack: number): Promise<Outcome> {
   const isIntact = await withClient(member, async (client) => {
-    const lost = await corruptKeysIn(
-      contentOf(client, history).then((all) => assert.deepEqual(all, content)),
+    const lost = await findCorruptKeys(
+      readContent(client, revisionsBack).then((all) => assert.deepEqual(all, content)),
     );
     await checkIntactKeys(client, content);
     await client.kv.compact({ revision: content.revision, physical: true });
@@ -123,13 +123,13 @@ async function withClient<T>(member: Member, use: (client: Etcd3) => Promise<T>)
 
 /** Verifies all keys except those that the member reports as corrupt. */
 async function checkIntactKeys(client: Etcd3, content: Content): Promise<void> {
-  const lost = await corruptKeysIn(client.getAll().exec());
+  const lost = await findCorruptKeys(client.getAll().exec());
   const bounds = ["\0", ...lost.toSorted().flatMap((key) => [key, `${key}\0`]), "\0"];
   const found: unknown[] = [];
-  for (let at = 0; at < bounds.length; at += 2) {
-    const [start, end] = bounds.slice(at, at + 2).map((key) => Buffer.from(key));
+  for (let index = 0; index < bounds.length; index += 2) {
+    const [start, end] = bounds.slice(index, index + 2).map((key) => Buffer.from(key));
     const { kvs } = await client.kv.range({ key: start!, range_end: end! });
-    found.push(...kvs.map(storedKey));
+    found.push(...kvs.map(toStoredKey));
   }
   const expected = content.keys.filter(([key]) => !lost.includes(key));
   assert.ok(expected.length >= content.keys.length - lost.length);
@@ -137,7 +137,7 @@ async function checkIntactKeys(client: Etcd3, content: Content): Promise<void> {
 }
 
 /** Returns the keys named in the error of a rejected read. */
-async function corruptKeysIn(read: Promise<unknown>): Promise<string[]> {
+async function findCorruptKeys(read: Promise<unknown>): Promise<string[]> {
   try {
     await read;
     return [];
@@ -150,7 +150,7 @@ async function corruptKeysIn(read: Promise<unknown>): Promise<string[]> {
 }
 
 /** Returns the digests of all files, keyed by path. */
-function digestsOf(dataDir: string): Record<string, string> {
+function digestFiles(dataDir: string): Record<string, string> {
   const entries = readdirSync(dataDir, { recursive: true, withFileTypes: true });
   return Object.fromEntries(
     entries.map((entry) => {

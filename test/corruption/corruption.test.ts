@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
-import { runCorruptionRounds } from "./corruption-rounds.ts";
+import { runCorruptionCases } from "./corruption-rounds.ts";
 import { truncations, bitFlips, removals } from "./corruptions.ts";
 import { prepareStore } from "./prepared-store.ts";
 
@@ -14,15 +14,15 @@ test("a corrupt data directory is either served correctly, or rejected and left 
   const store = await prepareStore({ isKilled: false });
   after(() => store.cluster.dispose());
   const { dataDir, files } = store;
-  const telling = files.filter((file) => /(STORE|CURRENT|\.log|\.ldb|\.wal)$/.test(file));
+  const requiredFiles = files.filter((file) => /(STORE|CURRENT|\.log|\.ldb|\.wal)$/.test(file));
   const corruptions = [
-    ...removals(telling),
-    ...truncations(dataDir, telling).slice(-2),
+    ...removals(requiredFiles),
+    ...truncations(dataDir, requiredFiles).slice(-2),
     ...bitFlips(dataDir, files, { count: 4, seed: 7 }),
   ];
   const log = (line: string): void => t.diagnostic(line);
-  const outcomes = await runCorruptionRounds(store, corruptions, { concurrency: 2, log });
-  assert.ok((outcomes.get("refused") ?? 0) >= telling.length, "missing files went undetected");
+  const outcomes = await runCorruptionCases(store, corruptions, { concurrency: 2, log });
+  assert.ok((outcomes.get("refused") ?? 0) >= requiredFiles.length, "missing files went undetected");
   assert.ok((outcomes.get("served") ?? 0) > 0, "the member served none of the corrupted copies");
 });
 
@@ -33,7 +33,7 @@ test("a corrupt WAL is named in the error even if the store was also killed mid-
   after(() => store.cluster.dispose());
   const log = store.files.filter((file) => file.endsWith(".wal"));
   const corruptions = [...removals(log), ...bitFlips(store.dataDir, log, { count: 3, seed: 1 })];
-  const outcomes = await runCorruptionRounds(store, corruptions, {
+  const outcomes = await runCorruptionCases(store, corruptions, {
     concurrency: 2,
     log: (line) => t.diagnostic(line),
   });
@@ -46,7 +46,7 @@ test("a bit flip in a single-key store loses at most that key", { skip }, async 
   const files = store.files.filter((file) => file.includes("/store-"));
   const corruptions = bitFlips(store.dataDir, files, { count: 4, seed: 3 });
   const log = (line: string): void => t.diagnostic(line);
-  const outcomes = await runCorruptionRounds(store, corruptions, { concurrency: 2, log });
+  const outcomes = await runCorruptionCases(store, corruptions, { concurrency: 2, log });
   assert.equal(outcomes.get("refused"), undefined);
   assert.ok((outcomes.get("served") ?? 0) > 0, "every corruption lost a key");
 });

@@ -34,10 +34,10 @@ export function bitFlips(
   { count, seed }: { readonly count: number; readonly seed: number },
 ): Corruption[] {
   const random = new Random(seed);
-  const lengths = files.map((file) => contentBytes(readFileSync(join(dataDir, file))));
-  const nonEmpty = files.filter((_file, at) => lengths[at]! > 0);
-  return Array.from({ length: count }, (_none, at) => {
-    const file = nonEmpty[at % nonEmpty.length]!;
+  const lengths = files.map((file) => unpaddedLength(readFileSync(join(dataDir, file))));
+  const nonEmpty = files.filter((_file, index) => lengths[index]! > 0);
+  return Array.from({ length: count }, (_none, index) => {
+    const file = nonEmpty[index % nonEmpty.length]!;
     const offset = random.below(lengths[files.indexOf(file)]!);
     const bit = random.below(8);
     const apply = (copy: string): void => {
@@ -49,7 +49,7 @@ export function bitFlips(
   });
 }
 
-function contentBytes(bytes: Buffer): number {
+function unpaddedLength(bytes: Buffer): number {
   let end = bytes.length;
   while (end > 0 && bytes[end - 1] === 0) end--;
   return end;

@@ -11,7 +11,7 @@ import { goTools } from "../harness/go-tools.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-async function stoppedMember(t: TestContext, hasWalDir = false): Promise<Member> {
+async function createStoppedMember(t: TestContext, hasWalDir = false): Promise<Member> {
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   t.after(() => cluster.dispose());
   const member = cluster.member(0);
@@ -27,14 +27,14 @@ async function assertServes(member: Member): Promise<void> {
   assert.equal(await kvorumctl(member.endpoint).out("get", "key"), "key\nkept\n");
 }
 
-function filesOf({ dataDir }: Member, pattern: RegExp): string[] {
+function findFiles({ dataDir }: Member, pattern: RegExp): string[] {
   const names = readdirSync(dataDir, { recursive: true, encoding: "utf8" });
   return names.filter((name) => pattern.test(name)).map((name) => join(dataDir, name));
 }
 
 test("a member starts with torn tails on all its append-only files", async (t) => {
-  const member = await stoppedMember(t);
-  const files = filesOf(member, /MANIFEST|\.log$|\.wal$/);
+  const member = await createStoppedMember(t);
+  const files = findFiles(member, /MANIFEST|\.log$|\.wal$/);
   assert.equal(files.length, 3);
   for (const file of files) appendFileSync(file, Buffer.from([1, 2, 3, 4, 3, 0, 1, 9, 0, 0]));
   await assertServes(member);
@@ -42,9 +42,9 @@ test("a member starts with torn tails on all its append-only files", async (t) =
 });
 
 test("a corrupt LevelDB log is recovered from the WAL, and startup fails if the WAL is compacted", async (t) => {
-  const member = await stoppedMember(t);
+  const member = await createStoppedMember(t);
   const overwriteLog = (): void => {
-    for (const file of filesOf(member, /\.log$/)) writeFileSync(file, readFileSync(file).fill(7));
+    for (const file of findFiles(member, /\.log$/)) writeFileSync(file, readFileSync(file).fill(7));
   };
   overwriteLog();
   Object.assign(member.flags, { "snapshot-count": "1", "snapshot-catchup-entries": "1" });
@@ -62,14 +62,14 @@ test("a corrupt LevelDB log is recovered from the WAL, and startup fails if the 
   assert.match(member.logTail(), /older than the write-ahead log/);
 });
 
-for (const walDirOf of ["neither", "both", "Kvorum only"]) {
-  test(`a member starts after etcd ran on its directory (--wal-dir: ${walDirOf})`, async (t) => {
+for (const walDirUsedBy of ["neither", "both", "Kvorum only"]) {
+  test(`a member starts after etcd ran on its directory (--wal-dir: ${walDirUsedBy})`, async (t) => {
     const tools = await goTools("etcd");
     if (tools.skip !== false) return t.skip(tools.skip);
-    const member = await stoppedMember(t, walDirOf !== "neither");
+    const member = await createStoppedMember(t, walDirUsedBy !== "neither");
     const [command, flags] = [member.command, { ...member.flags }];
     member.command = [tools.path.etcd];
-    if (walDirOf === "Kvorum only") {
+    if (walDirUsedBy === "Kvorum only") {
       // etcd finds no WAL, so it bootstraps an empty cluster.
       delete member.flags["wal-dir"];
       await member.start();

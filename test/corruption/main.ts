@@ -5,7 +5,7 @@
  * Usage: `pnpm test:damage [--keys 600] [--flips 300] [--seed 1] [--at-once 2] [--flips-only]`
  */
 import { parseArgs } from "node:util";
-import { runCorruptionRounds } from "./corruption-rounds.ts";
+import { runCorruptionCases } from "./corruption-rounds.ts";
 import { truncations, bitFlips, removals } from "./corruptions.ts";
 import { MANY_KEYS, prepareStore } from "./prepared-store.ts";
 
@@ -27,7 +27,7 @@ for (const isKilled of [false, true]) {
   const others = values["flips-only"] ? [] : [...removals(files), ...truncations(dataDir, files)];
   const corruptions = [...others, ...bitFlips(dataDir, files, flipOptions)];
   log(`${corruptions.length} corruptions of a member that was ${isKilled ? "killed" : "stopped"}`);
-  const counts = await runCorruptionRounds(store, corruptions, {
+  const counts = await runCorruptionCases(store, corruptions, {
     concurrency: Number(values["at-once"]),
     log,
   });

@@ -1,5 +1,5 @@
 import type { Ctl } from "../harness/ctl.ts";
-import { start } from "../harness/run-command.ts";
+import { startCommand } from "../harness/run-command.ts";
 
 /** A command that runs until it receives a signal. */
 export interface BackgroundCommand {
@@ -13,15 +13,15 @@ export interface BackgroundCommand {
 }
 
 export function runInBackground(ctl: Ctl, ...args: readonly string[]): BackgroundCommand {
-  const [program = "", ...before] = ctl.command;
-  const child = start(program, [...before, `--endpoints=${ctl.endpoints}`, ...args]);
-  const texts = { output: "", errors: "" };
-  child.stdout?.on("data", (chunk: Buffer) => (texts.output += chunk.toString()));
-  child.stderr?.on("data", (chunk: Buffer) => (texts.errors += chunk.toString()));
+  const [program = "", ...baseArgs] = ctl.command;
+  const child = startCommand(program, [...baseArgs, `--endpoints=${ctl.endpoints}`, ...args]);
+  const captured = { output: "", errors: "" };
+  child.stdout?.on("data", (chunk: Buffer) => (captured.output += chunk.toString()));
+  child.stderr?.on("data", (chunk: Buffer) => (captured.errors += chunk.toString()));
   const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
   return {
-    output: () => texts.output,
-    errors: () => texts.errors,
+    output: () => captured.output,
+    errors: () => captured.errors,
     exited,
     interrupt: (signal = "SIGINT") => {
       child.kill(signal);

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { after } from "node:test";
 import { type Client, createClient, prefixRange, toText } from "@kvorum/client";
 import { run } from "../../packages/ctl/src/run.ts";
-import { MemoryHost } from "../../packages/ctl/src/testing/memory-host.ts";
+import { MemoryIo } from "../../packages/ctl/src/testing/memory-host.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { createSecureCluster } from "../harness/secure-cluster.ts";
 import { launcher } from "../harness/server-kind.ts";
@@ -23,7 +23,7 @@ export async function startBulkCluster(flags: Record<string, string> = {}) {
   await cluster.startAll();
   const endpoints = cluster.members.map(({ endpoint }) => `https://${endpoint}`);
   const root = issue("root");
-  const flagsOf = ({ certFile, keyFile } = root): string[] => [
+  const connectionFlags = ({ certFile, keyFile } = root): string[] => [
     `--endpoints=${endpoints.join(",")}`,
     `--cacert=${caFile}`,
     `--cert=${certFile}`,
@@ -36,8 +36,8 @@ export async function startBulkCluster(flags: Record<string, string> = {}) {
 
   /** Runs kvorumctl in this process, to avoid the startup cost. */
   const ctl = async (args: readonly string[], input = "", user = root): Promise<Result> => {
-    const host = new MemoryHost([...flagsOf(user), ...args], input);
-    return { code: await run(host), stdout: host.stdout, stderr: host.stderr };
+    const io = new MemoryIo([...connectionFlags(user), ...args], input);
+    return { code: await run(io), stdout: io.stdout, stderr: io.stderr };
   };
   const out = async (...args: string[]): Promise<string> => {
     const { code, stdout, stderr } = await ctl(args);
@@ -47,7 +47,7 @@ export async function startBulkCluster(flags: Record<string, string> = {}) {
   await out("user", "add", "root", "--no-password");
   await out("user", "grant-role", "root", "root");
   await out("auth", "enable");
-  const command = [...launcher("kvorumctl"), ...flagsOf()];
+  const command = [...launcher("kvorumctl"), ...connectionFlags()];
   return {
     cluster,
     client,
@@ -74,6 +74,6 @@ export async function startBulkCluster(flags: Record<string, string> = {}) {
 
 export function jsonLines(keys: Iterable<readonly [string, string]>, prefix?: string): string {
   const entries = [...keys].map(([key, value]) => ({ key, value }));
-  const all = prefix === undefined ? entries : [{ prefix }, ...entries];
-  return all.map((entry) => `${JSON.stringify(entry)}\n`).join("");
+  const lines = prefix === undefined ? entries : [{ prefix }, ...entries];
+  return lines.map((entry) => `${JSON.stringify(entry)}\n`).join("");
 }

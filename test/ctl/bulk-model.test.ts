@@ -10,13 +10,13 @@ import { test } from "node:test";
 import { prefixRange } from "@kvorum/client";
 import { Prng } from "../../packages/server/src/lib/prng.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { start } from "../harness/run-command.ts";
+import { startCommand } from "../harness/run-command.ts";
 import { type Keys, type Result, startBulkCluster } from "./bulk-cluster.ts";
 import { type Command, Model } from "./bulk-model.ts";
 
 const { SEED, KVORUM_TEST_LONG } = process.env;
 const SEEDS = SEED ? [Number(SEED)] : KVORUM_TEST_LONG ? [1, 2, 3, 4, 5, 6] : [1, 2];
-const COMMANDS = 50;
+const COMMAND_COUNT = 50;
 
 const { client, ctl, out, bash, command, read } = await startBulkCluster({
   "max-request-bytes": "150000",
@@ -27,15 +27,15 @@ const file = join(makeTempDir("bulk"), "input");
 function changesBetween(before: Keys, after: Keys): string[] {
   const names = new Set([...before.keys(), ...after.keys()]);
   const changed = [...names].filter((key) => before.get(key) !== after.get(key));
-  const actionOf = (key: string) =>
+  const getAction = (key: string) =>
     !before.has(key) ? "create" : after.has(key) ? "change" : "delete";
-  return changed.map((key) => `${actionOf(key)} ${key}`).toSorted();
+  return changed.map((key) => `${getAction(key)} ${key}`).toSorted();
 }
 
 /** Sends a signal as soon as the command has made its first change. */
 async function interrupt(args: readonly string[], revision: number, signal: NodeJS.Signals) {
   const watcher = client.watch({ ...prefixRange(""), startRevision: revision + 1 });
-  const child = start(command[0]!, [...command.slice(1), ...args]);
+  const child = startCommand(command[0]!, [...command.slice(1), ...args]);
   child.stdout?.resume();
   const closed = once(child, "close");
   await watcher.events().next();
@@ -59,8 +59,8 @@ async function execute(
       model.pick(["SIGINT", "SIGKILL"] as const),
     );
     // In-flight transactions can commit after their client has died, and then conflict with the second run.
-    const again = await ctl(withFile);
-    return again.stderr.includes("concurrently by another client") ? ctl(withFile) : again;
+    const rerun = await ctl(withFile);
+    return rerun.stderr.includes("concurrently by another client") ? ctl(withFile) : rerun;
   }
   if (!model.oneIn(4)) return ctl(args, input);
   if (input === "") return bash('ctl "$@" | true', ...args);
@@ -68,7 +68,7 @@ async function execute(
   return bash(`ctl ${name} <(head -1 ${file}; tail -n +2 ${file}) "$@" | head -1`, ...flags);
 }
 
-async function check(model: Model, next: Command): Promise<void> {
+async function runAndVerify(model: Model, next: Command): Promise<void> {
   const { args, input, expected, mayBeUnchanged } = next;
   const before = model.states.at(-1)!;
   const preview = await ctl([...args, "--dry-run", "-w", "json"], input);
@@ -86,17 +86,17 @@ async function check(model: Model, next: Command): Promise<void> {
   }
   const after = await read();
   assert.deepEqual(changesBetween(before.keys, after.keys), planned.toSorted());
-  const wrong = changesBetween(expected ?? before.keys, after.keys).filter((change) => {
+  const unexpected = changesBetween(expected ?? before.keys, after.keys).filter((change) => {
     const key = change.slice(change.indexOf(" ") + 1);
-    const hasStayed = after.keys.get(key) === before.keys.get(key);
-    return !(hasStayed && mayBeUnchanged?.(key) && /unknown|not known/.test(result.stderr));
+    const isUnchanged = after.keys.get(key) === before.keys.get(key);
+    return !(isUnchanged && mayBeUnchanged?.(key) && /unknown|not known/.test(result.stderr));
   });
-  assert.deepEqual(wrong, []);
+  assert.deepEqual(unexpected, []);
   model.keys = after.keys;
   model.states.push(after);
 }
 
-async function disturb(model: Model): Promise<void> {
+async function maybeCompactOrPurge(model: Model): Promise<void> {
   const { revision } = model.states.at(-1)!;
   // The revision may be compacted already.
   if (model.oneIn(6)) await ctl(["compaction", String(revision)]);
@@ -113,13 +113,13 @@ for (const seed of SEEDS) {
     await out("del", "--prefix", "");
     const model = new Model(new Prng(seed));
     model.states.push(await read());
-    for (let i = 0; i < COMMANDS; i++) {
+    for (let i = 0; i < COMMAND_COUNT; i++) {
       const next = model.next();
-      await check(model, next).catch((error: Error) => {
+      await runAndVerify(model, next).catch((error: Error) => {
         error.message = `command ${i}, ${next.args.join(" ")}: ${error.message}`;
         throw error;
       });
-      await disturb(model);
+      await maybeCompactOrPurge(model);
     }
   });
 }

@@ -17,7 +17,7 @@ const VALUES = [
   "k".repeat(900),
 ];
 /** Enough keys to need several transactions. */
-const MANY = 700;
+const MULTI_TXN_KEY_COUNT = 700;
 
 export interface Command {
   readonly args: readonly string[];
@@ -29,7 +29,7 @@ export interface Command {
   readonly mayBeUnchanged?: (key: string) => boolean;
 }
 
-const withPrefix = (keys: Keys, prefix: string): [string, string][] =>
+const entriesWithPrefix = (keys: Keys, prefix: string): [string, string][] =>
   [...keys].filter(([key]) => key.startsWith(prefix));
 
 export class Model {
@@ -60,7 +60,7 @@ export class Model {
   }
 
   next(): Command {
-    const kinds = [
+    const generators = [
       () => this.#import(),
       () => this.#apply(),
       () => this.#apply(),
@@ -69,18 +69,18 @@ export class Model {
       () => this.#undo(),
       () => this.#undo(),
     ];
-    return this.pick(kinds)();
+    return this.pick(generators)();
   }
 
-  #file(prefix: string): Keys {
+  #randomFile(prefix: string): Keys {
     const names = NAMES.filter(() => !this.oneIn(3));
-    if (this.oneIn(3)) names.push(...Array.from({ length: MANY }, (_, i) => `n${i}`));
-    const valueOf = (key: string): string =>
+    if (this.oneIn(3)) names.push(...Array.from({ length: MULTI_TXN_KEY_COUNT }, (_, i) => `n${i}`));
+    const randomValue = (key: string): string =>
       (this.oneIn(2) ? this.keys.get(key) : undefined) ?? this.pick(VALUES);
-    return new Map(names.map((name) => [prefix + name, valueOf(prefix + name)]));
+    return new Map(names.map((name) => [prefix + name, randomValue(prefix + name)]));
   }
 
-  #text(file: Keys, prefix: string): string {
+  #serialize(file: Keys, prefix: string): string {
     if (this.oneIn(2)) return jsonLines(file, prefix);
     const entries = [...file].map(
       ([key, value]) => `- key: ${key}\n  value: ${JSON.stringify(value)}\n`,
@@ -89,14 +89,14 @@ export class Model {
   }
 
   /** Returns the merged keys, or undefined if a key would be overwritten without `force`. */
-  #merged(
+  #merge(
     into: Keys,
     written: Iterable<readonly [string, string]>,
     force: boolean,
   ): Keys | undefined {
-    const all = [...written];
-    const overwrites = all.some(([key, value]) => (this.keys.get(key) ?? value) !== value);
-    return overwrites && !force ? undefined : new Map([...into, ...all]);
+    const entries = [...written];
+    const overwrites = entries.some(([key, value]) => (this.keys.get(key) ?? value) !== value);
+    return overwrites && !force ? undefined : new Map([...into, ...entries]);
   }
 
   #without(matches: (key: string) => boolean): Keys {
@@ -105,32 +105,32 @@ export class Model {
 
   #import(): Command {
     const [prefix, force] = [this.randomPrefix(), !this.oneIn(3)];
-    const file = this.#file(prefix);
+    const file = this.#randomFile(prefix);
     const isOversized = this.oneIn(6);
     if (isOversized) file.set(`${prefix}large`, "x".repeat(200_000));
     return {
       args: ["import", "-", ...(force ? ["--force"] : [])],
-      input: this.#text(file, prefix),
-      expected: isOversized ? undefined : this.#merged(this.keys, file, force),
+      input: this.#serialize(file, prefix),
+      expected: isOversized ? undefined : this.#merge(this.keys, file, force),
     };
   }
 
   #apply(): Command {
     const prefix = this.randomPrefix();
-    const file = this.#file(prefix);
-    const input = this.#text(file, prefix);
+    const file = this.#randomFile(prefix);
+    const input = this.#serialize(file, prefix);
     if (this.oneIn(4)) {
-      return { args: ["apply", "-"], input, expected: this.#merged(this.keys, file, true) };
+      return { args: ["apply", "-"], input, expected: this.#merge(this.keys, file, true) };
     }
     const wrongPrefixes = ["", "/", prefix.slice(0, -1), "/elsewhere/"];
     const scope = this.oneIn(2)
       ? prefix
       : this.pick([...wrongPrefixes, `${prefix}x`, `${prefix}n`]);
-    const kept = this.#without((key) => key.startsWith(scope));
+    const outOfScope = this.#without((key) => key.startsWith(scope));
     return {
       args: ["apply", "-", "--prune", ...(scope === prefix ? [] : ["--prefix", scope])],
       input,
-      expected: wrongPrefixes.includes(scope) ? undefined : this.#merged(kept, file, true),
+      expected: wrongPrefixes.includes(scope) ? undefined : this.#merge(outOfScope, file, true),
     };
   }
 
@@ -151,7 +151,7 @@ export class Model {
       args: [isMove ? "mv" : "cp", ...flags, source, destination],
       expected: isRejected
         ? undefined
-        : this.#merged(isMove ? this.#without(isSource) : this.keys, targets, force),
+        : this.#merge(isMove ? this.#without(isSource) : this.keys, targets, force),
     };
   }
 
@@ -171,7 +171,7 @@ export class Model {
       args: ["undo", "--prefix", prefix, "--to", String(revision)],
       expected: new Map([
         ...this.#without((key) => key.startsWith(prefix)),
-        ...withPrefix(keys, prefix),
+        ...entriesWithPrefix(keys, prefix),
       ]),
       mayBeUnchanged: (key) =>
         this.purges.some((purge) => purge.revision > revision && purge.covers(key)),

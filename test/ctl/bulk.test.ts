@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { prefixRange } from "@kvorum/client";
-import { runCommand, start } from "../harness/run-command.ts";
+import { runCommand, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { jsonLines, startBulkCluster } from "./bulk-cluster.ts";
 
 const { cluster, client, issue, ctl, out, bash, command, read } = await startBulkCluster();
 
-const numbered = (prefix: string, count: number, value = "v"): [string, string][] =>
+const numberedEntries = (prefix: string, count: number, value = "v"): [string, string][] =>
   Array.from({ length: count }, (_, i) => [`${prefix}${String(i).padStart(5, "0")}`, value]);
 
 async function put(key: string, value = "v"): Promise<string> {
@@ -25,7 +25,7 @@ async function assertRejected(args: string[], message: RegExp, input = ""): Prom
   assert.equal((await read("none")).revision, revision);
 }
 
-function firstChange(prefix: string, revision: number): Promise<unknown> {
+function waitForFirstChange(prefix: string, revision: number): Promise<unknown> {
   const watcher = client.watch({ ...prefixRange(prefix), startRevision: revision + 1 });
   return watcher
     .events()
@@ -34,32 +34,32 @@ function firstChange(prefix: string, revision: number): Promise<unknown> {
 }
 
 test("an oversized value is rejected before any write, even with --dry-run", async () => {
-  for (const [bytes, whose] of [
+  for (const [bytes, components] of [
     [1_600_000, "the members"],
     [3_000_000, "kvorumctl and the members"],
   ] as const) {
-    const input = jsonLines([...numbered("/size/", 300), ["/size/large", "x".repeat(bytes)]]);
-    const message = new RegExp(`/size/large is too large.*--max-request-bytes on ${whose}`);
+    const input = jsonLines([...numberedEntries("/size/", 300), ["/size/large", "x".repeat(bytes)]]);
+    const message = new RegExp(`/size/large is too large.*--max-request-bytes on ${components}`);
     for (const flags of [[], ["--dry-run"]]) {
       await assertRejected(["import", "-", ...flags], message, input);
     }
   }
-  const fitting = await ctl(["import", "-"], jsonLines([["/size/large", "x".repeat(1_570_000)]]));
-  assert.equal(fitting.stdout, "1 key imported\n");
+  const withinLimit = await ctl(["import", "-"], jsonLines([["/size/large", "x".repeat(1_570_000)]]));
+  assert.equal(withinLimit.stdout, "1 key imported\n");
 });
 
 test("a key without write permission is reported before anything is written", async () => {
   await out("user", "add", "app", "--no-password");
   await out("role", "add", "app");
   await out("user", "grant-role", "app", "app");
-  for (const [right, prefix] of [
+  for (const [permission, prefix] of [
     ["read", "/role/"],
     ["readwrite", "/role/a/"],
     ["readwrite", "/role/c/"],
   ]) {
-    await out("role", "grant-permission", "app", "--prefix=true", right!, prefix!);
+    await out("role", "grant-permission", "app", "--prefix=true", permission!, prefix!);
   }
-  const allowed = [...numbered("/role/a/", 300), ...numbered("/role/c/", 3)];
+  const allowed = [...numberedEntries("/role/a/", 300), ...numberedEntries("/role/c/", 3)];
   const denied = await ctl(["apply", "-"], jsonLines([...allowed, ["/role/b", "v"]]), issue("app"));
   assert.match(
     denied.stderr,
@@ -81,25 +81,25 @@ test("a key without write permission is reported before anything is written", as
 
 test("a mistyped --prefix never widens a prune", async () => {
   for (const key of ["/app/a", "/app/old", "/apple/a", "/other"]) await put(key);
-  const [named, plain] = [jsonLines([["/app/a", "v"]], "/app/"), jsonLines([["/app/a", "v"]])];
+  const [withHeader, withoutHeader] = [jsonLines([["/app/a", "v"]], "/app/"), jsonLines([["/app/a", "v"]])];
   const prune = (prefix: string): string[] => ["apply", "-", "--prune", "--prefix", prefix];
   for (const prefix of ["", "/", "/app", "/apple/", "/app//"]) {
     if (prefix !== "/app//") {
-      await assertRejected(prune(prefix), /the file covers only \/app\//, named);
+      await assertRejected(prune(prefix), /the file covers only \/app\//, withHeader);
     }
-    await assertRejected(prune(prefix), /--prefix/, plain);
+    await assertRejected(prune(prefix), /--prefix/, withoutHeader);
   }
   for (const prefix of ["", "/"]) {
     await assertRejected(prune(prefix), /would cover all keys/, "A=1\n");
   }
-  const cut = await out("get", "--prefix", "/app/", "--limit=1", "-w", "json");
-  await assertRejected(prune("/app/"), /does not list all keys/, cut);
+  const partialListing = await out("get", "--prefix", "/app/", "--limit=1", "-w", "json");
+  await assertRejected(prune("/app/"), /does not list all keys/, partialListing);
   await assertRejected(
     ["import", "-", "--prefix", "/new/"],
     /\/app\/a is not under --prefix/,
-    plain,
+    withoutHeader,
   );
-  assert.equal((await ctl(prune("/app/"), plain)).stdout, "- /app/old\n1 deleted, 1 unchanged\n");
+  assert.equal((await ctl(prune("/app/"), withoutHeader)).stdout, "- /app/old\n1 deleted, 1 unchanged\n");
 });
 
 test("pruning a prefix broader than the file's keys requires --force", async () => {
@@ -193,7 +193,7 @@ test("each timestamp that history prints resolves to its version", async () => {
 test("purged history is not mistaken for a key that did not exist", async () => {
   await put("/gap/kept", "1");
   await put("/gap/deleted");
-  const then = await put("/gap/recreated", "secret");
+  const oldRevision = await put("/gap/recreated", "secret");
   await put("/gap/kept", "2");
   await out("del", "/gap/deleted");
   await out("del", "/gap/recreated");
@@ -204,14 +204,14 @@ test("purged history is not mistaken for a key that did not exist", async () => 
   for (const isCompacted of [false, true]) {
     if (isCompacted) await out("compaction", last, "--physical");
     for (const key of ["/gap/deleted", "/gap/recreated"]) {
-      await assertRejected(["undo", key, "--to", then], /unknown|no longer in the history/);
-      await assertRejected(["get", key, "--at", then], /is unknown/);
+      await assertRejected(["undo", key, "--to", oldRevision], /unknown|no longer in the history/);
+      await assertRejected(["get", key, "--at", oldRevision], /is unknown/);
     }
-    await assertRejected(["undo", "--prefix", "/gap/r", "--to", then], /not known/);
-    await assertRejected(["export", "/gap/", "--at", then], /is unknown/);
-    const diff = await ctl(["diff", "/gap/", "--from", then]);
+    await assertRejected(["undo", "--prefix", "/gap/r", "--to", oldRevision], /not known/);
+    await assertRejected(["export", "/gap/", "--at", oldRevision], /is unknown/);
+    const diff = await ctl(["diff", "/gap/", "--from", oldRevision]);
     assert.doesNotMatch(diff.stdout, /recreated/);
-    const undo = await ctl(["undo", "--prefix", "/gap/", "--to", then, "--dry-run"]);
+    const undo = await ctl(["undo", "--prefix", "/gap/", "--to", oldRevision, "--dry-run"]);
     assert.equal(undo.stdout, "~ /gap/kept\n1 to change\n");
     assert.match(
       undo.stderr,
@@ -232,7 +232,7 @@ test("apply reads gzip from a pipe and keeps existing leases", async () => {
 });
 
 test("a closed stdout does not abort a change", async () => {
-  await ctl(["import", "-"], jsonLines(numbered("/pipe/", 6000)));
+  await ctl(["import", "-"], jsonLines(numberedEntries("/pipe/", 6000)));
   const { revision } = await read("none");
   await out("del", "--prefix", "/pipe/");
   const { code, stdout } = await bash(`ctl undo --prefix /pipe/ --to ${revision} | head -1`);
@@ -241,7 +241,7 @@ test("a closed stdout does not abort a change", async () => {
 });
 
 test("--yes skips the prompt, and a confirmation does not cover keys created later", async () => {
-  await ctl(["import", "-"], jsonLines(numbered("/ask/", 101)));
+  await ctl(["import", "-"], jsonLines(numberedEntries("/ask/", 101)));
   const del = [
     "-c",
     'stty rows 24 cols 90; exec "$0" "$@"',
@@ -250,25 +250,25 @@ test("--yes skips the prompt, and a confirmation does not cover keys created lat
     "--prefix",
     "/ask/",
   ];
-  const child = start("sh", del, { pty: true });
-  let shown = "";
-  child.stdout?.on("data", (chunk: Buffer) => (shown += chunk.toString()));
-  await waitFor(() => shown.includes("Continue?"), "the prompt");
+  const child = startCommand("sh", del, { pty: true });
+  let output = "";
+  child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
+  await waitFor(() => output.includes("Continue?"), "the prompt");
   await put("/ask/late");
   child.stdin?.write("y\n");
   assert.deepEqual(await once(child, "close"), [1, null]);
-  assert.match(shown, /nothing was deleted/);
+  assert.match(output, /nothing was deleted/);
   assert.equal((await runCommand("sh", [...del, "--yes"], { pty: true })).stdout.trim(), "102");
 });
 
 test("an interrupted command reports exactly how far it got", async () => {
   const { revision } = await read("none");
-  const child = start(command[0]!, [...command.slice(1), "import", "-"]);
+  const child = startCommand(command[0]!, [...command.slice(1), "import", "-"]);
   let stderr = "";
   child.stderr?.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
   const closed = once(child, "close");
-  child.stdin?.end(jsonLines(numbered("/signal/", 60_000)));
-  await firstChange("/signal/", revision);
+  child.stdin?.end(jsonLines(numberedEntries("/signal/", 60_000)));
+  await waitForFirstChange("/signal/", revision);
   child.kill("SIGINT");
   assert.deepEqual(await closed, [null, "SIGINT"]);
   const { size } = (await read("/signal/")).keys;
@@ -279,7 +279,7 @@ test("an interrupted command reports exactly how far it got", async () => {
 });
 
 test("a move completes even if the leader is killed", async () => {
-  await ctl(["import", "-"], jsonLines(numbered("/from/", 10_000)));
+  await ctl(["import", "-"], jsonLines(numberedEntries("/from/", 10_000)));
   const members = await Promise.all(
     cluster.members.map(async (member) => {
       const status = await client.maintenance.status(`https://${member.endpoint}`);
@@ -288,7 +288,7 @@ test("a move completes even if the leader is killed", async () => {
   );
   const { revision } = await read("none");
   const move = ctl(["mv", "--prefix", "/from/", "/to/"]);
-  await firstChange("/to/", revision);
+  await waitForFirstChange("/to/", revision);
   await members.flat()[0]!.kill();
   assert.deepEqual(await move, { code: 0, stdout: "10000 keys moved\n", stderr: "" });
   assert.deepEqual([await out("count", "/from/"), await out("count", "/to/")], ["0\n", "10000\n"]);

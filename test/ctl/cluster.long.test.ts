@@ -1,9 +1,9 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
+const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
 const formats = ["simple", "json", "fields", "table", "protobuf"];
-const inAll = (text: string): Step[] => formats.map((format) => line(`${text} -w ${format}`));
-const health = [
+const inAllFormats = (text: string): Step[] => formats.map((format) => line(`${text} -w ${format}`));
+const healthMasks = [
   [/│ +[\d.]+[mµ]?s │/, "│ DURATION │"],
   [/─+┬/g, "─┬"],
   [/─+┼/g, "─┼"],
@@ -11,7 +11,7 @@ const health = [
   [/ +TOOK +/, " TOOK "],
 ] as const;
 /** Masks database sizes, which grow a page at a time and differ between the two servers. */
-const sizes = [
+const sizeMasks = [
   [/[\d.]+ [km]?B/gi, "N kB"],
   [/"(?:dbSize|dbSizeInUse|DBSize|DBSizeInUse)" ?: ?\d+/g, "SIZE"],
   [/\d+%/g, "N%"],
@@ -19,41 +19,41 @@ const sizes = [
   [/,"Kvorum":\{[^}]*\}/g, ""],
   [/"Kvorum\w+" : [^\n]*\n/g, ""],
 ] as const;
-const dead = "127.0.0.1:1";
+const deadEndpoint = "127.0.0.1:1";
 
 compare("endpoints, members and maintenance", [
   line("put foo bar"),
-  ...inAll("member list"),
-  ...inAll("member list --hex"),
+  ...inAllFormats("member list"),
+  ...inAllFormats("member list --hex"),
   line("member list --consistency=s"),
   line("member list --consistency=x"),
-  ...inAll("endpoint status").map((step) => ({ ...step, same: sizes })),
-  ...inAll("endpoint hashkv"),
-  ...inAll("endpoint health").map((step) => ({ ...step, same: health })),
-  line("endpoint status --cluster", { same: sizes }),
+  ...inAllFormats("endpoint status").map((step) => ({ ...step, masks: sizeMasks })),
+  ...inAllFormats("endpoint hashkv"),
+  ...inAllFormats("endpoint health").map((step) => ({ ...step, masks: healthMasks })),
+  line("endpoint status --cluster", { masks: sizeMasks }),
   line("endpoint hashkv --cluster --rev=2"),
   line("endpoint hashkv --rev=1000"),
   line("endpoint health --cluster"),
   line("endpoint health", { pty: true }),
-  line(`endpoint health --command-timeout=500ms --endpoints=${dead}`, { bare: true }),
-  line(`endpoint health --command-timeout=500ms --endpoints=${dead} -w json`, { bare: true }),
-  line(`endpoint status --command-timeout=500ms --endpoints=${dead},{endpoint}`, {
-    bare: true,
-    same: sizes,
+  line(`endpoint health --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),
+  line(`endpoint health --command-timeout=500ms --endpoints=${deadEndpoint} -w json`, { omitEndpoints: true }),
+  line(`endpoint status --command-timeout=500ms --endpoints=${deadEndpoint},{endpoint}`, {
+    omitEndpoints: true,
+    masks: sizeMasks,
   }),
-  line(`endpoint status --command-timeout=500ms --endpoints=${dead} -w table`, { bare: true }),
-  line(`endpoint status --command-timeout=500ms --endpoints=${dead} -w json`, { bare: true }),
-  line(`endpoint hashkv --command-timeout=500ms --endpoints=${dead}`, { bare: true }),
-  line(`endpoint status --cluster --command-timeout=500ms --endpoints=${dead}`, { bare: true }),
-  line(`get foo --command-timeout=500ms --endpoints=${dead}`, { bare: true }),
-  line(`get foo --command-timeout=2s --endpoints=${dead},{endpoint}`, { bare: true }),
-  line("get foo --endpoints=http://{endpoint}", { bare: true }),
-  line("get foo --endpoints=", { bare: true }),
-  line(`defrag --command-timeout=500ms --endpoints=${dead}`, { bare: true }),
+  line(`endpoint status --command-timeout=500ms --endpoints=${deadEndpoint} -w table`, { omitEndpoints: true }),
+  line(`endpoint status --command-timeout=500ms --endpoints=${deadEndpoint} -w json`, { omitEndpoints: true }),
+  line(`endpoint hashkv --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),
+  line(`endpoint status --cluster --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),
+  line(`get foo --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),
+  line(`get foo --command-timeout=2s --endpoints=${deadEndpoint},{endpoint}`, { omitEndpoints: true }),
+  line("get foo --endpoints=http://{endpoint}", { omitEndpoints: true }),
+  line("get foo --endpoints=", { omitEndpoints: true }),
+  line(`defrag --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),
   line("defrag"),
   line("defrag --cluster"),
-  ...inAll("alarm list"),
-  ...inAll("alarm disarm"),
+  ...inAllFormats("alarm list"),
+  ...inAllFormats("alarm disarm"),
   line("alarm list x"),
   line("move-leader"),
   line("move-leader xyz"),
@@ -74,17 +74,17 @@ compare("endpoints, members and maintenance", [
   line("member add m1 --peer-urls=http://{peer}"),
   line("member add m1 --learner --peer-urls=http://127.0.0.1:1,http://127.0.0.1:2", {
     capture: { added: /Member +([0-9a-f]+) added/ },
-    same: [
+    masks: [
       [/Member +/, "Member "],
       [/ETCD_INITIAL_CLUSTER=.*/, "ORDERED BY ID"],
     ],
   }),
   line("member list", { sorted: true }),
   line("member promote {added}"),
-  line("member remove {added}", { same: [[/Member +/, "Member "]] }),
+  line("member remove {added}", { masks: [[/Member +/, "Member "]] }),
   line("member add m2 --learner --peer-urls=http://127.0.0.1:1 -w json", {
     capture: { addedDec: /"member":\{"ID":(\d+)/ },
-    same: [[/"members":.*/, "ORDERED BY ID"]],
+    masks: [[/"members":.*/, "ORDERED BY ID"]],
   }),
   line("downgrade validate"),
   line("downgrade validate 3.6"),

@@ -7,9 +7,9 @@ import { test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { CAUSE_LINES, type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
-import { helpStructure } from "../harness/help-structure.ts";
+import { toHelpStructure } from "../harness/help-structure.ts";
 import {
-  bareEnvironment,
+  minimalEnv,
   runCommand,
   type RunOptions,
   type RunResult,
@@ -21,7 +21,7 @@ export interface Step {
   readonly input?: string;
   readonly env?: NodeJS.ProcessEnv;
   readonly pty?: boolean;
-  readonly bare?: boolean;
+  readonly omitEndpoints?: boolean;
   /** Runs the command in this CLI's working directory, which holds the files written by earlier steps. */
   readonly inWorkDir?: boolean;
   /** Maps placeholder names to patterns. Each pattern's first group in stdout is saved for later steps. */
@@ -29,7 +29,7 @@ export interface Step {
   /** Sorts the lines before comparing, because their order depends on IDs. */
   readonly sorted?: boolean;
   /** Additional replacements that mask irrelevant differences. */
-  readonly same?: readonly (readonly [RegExp, string])[];
+  readonly masks?: readonly (readonly [RegExp, string])[];
 }
 
 /** One of the two CLIs, with its cluster and the IDs captured from it. */
@@ -46,12 +46,12 @@ const ID_DIGITS = 16;
 const hex = (id: string): string => BigInt(id).toString(16);
 
 function substitute(text: string, captured: ReadonlyMap<string, string>): string {
-  return text.replaceAll(/\{(\w+)\}/g, (whole, name: string) => captured.get(name) ?? whole);
+  return text.replaceAll(/\{(\w+)\}/g, (match, name: string) => captured.get(name) ?? match);
 }
 
 /** Log lines from the Go client that duplicate the error line. */
 const RETRY_LOG = /^\{"level":"warn",.*"retrying of unary invoker failed".*\}\r?\n/gm;
-const STANDARD: readonly (readonly [RegExp, string])[] = [
+const COMMON_MASKS: readonly (readonly [RegExp, string])[] = [
   [RETRY_LOG, ""],
   [CAUSE_LINES, ""],
   [/etcdctl/g, "kvorumctl"],
@@ -64,9 +64,9 @@ const STANDARD: readonly (readonly [RegExp, string])[] = [
 ];
 
 function normalize(text: string, side: Side, step: Step): string {
-  let normalized = helpStructure(text);
+  let normalized = toHelpStructure(text);
   for (const [name, value] of side.captured) normalized = normalized.replaceAll(value, `{${name}}`);
-  for (const [pattern, replacement] of [...STANDARD, ...(step.same ?? [])]) {
+  for (const [pattern, replacement] of [...COMMON_MASKS, ...(step.masks ?? [])]) {
     normalized = normalized.replace(pattern, replacement);
   }
   return step.sorted === true ? normalized.split("\n").toSorted().join("\n") : normalized;
@@ -86,9 +86,9 @@ async function runStep(side: Side, step: Step): Promise<RunResult> {
     ...(step.pty === undefined ? {} : { pty: step.pty }),
     ...(step.inWorkDir === true && { cwd: side.workDir }),
   };
-  const [program = "", ...before] = side.ctl.command;
-  const result = await (step.bare === true
-    ? runCommand(program, [...before, ...args], { ...options, env: bareEnvironment(env) })
+  const [program = "", ...baseArgs] = side.ctl.command;
+  const result = await (step.omitEndpoints === true
+    ? runCommand(program, [...baseArgs, ...args], { ...options, env: minimalEnv(env) })
     : side.ctl.run(args, options));
   for (const [name, pattern] of Object.entries(step.capture ?? {})) {
     const value = pattern.exec(result.stdout)?.[1];
@@ -116,7 +116,7 @@ async function openSide(name: CtlName): Promise<Side | string> {
   const opened = await openCtl(name, "");
   if (opened.skip !== false) return opened.skip;
   const cluster = await startCluster();
-  const ctl = opened.ctl.at(cluster.endpoints);
+  const ctl = opened.ctl.withEndpoints(cluster.endpoints);
   const captured = new Map<string, string>();
   const first = cluster.member(0);
   const { id } = await cluster.statusOf(first);
@@ -133,10 +133,10 @@ async function openSide(name: CtlName): Promise<Side | string> {
 
 export interface CompareOptions {
   /** A command that fails if the server lacks the feature under test. Its error becomes the skip reason. */
-  readonly needs?: readonly string[];
+  readonly requires?: readonly string[];
 }
 
-const commandLine = ({ env = {}, args }: Step): string =>
+const formatCommandLine = ({ env = {}, args }: Step): string =>
   [...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...args].join(" ");
 
 function assertSameResult(
@@ -161,7 +161,7 @@ function assertSameResult(
 export function compare(
   title: string,
   steps: readonly Step[],
-  { needs }: CompareOptions = {},
+  { requires }: CompareOptions = {},
 ): void {
   test(title, async (t) => {
     const [ours, theirs] = await Promise.all([openSide("kvorumctl"), openSide("etcdctl")]);
@@ -170,14 +170,14 @@ export function compare(
       return;
     }
     t.after(() => Promise.all([ours.cluster.dispose(), theirs.cluster.dispose()]));
-    const probe = needs === undefined ? undefined : await ours.ctl.run(needs);
+    const probe = requires === undefined ? undefined : await ours.ctl.run(requires);
     if (probe !== undefined && probe.code !== 0) {
       t.skip(probe.stderr.trim());
       return;
     }
     for (const step of steps) {
       const [actual, expected] = await Promise.all([runStep(ours, step), runStep(theirs, step)]);
-      await t.test(commandLine(step), () =>
+      await t.test(formatCommandLine(step), () =>
         assertSameResult(actual, expected, [ours, theirs], step),
       );
     }

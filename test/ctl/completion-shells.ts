@@ -10,26 +10,26 @@ import { shellQuote } from "../../packages/ctl/src/host/shell-quote.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import { runInProcess } from "../golden/programs.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { bareEnvironment, runCommand } from "../harness/run-command.ts";
+import { minimalEnv, runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Screen } from "./screen.ts";
 
 const dir = makeTempDir("completion-shells");
 const cluster = await startCluster({ after }, { size: 1 });
-const ODD = `/odd $x!\`"it's"\\;(*)"`;
-for (const key of ["/my dir/key", "/a:b=c@d e", "/日本 語", ODD]) {
+const SPECIAL_CHARS_KEY = `/odd $x!\`"it's"\\;(*)"`;
+for (const key of ["/my dir/key", "/a:b=c@d e", "/日本 語", SPECIAL_CHARS_KEY]) {
   await connect({ after }, cluster).kv.put({ key: Buffer.from(key), value: Buffer.from("x") });
 }
 
 // A stub that delegates completion to kvorumctl and records the last argument of any other command.
-const RECORD = join(dir, "arguments");
+const ARGS_FILE = join(dir, "arguments");
 writeFileSync(
   join(dir, "kvorumctl"),
   `#!/bin/sh
 [ "$1" = __complete ] && exec ${launcher("kvorumctl").map(shellQuote).join(" ")} "$@"
 for last; do :; done
-printf '%s\\n' "$last" >>${shellQuote(RECORD)}
+printf '%s\\n' "$last" >>${shellQuote(ARGS_FILE)}
 `,
   { mode: 0o755 },
 );
@@ -40,14 +40,14 @@ const env = {
   LANG: "C.UTF-8",
   ETCDCTL_ENDPOINTS: cluster.endpoints,
 };
-const EVALUATED = join(dir, "evaluated");
+const MARKER_FILE = join(dir, "evaluated");
 
 function skipReason(shell: string): string | false {
   const isInstalled = PATH.split(delimiter).some((pathDir) => existsSync(join(pathDir, shell)));
   return !isInstalled && `${shell} is not installed`;
 }
 
-async function scriptFor(shell: string): Promise<string> {
+async function writeCompletionScript(shell: string): Promise<string> {
   const path = join(dir, `script.${shell === "powershell" ? "ps1" : shell}`);
   writeFileSync(path, (await runInProcess({ args: ["completion", shell], env: {} })).stdout);
   return path;
@@ -57,9 +57,9 @@ async function scriptFor(shell: string): Promise<string> {
 const CASES: readonly (readonly [string, string])[] = [
   ["get /my\\ dir/k\t", "/my dir/key"],
   ['get "/my d\tk\t', "/my dir/key"],
-  ["get /o\t", ODD],
-  ['get "/odd \\$\t', ODD],
-  ["get '/odd $\t", ODD],
+  ["get /o\t", SPECIAL_CHARS_KEY],
+  ['get "/odd \\$\t', SPECIAL_CHARS_KEY],
+  ["get '/odd $\t", SPECIAL_CHARS_KEY],
   ["get /a:b=c@\t", "/a:b=c@d e"],
   [`'get' --sort-by "a b" --order=c\\ d /日\t`, "/日本 語"],
   ["get --order=A\t", "--order=ASCEND"],
@@ -70,18 +70,18 @@ export function testShell(shell: string, args: readonly string[], setup = ""): v
   test(`${shell} completes through quotes and escapes`, { skip: skipReason(shell) }, async (t) => {
     const screen = new Screen([shell, ...args, "-i"], { env, columns: 200 });
     t.after(() => screen.close());
-    rmSync(EVALUATED, { force: true });
+    rmSync(MARKER_FILE, { force: true });
     let count = 0;
     // Wait for each prompt, so that keystrokes do not arrive before the terminal is in raw mode.
     const type = async (keys: string): Promise<void> => {
       screen.press(keys, `echo ready-${++count}\r`);
-      await screen.shows(new RegExp(`^ready-${count}\\n.*\\S`, "m"));
+      await screen.waitForText(new RegExp(`^ready-${count}\\n.*\\S`, "m"));
     };
-    await type(`cd ${dir}; ${setup}source ${await scriptFor(shell)}; `);
+    await type(`cd ${dir}; ${setup}source ${await writeCompletionScript(shell)}; `);
     for (const [keys, expected] of CASES) {
-      writeFileSync(RECORD, "");
+      writeFileSync(ARGS_FILE, "");
       await type(`kvorumctl ${keys}; `);
-      const received = await waitFor(() => readFileSync(RECORD, "utf8"), "the command to run");
+      const received = await waitFor(() => readFileSync(ARGS_FILE, "utf8"), "the command to run");
       assert.equal(received, `${expected}\n`, `${keys}\n${screen.text}`);
     }
     // Ctrl-U clears the line without running it.
@@ -89,7 +89,7 @@ export function testShell(shell: string, args: readonly string[], setup = ""): v
     await type(`kvorumctl get --user "${touch}" "${touch}/\t\u0015`);
     await type(`kvorumctl get ${touch}/\t\u0015`);
     await type(`kvorumctl get \`touch evaluated\`/\t\u0015`);
-    assert.ok(!existsSync(EVALUATED), "completion executed a command substitution");
+    assert.ok(!existsSync(MARKER_FILE), "completion executed a command substitution");
   });
 }
 
@@ -100,33 +100,33 @@ export function testPowerShell(): void {
     const cases: readonly (readonly [string, string])[] = [
       ["get '/my dir/k", "/my dir/key"],
       ["get /my` dir/k", "/my dir/key"],
-      ['get "/odd `$', ODD],
+      ['get "/odd `$', SPECIAL_CHARS_KEY],
       ["get /a:b=c@", "/a:b=c@d e"],
       [`'get' --sort-by "a b" --order '' /日`, "/日本 語"],
       ["get --order=A", "--order=ASCEND"],
-      [`get "$(touch ${EVALUATED})" /my`, ""],
+      [`get "$(touch ${MARKER_FILE})" /my`, ""],
       ["config set ", "auto-compaction-mode"],
     ];
     const lines = join(dir, "lines");
     writeFileSync(lines, cases.map(([line]) => `kvorumctl ${line}\n`).join(""));
-    writeFileSync(RECORD, "");
-    rmSync(EVALUATED, { force: true });
-    const script = `. ${await scriptFor("powershell")}
+    writeFileSync(ARGS_FILE, "");
+    rmSync(MARKER_FILE, { force: true });
+    const script = `. ${await writeCompletionScript("powershell")}
     foreach ($line in Get-Content ${lines}) {
       $found = TabExpansion2 $line $line.Length
       if ($line -match 'touch') { kvorumctl ''; continue }
       Invoke-Expression ($line.Substring(0, $found.ReplacementIndex) + $found.CompletionMatches[0].CompletionText)
     }`;
-    const quiet = { POWERSHELL_TELEMETRY_OPTOUT: "1", POWERSHELL_UPDATECHECK: "Off" };
+    const noTelemetry = { POWERSHELL_TELEMETRY_OPTOUT: "1", POWERSHELL_UPDATECHECK: "Off" };
     const result = await runCommand("pwsh", ["-NoProfile", "-Command", script], {
-      env: bareEnvironment({ ...env, ...quiet, DOTNET_SYSTEM_GLOBALIZATION_INVARIANT: "1" }),
+      env: minimalEnv({ ...env, ...noTelemetry, DOTNET_SYSTEM_GLOBALIZATION_INVARIANT: "1" }),
       timeoutMs: 120_000,
     });
     assert.equal(result.stderr, "");
     assert.equal(
-      readFileSync(RECORD, "utf8"),
+      readFileSync(ARGS_FILE, "utf8"),
       cases.map(([, expected]) => `${expected}\n`).join(""),
     );
-    assert.ok(!existsSync(EVALUATED), "completion executed a command substitution");
+    assert.ok(!existsSync(MARKER_FILE), "completion executed a command substitution");
   });
 }

@@ -36,8 +36,8 @@ async function complete(...words: string[]): Promise<string[]> {
 test("keys are completed one path segment at a time", async () => {
   assert.deepEqual(await complete("get", ""), ["/app/", "/b", "c"]);
   assert.deepEqual(await complete("get", "/a"), ["/app/"]);
-  const inside = ["/app/a:b/", "/app/db/", "/app/name", "/app/two cells"];
-  assert.deepEqual(await complete("get", "/app/"), inside);
+  const children = ["/app/a:b/", "/app/db/", "/app/name", "/app/two cells"];
+  assert.deepEqual(await complete("get", "/app/"), children);
   assert.deepEqual(await complete("history", "--prefix", "/app/db/h"), ["/app/db/host"]);
   assert.deepEqual(await complete("put", "/app/name", ""), []);
 });
@@ -47,9 +47,9 @@ test("the typed text is left unchanged if too many keys match", async () => {
   const file = keys.map((key) => `${JSON.stringify({ key, value: "" })}\n`).join("");
   const result = await ctl.run(["import", "-"], { input: file });
   assert.equal(result.code, 0);
-  const found = await complete("get", "/many/");
-  assert.equal(found[0], "/many/");
-  assert.ok(found.length < keys.length);
+  const candidates = await complete("get", "/many/");
+  assert.equal(candidates[0], "/many/");
+  assert.ok(candidates.length < keys.length);
 });
 
 test("members, users, roles and settings are completed", async () => {

@@ -4,20 +4,20 @@ import { type AddressInfo, createServer } from "node:net";
 import { test } from "node:test";
 import { startCluster } from "../client/connect.ts";
 import { openCtl } from "../harness/ctl.ts";
-import { start } from "../harness/run-command.ts";
+import { startCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type BackgroundCommand, runInBackground } from "./background.ts";
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
-const lease = [[/\/[0-9a-f]{10,16}\b/g, "/LEASE"]] as const;
+const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
+const leaseMasks = [[/\/[0-9a-f]{10,16}\b/g, "/LEASE"]] as const;
 
 compare("locks and elections", [
   line("lock"),
   line("lock a -- true"),
   line("lock a --ttl=5 -- sh -c exit\t7"),
-  { args: ["lock", "a", "--", "sh", "-c", "env | grep ^ETCD_LOCK | sort; exit 7"], same: lease },
+  { args: ["lock", "a", "--", "sh", "-c", "env | grep ^ETCD_LOCK | sort; exit 7"], masks: leaseMasks },
   { args: ["lock", "a", "--", "sh", "-c", "kill -9 $$"] },
   line("lock a -- no-such-program-anywhere"),
   line("lock a --ttl=x"),
@@ -62,16 +62,16 @@ for (const name of ["etcdctl", "kvorumctl"] as const) {
 }
 
 test("a signal cancels the wait for a lock at any point", async (t) => {
-  const silent = createServer();
-  t.after(() => silent.close());
-  await once(silent.listen(0, "127.0.0.1"), "listening");
-  const { port } = silent.address() as AddressInfo;
+  const unresponsive = createServer();
+  t.after(() => unresponsive.close());
+  await once(unresponsive.listen(0, "127.0.0.1"), "listening");
+  const { port } = unresponsive.address() as AddressInfo;
   const [node = "", program = ""] = launcher("kvorumctl");
-  const child = start(node, [program, `--endpoints=127.0.0.1:${port}`, "lock", "mine"]);
-  let errors = "";
-  child.stderr?.on("data", (chunk: Buffer) => (errors += chunk.toString()));
-  const ended = once(child, "close");
-  await once(silent, "connection");
+  const child = startCommand(node, [program, `--endpoints=127.0.0.1:${port}`, "lock", "mine"]);
+  let stderr = "";
+  child.stderr?.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
+  const closed = once(child, "close");
+  await once(unresponsive, "connection");
   child.kill("SIGINT");
-  assert.deepEqual([await ended, errors], [[1, null], "Error: context canceled\n"]);
+  assert.deepEqual([await closed, stderr], [[1, null], "Error: context canceled\n"]);
 });

@@ -6,14 +6,14 @@ import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { found } from "./doctor-helpers.ts";
+import { listFindings } from "./doctor-helpers.ts";
 
 const QUOTA = "quota-backend-bytes";
-const OWN_BYTES = 500_000;
+const FLAG_QUOTA_BYTES = 500_000;
 const skip = serverKind() !== "kvorum" && "etcd has no cluster-wide settings";
 
 /** Returns the number of `config list` RPCs that a member has served. */
-async function listCalls({ clientUrl }: Member): Promise<number> {
+async function countListCalls({ clientUrl }: Member): Promise<number> {
   const page = await (await fetch(`${clientUrl}/metrics`)).text();
   const calls = /^grpc_server_started_total\{.*"List".*"kvorumpb\.Settings".*\} (\d+)$/m;
   const [, count] = calls.exec(page) ?? [];
@@ -21,7 +21,7 @@ async function listCalls({ clientUrl }: Member): Promise<number> {
   return Number(count);
 }
 
-interface Listed {
+interface ConfigList {
   readonly settings: readonly {
     readonly name: string;
     readonly cluster: string | null;
@@ -34,22 +34,22 @@ describe("cluster settings", { skip }, () => {
   let ctl: Ctl;
 
   before(async () => {
-    cluster = await Cluster.start({ size: 3, flags: { [QUOTA]: String(OWN_BYTES) } });
+    cluster = await Cluster.start({ size: 3, flags: { [QUOTA]: String(FLAG_QUOTA_BYTES) } });
     ctl = kvorumctl(cluster.endpoints);
   });
   after(() => cluster.dispose());
 
   /** Writes a value that by itself exceeds the quota set by the members' flags. */
   const put = async (member: Member) =>
-    cluster.clientOf(member).put(member.name).value("x".repeat(OWN_BYTES));
-  const quotaOf = async (member: Member): Promise<number> => {
+    cluster.clientOf(member).put(member.name).value("x".repeat(FLAG_QUOTA_BYTES));
+  const getQuota = async (member: Member): Promise<number> => {
     const [one] = await ctl
-      .at(member.endpoint)
+      .withEndpoints(member.endpoint)
       .json<[{ Status: { dbSizeQuota: number } }]>("endpoint", "status");
     return one.Status.dbSizeQuota;
   };
-  const listed = async () => {
-    const { settings } = await ctl.json<Listed>("config", "list");
+  const getQuotaSetting = async () => {
+    const { settings } = await ctl.json<ConfigList>("config", "list");
     return settings.find(({ name }) => name === QUOTA);
   };
 
@@ -71,38 +71,38 @@ describe("cluster settings", { skip }, () => {
     member.flags[QUOTA] = "600000";
     await member.start();
     assert.ok(member.hasLogged("cluster settings override this member's flags"));
-    assert.equal(await quotaOf(member), 2 ** 30);
+    assert.equal(await getQuota(member), 2 ** 30);
     const flags = { m0: "500000", m1: "500000", m2: "600000" };
-    assert.deepEqual(await listed(), { name: QUOTA, cluster: "1GiB", flags });
+    assert.deepEqual(await getQuotaSetting(), { name: QUOTA, cluster: "1GiB", flags });
     const line = /^quota-backend-bytes +1GiB +cluster, not 500000 \(m0, m1\), 600000 \(m2\)$/m;
     assert.match(await ctl.out("config", "list"), line);
-    assert.deepEqual(await found(cluster.endpoints), []);
+    assert.deepEqual(await listFindings(cluster.endpoints), []);
   });
 
   test("each member is queried once for its settings", async () => {
-    const queried = async () => Promise.all(cluster.members.map(listCalls));
-    const before = await queried();
+    const getCallCounts = async () => Promise.all(cluster.members.map(countListCalls));
+    const before = await getCallCounts();
     await ctl.out("config", "list");
     assert.deepEqual(
-      await queried(),
+      await getCallCounts(),
       before.map((count) => count + 1),
     );
   });
 
   test("an invalid value changes nothing and gets a one-line error", async () => {
-    const words = ["config", "set", "max-txn-ops", "7", "quota-backend", "8GiB"];
-    const { stdout, stderr, code } = await ctl.run(words);
+    const args = ["config", "set", "max-txn-ops", "7", "quota-backend", "8GiB"];
+    const { stdout, stderr, code } = await ctl.run(args);
     const expected = `Error: unknown cluster setting "quota-backend": did you mean ${QUOTA}?\n`;
     assert.deepEqual([stdout, stderr, code], ["", expected, 128]);
-    const { settings } = await ctl.json<Listed>("config", "list");
+    const { settings } = await ctl.json<ConfigList>("config", "list");
     assert.equal(settings.find(({ name }) => name === "max-txn-ops")?.cluster, null);
   });
 
   test("once the setting is removed, each member uses its own flag", async () => {
     await ctl.out("config", "unset", QUOTA);
-    const quotas = async () => Promise.all(cluster.members.map(quotaOf));
-    const isBack = async () => (await quotas()).join() === "500000,500000,600000";
-    await waitFor(isBack, "the quotas to revert to the flag values");
+    const quotas = async () => Promise.all(cluster.members.map(getQuota));
+    const isReverted = async () => (await quotas()).join() === "500000,500000,600000";
+    await waitFor(isReverted, "the quotas to revert to the flag values");
     const line = /^quota-backend-bytes +500000 \(m0, m1\), 600000 \(m2\) +flags, which differ$/m;
     assert.match(await ctl.out("config", "list"), line);
   });
@@ -111,9 +111,9 @@ describe("cluster settings", { skip }, () => {
     await ctl.out("user", "add", "root:pw");
     await ctl.out("user", "add", "ann:pw");
     await ctl.out("auth", "enable");
-    const words = ["config", "set", "max-txn-ops", "7"];
-    const rejected = await ctl.run([...words, "--user=ann:pw"]);
+    const args = ["config", "set", "max-txn-ops", "7"];
+    const rejected = await ctl.run([...args, "--user=ann:pw"]);
     assert.match(rejected.stderr, /permission denied/);
-    await ctl.out(...words, "--user=root:pw");
+    await ctl.out(...args, "--user=root:pw");
   });
 });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { runInProcess } from "../golden/programs.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 
-type Variables = Readonly<Record<string, string>>;
+type Env = Readonly<Record<string, string>>;
 
 export interface Result {
   readonly code: number | string;
@@ -15,20 +15,20 @@ export interface Result {
 export class ContextRunner {
   readonly file: string = join(makeTempDir("contexts"), "contexts.json");
 
-  async run(line: string, variables: Variables = {}, input = ""): Promise<Result> {
-    const env = { KVORUMCTL_CONTEXTS: this.file, ...variables };
+  async run(line: string, extraEnv: Env = {}, input = ""): Promise<Result> {
+    const env = { KVORUMCTL_CONTEXTS: this.file, ...extraEnv };
     const { exit, stdout, stderr } = await runInProcess({ args: line.split(" "), env }, input);
     return { code: exit, stdout: stdout.toString(), stderr: stderr.toString() };
   }
 
-  async out(line: string, variables?: Variables): Promise<string> {
-    const { code, stdout, stderr } = await this.run(line, variables);
+  async out(line: string, extraEnv?: Env): Promise<string> {
+    const { code, stdout, stderr } = await this.run(line, extraEnv);
     assert.deepEqual([code, stderr], [0, ""], line);
     return stdout;
   }
 
-  async assertRejects(line: string, reason: RegExp, variables?: Variables): Promise<void> {
-    const { code, stdout, stderr } = await this.run(line, variables);
+  async assertRejects(line: string, reason: RegExp, extraEnv?: Env): Promise<void> {
+    const { code, stdout, stderr } = await this.run(line, extraEnv);
     assert.notEqual(code, 0, line);
     assert.match(stderr, reason, `${line}: ${stdout}${stderr}`);
   }

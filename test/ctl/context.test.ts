@@ -29,7 +29,7 @@ async function out(line: string, env?: Record<string, string>): Promise<string> 
   return stdout;
 }
 
-async function rejection(line: string, env?: Record<string, string>): Promise<string> {
+async function runFailing(line: string, env?: Record<string, string>): Promise<string> {
   const { code, stdout, stderr } = await run(line, env);
   assert.notEqual(code, 0, line);
   assert.equal(stdout, "");
@@ -37,24 +37,24 @@ async function rejection(line: string, env?: Record<string, string>): Promise<st
 }
 
 test("commands use the current context unless they specify another cluster", async () => {
-  const there = other.endpoints;
+  const otherEndpoints = other.endpoints;
   await out(`put where one --endpoints=${cluster.endpoints}`);
-  await out(`put where two --endpoints=${there}`);
-  const variable = { HOME: home, ETCDCTL_ENDPOINTS: there };
-  await out(`context add one --endpoints=${cluster.endpoints}`, variable);
-  await out("context add two", variable);
-  const wrong = await rejection("context add three --endpoints=here:::");
-  assert.match(wrong, /^Error: invalid endpoint "here:::": expected host:port\n/);
-  assert.match(await rejection("context use three"), /^Error: context three does not exist/);
+  await out(`put where two --endpoints=${otherEndpoints}`);
+  const endpointsEnv = { HOME: home, ETCDCTL_ENDPOINTS: otherEndpoints };
+  await out(`context add one --endpoints=${cluster.endpoints}`, endpointsEnv);
+  await out("context add two", endpointsEnv);
+  const invalidError = await runFailing("context add three --endpoints=here:::");
+  assert.match(invalidError, /^Error: invalid endpoint "here:::": expected host:port\n/);
+  assert.match(await runFailing("context use three"), /^Error: context three does not exist/);
   await out("context use one");
   assert.equal(await out("get where --print-value-only"), "one\n");
   assert.equal(await out("get where --print-value-only --context=two"), "two\n");
-  assert.equal(await out(`get where --print-value-only --endpoints=${there}`), "two\n");
-  const named = { HOME: home, KVORUMCTL_CONTEXT: "two" };
-  assert.equal(await out("get where --print-value-only", named), "two\n");
-  assert.equal(await out("get where --print-value-only", variable), "two\n");
+  assert.equal(await out(`get where --print-value-only --endpoints=${otherEndpoints}`), "two\n");
+  const contextEnv = { HOME: home, KVORUMCTL_CONTEXT: "two" };
+  assert.equal(await out("get where --print-value-only", contextEnv), "two\n");
+  assert.equal(await out("get where --print-value-only", endpointsEnv), "two\n");
   assert.match(
-    await rejection("get where --context=three"),
+    await runFailing("get where --context=three"),
     /^Error: context three does not exist/,
   );
   assert.match(await out("context list"), /^\* one {2}\S+\n {2}two {2}\S+\n$/);
@@ -80,7 +80,7 @@ test("a read-only context rejects every write that is not explicitly allowed", a
     `put a 2 --endpoints=${cluster.endpoints}`,
   ];
   for (const change of changes) {
-    assert.match(await rejection(change), /context prod is read-only.*--allow-changes/, change);
+    assert.match(await runFailing(change), /context prod is read-only.*--allow-changes/, change);
   }
   assert.equal(await out("get a --print-value-only"), "1\n");
   assert.equal(await out("undo a --dry-run"), "- a\n1 to delete\n");
@@ -109,41 +109,41 @@ test("a saved password is never sent to another cluster, and can be replaced", a
 
 test("a corrupt or world-readable contexts file gets a one-line error", async () => {
   chmodSync(file, 0o644);
-  const open = await rejection("get a");
+  const permissionError = await runFailing("get a");
   assert.equal(
-    open,
+    permissionError,
     `Error: ${file}: the file contains a password and is accessible to other users; restrict its permissions: chmod 600 ${file}\n`,
   );
   chmodSync(file, 0o600);
-  const whole = readFileSync(file, "utf8");
-  for (const [text, why] of [
-    [whole.slice(0, -10), "JSON"],
+  const original = readFileSync(file, "utf8");
+  for (const [text, reason] of [
+    [original.slice(0, -10), "JSON"],
     ["[]", "expected a JSON object"],
     ['{"contexts":{"a":{"endpoint":"b"}}}', 'context a has an unknown field "endpoint"'],
     ['{"contexts":{"a":{"endpoints":"b"}}}', '"endpoints" of context a must be a list of strings'],
     ['{"current":"b","contexts":{}}', 'unknown context "b"'],
   ] as const) {
     writeFileSync(file, text);
-    const output = await rejection("get a");
-    assert.ok(output.startsWith(`Error: ${file}: `) && output.includes(why), output);
+    const output = await runFailing("get a");
+    assert.ok(output.startsWith(`Error: ${file}: `) && output.includes(reason), output);
     assert.equal(output.split("\n").length, 2);
   }
-  writeFileSync(file, whole);
+  writeFileSync(file, original);
 });
 
 test("there are no contexts if the home directory is missing or inaccessible", async () => {
-  const at = `--endpoints=${cluster.endpoints}`;
+  const endpointsFlag = `--endpoints=${cluster.endpoints}`;
   const dir = join(home, "file");
   writeFileSync(dir, "");
   mkdirSync(join(home, "empty"));
   for (const env of [{}, { HOME: "" }, { HOME: dir }, { HOME: join(home, "empty") }]) {
-    await out(`get a ${at}`, env);
+    await out(`get a ${endpointsFlag}`, env);
   }
   assert.match(
-    await rejection(`context add a ${at}`, {}),
+    await runFailing(`context add a ${endpointsFlag}`, {}),
     /^Error: cannot locate the contexts file/,
   );
   const elsewhere = { KVORUMCTL_CONTEXTS: join(home, "new/folder/c.json") };
-  await out(`context add a ${at}`, elsewhere);
+  await out(`context add a ${endpointsFlag}`, elsewhere);
   await out("get a --context=a", elsewhere);
 });

@@ -10,7 +10,7 @@ import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import { corruptValue } from "../harness/corrupt-value.ts";
 import type { Member } from "../harness/member.ts";
-import { found, report, restartWith } from "./doctor-helpers.ts";
+import { listFindings, getDoctorReport, restartWith } from "./doctor-helpers.ts";
 
 async function start(
   t: TestContext,
@@ -29,7 +29,7 @@ test("doctor reports a corrupt record that has not been read yet", async (t) => 
   await member.stop();
   corruptValue(member, "lost....");
   await member.start();
-  assert.deepEqual(await found(cluster.endpoints), ["m0 damage"]);
+  assert.deepEqual(await listFindings(cluster.endpoints), ["m0 damage"]);
 });
 
 test("doctor reports a member whose data has diverged", async (t) => {
@@ -50,17 +50,17 @@ test("doctor reports a member whose data has diverged", async (t) => {
       `--initial-cluster-token=${flags["initial-cluster-token"]}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
     );
-  const odd = cluster.member(2);
+  const diverged = cluster.member(2);
   for (const member of cluster.members) {
-    await restore(member === odd ? "wrong" : "right", member, member.dataDir);
+    await restore(member === diverged ? "wrong" : "right", member, member.dataDir);
   }
   // The cluster ID is in the WAL. With a WAL from the correct snapshot, the diverged member can join.
   const donor = join(cluster.dir, "donor");
-  await restore("right", odd, donor);
-  cpSync(join(donor, "member/wal"), join(odd.dataDir, "member/wal"), { recursive: true });
+  await restore("right", diverged, donor);
+  cpSync(join(donor, "member/wal"), join(diverged.dataDir, "member/wal"), { recursive: true });
   await cluster.startAll();
   await cluster.leader();
-  assert.deepEqual(await found(cluster.endpoints), ["m2 hashes"]);
+  assert.deepEqual(await listFindings(cluster.endpoints), ["m2 hashes"]);
 });
 
 test("doctor reports history that is never compacted", async (t) => {
@@ -69,13 +69,13 @@ test("doctor reports history that is never compacted", async (t) => {
   for (let batch = 0; batch < 100; batch++) {
     await Promise.all(Array.from({ length: 100 }, (_, i) => client.put(`key${i}`).value("x")));
   }
-  const { findings } = await report(cluster.endpoints);
+  const { findings } = await getDoctorReport(cluster.endpoints);
   assert.deepEqual(
     findings.map(({ problem }) => problem.replace(/use .*/, "")),
     ["the history is not being compacted: 10,001 revisions of 100 keys "],
   );
   await restartWith(cluster, cluster.member(0), { "auto-compaction-retention": "1h" });
-  assert.deepEqual(await found(cluster.endpoints), []);
+  assert.deepEqual(await listFindings(cluster.endpoints), []);
 });
 
 test("doctor reports a nearly full database", async (t) => {
@@ -86,7 +86,7 @@ test("doctor reports a nearly full database", async (t) => {
   const [{ Status }] = await ctl.json<[{ Status: { dbSize: number } }]>("endpoint", "status");
   const quota = Math.floor(Status.dbSize / 0.9);
   await restartWith(cluster, cluster.member(0), { "quota-backend-bytes": String(quota) });
-  assert.deepEqual(await found(cluster.endpoints), ["m0 space"]);
+  assert.deepEqual(await listFindings(cluster.endpoints), ["m0 space"]);
 });
 
 test("doctor reports a certificate that expires soon", async (t) => {
@@ -104,14 +104,14 @@ test("doctor reports a certificate that expires soon", async (t) => {
   });
   await cluster.startAll();
   const ca = testCa.writeFile(cluster.dir);
-  assert.deepEqual(await found(url, [`--cacert=${ca}`]), ["m0 certificates"]);
+  assert.deepEqual(await listFindings(url, [`--cacert=${ca}`]), ["m0 certificates"]);
 });
 
 test("doctor asks an unauthenticated caller to authenticate as root", async (t) => {
   const { cluster, ctl } = await start(t);
   await ctl.out("user", "add", "root:pw");
   await ctl.out("auth", "enable");
-  const { findings } = await report(cluster.endpoints);
+  const { findings } = await getDoctorReport(cluster.endpoints);
   assert.deepEqual(
     findings.map(({ next }) => next),
     [["authenticate as a user with the root role: --user=root"]],

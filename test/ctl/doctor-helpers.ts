@@ -22,7 +22,7 @@ export interface Report {
 export const faultFlag = (name: string): string =>
   `--import=${join(import.meta.dirname, "faults", name)}`;
 
-export async function report(
+export async function getDoctorReport(
   endpoints: string,
   args: readonly string[] = [],
   options: RunOptions = {},
@@ -34,15 +34,15 @@ export async function report(
     ...options,
   });
   assert.equal(stderr, "");
-  const found = JSON.parse(stdout) as Report;
-  assert.equal(code, found.healthy ? 0 : 7);
-  for (const { next, problem } of found.findings) assert.ok(next.length > 0, problem);
-  return found;
+  const listFindings = JSON.parse(stdout) as Report;
+  assert.equal(code, listFindings.healthy ? 0 : 7);
+  for (const { next, problem } of listFindings.findings) assert.ok(next.length > 0, problem);
+  return listFindings;
 }
 
 /** Returns each finding as "<where> <check>". */
-export async function found(...args: Parameters<typeof report>): Promise<readonly string[]> {
-  return (await report(...args)).findings.map(({ where, check }) => `${where} ${check}`);
+export async function listFindings(...args: Parameters<typeof getDoctorReport>): Promise<readonly string[]> {
+  return (await getDoctorReport(...args)).findings.map(({ where, check }) => `${where} ${check}`);
 }
 
 /** Restarts a member with different flags or a different command. Returns a function that reverts the change. */

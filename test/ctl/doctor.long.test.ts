@@ -10,12 +10,12 @@ import { kvorumctl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { faultFlag, found, report, restartWith } from "./doctor-helpers.ts";
+import { faultFlag, listFindings, getDoctorReport, restartWith } from "./doctor-helpers.ts";
 
 const tools = await goTools("etcd");
 
 /** The checks that doctor skips shortly after startup, by server kind. */
-const UNKNOWN: Readonly<Record<ServerKind, string>> = {
+const NOT_CHECKED: Readonly<Record<ServerKind, string>> = {
   kvorum: "Not checked on m0, m1, m2 (available six hours after the member starts): growth\n",
   etcd: "Not checked on m0, m1, m2 (not in the metrics): damage, growth, memory\n",
 };
@@ -29,11 +29,11 @@ for (const kind of ["kvorum", "etcd"] as const) {
     });
     after(() => cluster.dispose());
     /** Doctor discovers the other members from one endpoint. */
-    const runDoctor = () => found(cluster.member(0).endpoint);
+    const runDoctor = () => listFindings(cluster.member(0).endpoint);
 
     test("a healthy cluster has no findings", async () => {
       const { stdout, stderr, code } = await kvorumctl(cluster.member(0).endpoint).run(["doctor"]);
-      assert.deepEqual([stdout, stderr, code], [`All is well.\n${UNKNOWN[kind]}`, "", 0]);
+      assert.deepEqual([stdout, stderr, code], [`All is well.\n${NOT_CHECKED[kind]}`, "", 0]);
     });
 
     test("doctor reports a member that is down", async (t) => {
@@ -46,7 +46,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       t.after(
         await restartWith(cluster, cluster.member(2), { "quota-backend-bytes": "1000000000" }),
       );
-      const { findings } = await report(cluster.endpoints);
+      const { findings } = await getDoctorReport(cluster.endpoints);
       assert.deepEqual(
         findings.map(({ problem }) => problem),
         ["--quota-backend-bytes differs between members: 2147483648 (m0, m1), 1000000000 (m2)"],
@@ -60,10 +60,10 @@ for (const kind of ["kvorum", "etcd"] as const) {
     });
 
     test("doctor reports a listener on all interfaces without TLS or auth", async (t) => {
-      const all = `http://0.0.0.0:${cluster.member(2).clientPort}`;
-      t.after(await restartWith(cluster, cluster.member(2), { "listen-client-urls": all }));
+      const wildcardUrl = `http://0.0.0.0:${cluster.member(2).clientPort}`;
+      t.after(await restartWith(cluster, cluster.member(2), { "listen-client-urls": wildcardUrl }));
       assert.deepEqual(await runDoctor(), ["m2 access"]);
-      assert.deepEqual(await found(cluster.endpoints, ["--skip=access"]), []);
+      assert.deepEqual(await listFindings(cluster.endpoints, ["--skip=access"]), []);
     });
 
     test("doctor reports a watcher that does not read its events", async (t) => {
@@ -77,9 +77,9 @@ for (const kind of ["kvorum", "etcd"] as const) {
       });
       const createRequest = WatchCreateRequest.create({ key: Buffer.from("watched") });
       const message = WatchRequest.encode(WatchRequest.create({ createRequest }));
-      const head = Buffer.alloc(5);
-      head.writeUInt32BE(message.length, 1);
-      stream.write(Buffer.concat([head, message]));
+      const frameHeader = Buffer.alloc(5);
+      frameHeader.writeUInt32BE(message.length, 1);
+      stream.write(Buffer.concat([frameHeader, message]));
       stream.pause();
       // etcd buffers more than 100 responses for a watcher before it counts it as slow.
       const value = "x".repeat(20_000);
@@ -131,18 +131,18 @@ describe("with host faults", () => {
     const command = [node, faultFlag("fast-clock.mjs"), ...rest];
     member.env["CLOCK_AHEAD_DAYS"] = "0.01";
     t.after(await restartWith(cluster, member, {}, command));
-    const { findings } = await report(cluster.endpoints);
+    const { findings } = await getDoctorReport(cluster.endpoints);
     assert.match(findings.map(({ problem }) => problem).join(), /^its clock is about 86\d s ahead/);
   });
 
   test("doctor reports a slow disk", async (t) => {
     // Use a single member, which cannot respond until its own disk write completes.
-    const alone = await startCluster(t, { size: 1, kind: "kvorum" });
-    const member = alone.member(0);
+    const singleMember = await startCluster(t, { size: 1, kind: "kvorum" });
+    const member = singleMember.member(0);
     const [node = "", ...rest] = member.command;
-    await restartWith(alone, member, {}, [node, faultFlag("slow-disk.mjs"), ...rest]);
-    for (let i = 0; i < 12; i++) await alone.clientOf(member).put("a").value("b");
-    assert.deepEqual(await found(alone.endpoints), ["m0 disk"]);
+    await restartWith(singleMember, member, {}, [node, faultFlag("slow-disk.mjs"), ...rest]);
+    for (let i = 0; i < 12; i++) await singleMember.clientOf(member).put("a").value("b");
+    assert.deepEqual(await listFindings(singleMember.endpoints), ["m0 disk"]);
   });
 
   test("doctor reports that the last backup is more than a week old", async () => {
@@ -150,15 +150,15 @@ describe("with host faults", () => {
       NODE_OPTIONS: faultFlag("fast-clock.mjs"),
       CLOCK_AHEAD_DAYS: "8",
     };
-    const first = await report(cluster.endpoints, [], { env });
+    const first = await getDoctorReport(cluster.endpoints, [], { env });
     assert.deepEqual(
       first.findings.map(({ check }) => check),
       ["backups"],
     );
-    const saving = Math.floor(Date.now() / 1000) * 1000;
-    const one = kvorumctl(cluster.member(1).endpoint);
-    await one.out("snapshot", "save", join(cluster.dir, "backup.db"));
-    const second = await report(cluster.endpoints, [], { env });
-    assert.ok(Date.parse(second.findings[0]?.since ?? "") >= saving);
+    const saveStartMs = Math.floor(Date.now() / 1000) * 1000;
+    const memberCtl = kvorumctl(cluster.member(1).endpoint);
+    await memberCtl.out("snapshot", "save", join(cluster.dir, "backup.db"));
+    const second = await getDoctorReport(cluster.endpoints, [], { env });
+    assert.ok(Date.parse(second.findings[0]?.since ?? "") >= saveStartMs);
   });
 });

@@ -1,11 +1,11 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, more: Partial<Step> = {}): Step => ({
+const line = (text: string, options: Partial<Step> = {}): Step => ({
   args: text.split(" ").filter((word) => word !== ""),
-  bare: true,
-  ...more,
+  omitEndpoints: true,
+  ...options,
 });
-const at = "--endpoints={endpoint}";
+const endpointsFlag = "--endpoints={endpoint}";
 
 compare("the command line", [
   line(""),
@@ -63,43 +63,43 @@ compare("the command line", [
   line("get --hexx"),
   line('get --endpoints=a"b k'),
   line("completion"),
-  line("completion tcsh", { same: [[/[\s\S]*/, ""]] }),
-  line(`${at} put a 1`),
-  line(`put ${at} a 2`),
-  line(`put a 3 ${at}`),
+  line("completion tcsh", { masks: [[/[\s\S]*/, ""]] }),
+  line(`${endpointsFlag} put a 1`),
+  line(`put ${endpointsFlag} a 2`),
+  line(`put a 3 ${endpointsFlag}`),
   line(`put a 4 --endpoints {endpoint}`),
-  line(`pu a 5 ${at}`),
-  line(`g ${at} a`),
+  line(`pu a 5 ${endpointsFlag}`),
+  line(`g ${endpointsFlag} a`),
   line(`w`, {}),
-  line(`mem li ${at}`),
+  line(`mem li ${endpointsFlag}`),
   // kvorumctl-only commands with the same prefix must not break etcdctl's abbreviations.
   line("s save -h"),
   line("do validate -h"),
-  line(`endp heal ${at}`),
-  line(`end s ${at} -w json`, {
-    same: [
+  line(`endp heal ${endpointsFlag}`),
+  line(`end s ${endpointsFlag} -w json`, {
+    masks: [
       [/"dbSize\w*":\d+,/g, ""],
       // Kvorum members also report their release, which etcdctl does not print.
       [/,"Kvorum":\{[^}]*\}/g, ""],
     ],
   }),
-  line(`-wjson ${at} get a`),
-  line(`-w json ${at} get a`),
-  line(`-w=json ${at} get a`),
-  line(`--write-out json ${at} get a`),
-  line(`--hex=false ${at} get a`),
-  line(`--hex ${at} get a`),
+  line(`-wjson ${endpointsFlag} get a`),
+  line(`-w json ${endpointsFlag} get a`),
+  line(`-w=json ${endpointsFlag} get a`),
+  line(`--write-out json ${endpointsFlag} get a`),
+  line(`--hex=false ${endpointsFlag} get a`),
+  line(`--hex ${endpointsFlag} get a`),
   line("get a", { env: { ETCDCTL_ENDPOINTS: "{endpoint}" } }),
   line("get a", { env: { ETCDCTL_ENDPOINTS: "{endpoint}", ETCDCTL_WRITE_OUT: "json" } }),
   line("get a", { env: { ETCDCTL_ENDPOINTS: "{endpoint}", ETCDCTL_HEX: "true" } }),
   line("get a", { env: { ETCDCTL_ENDPOINTS: "{endpoint}", ETCDCTL_DIAL_TIMEOUT: "nonsense" } }),
-  line(`get a ${at}`, { env: { ETCDCTL_ENDPOINTS: "{endpoint}" } }),
-  line(`get a ${at}`, { env: { ETCDCTL_PREFIX: "1" } }),
-  line(`get a ${at} -w json`, { env: { ETCDCTL_WRITE_OUT: "json" } }),
-  line(`endpoint health ${at}`, { env: { ETCDCTL_CLUSTER: "true" } }),
-  line(`get a ${at} --cert=`),
-  line(`get a ${at} --cert=/nonexistent/cert --key=/nonexistent/key`),
-  line(`get a ${at} --cert=/nonexistent/cert`),
-  line(`get a ${at} --cacert=/nonexistent/ca`),
+  line(`get a ${endpointsFlag}`, { env: { ETCDCTL_ENDPOINTS: "{endpoint}" } }),
+  line(`get a ${endpointsFlag}`, { env: { ETCDCTL_PREFIX: "1" } }),
+  line(`get a ${endpointsFlag} -w json`, { env: { ETCDCTL_WRITE_OUT: "json" } }),
+  line(`endpoint health ${endpointsFlag}`, { env: { ETCDCTL_CLUSTER: "true" } }),
+  line(`get a ${endpointsFlag} --cert=`),
+  line(`get a ${endpointsFlag} --cert=/nonexistent/cert --key=/nonexistent/key`),
+  line(`get a ${endpointsFlag} --cert=/nonexistent/cert`),
+  line(`get a ${endpointsFlag} --cacert=/nonexistent/ca`),
   line("get a --endpoints="),
 ]);

@@ -9,22 +9,22 @@ import { type BackgroundCommand, runInBackground } from "./background.ts";
 const cluster = await startCluster({ after }, { size: 1 });
 const ctl = kvorumctl(cluster.endpoints);
 
-const shows = (command: BackgroundCommand, text: string): Promise<boolean> =>
+const waitForOutput = (command: BackgroundCommand, text: string): Promise<boolean> =>
   waitFor(() => command.output() === text, JSON.stringify(text));
 
 describe("kvorumctl group", () => {
   test("a member is listed until its process exits, for any reason", async () => {
     const watch = runInBackground(ctl, "group", "members", "--watch", "web");
     const first = runInBackground(ctl, "group", "join", "web/a", "10.0.0.1:80", "--ttl=3");
-    await shows(first, "web/a\n10.0.0.1:80\n");
+    await waitForOutput(first, "web/a\n10.0.0.1:80\n");
     const second = runInBackground(ctl, "group", "join", "--sequential", "web/b");
-    await shows(second, "web/b-0000000001\n\n");
+    await waitForOutput(second, "web/b-0000000001\n\n");
     assert.equal(
       await ctl.out("group", "members", "web"),
       "a             10.0.0.1:80\nb-0000000001\n",
     );
     await first.interrupt("SIGKILL");
-    await shows(watch, "joined a 10.0.0.1:80\njoined b-0000000001\nleft a\n");
+    await waitForOutput(watch, "joined a 10.0.0.1:80\njoined b-0000000001\nleft a\n");
     assert.equal(await ctl.out("group", "members", "web/"), "b-0000000001\n");
     assert.equal(await second.interrupt(), 0);
     assert.equal(await ctl.out("group", "members", "web"), "");
@@ -43,16 +43,16 @@ describe("kvorumctl group", () => {
 
 test("kvorumctl semaphore admits the next waiter when a holder is killed", async () => {
   const hold = (): BackgroundCommand => runInBackground(ctl, "semaphore", "slots", "2", "--ttl=3");
-  const holds = (command: BackgroundCommand): Promise<boolean> =>
+  const waitForSlot = (command: BackgroundCommand): Promise<boolean> =>
     waitFor(() => /^slots\/[0-9a-f]+\n\n$/.test(command.output()), "the key");
   const [first, second] = [hold(), hold()];
-  await Promise.all([holds(first), holds(second)]);
+  await Promise.all([waitForSlot(first), waitForSlot(second)]);
   const third = hold();
   const count = (): Promise<string> => ctl.out("count", "slots/");
   await waitFor(async () => (await count()) === "3\n", "three keys in the queue");
   assert.equal(third.output(), "");
   await first.interrupt("SIGKILL");
-  await holds(third);
+  await waitForSlot(third);
   assert.deepEqual([await second.interrupt(), await third.interrupt("SIGTERM")], [0, 0]);
   assert.equal(await count(), "0\n");
 });

@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { prefixRange } from "@kvorum/client";
-import { oneKey } from "../../packages/ctl/src/input/key-range.ts";
+import { singleKeyRange } from "../../packages/ctl/src/input/key-range.ts";
 import { ConcurrentModificationError } from "../../packages/ctl/src/bulk/guarded-writer.ts";
 import { Plan } from "../../packages/ctl/src/bulk/plan.ts";
 import { planUndo } from "../../packages/ctl/src/bulk/plan-undo.ts";
 import { writePlan } from "../../packages/ctl/src/bulk/write-plan.ts";
 import type { Store } from "../../packages/ctl/src/keyspace/pages.ts";
-import { beforeLastChange } from "../../packages/ctl/src/history/last-change.ts";
+import { findUndoTarget } from "../../packages/ctl/src/history/last-change.ts";
 import { openHistory } from "../../packages/ctl/src/history/open-history.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import { runCommand, type RunOptions } from "../harness/run-command.ts";
@@ -27,7 +27,7 @@ async function put(key: string, value: string): Promise<number> {
   return (await store.client.kv.put({ key, value })).header?.revision ?? 0;
 }
 
-async function contents(prefix: string): Promise<Record<string, string>> {
+async function readPrefix(prefix: string): Promise<Record<string, string>> {
   const { kvs } = await store.client.kv.range(prefixRange(prefix));
   const entries = kvs.map(({ key, value }) => [
     Buffer.from(key).toString(),
@@ -80,8 +80,8 @@ test("purging a prefix's history requires confirmation on a terminal", {
 }, async () => {
   await put("secret/a", "password");
   const revision = await put("secret/a", "x");
-  const early = await ctl(["history", "purge", "secret/"]);
-  assert.match(early, new RegExp(`can still be read.*:\n {2}kvorumctl compaction ${revision}\n`));
+  const beforeCompaction = await ctl(["history", "purge", "secret/"]);
+  assert.match(beforeCompaction, new RegExp(`can still be read.*:\n {2}kvorumctl compaction ${revision}\n`));
   await store.client.kv.compact({ revision, physical: true });
   const shell = [
     "-c",
@@ -90,15 +90,15 @@ test("purging a prefix's history requires confirmation on a terminal", {
     program,
     `--endpoints=${cluster.endpoints}`,
   ];
-  const answer = (input: string) =>
+  const purgeWithInput = (input: string) =>
     runCommand("sh", [...shell, "history", "purge", "secret/"], { pty: true, input });
-  const rejected = await answer("n\n");
+  const rejected = await purgeWithInput("n\n");
   assert.match(
     rejected.stdout,
     /permanently removes the history of .*begin with secret\/.*Continue\?[\s\S]*nothing was removed/,
   );
   assert.equal(rejected.code, 5);
-  assert.match((await answer("y\n")).stdout, /\d old versions? removed\r?\nscope: /);
+  assert.match((await purgeWithInput("y\n")).stdout, /\d old versions? removed\r?\nscope: /);
   assert.doesNotMatch(await ctl(["history", "--prefix", "secret/"]), /password/);
   for (const undo of [
     ["undo", "secret/a"],
@@ -106,19 +106,19 @@ test("purging a prefix's history requires confirmation on a terminal", {
   ]) {
     assert.match(await ctl(undo), /secret\/a had a value that is no longer in the history/);
   }
-  assert.deepEqual(await contents("secret/"), { "secret/a": "x" });
+  assert.deepEqual(await readPrefix("secret/"), { "secret/a": "x" });
 });
 
 test("undo fails if the key changes after the target revision is chosen", async () => {
   const revision = await put("race/a", "1");
   await put("race/a", "2");
-  const range = oneKey("race/a");
-  const past = await openHistory(store, range);
-  const target = await beforeLastChange(store, past, range);
+  const range = singleKeyRange("race/a");
+  const history = await openHistory(store, range);
+  const target = await findUndoTarget(store, history, range);
   assert.equal(target.revision, revision);
   await put("race/a", "theirs");
   const planned = planUndo(new Plan(), store, {
-    history: past,
+    history,
     range,
     ...target,
     withoutLease: false,
@@ -130,18 +130,18 @@ test("a large undo is written in batches", async () => {
   const names = Array.from({ length: KEYS }, (_, i) => `large/${i}`);
   await Promise.all(names.map((name) => put(name, name)));
   const revision = await put("large/last", "x");
-  const then = await contents("large/");
+  const expected = await readPrefix("large/");
   await store.client.kv.deleteRange(prefixRange("large/"));
   await put("large/new", "x");
   const range = prefixRange("large/");
-  const past = await openHistory(store, range);
+  const history = await openHistory(store, range);
   const plan = new Plan();
-  await planUndo(plan, store, { history: past, range, revision, withoutLease: false });
+  await planUndo(plan, store, { history, range, revision, withoutLease: false });
   const progress = [0];
   await writePlan(store, plan, { onProgress: (count) => void progress.push(count) });
-  const parts = progress.slice(1).map((count, i) => count - progress[i]!);
-  assert.deepEqual(await contents("large/"), then);
-  assert.ok(parts.length > 1 && parts.every((length) => length <= 128), String(parts));
+  const batchSizes = progress.slice(1).map((count, i) => count - progress[i]!);
+  assert.deepEqual(await readPrefix("large/"), expected);
+  assert.ok(batchSizes.length > 1 && batchSizes.every((length) => length <= 128), String(batchSizes));
 });
 
 test("a concurrently modified key is reported, and its batch is not written", async () => {
@@ -150,14 +150,14 @@ test("a concurrently modified key is reported, and its batch is not written", as
   await put("shared/a", "2");
   await put("shared/b", "2");
   const range = prefixRange("shared/");
-  const past = await openHistory(store, range);
+  const history = await openHistory(store, range);
   const plan = new Plan();
-  await planUndo(plan, store, { history: past, range, revision, withoutLease: false });
+  await planUndo(plan, store, { history, range, revision, withoutLease: false });
   await put("shared/b", "theirs");
   const { count, failure } = await writePlan(store, plan);
   assert.equal(count, 0);
   assert.match(String(failure?.error), /^ConcurrentModificationError: shared\/b has/);
-  assert.deepEqual(await contents("shared/"), { "shared/a": "2", "shared/b": "theirs" });
+  assert.deepEqual(await readPrefix("shared/"), { "shared/a": "2", "shared/b": "theirs" });
 });
 
 test("--since earlier than the retained history shows all of it, with a note", {

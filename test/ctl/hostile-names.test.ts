@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { after, test } from "node:test";
 import { parse } from "yaml";
-import type { Host } from "../../packages/ctl/src/host/host.ts";
+import type { Io } from "../../packages/ctl/src/host/host.ts";
 import { colored, unstyled } from "../../packages/ctl/src/host/style.ts";
 import { displayWidth } from "../../packages/ctl/src/printers/display-width.ts";
 import { run } from "../../packages/ctl/src/run.ts";
@@ -20,7 +20,7 @@ import { Screen } from "./screen.ts";
 /** Uses the blink attribute (5), which kvorumctl's styles never emit. */
 const NAME = "evil\u001b[5m\u001b]0;t\u0007\r\nforged\u009b\u007f\u202e\u200f\t✅👨\u200d👩x";
 const KEY = `/k/${NAME}`;
-const OUR_COLORS = /\p{Cc}\[(?:1|2|22|31|32|39)m/gu;
+const STYLE_ESCAPES = /\p{Cc}\[(?:1|2|22|31|32|39)m/gu;
 const UNSAFE = /[^\P{Cc}\n\t]|\p{Bidi_Control}|^forged/mu;
 
 const cluster = await startCluster({ after }, { size: 1 });
@@ -29,14 +29,14 @@ await member.stop();
 Object.assign(member.flags, { name: NAME, "initial-cluster": `${NAME}=${member.peerUrl}` });
 await member.start();
 const env = { KVORUMCTL_CONTEXTS: join(makeTempDir("hostile-names"), "contexts.json") };
-const at = [`--endpoints=${cluster.endpoints}`];
+const endpointArgs = [`--endpoints=${cluster.endpoints}`];
 
 /** Returns a command's stdout and stderr, as written to a terminal or a pipe. */
-async function printed(args: readonly string[], isTerminal = false): Promise<string> {
+async function captureOutput(args: readonly string[], isTerminal = false): Promise<string> {
   const chunks: Buffer[] = [];
   const write = (data: string | Uint8Array): void => void chunks.push(Buffer.from(data));
-  const host: Host = {
-    args: [...at, ...args],
+  const io: Io = {
+    args: [...endpointArgs, ...args],
     env,
     stdin: Readable.from([]),
     stdinIsTerminal: false,
@@ -46,9 +46,9 @@ async function printed(args: readonly string[], isTerminal = false): Promise<str
     out: write,
     err: write,
     flush: () => Promise.resolve(),
-    styleOf: () => Promise.resolve(isTerminal ? colored : unstyled),
+    loadStyle: () => Promise.resolve(isTerminal ? colored : unstyled),
   };
-  await run(host);
+  await run(io);
   return Buffer.concat(chunks).toString();
 }
 
@@ -66,10 +66,10 @@ for (const args of [
   ["put", KEY, "v", `--lease=${LEASE}`],
   ["put", "/value", NAME],
 ]) {
-  assert.doesNotMatch(await printed(args), /Error/);
+  assert.doesNotMatch(await captureOutput(args), /Error/);
 }
 
-const ETCDCTLS: readonly (readonly string[])[] = [
+const ETCDCTL_COMMANDS: readonly (readonly string[])[] = [
   ["member", "list"],
   ["user", "list"],
   ["user", "get", NAME],
@@ -79,7 +79,7 @@ const ETCDCTLS: readonly (readonly string[])[] = [
   ["get", "--prefix", "/k/"],
   ["lease", "timetolive", LEASE, "--keys"],
 ];
-const OURS: readonly (readonly string[])[] = [
+const EXTENSION_COMMANDS: readonly (readonly string[])[] = [
   ["status"],
   ["doctor"],
   ["history", "/authored"],
@@ -96,9 +96,9 @@ const OURS: readonly (readonly string[])[] = [
   ["import", `/missing/${NAME}`],
 ];
 
-function assertHarmless(text: string, args: readonly string[]): void {
+function assertEscaped(text: string, args: readonly string[]): void {
   const title = `${JSON.stringify(args)}: ${JSON.stringify(text)}`;
-  const visible = text.replace(OUR_COLORS, "");
+  const visible = text.replace(STYLE_ESCAPES, "");
   assert.doesNotMatch(visible, UNSAFE, title);
   for (const table of visible.match(/┌[^┘]*┘/g) ?? []) {
     assert.equal(new Set(table.split("\n").map(displayWidth)).size, 1, `not aligned: ${title}`);
@@ -106,19 +106,19 @@ function assertHarmless(text: string, args: readonly string[]): void {
 }
 
 test("in a pipe, etcdctl-compatible commands print the same bytes as etcdctl", async (t) => {
-  assert.equal(await printed(["user", "list"]), `${NAME}\nroot\n`);
+  assert.equal(await captureOutput(["user", "list"]), `${NAME}\nroot\n`);
   const opened = await openCtl("etcdctl", cluster.endpoints);
   if (opened.skip !== false) return t.skip(opened.skip);
-  for (const args of [...ETCDCTLS.slice(0, -1), ["member", "list", "-w", "table"]]) {
+  for (const args of [...ETCDCTL_COMMANDS.slice(0, -1), ["member", "list", "-w", "table"]]) {
     // etcdctl infers the tab width from the project in its working directory.
     const theirs = await opened.ctl.run(args, { cwd: "/" });
-    assert.equal(await printed(args), theirs.stdout);
+    assert.equal(await captureOutput(args), theirs.stdout);
   }
 });
 
 test("values are printed exactly, and JSON and YAML are lossless", async () => {
   for (const isTerminal of [false, true]) {
-    const print = (...args: string[]): Promise<string> => printed(args, isTerminal);
+    const print = (...args: string[]): Promise<string> => captureOutput(args, isTerminal);
     assert.equal(await print("get", "/value"), `/value\n${NAME}\n`);
     assert.equal(await print("get", "/value", "-o", "raw"), NAME);
     assert.equal(await print("get", "/value", "-o", "template={{.value}}"), `${NAME}\n`);
@@ -134,15 +134,15 @@ test("values are printed exactly, and JSON and YAML are lossless", async () => {
 
 test("every command escapes names on a terminal and in kvorumctl-only formats", async () => {
   // Authors are recorded only while auth is enabled. Enable it briefly, because authenticating is slow.
-  await printed(["auth", "enable"]);
-  await printed([`--user=${NAME}:p`, "put", "/authored", "v"]);
-  await printed(["--user=root:r", "auth", "disable"]);
+  await captureOutput(["auth", "enable"]);
+  await captureOutput([`--user=${NAME}:p`, "put", "/authored", "v"]);
+  await captureOutput(["--user=root:r", "auth", "disable"]);
   const check = async (args: readonly string[], isTerminal: boolean): Promise<string> => {
-    const text = await printed(args, isTerminal);
-    assertHarmless(text, args);
+    const text = await captureOutput(args, isTerminal);
+    assertEscaped(text, args);
     return text;
   };
-  for (const args of [...ETCDCTLS, ...OURS]) {
+  for (const args of [...ETCDCTL_COMMANDS, ...EXTENSION_COMMANDS]) {
     const text = await check(args, true);
     if (args[0] !== "doctor") assert.match(text, /evil/, `${args[0]} prints no name: ${text}`);
     for (const format of ["json", "table", "fields"]) await check([...args, "-w", format], true);
@@ -150,15 +150,15 @@ test("every command escapes names on a terminal and in kvorumctl-only formats", 
       await check([...args, "-o", format], false);
     }
   }
-  for (const args of OURS) await check(args, false);
+  for (const args of EXTENSION_COMMANDS) await check(args, false);
   await check(["member", "remove", "nobody"], true);
   await check(["role", "revoke-permission", NAME, "--prefix", KEY], true);
-  assert.match(await printed(["status"], true), OUR_COLORS);
+  assert.match(await captureOutput(["status"], true), STYLE_ESCAPES);
 });
 
 test("every screen escapes names", async (t) => {
   const open = (...args: string[]): Screen => {
-    const screen = new Screen([...launcher("kvorumctl"), ...at, ...args], { columns: 200 });
+    const screen = new Screen([...launcher("kvorumctl"), ...endpointArgs, ...args], { columns: 200 });
     t.after(() => screen.close());
     return screen;
   };
@@ -168,17 +168,17 @@ test("every screen escapes names", async (t) => {
     open("watch", "--live", KEY),
   ];
   const [ui] = screens;
-  await ui?.shows("version 1");
+  await ui?.waitForText("version 1");
   for (const [key, page] of [
     ["h", "created"],
     ["2", "leader"],
     ["5", "root"],
   ] as const) {
     ui?.press(key);
-    await ui?.shows(page, "evil");
+    await ui?.waitForText(page, "evil");
   }
   for (const screen of screens) {
-    await screen.shows(String.raw`evil\x1b[5m`);
-    assert.doesNotMatch(screen.written, /\p{Cc}\[5m|\p{Cc}\]0;|\nforged|\u009b|\p{Bidi_Control}/u);
+    await screen.waitForText(String.raw`evil\x1b[5m`);
+    assert.doesNotMatch(screen.rawOutput, /\p{Cc}\[5m|\p{Cc}\]0;|\nforged|\u009b|\p{Bidi_Control}/u);
   }
 });

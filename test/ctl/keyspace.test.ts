@@ -10,21 +10,21 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
-import { start } from "../harness/run-command.ts";
+import { startCommand } from "../harness/run-command.ts";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-interface Side {
+interface Fixture {
   readonly ctl: Ctl;
   readonly client: Client;
   readonly store: Store;
   readonly close: () => Promise<void>;
 }
 
-const numbered = (count: number, prefix = "/n/"): string[] =>
+const numberedKeys = (count: number, prefix = "/n/"): string[] =>
   Array.from({ length: count }, (_, i) => `${prefix}${String(i).padStart(5, "0")}`);
 
-async function openSide(kind: ServerKind): Promise<Side> {
+async function startFixture(kind: ServerKind): Promise<Fixture> {
   // A server may allow fewer operations per transaction than the default.
   const cluster = await Cluster.start({ size: 1, kind, flags: { "max-txn-ops": "50" } });
   const client = createClient({ endpoints: [cluster.endpoints] });
@@ -42,35 +42,35 @@ const etcd = await goTools("etcd");
 for (const kind of ["kvorum", "etcd"] as const) {
   const skip = kind === "etcd" && etcd.skip;
   describe(`with ${kind}`, { skip }, () => {
-    let side: Side;
+    let fixture: Fixture;
     before(async () => {
-      side = await openSide(kind);
+      fixture = await startFixture(kind);
     });
-    after(() => side.close());
+    after(() => fixture.close());
     const create = (key: string): Step => ({
       guards: [{ key: Buffer.from(key), modRevision: 0 }],
       operations: [putOp(key, `value of ${key}`)],
     });
 
     test("a guarded writer batches many changes into few transactions", async () => {
-      const { client, store } = side;
+      const { client, store } = fixture;
       const before = (await client.kv.range({ key: "x" })).header?.revision ?? 0;
       let written = 0;
       const writer = new GuardedWriter<Step>(store, (steps) => void (written += steps.length));
-      for (const key of numbered(1000)) await writer.add(create(key));
+      for (const key of numberedKeys(1000)) await writer.add(create(key));
       await writer.finish();
       assert.equal(written, 1000);
       assert.ok(writer.revision - before <= 40, `${writer.revision - before} transactions`);
       const { count } = await client.kv.range({ ...prefixRange("/n/"), countOnly: true });
       assert.equal(count, 1000);
-      const keys = ["/n/00999", "/nosuch", ...numbered(200)].map((key) => Buffer.from(key));
+      const keys = ["/n/00999", "/nosuch", ...numberedKeys(200)].map((key) => Buffer.from(key));
       const read = await readKeys(store, keys);
-      const texts = read.map((kv) => toText(kv?.key));
-      assert.deepEqual(texts, ["/n/00999", "", ...numbered(200)]);
+      const readKeyNames = read.map((kv) => toText(kv?.key));
+      assert.deepEqual(readKeyNames, ["/n/00999", "", ...numberedKeys(200)]);
     });
 
     test("a guarded writer reports a concurrently modified key and leaves it unchanged", async () => {
-      const { client, store } = side;
+      const { client, store } = fixture;
       await client.kv.put({ key: "/g/2", value: "theirs" });
       const writer = new GuardedWriter<Step>(store);
       for (const key of ["/g/1", "/g/2", "/g/3"]) await writer.add(create(key));
@@ -86,14 +86,14 @@ for (const kind of ["kvorum", "etcd"] as const) {
     });
 
     test("mv moves many keys with their leases, and resumes when rerun", async () => {
-      const { client, ctl, store } = side;
+      const { client, ctl, store } = fixture;
       const { ID: lease } = await client.lease.grant({ TTL: 600 });
       const writer = new GuardedWriter<Step>(store);
-      for (const key of numbered(300, "/old/")) await writer.add(create(key));
+      for (const key of numberedKeys(300, "/old/")) await writer.add(create(key));
       await writer.finish();
       await client.kv.put({ key: "/old/held", value: "x", lease });
       // Simulate an earlier run that was interrupted after these keys.
-      for (const key of numbered(3, "/new/")) {
+      for (const key of numberedKeys(3, "/new/")) {
         await client.kv.put({ key, value: `value of ${key.replace("new", "old")}` });
       }
       assert.equal(await ctl.out("mv", "--prefix", "/old/", "/new/"), "301 keys moved\n");
@@ -103,8 +103,8 @@ for (const kind of ["kvorum", "etcd"] as const) {
     });
 
     test("an interrupted import can be rerun, and a malformed line changes nothing", async () => {
-      const { client, ctl } = side;
-      const lines = numbered(7100, "/i/").map((key) => JSON.stringify({ key, value: key }));
+      const { client, ctl } = fixture;
+      const lines = numberedKeys(7100, "/i/").map((key) => JSON.stringify({ key, value: key }));
       const { revision } = (await client.kv.range({ key: "x" })).header ?? {};
       const broken = lines.with(6999, '{"key":"/i/x","value":').join("\n");
       const rejected = await ctl.run(["import", "-"], { input: broken });
@@ -115,12 +115,12 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.equal((await client.kv.range({ key: "x" })).header?.revision, revision);
       const half = await ctl.run(["import", "-"], { input: lines.slice(0, 3000).join("\n") });
       assert.equal(half.stdout, "3000 keys imported\n");
-      const whole = await ctl.run(["import", "-"], { input: lines.join("\n") });
-      assert.equal(whole.stdout, "4100 keys imported, 3000 unchanged\n");
+      const full = await ctl.run(["import", "-"], { input: lines.join("\n") });
+      assert.equal(full.stdout, "4100 keys imported, 3000 unchanged\n");
     });
 
     test("permissions on one prefix are enough to operate under it", async () => {
-      const { client, ctl } = side;
+      const { client, ctl } = fixture;
       await client.kv.put({ key: "/own/a", value: "1" });
       await ctl.out("user", "add", "root:r");
       await ctl.out("user", "grant-role", "root", "root");
@@ -129,16 +129,16 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await ctl.out("role", "grant-permission", "own", "--prefix=true", "readwrite", "/own/");
       await ctl.out("user", "grant-role", "u", "own");
       await ctl.out("auth", "enable");
-      const own = (...args: string[]): Promise<string> => ctl.out("--user=u:u", ...args);
+      const runAsUser = (...args: string[]): Promise<string> => ctl.out("--user=u:u", ...args);
       try {
-        assert.equal(await own("ls", "/own/"), "/own/a\n");
+        assert.equal(await runAsUser("ls", "/own/"), "/own/a\n");
         assert.equal(
-          await own("mv", "--prefix", "/own/", "/own/b/").catch(() => "refused"),
+          await runAsUser("mv", "--prefix", "/own/", "/own/b/").catch(() => "refused"),
           "refused",
         );
-        assert.equal(await own("cp", "/own/a", "/own/b"), "1 key copied\n");
-        assert.equal(await own("count", "/own/"), "2\n");
-        const file = await own("export", "/own/");
+        assert.equal(await runAsUser("cp", "/own/a", "/own/b"), "1 key copied\n");
+        assert.equal(await runAsUser("count", "/own/"), "2\n");
+        const file = await runAsUser("export", "/own/");
         const applied = await ctl.run(["--user=u:u", "apply", "-", "--prune"], { input: file });
         assert.equal(applied.stdout, "nothing changed, 2 unchanged\n");
         const outside = await ctl.run(["--user=u:u", "ls", "/"]);
@@ -150,25 +150,25 @@ for (const kind of ["kvorum", "etcd"] as const) {
     });
 
     test("del prompts before deleting more than 100 keys, but only on a terminal", async () => {
-      const { ctl, store } = side;
+      const { ctl, store } = fixture;
       const writer = new GuardedWriter<Step>(store);
-      for (const key of numbered(101, "/d/")) await writer.add(create(key));
+      for (const key of numberedKeys(101, "/d/")) await writer.add(create(key));
       await writer.finish();
       const del = [...ctl.command, `--endpoints=${ctl.endpoints}`, "del", "--prefix", "/d/"];
-      const sized = 'stty rows 24 cols 90; exec "$0" "$@"';
-      const child = start("sh", ["-c", sized, ...del], { pty: true });
+      const sizedShell = 'stty rows 24 cols 90; exec "$0" "$@"';
+      const child = startCommand("sh", ["-c", sizedShell, ...del], { pty: true });
       let output = "";
       child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
-      const ended = new Promise((resolve) => child.once("close", resolve));
+      const closed = new Promise((resolve) => child.once("close", resolve));
       await waitFor(() => output.includes("This deletes 101 keys. Continue? [y/N]"), "the prompt");
       child.stdin?.write("n\n");
-      assert.equal(await ended, 5);
+      assert.equal(await closed, 5);
       assert.match(output, /Error: nothing was deleted/);
       assert.equal(await ctl.out("del", "--prefix", "/d/"), "101\n");
     });
 
     test("edit preserves the lease and removes its temporary file", async () => {
-      const { client, ctl } = side;
+      const { client, ctl } = fixture;
       const { ID: lease } = await client.lease.grant({ TTL: 600 });
       await client.kv.put({ key: "/e/held", value: "old", lease });
       const env = { EDITOR: "echo new >", TMPDIR: makeTempDir("edit") };
@@ -180,16 +180,16 @@ for (const kind of ["kvorum", "etcd"] as const) {
     });
 
     test("edit does not overwrite a concurrent change, and saves the edited text", async () => {
-      const { client, ctl } = side;
+      const { client, ctl } = fixture;
       await client.kv.put({ key: "/e/conf.json", value: "old" });
-      const other = [
+      const concurrentPut = [
         ...ctl.command,
         `--endpoints=${ctl.endpoints}`,
         "put",
         "/e/conf.json",
         "theirs",
       ];
-      const env = { EDITOR: `${other.join(" ")}; echo mine >`, TMPDIR: makeTempDir("edit") };
+      const env = { EDITOR: `${concurrentPut.join(" ")}; echo mine >`, TMPDIR: makeTempDir("edit") };
       const result = await ctl.run(["edit", "/e/conf.json"], { env });
       assert.equal(result.code, 1);
       const path =

@@ -1,16 +1,16 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
 const formats = ["simple", "json", "fields", "table", "protobuf"];
-const inAll = (...args: string[]): Step[] =>
+const inAllFormats = (...args: string[]): Step[] =>
   formats.map((format) => ({ args: [...args, "-w", format] }));
 const line = (text: string): Step => ({ args: text.split(" ") });
 
 compare("put, get and del", [
   line("put foo bar"),
-  ...inAll("put", "foo", "bar2"),
-  ...inAll("put", "foo", "bar3", "--prev-kv"),
-  ...inAll("get", "foo"),
-  ...inAll("get", "missing"),
+  ...inAllFormats("put", "foo", "bar2"),
+  ...inAllFormats("put", "foo", "bar3", "--prev-kv"),
+  ...inAllFormats("get", "foo"),
+  ...inAllFormats("get", "missing"),
   { args: ["get", "foo"], pty: true },
   line("get foo --hex"),
   line("get foo --hex -w fields"),
@@ -72,9 +72,9 @@ compare("put, get and del", [
   line("get a z --stream --order=DESCEND"),
   line("get"),
   line("get a b c"),
-  ...inAll("del", "a"),
+  ...inAllFormats("del", "a"),
   line("put a 1"),
-  ...inAll("del", "--prefix", "d", "--prev-kv"),
+  ...inAllFormats("del", "--prefix", "d", "--prev-kv"),
   line("del a --prev-kv"),
   line("del b d --range --prev-kv"),
   line("del x y"),

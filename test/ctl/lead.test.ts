@@ -10,7 +10,7 @@ const WORK = 'echo "runs $$"; while :; do sleep 1; done';
 /** Runs until SIGTERM, then prints "ended". */
 const WORKER = `trap "echo ended; exit" TERM; ${WORK}`;
 /** The shell and its children ignore SIGTERM. */
-const STUBBORN = `trap "" TERM; ${WORK}`;
+const IGNORES_SIGTERM = `trap "" TERM; ${WORK}`;
 
 function isRunning(pid: number): boolean {
   try {
@@ -21,7 +21,7 @@ function isRunning(pid: number): boolean {
 }
 
 /** Waits until the command has started its child `times` times. Resolves to the PID of the latest child. */
-async function program(command: BackgroundCommand, times = 1): Promise<number> {
+async function waitForChild(command: BackgroundCommand, times = 1): Promise<number> {
   const started = (): string[] => [...command.output().matchAll(/runs (\d+)\n/g)].map(String);
   await waitFor(() => started().length === times, "the child to start");
   return Number(/runs (\d+)\n$/.exec(command.output())?.[1]);
@@ -36,33 +36,33 @@ describe("kvorumctl lead", () => {
 
   test("when kvorumctl is killed, its child exits and the next candidate takes over", async () => {
     const first = lead("killed", WORKER, "--ttl=3");
-    await program(first);
+    await waitForChild(first);
     const second = lead("killed", WORKER);
     await waitFor(async () => (await ctl.out("count", "killed/")) === "2\n", "two candidates");
     assert.equal(second.output(), "");
     await first.interrupt("SIGKILL");
     await waitFor(() => first.output().endsWith("ended\n"), "the child to exit");
-    await program(second);
+    await waitForChild(second);
     assert.equal(await second.interrupt("SIGTERM"), 0);
     assert.equal(await ctl.out("get", "--prefix", "killed/"), "");
   });
 
   test("losing leadership stops the child, and --again restarts it on reelection", async () => {
-    const once = lead("lost", STUBBORN);
+    const once = lead("lost", IGNORES_SIGTERM);
     const again = lead("regained", WORKER, "--again");
-    const stubborn = await program(once);
-    await program(again);
+    const ignoringPid = await waitForChild(once);
+    await waitForChild(again);
     await Promise.all([
       ctl.out("del", "--prefix", "lost/"),
       ctl.out("del", "--prefix", "regained/"),
     ]);
     assert.equal(await once.exited, 1);
-    const lost = "lost leadership; the program was terminated";
-    await waitFor(() => once.errors() === `Error: ${lost}\n`, "the error message");
-    await program(again, 2);
-    assert.equal(isRunning(stubborn), false);
+    const lostMessage = "lost leadership; the program was terminated";
+    await waitFor(() => once.errors() === `Error: ${lostMessage}\n`, "the error message");
+    await waitForChild(again, 2);
+    assert.equal(isRunning(ignoringPid), false);
     assert.match(again.output(), /^runs \d+\nended\nruns \d+\n$/);
-    assert.ok(again.errors().endsWith(`${lost}; campaigning again\n`), again.errors());
+    assert.ok(again.errors().endsWith(`${lostMessage}; campaigning again\n`), again.errors());
     assert.equal(await again.interrupt(), 0);
   });
 
@@ -71,8 +71,8 @@ describe("kvorumctl lead", () => {
     const { code, stdout, stderr } = await ctl.run(["lead", "status", "--", "sh", "-c", script]);
     assert.deepEqual([code, stderr], [7, "Error: exit status 7\n"]);
     assert.match(stdout, /^status\/[0-9a-f]+ \d+\n$/);
-    const nothing = await ctl.run(["lead", "status", "--", "no-such-program-anywhere"]);
-    assert.equal(nothing.code, 1);
-    assert.match(nothing.stderr, /executable file not found/);
+    const notFound = await ctl.run(["lead", "status", "--", "no-such-program-anywhere"]);
+    assert.equal(notFound.code, 1);
+    assert.match(notFound.stderr, /executable file not found/);
   });
 });

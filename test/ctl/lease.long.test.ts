@@ -1,14 +1,14 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
+const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
 const formats = ["simple", "json", "fields", "table"];
-const inAll = (text: string): Step[] => formats.map((format) => line(`${text} -w ${format}`));
-const remaining = [
+const inAllFormats = (text: string): Step[] => formats.map((format) => line(`${text} -w ${format}`));
+const ttlMasks = [
   [/remaining\(\d+s\)/, "remaining(N)"],
   [/"ttl":\d+/, '"ttl":N'],
   [/"TTL" : \d+/, '"TTL" : N'],
 ] as const;
-const ids = [
+const idMasks = [
   [/lease [0-9a-f]{16}/, "lease ID"],
   [/"ID":\d+/, '"ID":N'],
   [/"ID" : \d+/, '"ID" : N'],
@@ -16,19 +16,19 @@ const ids = [
 
 compare("leases", [
   line("lease grant 100", { capture: { lease: /lease ([0-9a-f]+) granted/ } }),
-  line("lease grant 100 -w json", { same: ids }),
-  line("lease grant 100 -w fields", { same: ids }),
-  line("lease grant 100 -w table", { same: ids }),
-  line("lease grant 1", { same: ids }),
+  line("lease grant 100 -w json", { masks: idMasks }),
+  line("lease grant 100 -w fields", { masks: idMasks }),
+  line("lease grant 100 -w table", { masks: idMasks }),
+  line("lease grant 1", { masks: idMasks }),
   line("lease grant 99999999999"),
   line("lease grant x"),
   line("lease grant"),
   line("put on-lease v --lease={lease}"),
   line("put on-lease2 v --lease={lease} --prev-kv"),
   line("get on-lease --hex -w fields"),
-  line("lease timetolive {lease}", { same: remaining }),
-  line("lease timetolive {lease} --keys", { same: remaining }),
-  line("lease timetolive {lease} --keys --hex -w fields", { same: remaining }),
+  line("lease timetolive {lease}", { masks: ttlMasks }),
+  line("lease timetolive {lease} --keys", { masks: ttlMasks }),
+  line("lease timetolive {lease} --keys --hex -w fields", { masks: ttlMasks }),
   line("lease timetolive 123"),
   line("lease timetolive 123 -w json"),
   line("lease timetolive 123 -w fields"),
@@ -46,7 +46,7 @@ compare("leases", [
   line("lease revoke"),
   line("get --prefix on-lease"),
   line("lease timetolive {lease}"),
-  line("lease list", { same: [[/^[0-9a-f]{16}$/gm, "ID"]] }),
-  line("lease list -w fields", { same: [[/"ID" : \d+/g, '"ID" : N']] }),
-  ...inAll("lease revoke 123"),
+  line("lease list", { masks: [[/^[0-9a-f]{16}$/gm, "ID"]] }),
+  line("lease list -w fields", { masks: [[/"ID" : \d+/g, '"ID" : N']] }),
+  ...inAllFormats("lease revoke 123"),
 ]);

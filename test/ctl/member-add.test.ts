@@ -2,34 +2,34 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../client/connect.ts";
-import { runCommand, start } from "../harness/run-command.ts";
+import { runCommand, startCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const PERSON = 'stty rows 24 cols 100; exec "$0" "$@"';
+const SIZED_SHELL = 'stty rows 24 cols 100; exec "$0" "$@"';
 
 test("adding a second voter prompts on a terminal, but not in a script", async (t) => {
   const cluster = await startCluster(t, { size: 1 });
-  const at = `--endpoints=${cluster.endpoints}`;
+  const endpointsFlag = `--endpoints=${cluster.endpoints}`;
   const add = [
     ...launcher("kvorumctl"),
-    at,
+    endpointsFlag,
     "member",
     "add",
     "m1",
     "--peer-urls=http://127.0.0.1:1",
   ];
-  const child = start("sh", ["-c", PERSON, ...add], { pty: true });
+  const child = startCommand("sh", ["-c", SIZED_SHELL, ...add], { pty: true });
   let output = "";
   child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
-  const ended = new Promise((resolve) => child.once("close", resolve));
+  const closed = new Promise((resolve) => child.once("close", resolve));
   await waitFor(() => output.includes("[y/N]"), "the prompt");
   assert.match(
     output,
     /^Until m1 starts, the cluster is unavailable: quorum requires 2 of 2 members\.\r\n.*--learner/,
   );
   child.stdin?.write("n\n");
-  assert.equal(await ended, 5);
+  assert.equal(await closed, 5);
   assert.equal(
     (await cluster.clientOf(cluster.member(0)).cluster.memberList({})).members.length,
     1,

@@ -8,7 +8,7 @@ import { waitFor } from "../harness/wait-for.ts";
 const cluster = await startCluster({ after }, { size: 3 });
 const ctl = kvorumctl(cluster.endpoints);
 
-const idOf = async (index: number): Promise<string> =>
+const getMemberId = async (index: number): Promise<string> =>
   BigInt((await cluster.statusOf(cluster.member(index))).id).toString(16);
 
 async function rename(index: number, name: string): Promise<void> {
@@ -22,7 +22,7 @@ test("move-leader and member update accept names", async () => {
   const leader = await cluster.leader();
   const next = cluster.members.findIndex((member) => member !== leader);
   const { name, peerUrl } = cluster.member(next);
-  const id = await idOf(next);
+  const id = await getMemberId(next);
   assert.match(await ctl.out("move-leader", name), new RegExp(`^Leadership .* to ${id}\\n$`));
   assert.match(
     await ctl.out("member", "update", name, `--peer-urls=${peerUrl}`),
@@ -52,7 +52,7 @@ test("a hexadecimal name is parsed as an ID, and a duplicate name is rejected", 
   const hex = await ctl.run(["member", "remove", "cafe"]);
   assert.match(
     hex.stderr,
-    new RegExp(`^Error: cafe: no member has this ID .* has ID ${await idOf(1)}\\n`),
+    new RegExp(`^Error: cafe: no member has this ID .* has ID ${await getMemberId(1)}\\n`),
   );
   assert.match(hex.stderr, /\nError: etcdserver: member not found\n$/);
   await rename(2, "m0");
@@ -67,7 +67,7 @@ test("a hexadecimal name is parsed as an ID, and a duplicate name is rejected", 
 
 test("a member can be removed by name", async () => {
   await rename(2, "m2");
-  const id = await idOf(2);
+  const id = await getMemberId(2);
   // The cluster rejects the removal until the members have been connected for a few seconds. If the member is
   // the leader, it may exit before it responds.
   const isRemoved = async (): Promise<boolean> => {

@@ -9,8 +9,8 @@ const cluster = await startCluster({ after }, { size: 1 });
 const ctl = kvorumctl(cluster.endpoints);
 await ctl.out("put", "a/key", "value");
 
-async function idOf(asked: Ctl): Promise<string | undefined> {
-  return /"cluster_id":\d+/.exec(await asked.out("get", "a", "-w", "json"))?.[0];
+async function getClusterId(target: Ctl): Promise<string | undefined> {
+  return /"cluster_id":\d+/.exec(await target.out("get", "a", "-w", "json"))?.[0];
 }
 
 for (const flags of [[], ["--prefix=a/"], ["--prefix=a/", "--dest-prefix=a/copy/"]]) {
@@ -53,8 +53,8 @@ test("mirroring to another cluster with the same ID is allowed", async (t) => {
   const { flags } = cluster.member(0);
   for (const name of names) sameIdCluster.member(0).flags[name] = flags[name] ?? "";
   await sameIdCluster.startAll();
-  const there = kvorumctl(sameIdCluster.endpoints);
-  assert.equal(await idOf(there), await idOf(ctl));
+  const destination = kvorumctl(sameIdCluster.endpoints);
+  assert.equal(await getClusterId(destination), await getClusterId(ctl));
   await ctl.out("make-mirror", "--once", "--prefix=a/key", sameIdCluster.endpoints);
-  assert.equal(await there.out("get", "a/key", "--print-value-only"), "value\n");
+  assert.equal(await destination.out("get", "a/key", "--print-value-only"), "value\n");
 });

@@ -43,15 +43,15 @@ const lines = [
 ];
 
 /** Keeps only the error lines of stderr, because the two tools format their logs differently. */
-function comparable({ code, stdout, stderr }: RunResult): unknown {
+function normalizeResult({ code, stdout, stderr }: RunResult): unknown {
   const error = stderr.split("\n").filter((line) => line.startsWith("Error: "));
   const text = error
     .join("\n")
     .replaceAll(/\[\d+(?: \d+)+\]/g, "[DIGEST]")
     .replace(/ \(resolved urls: .*\)$/, "");
   // The two tools word file errors differently.
-  const isFile = text.includes("missing.db");
-  return { code, stdout, error: isFile ? text.split(":")[0] : text };
+  const isFileError = text.includes("missing.db");
+  return { code, stdout, error: isFileError ? text.split(":")[0] : text };
 }
 
 test("snapshot status and restore agree with etcdutl", async (t) => {
@@ -62,21 +62,21 @@ test("snapshot status and restore agree with etcdutl", async (t) => {
   await ctl.out("put", "foo", "bar");
   await ctl.out("snapshot", "save", join(cwd, "good.db"));
   const good = readFileSync(join(cwd, "good.db"));
-  const image = good.subarray(0, good.length - DIGEST_BYTES);
-  writeFileSync(join(cwd, "nohash.db"), image);
-  writeFileSync(join(cwd, "badhash.db"), Buffer.concat([image, Buffer.alloc(DIGEST_BYTES)]));
+  const withoutDigest = good.subarray(0, good.length - DIGEST_BYTES);
+  writeFileSync(join(cwd, "nohash.db"), withoutDigest);
+  writeFileSync(join(cwd, "badhash.db"), Buffer.concat([withoutDigest, Buffer.alloc(DIGEST_BYTES)]));
   mkdirSync(join(cwd, "full", "something"), { recursive: true });
   const [node = "", program = ""] = launcher("kvorumctl");
   for (const [i, line] of lines.entries()) {
     const words = (side: string): string[] => line.replace("{new}", `${side}${i}`).split(" ");
     const theirs = await runCommand(tools.path.etcdutl, words("theirs"), { cwd });
     const ours = await runCommand(node, [program, ...words("ours")], { cwd });
-    await t.test(line, () => assert.deepEqual(comparable(ours), comparable(theirs)));
+    await t.test(line, () => assert.deepEqual(normalizeResult(ours), normalizeResult(theirs)));
   }
   return undefined;
 });
 
-const others: [name: string, content: string, problem: string][] = [
+const invalidFiles: [name: string, content: string, problem: string][] = [
   ["packed.db.bz2", "BZh9", "is compressed with bzip2; decompress it first: bunzip2 packed.db.bz2"],
   ["empty.db", "", "is empty: it was never written, or the disk was full; take another backup"],
   ["notes.txt", "hello", 'is not a snapshot; specify a file written by "snapshot save"'],
@@ -86,9 +86,9 @@ for (const command of ["snapshot status", "snapshot restore --data-dir=never", "
     const [node = "", program = ""] = launcher("kvorumctl");
     const dir = makeTempDir("other-files");
     mkdirSync(join(dir, "m1.etcd", "member"), { recursive: true });
-    for (const [name, content] of others) writeFileSync(join(dir, name), content, "latin1");
-    const isData = 'is the data directory of a member; specify a file written by "snapshot save"';
-    for (const [name, , problem] of [...others, ["m1.etcd", "", isData] as const]) {
+    for (const [name, content] of invalidFiles) writeFileSync(join(dir, name), content, "latin1");
+    const dataDirProblem = 'is the data directory of a member; specify a file written by "snapshot save"';
+    for (const [name, , problem] of [...invalidFiles, ["m1.etcd", "", dataDirProblem] as const]) {
       const words = [program, ...command.split(" "), name];
       const { code, stderr } = await runCommand(node, words, { cwd: dir });
       assert.deepEqual([code, stderr], [1, `Error: ${name} ${problem}\n`]);
@@ -124,17 +124,17 @@ test("the data directory of a stopped member can be defragmented", async (t) => 
   await member.start();
   assert.equal((await run(["get", "kept", "--print-value-only"])).stdout, "1\n");
 
-  const nowhere = await run(["defrag", "--data-dir=/nowhere"]);
-  assert.deepEqual([nowhere.code, nowhere.stdout], [1, ""]);
-  assert.match(nowhere.stderr, /\/nowhere is not a member's data directory\)\n$/);
+  const missingDir = await run(["defrag", "--data-dir=/nowhere"]);
+  assert.deepEqual([missingDir.code, missingDir.stdout], [1, ""]);
+  assert.match(missingDir.stderr, /\/nowhere is not a member's data directory\)\n$/);
 });
 
-const notRoot = process.getuid?.() !== 0 && "only root can work for others";
+const skipUnlessRoot = process.getuid?.() !== 0 && "only root can work for others";
 
 test("files that root writes into another user's data directory are owned by that user", {
-  skip: notRoot,
+  skip: skipUnlessRoot,
 }, async (t) => {
-  const SERVICE = 12_345;
+  const SERVICE_UID = 12_345;
   const dir = makeTempDir("offline-owner");
   const cluster = await startCluster(t, { size: 1, kind: "kvorum" });
   const [node = "", program = ""] = launcher("kvorumctl");
@@ -150,18 +150,18 @@ test("files that root writes into another user's data directory are owned by tha
   const [existing, created] = [join(dir, "existing"), join(dir, "home", "created")];
   for (const directory of [existing, join(dir, "home")]) {
     mkdirSync(directory, { mode: 0o700 });
-    chownSync(directory, SERVICE, SERVICE);
+    chownSync(directory, SERVICE_UID, SERVICE_UID);
   }
   // Only root can read the backup.
   await run(`--endpoints=${cluster.endpoints}`, "snapshot", "save", "backup.db");
   for (const directory of [existing, created]) {
     const walDir = `${basename(directory)}.wal`;
-    const places = [`--data-dir=${directory}`, `--wal-dir=${walDir}`];
-    await run("snapshot", "restore", "backup.db", ...places);
-    assert.deepEqual(owners(directory), new Set([SERVICE]));
-    assert.deepEqual(owners(join(dir, walDir)), new Set([SERVICE]));
-    assert.equal(lstatSync(join(dir, walDir)).uid, SERVICE);
+    const dirFlags = [`--data-dir=${directory}`, `--wal-dir=${walDir}`];
+    await run("snapshot", "restore", "backup.db", ...dirFlags);
+    assert.deepEqual(owners(directory), new Set([SERVICE_UID]));
+    assert.deepEqual(owners(join(dir, walDir)), new Set([SERVICE_UID]));
+    assert.equal(lstatSync(join(dir, walDir)).uid, SERVICE_UID);
     await run("defrag", `--data-dir=${directory}`);
-    assert.deepEqual(owners(directory), new Set([SERVICE]));
+    assert.deepEqual(owners(directory), new Set([SERVICE_UID]));
   }
 });

@@ -18,8 +18,8 @@ async function killAtFirstOutput(...args: readonly string[]): Promise<void> {
 
 test("a queue item goes to the next consumer if its consumer dies", async () => {
   await ctl.out("queue", "add", "jobs", "precious");
-  const times = ["--ttl=2", "--grace=0"];
-  await killAtFirstOutput("queue", "take", "jobs", ...times, "--", "sh", "-c", "cat; sleep 100");
+  const timingFlags = ["--ttl=2", "--grace=0"];
+  await killAtFirstOutput("queue", "take", "jobs", ...timingFlags, "--", "sh", "-c", "cat; sleep 100");
   assert.equal(await ctl.out("queue", "take", "jobs", "--", "cat"), "precious");
   const { code, stderr } = await ctl.run(["queue", "take", "jobs", "--no-wait"]);
   assert.deepEqual([code, stderr], [1, "Error: the queue jobs is empty\n"]);
@@ -59,9 +59,9 @@ test("a writer acquires the lock when a reader dies", async () => {
 });
 
 test("a double barrier does not wait for a participant that died", async () => {
-  const others = ctl.out("barrier", "enter", "meet", "2", "--", "echo", "in");
+  const survivor = ctl.out("barrier", "enter", "meet", "2", "--", "echo", "in");
   await killAtFirstOutput("barrier", "enter", "meet", "2", "--ttl=2", "--", "echo", "in");
-  assert.equal(await others, "in\n");
+  assert.equal(await survivor, "in\n");
   await waitFor(
     async () => (await ctl.out("get", "--prefix", "meet/")) === "",
     "all keys to be deleted",

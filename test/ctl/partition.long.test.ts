@@ -22,15 +22,15 @@ const COMMANDS = [
 for (const [command, name] of COMMANDS) {
   test(`kvorumctl ${command}: a partitioned host stops its process before another host starts one`, async (t) => {
     const cluster = await startCluster(t, { size: 3 });
-    const [hung, ...others] = cluster.members;
-    assert.ok(hung !== undefined);
+    const [paused, ...others] = cluster.members;
+    assert.ok(paused !== undefined);
     const file = join(makeTempDir("cut-off"), "log");
     writeFileSync(file, "");
-    const shows = (lines: string): Promise<boolean> =>
+    const waitForLog = (lines: string): Promise<boolean> =>
       waitFor(() => readFileSync(file, "utf8") === lines, lines, { timeoutMs: 60_000 });
-    const hold = (who: string, endpoints: readonly string[]): BackgroundCommand => {
+    const hold = (hostName: string, endpoints: readonly string[]): BackgroundCommand => {
       const ctl = kvorumctl(endpoints.join(","));
-      const program = ["sh", "-c", WORKER, who, file];
+      const program = ["sh", "-c", WORKER, hostName, file];
       return runInBackground(
         ctl,
         ...command.split(" "),
@@ -40,16 +40,16 @@ for (const [command, name] of COMMANDS) {
         ...program,
       );
     };
-    const first = hold("first", [hung.endpoint]);
-    await shows("first runs\n");
-    const elsewhere = others.map(({ endpoint }) => endpoint);
-    const second = hold("second", elsewhere);
-    const ctl = kvorumctl(elsewhere.join(","));
+    const first = hold("first", [paused.endpoint]);
+    await waitForLog("first runs\n");
+    const otherEndpoints = others.map(({ endpoint }) => endpoint);
+    const second = hold("second", otherEndpoints);
+    const ctl = kvorumctl(otherEndpoints.join(","));
     const count = (): Promise<string> => ctl.out("count", `${name}/`);
     await waitFor(async () => (await count()) === "2\n", "the second host to join the queue");
-    hung.pause();
-    await shows("first runs\nfirst ended\nsecond runs\n");
-    hung.resume();
+    paused.pause();
+    await waitForLog("first runs\nfirst ended\nsecond runs\n");
+    paused.resume();
     assert.equal(await first.exited, 1);
     assert.equal(await second.interrupt(), 0);
   });

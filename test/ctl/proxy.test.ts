@@ -61,8 +61,8 @@ for (const name of ["kvorumctl", "etcdctl"] as const) {
   test(`${name} honors HTTPS_PROXY and NO_PROXY`, { skip }, async () => {
     requested.length = 0;
     const HTTPS_PROXY = `http://me:secret@127.0.0.1:${proxyPort}`;
-    const through = await put(name, `https://${HOST}:2379`, { HTTPS_PROXY });
-    assert.equal(through.stdout, "OK\n", through.stderr);
+    const proxied = await put(name, `https://${HOST}:2379`, { HTTPS_PROXY });
+    assert.equal(proxied.stdout, "OK\n", proxied.stderr);
     assert.deepEqual([...new Set(requested)], [`${HOST}:2379 Basic ${btoa("me:secret")}`]);
 
     requested.length = 0;

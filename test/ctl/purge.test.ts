@@ -28,9 +28,9 @@ const tls = {
   cert: readFileSync(rootFiles.certFile),
   key: readFileSync(rootFiles.keyFile),
 };
-const urlOf = (member: Member): string => `https://${member.endpoint}`;
+const memberUrl = (member: Member): string => `https://${member.endpoint}`;
 const clientOf = (member: Member, scope: Parameters<typeof connect>[0]): Client =>
-  connect(scope, cluster, { endpoints: [urlOf(member)], tls, commandTimeoutMs: 25_000 });
+  connect(scope, cluster, { endpoints: [memberUrl(member)], tls, commandTimeoutMs: 25_000 });
 const root = clientOf(cluster.member(0), { after });
 
 for (const name of ["root", "ann"]) {
@@ -47,7 +47,7 @@ async function put(key: string, value: string): Promise<number> {
 }
 
 /** Stores a secret and then overwrites it. */
-async function leak(key: string): Promise<{ secret: string; revision: number }> {
+async function putAndOverwriteSecret(key: string): Promise<{ secret: string; revision: number }> {
   const secret = randomBytes(18).toString("hex");
   const revision = await put(key, secret);
   await put(key, "replaced");
@@ -59,44 +59,44 @@ async function compact(): Promise<void> {
 }
 
 /** Returns a file's bytes or, for a history segment, its decompressed records. */
-function contentOf(path: string): Buffer {
+function readContent(path: string): Buffer {
   const bytes = readFileSync(path);
   if (!path.endsWith(".past")) return bytes;
-  const at = ([offset, length]: readonly number[]): Buffer =>
+  const sliceAt = ([offset, length]: readonly number[]): Buffer =>
     bytes.subarray(offset, offset! + length!);
   const place = decodeFooter(path, bytes.subarray(-32));
-  const { records } = decodeDirectory(path, place, at(place));
-  return Buffer.concat(records.map((block) => inflateRawSync(at(block.place))));
+  const { records } = decodeDirectory(path, place, sliceAt(place));
+  return Buffer.concat(records.map((block) => inflateRawSync(sliceAt(block.place))));
 }
 
 /** Returns the names of the members that have the text in any file. */
-function holders(text: string): string[] {
-  const has = (path: string): boolean => {
+function membersContaining(text: string): string[] {
+  const containsText = (path: string): boolean => {
     // Skip the disk reserve file, which holds up to 64 MiB of random bytes.
     if (path.endsWith("reserve")) return false;
     try {
-      return contentOf(path).includes(text);
+      return readContent(path).includes(text);
     } catch (error) {
       // A directory, or a file that the running member has just removed.
       if (["EISDIR", "ENOENT"].includes((error as NodeJS.ErrnoException).code ?? "")) return false;
       throw error;
     }
   };
-  const pathsIn = (directory: string): string[] =>
+  const listPaths = (directory: string): string[] =>
     readdirSync(directory, { recursive: true, encoding: "utf8" }).map((name) =>
       join(directory, name),
     );
   return cluster.members
-    .filter(({ dataDir }) => pathsIn(dataDir).some(has))
+    .filter(({ dataDir }) => listPaths(dataDir).some(containsText))
     .map(({ name }) => name);
 }
 
-async function historyOf(client: Client): Promise<string[]> {
+async function readHistory(client: Client): Promise<string[]> {
   const found: string[] = [];
   for await (const { changes } of client.history.changes({ ...allKeys(), prevKv: true })) {
     for (const { event, origin } of changes) {
-      const texts = [event!.kv!.key, event!.kv!.value, event!.prevKv?.value ?? Buffer.of()];
-      found.push([...texts.map((bytes) => toText(bytes)), origin!.user, origin!.time].join(" "));
+      const fields = [event!.kv!.key, event!.kv!.value, event!.prevKv?.value ?? Buffer.of()];
+      found.push([...fields.map((bytes) => toText(bytes)), origin!.user, origin!.time].join(" "));
     }
   }
   return found;
@@ -105,8 +105,8 @@ async function historyOf(client: Client): Promise<string[]> {
 test("purging a key affects only that key, and hides its history on all members at once", {
   skip,
 }, async (t) => {
-  const { secret, revision } = await leak("/db/password");
-  const neighbor = await leak("/db/password2");
+  const { secret, revision } = await putAndOverwriteSecret("/db/password");
+  const neighbor = await putAndOverwriteSecret("/db/password2");
   await root.kv.deleteRange({ key: "/db/password" });
   assert.deepEqual(await ctl.json("history", "purge", "--prefix", "/db/password", "--dry-run"), {
     dryRun: true,
@@ -131,7 +131,7 @@ test("purging a key affects only that key, and hides its history on all members 
   );
   for (const member of cluster.members) {
     const client = clientOf(member, t);
-    const history = (await historyOf(client)).join("\n");
+    const history = (await readHistory(client)).join("\n");
     assert.ok(!history.includes(secret) && history.includes(neighbor.secret));
     const { kvs, unknown } = await client.history.rangeAt({ ...allKeys(), revision });
     assert.deepEqual([kvs, unknown.map(({ key }) => toText(key))], [[], ["/db/password"]]);
@@ -150,16 +150,16 @@ test("purging a key affects only that key, and hides its history on all members 
 test("--erase removes the value from every member's files under write load", {
   skip,
 }, async () => {
-  const archived = await leak("/erased");
+  const archived = await putAndOverwriteSecret("/erased");
   await compact();
-  const stored = await leak("/erased");
-  const spared = await leak("/erased2");
+  const stored = await putAndOverwriteSecret("/erased");
+  const unaffected = await putAndOverwriteSecret("/erased2");
   await root.call(Maintenance.defragment, {});
   const member = join(cluster.member(1).dataDir, "member");
   writeFileSync(join(member, "wal", "0000000000000000-0000000000000001.wal.broken"), stored.secret);
   mkdirSync(join(member, "store-0000000000000000"));
   writeFileSync(join(member, "store-0000000000000000", "000005.ldb"), stored.secret);
-  assert.deepEqual(holders(archived.secret), ["m0", "m1", "m2"]);
+  assert.deepEqual(membersContaining(archived.secret), ["m0", "m1", "m2"]);
 
   const load = { isOn: true };
   const writes = (async () => {
@@ -170,15 +170,15 @@ test("--erase removes the value from every member's files under write load", {
     .finally(() => (load.isOn = false));
   await writes;
   assert.match(output, /gone from the files of all 3 members\nwhat remains: .*backups/);
-  assert.deepEqual([holders(archived.secret), holders(stored.secret)], [[], []]);
-  assert.deepEqual(holders(spared.secret), ["m0", "m1", "m2"]);
+  assert.deepEqual([membersContaining(archived.secret), membersContaining(stored.secret)], [[], []]);
+  assert.deepEqual(membersContaining(unaffected.secret), ["m0", "m1", "m2"]);
   assert.ok(!cluster.members.some((one) => one.hasLogged("sending database snapshot")));
 });
 
 test("a non-root user can purge, but only root's purge erases compacted versions", {
   skip,
 }, async () => {
-  const { secret } = await leak("/ann/key");
+  const { secret } = await putAndOverwriteSecret("/ann/key");
   await compact();
   const { certFile, keyFile } = issue("ann");
   const command = [...ctl.command, `--cert=${certFile}`, `--key=${keyFile}`];
@@ -189,50 +189,50 @@ test("a non-root user can purge, but only root's purge erases compacted versions
   );
   const rejected = await ann.run(["history", "purge", "/ann/key", "--erase"]);
   assert.deepEqual([rejected.code, /root role/.test(rejected.stderr)], [1, true]);
-  assert.notDeepEqual(holders(secret), []);
+  assert.notDeepEqual(membersContaining(secret), []);
   const result = await ctl.json<Record<string, unknown>>("history", "purge", "/ann/key");
-  assert.deepEqual([result["removed"], result["erased"], holders(secret)], [0, true, []]);
+  assert.deepEqual([result["removed"], result["erased"], membersContaining(secret)], [0, true, []]);
 });
 
 test("--erase reports a member that is down, which later backfills history without the value", {
   skip,
 }, async (t) => {
   const down = cluster.member(2);
-  const early = await leak("/down");
+  const early = await putAndOverwriteSecret("/down");
   await clientOf(down, t).kv.range({ key: "/down" });
   await down.stop();
-  const late = await leak("/down");
+  const late = await putAndOverwriteSecret("/down");
   const failed = await ctl.run(["history", "purge", "/down", "--erase"]);
   assert.equal(failed.code, 1);
   assert.match(failed.stderr, /not erased on member m2 .*is unreachable.*run this command again/);
-  assert.deepEqual([holders(early.secret), holders(late.secret)], [["m2"], []]);
+  assert.deepEqual([membersContaining(early.secret), membersContaining(late.secret)], [["m2"], []]);
 
   await down.start();
   assert.deepEqual(
-    holders(late.secret),
+    membersContaining(late.secret),
     [],
     "the leader's in-memory log replicated the erased value",
   );
   await ctl.out("history", "purge", "/down", "--erase");
-  assert.deepEqual(holders(early.secret), []);
+  assert.deepEqual(membersContaining(early.secret), []);
   const client = clientOf(down, t);
-  const hasAll = async (): Promise<boolean> =>
+  const isBackfilled = async (): Promise<boolean> =>
     (await client.history.revisionAt({})).reach?.revision === 0;
-  await waitFor(hasAll, "the backfill", { timeoutMs: 60_000 });
+  await waitFor(isBackfilled, "the backfill", { timeoutMs: 60_000 });
   assert.ok(down.hasLogged("fetched older history"));
-  assert.deepEqual(await historyOf(client), await historyOf(root));
+  assert.deepEqual(await readHistory(client), await readHistory(root));
   const { unknown } = await client.history.rangeAt({ key: "/down", revision: early.revision });
   assert.equal(unknown.length, 1);
-  assert.deepEqual([holders(early.secret), holders(late.secret)], [[], []]);
+  assert.deepEqual([membersContaining(early.secret), membersContaining(late.secret)], [[], []]);
 });
 
 test("no data is lost if all members are killed right after an erase", { skip }, async () => {
-  const { secret } = await leak("/killed");
+  const { secret } = await putAndOverwriteSecret("/killed");
   await ctl.out("history", "purge", "/killed", "--erase");
   await put("/killed", "last");
-  const before = await historyOf(root);
+  const before = await readHistory(root);
   await Promise.all(cluster.members.map((member) => member.kill()));
   await cluster.startAll();
-  assert.deepEqual(await historyOf(root), before);
-  assert.deepEqual(holders(secret), []);
+  assert.deepEqual(await readHistory(root), before);
+  assert.deepEqual(membersContaining(secret), []);
 });

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import xterm from "@xterm/headless";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { bareEnvironment, start } from "../harness/run-command.ts";
+import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 export const KEYS = {
@@ -25,14 +25,14 @@ export interface ScreenOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-const [BEFORE, SAME_MODES] = ["a line from before", "the terminal works as before"];
+const [START_MARKER, MODES_RESTORED_MARKER] = ["a line from before", "the terminal works as before"];
 /** Runs a command on a terminal of a given size, and checks that it restores the terminal modes. */
 const SHELL = `
   tty >"$0"; stty rows "$1" cols "$2"; shift 2
-  echo ${BEFORE}; modes=$(stty -g)
+  echo ${START_MARKER}; modes=$(stty -g)
   "$@"
   code=$?
-  [ "$(stty -g)" = "$modes" ] && echo ${SAME_MODES}
+  [ "$(stty -g)" = "$modes" ] && echo ${MODES_RESTORED_MARKER}
   exit $code`;
 
 export class Screen {
@@ -40,23 +40,23 @@ export class Screen {
   readonly #child: ChildProcess;
   readonly #ttyFile: string;
   /** The raw output of the command. */
-  written = "";
-  readonly ended: Promise<number | null>;
+  rawOutput = "";
+  readonly exited: Promise<number | null>;
 
   constructor(command: readonly string[], options: ScreenOptions = {}) {
     const { columns = 80, rows = 24, env = {} } = options;
     this.#terminal = new xterm.Terminal({ cols: columns, rows, allowProposedApi: true });
     this.#ttyFile = join(makeTempDir("screen"), "tty");
     const size = [String(rows), String(columns)];
-    this.#child = start("sh", ["-c", SHELL, this.#ttyFile, ...size, ...command], {
+    this.#child = startCommand("sh", ["-c", SHELL, this.#ttyFile, ...size, ...command], {
       pty: true,
-      env: bareEnvironment({ TERM: "xterm-256color", ...env }),
+      env: minimalEnv({ TERM: "xterm-256color", ...env }),
     });
     this.#child.stdout?.on("data", (chunk: Buffer) => {
-      this.written += chunk.toString();
+      this.rawOutput += chunk.toString();
       this.#terminal.write(chunk);
     });
-    this.ended = new Promise((resolve) => {
+    this.exited = new Promise((resolve) => {
       // The emulator processes writes asynchronously.
       this.#child.once("close", (code) => this.#terminal.write("", () => resolve(code)));
     });
@@ -88,7 +88,7 @@ export class Screen {
   }
 
   /** Waits until the screen matches every string and pattern. */
-  async shows(...expected: readonly (string | RegExp)[]): Promise<void> {
+  async waitForText(...expected: readonly (string | RegExp)[]): Promise<void> {
     const isVisible = (one: string | RegExp): boolean =>
       typeof one === "string" ? this.text.includes(one) : one.test(this.text);
     try {
@@ -101,17 +101,17 @@ export class Screen {
     }
   }
 
-  async waitWithout(text: string): Promise<void> {
+  async waitForNoText(text: string): Promise<void> {
     await waitFor(() => !this.text.includes(text), `a screen without "${text}"`);
   }
 
   /** Sends a signal to the Node process on this terminal. */
   signal(name: NodeJS.Signals): void {
     const tty = basename(readFileSync(this.#ttyFile, "utf8").trim());
-    const found = execFileSync("ps", ["-t", `pts/${tty}`, "-o", "pid=,comm="], {
+    const processes = execFileSync("ps", ["-t", `pts/${tty}`, "-o", "pid=,comm="], {
       encoding: "utf8",
     });
-    const pid = /(\d+) node/.exec(found)?.[1];
+    const pid = /(\d+) node/.exec(processes)?.[1];
     process.kill(Number(pid), name);
   }
 
@@ -125,8 +125,8 @@ export class Screen {
   assertRestored(output = "(?:Terminated\n)?"): void {
     const { active, normal } = this.#terminal.buffer;
     assert.equal(active, normal, "the alternate screen is still active");
-    assert.match(this.text, new RegExp(`${BEFORE}\n${output}${SAME_MODES}`));
-    const modes = this.written.match(/\[\?(25|7)[hl]/g)?.slice(-2);
+    assert.match(this.text, new RegExp(`${START_MARKER}\n${output}${MODES_RESTORED_MARKER}`));
+    const modes = this.rawOutput.match(/\[\?(25|7)[hl]/g)?.slice(-2);
     assert.deepEqual(
       modes?.toSorted(),
       ["[?25h", "[?7h"],

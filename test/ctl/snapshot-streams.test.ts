@@ -7,7 +7,7 @@ import { after, before, describe, test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
-import { bareEnvironment, runCommand, type RunResult } from "../harness/run-command.ts";
+import { minimalEnv, runCommand, type RunResult } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 
 describe("snapshots in pipelines", () => {
@@ -20,7 +20,7 @@ describe("snapshots in pipelines", () => {
   async function shell(script: string, status = 0): Promise<RunResult> {
     const prelude = 'set -eo pipefail; ctl=("$@"); k() { "${ctl[@]}" "$@"; }';
     const ctl = [...launcher("kvorumctl"), `--endpoints=${cluster.endpoints}`];
-    const options = { cwd, env: bareEnvironment({ TMPDIR }), timeoutMs: 55_000 };
+    const options = { cwd, env: minimalEnv({ TMPDIR }), timeoutMs: 55_000 };
     const result = await runCommand(
       "bash",
       ["--norc", "-c", `${prelude}; ${script}`, "bash", ...ctl],
@@ -110,11 +110,11 @@ describe("snapshots in pipelines", () => {
 
   test("status, restore and diff reject corrupt input", async () => {
     const good = readFileSync(join(cwd, "good.db"));
-    const changed = (at: number): Buffer => Buffer.from(good).fill("X", at, at + 1);
-    writeFileSync(join(cwd, "value.db"), changed(good.indexOf("PRECIOUS")));
+    const corruptAt = (offset: number): Buffer => Buffer.from(good).fill("X", offset, offset + 1);
+    writeFileSync(join(cwd, "value.db"), corruptAt(good.indexOf("PRECIOUS")));
     // The digest is valid here, but the compaction revision lacks its separator.
-    const image = changed(good.indexOf("_", good.indexOf("finishedCompactRev"))).subarray(0, -32);
-    writeFileSync(join(cwd, "record.db"), Buffer.concat([image, sha256(image)]));
+    const database = corruptAt(good.indexOf("_", good.indexOf("finishedCompactRev"))).subarray(0, -32);
+    writeFileSync(join(cwd, "record.db"), Buffer.concat([database, sha256(database)]));
     for (const [producer, reason] of [
       ["cat value.db", /expected sha256/],
       ["cat record.db", /corrupt/],

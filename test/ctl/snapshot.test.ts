@@ -1,9 +1,9 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
-const inFolder = true;
+const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
+const inWorkDir = true;
 /** Masks etcdctl's extra log lines and the snapshot size. */
-const same = [
+const masks = [
   [
     /^[^\n]*(?:opened snapshot stream|completed snapshot read|failed to create Client)[^\n]*\n/gm,
     "",
@@ -13,18 +13,18 @@ const same = [
 
 compare("snapshot save", [
   line("put foo bar"),
-  line("snapshot save a.db", { inWorkDir: inFolder, same }),
-  line("snapshot save b.db", { inWorkDir: inFolder, same, pty: true }),
+  line("snapshot save a.db", { inWorkDir, masks }),
+  line("snapshot save b.db", { inWorkDir, masks, pty: true }),
   line("snapshot save"),
   line("snapshot save a b"),
-  line("snapshot save no/such/folder/a.db", { inWorkDir: inFolder, same }),
+  line("snapshot save no/such/folder/a.db", { inWorkDir, masks }),
   line("snapshot save a.db --endpoints={endpoint},127.0.0.1:1", {
-    bare: true,
-    inWorkDir: inFolder,
+    omitEndpoints: true,
+    inWorkDir,
   }),
   line("snapshot save c.db --command-timeout=300ms --endpoints=127.0.0.1:1", {
-    bare: true,
-    inWorkDir: inFolder,
-    same,
+    omitEndpoints: true,
+    inWorkDir,
+    masks,
   }),
 ]);

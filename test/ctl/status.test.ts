@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
 import { kvorumctl } from "../harness/ctl.ts";
-import { bareEnvironment, start } from "../harness/run-command.ts";
+import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const cluster = await startCluster({ after }, { size: 3 });
@@ -12,7 +12,7 @@ await cluster.leader();
 const ctl = kvorumctl(cluster.member(0).endpoint);
 
 /** Masks the values that vary between runs. */
-const steady = (text: string): string =>
+const maskVolatile = (text: string): string =>
   text
     .replaceAll(/(?:kvorum|etcd) \d+\.\d+\.\d+/g, "RELEASE")
     .replaceAll(/[\d.]+ k?B/g, "SIZE")
@@ -23,7 +23,7 @@ const steady = (text: string): string =>
 test("a healthy cluster is shown as a table of its members", async () => {
   const result = await ctl.run(["status"]);
   assert.equal(
-    steady(result.stdout),
+    maskVolatile(result.stdout),
     [
       "MEMBER  ROLE  HEALTH  BEHIND  SIZE  VERSION  UP",
       ...["m0", "m1", "m2"].map((name) => `${name}  ROLE  ok  0  SIZE  RELEASE  AGE`),
@@ -55,23 +55,23 @@ test("a stopped member is shown with a suggested next step", async (t) => {
   assert.equal(members.find(({ name }) => name === "m2")?.health, "down");
 });
 
-for (const [TERM, way] of [
+for (const [TERM, displayMode] of [
   ["xterm", "on the whole screen"],
   ["dumb", "line by line"],
 ] as const) {
-  test(`--watch shows a change ${way} and exits on q`, async (t) => {
+  test(`--watch shows a change ${displayMode} and exits on q`, async (t) => {
     const [node = "", ...program] = ctl.command;
-    const words = [...program, `--endpoints=${ctl.endpoints}`, "status", "--watch"];
-    const child = start(node, words, { pty: true, env: bareEnvironment({ TERM }) });
+    const args = [...program, `--endpoints=${ctl.endpoints}`, "status", "--watch"];
+    const child = startCommand(node, args, { pty: true, env: minimalEnv({ TERM }) });
     let screen = "";
     child.stdout?.on("data", (chunk: Buffer) => (screen += chunk.toString()));
     await waitFor(() => screen.includes("All is well."), "the healthy cluster");
     await cluster.member(1).stop();
     t.after(() => cluster.member(1).start());
     await waitFor(() => /m1: down: [^]*\(since/.test(screen), "the stopped member");
-    const ended = new Promise((resolve) => child.once("close", resolve));
+    const closed = new Promise((resolve) => child.once("close", resolve));
     child.stdin?.write("q");
-    assert.equal(await ended, 0);
+    assert.equal(await closed, 0);
     assert.equal(screen.includes("\u001b"), TERM === "xterm");
   });
 }

@@ -21,14 +21,14 @@ export class UiCluster {
 
   /** Runs a kvorumctl command and resolves to its stdout. */
   async ctl(...args: readonly string[]): Promise<string> {
-    const result = await runCommand(node, [...program, this.#at, ...args]);
+    const result = await runCommand(node, [...program, this.#endpointsFlag, ...args]);
     assert.equal(result.code, 0, result.stderr);
     return result.stdout;
   }
 
-  open(context: TestContext, args: readonly string[] = [], options?: ScreenOptions): Screen {
-    const screen = new Screen([node, ...program, this.#at, "ui", ...args], options);
-    context.after(() => screen.close());
+  open(t: TestContext, args: readonly string[] = [], options?: ScreenOptions): Screen {
+    const screen = new Screen([node, ...program, this.#endpointsFlag, "ui", ...args], options);
+    t.after(() => screen.close());
     return screen;
   }
 
@@ -36,7 +36,7 @@ export class UiCluster {
     return this.cluster.dispose();
   }
 
-  get #at(): string {
+  get #endpointsFlag(): string {
     return `--endpoints=${this.cluster.endpoints}`;
   }
 }

@@ -14,96 +14,96 @@ before(async () => {
 });
 after(() => ui.dispose());
 
-test("the UI adapts to a resize, and reports a terminal that is too small", async (context) => {
+test("the UI adapts to a resize, and reports a terminal that is too small", async (t) => {
   await ui.ctl("put", "/size/key", "v");
-  const screen = ui.open(context, ["/size/"]);
-  await screen.shows("/size/key");
+  const screen = ui.open(t, ["/size/"]);
+  await screen.waitForText("/size/key");
   screen.resize(100, 30);
-  await screen.shows(/ {41}│ \/size\/key$/m);
+  await screen.waitForText(/ {41}│ \/size\/key$/m);
   assert.match(screen.text.split("\n")[29] ?? "", /help/);
   screen.resize(40, 10);
-  await screen.shows("The terminal is too small: 40×10, and ui\nneeds 60×12.");
+  await screen.waitForText("The terminal is too small: 40×10, and ui\nneeds 60×12.");
   screen.resize(80, 24);
-  await screen.shows("/size/key", "help");
+  await screen.waitForText("/size/key", "help");
 });
 
-test("SIGTERM terminates the UI and restores the terminal", async (context) => {
-  const screen = ui.open(context, []);
-  await screen.shows("[1 keys]");
+test("SIGTERM terminates the UI and restores the terminal", async (t) => {
+  const screen = ui.open(t, []);
+  await screen.waitForText("[1 keys]");
   screen.signal("SIGTERM");
-  assert.equal(await screen.ended, 128 + 15);
+  assert.equal(await screen.exited, 128 + 15);
   screen.assertRestored();
 });
 
-test("with CI set, the UI draws each frame and preserves the scrollback", async (context) => {
-  const screen = ui.open(context, [], { env: { CI: "true" } });
-  await screen.shows("[1 keys]");
+test("with CI set, the UI draws each frame and preserves the scrollback", async (t) => {
+  const screen = ui.open(t, [], { env: { CI: "true" } });
+  await screen.waitForText("[1 keys]");
   screen.press("2");
-  await screen.shows("[2 cluster]");
+  await screen.waitForText("[2 cluster]");
   screen.press("q");
-  assert.equal(await screen.ended, 0);
+  assert.equal(await screen.exited, 0);
   screen.assertRestored();
-  assert.ok(!screen.written.includes("\u001b[3J"), "the scrollback was erased");
+  assert.ok(!screen.rawOutput.includes("\u001b[3J"), "the scrollback was erased");
 });
 
-test("several keystrokes in one read are all handled, and unbound keys are ignored", async (context) => {
-  const screen = ui.open(context);
-  await screen.shows("[1 keys]");
+test("several keystrokes in one read are all handled, and unbound keys are ignored", async (t) => {
+  const screen = ui.open(t);
+  await screen.waitForText("[1 keys]");
   const [ctrlF1, menu, del, altX] = ["\u001b[1;5P", "\u001b[29~", "\u001b[3~", "\u001bx"];
   screen.press(`:old\u0015é日本😀x\u007f${ctrlF1}${menu}${del}${altX}${KEYS.up}!`);
-  await screen.shows(/^:é日本😀! ?_$/m);
+  await screen.waitForText(/^:é日本😀! ?_$/m);
   screen.press(KEYS.escape);
-  await screen.shows("? help");
+  await screen.waitForText("? help");
 });
 
-test("the editor receives keyboard input, and the UI resumes afterward", async (context) => {
+test("the editor receives keyboard input, and the UI resumes afterward", async (t) => {
   await ui.ctl("put", "/editor/key", "old");
   const env = { EDITOR: "echo editing; head -n 1 >" };
-  const screen = ui.open(context, ["/editor/"], { env });
-  await screen.shows(/│ old$/m);
+  const screen = ui.open(t, ["/editor/"], { env });
+  await screen.waitForText(/│ old$/m);
   screen.press("e");
-  await screen.shows("editing");
+  await screen.waitForText("editing");
   screen.press("typed\r");
-  await screen.shows(/│ typed$/m);
+  await screen.waitForText(/│ typed$/m);
   screen.press("q");
-  assert.equal(await screen.ended, 0);
+  assert.equal(await screen.exited, 0);
 });
 
-test("NO_COLOR disables all styling", async (context) => {
+test("NO_COLOR disables all styling", async (t) => {
   await ui.ctl("put", "/plain/key", "v");
-  const screen = ui.open(context, ["/plain/"], { env: { NO_COLOR: "1" } });
-  await screen.shows(/> +key/, "/plain/key");
-  assert.doesNotMatch(screen.written, /\p{Cc}\[[\d;]*m/u);
+  const screen = ui.open(t, ["/plain/"], { env: { NO_COLOR: "1" } });
+  await screen.waitForText(/> +key/, "/plain/key");
+  assert.doesNotMatch(screen.rawOutput, /\p{Cc}\[[\d;]*m/u);
 });
 
-test("a dumb terminal gets each frame below the previous one", async (context) => {
+test("a dumb terminal gets each frame below the previous one", async (t) => {
   await ui.ctl("put", "/dumb/key", "v");
-  const screen = ui.open(context, ["/dumb/"], { env: { TERM: "dumb" } });
-  await screen.shows(/^\[1 keys\]/, /> +key +│ \/dumb\/key/, /help .*$/);
+  const screen = ui.open(t, ["/dumb/"], { env: { TERM: "dumb" } });
+  await screen.waitForText(/^\[1 keys\]/, /> +key +│ \/dumb\/key/, /help .*$/);
   screen.press("?");
-  await screen.shows(/^\[1 keys\].*\nOn all pages/);
+  await screen.waitForText(/^\[1 keys\].*\nOn all pages/);
   screen.press("q", "q");
-  assert.equal(await screen.ended, 0);
-  assert.ok(!screen.written.includes("\u001b"), "the output contains an escape sequence");
+  assert.equal(await screen.exited, 0);
+  assert.ok(!screen.rawOutput.includes("\u001b"), "the output contains an escape sequence");
 });
 
-test("after a crash, the terminal is restored and shows the error", async (context) => {
+test("after a crash, the terminal is restored and shows the error", async (t) => {
   const crash = 'process.on("SIGUSR2",()=>{throw%20Error("a%20fault")})';
   const env = { NODE_OPTIONS: `--import=data:text/javascript,${crash.replaceAll('"', "'")}` };
-  const screen = ui.open(context, [], { env });
-  await screen.shows("[1 keys]");
+  const screen = ui.open(t, [], { env });
+  await screen.waitForText("[1 keys]");
   screen.signal("SIGUSR2");
-  assert.equal(await screen.ended, 1);
+  assert.equal(await screen.exited, 1);
   screen.assertRestored("[^]*Error: a fault[^]*");
 });
 
-test("Ctrl-Z without job control reopens the screen", async (context) => {
-  const screen = ui.open(context);
-  await screen.shows("[1 keys]");
+test("Ctrl-Z without job control reopens the screen", async (t) => {
+  const screen = ui.open(t);
+  await screen.waitForText("[1 keys]");
   screen.press(KEYS.ctrlZ);
-  await waitFor(() => screen.written.split("[?1049h").length === 3, "the screen to reopen");
+  await waitFor(() => screen.rawOutput.split("[?1049h").length === 3, "the screen to reopen");
   screen.press("2");
-  await screen.shows("[2 cluster]");
+  await screen.waitForText("[2 cluster]");
 });
 
 test("without a terminal, ui fails with a one-line error", async () => {

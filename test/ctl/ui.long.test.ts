@@ -12,88 +12,88 @@ before(async () => {
 });
 after(() => ui.dispose());
 
-test("keys are shown as a tree, next to the selected key's value", async (context) => {
+test("keys are shown as a tree, next to the selected key's value", async (t) => {
   await ui.ctl("put", "/shop/config", '{"port":8080,"host":"db.example","features":["a","b"]}');
   await ui.ctl("put", "/shop/db/host", "db1");
   await ui.ctl("put", "/shop/db/port", "5432");
   await ui.ctl("put", "/shop/名前/日本語", "こんにちは");
-  const screen = ui.open(context, ["/shop/"]);
-  await screen.shows("config", /db\/ +2/, /名前\/ +1/, "8080");
+  const screen = ui.open(t, ["/shop/"]);
+  await screen.waitForText("config", /db\/ +2/, /名前\/ +1/, "8080");
   screen.press(KEYS.down, KEYS.enter);
-  await screen.shows("host", "port", "▾ db/");
+  await screen.waitForText("host", "port", "▾ db/");
   screen.press(KEYS.down);
-  await screen.shows("db1");
+  await screen.waitForText("db1");
   assertGolden(screen.text.replace(/revision \d+/, "revision N"), "ui-keys.txt");
   screen.press("q");
-  assert.equal(await screen.ended, 0);
+  assert.equal(await screen.exited, 0);
   screen.assertRestored();
 });
 
-test("the UI can edit a key, show its history, undo the edit, and delete and restore it", async (context) => {
+test("the UI can edit a key, show its history, undo the edit, and delete and restore it", async (t) => {
   await ui.ctl("put", "/life/name", "first");
   await ui.ctl("put", "/life/name", "second");
-  const screen = ui.open(context, ["/life/"], { env: { EDITOR: "sed -i s/second/third/" } });
-  await screen.shows("second");
+  const screen = ui.open(t, ["/life/"], { env: { EDITOR: "sed -i s/second/third/" } });
+  await screen.waitForText("second");
   screen.press("e");
-  await screen.shows("/life/name changed", "third");
+  await screen.waitForText("/life/name changed", "third");
   screen.press("h");
-  await screen.shows("-second", "+third", "created");
+  await screen.waitForText("-second", "+third", "created");
   screen.press(KEYS.escape);
-  await screen.shows(/│ third$/m);
+  await screen.waitForText(/│ third$/m);
   screen.press("u");
-  await screen.shows("revert /life/name to second? y/n");
+  await screen.waitForText("revert /life/name to second? y/n");
   screen.press("y");
-  await screen.shows("/life/name reverted");
+  await screen.waitForText("/life/name reverted");
   assert.equal(await ui.ctl("get", "/life/name"), "/life/name\nsecond\n");
   screen.press(KEYS.ctrlD);
-  await screen.shows("delete /life/name? y/n");
+  await screen.waitForText("delete /life/name? y/n");
   screen.press("n");
-  await screen.shows("? help");
+  await screen.waitForText("? help");
   screen.press(KEYS.ctrlD);
-  await screen.shows("delete /life/name? y/n");
+  await screen.waitForText("delete /life/name? y/n");
   screen.press("y");
-  await screen.shows("deleted; u restores it", "no keys");
+  await screen.waitForText("deleted; u restores it", "no keys");
   screen.press("u");
-  await screen.shows("undo the deletion: restore /life/name? y/n");
+  await screen.waitForText("undo the deletion: restore /life/name? y/n");
   screen.press("y");
-  await screen.shows("restored /life/name", /> +name/);
+  await screen.waitForText("restored /life/name", /> +name/);
   assert.equal(await ui.ctl("get", "/life/name"), "/life/name\nsecond\n");
 });
 
-test("long values and long changes can be scrolled to the end", async (context) => {
+test("long values and long changes can be scrolled to the end", async (t) => {
   const lines = Array.from({ length: 60 }, (_, i) => `line ${i}`);
   await ui.ctl("put", "/long/text", lines.join("\n"));
   await ui.ctl("put", "/long/text", lines.map((line) => `${line} ${"x".repeat(50)}`).join("\n"));
-  const screen = ui.open(context, ["/long/"]);
-  await screen.shows(/│ line 0 x{32}$/m, "more lines; Enter scrolls");
+  const screen = ui.open(t, ["/long/"]);
+  await screen.waitForText(/│ line 0 x{32}$/m, "more lines; Enter scrolls");
   screen.press(KEYS.enter, "G");
-  await screen.shows(/│ line 59 x{31}$/m, /│ x{19}$/m);
+  await screen.waitForText(/│ line 59 x{31}$/m, /│ x{19}$/m);
   screen.press(KEYS.escape);
-  await screen.shows("more lines; Enter scrolls");
+  await screen.waitForText("more lines; Enter scrolls");
   screen.press("h");
-  await screen.shows("created", "-line 0", "more lines; Enter shows them");
+  await screen.waitForText("created", "-line 0", "more lines; Enter shows them");
   screen.press(KEYS.enter, "G");
-  await screen.shows(/│ \+line 59 x+$/m);
+  await screen.waitForText(/│ \+line 59 x+$/m);
   screen.press(KEYS.escape);
-  await screen.shows("created", "-line 0");
+  await screen.waitForText("created", "-line 0");
 });
 
-test("a member that is down is reported with a remedy", async (context) => {
-  const three = await UiCluster.start({ size: 3 });
-  context.after(() => three.dispose());
-  const screen = three.open(context);
+test("a member that is down is reported with a remedy", async (t) => {
+  const threeMembers = await UiCluster.start({ size: 3 });
+  t.after(() => threeMembers.dispose());
+  const screen = threeMembers.open(t);
   screen.press("2");
-  await screen.shows("All is well.", /m2 +(?:leader|follower) +ok/);
-  await three.cluster.member(2).kill();
-  await screen.shows(/m2 +down/, /^m2: /m, /^ {4}/m);
+  await screen.waitForText("All is well.", /m2 +(?:leader|follower) +ok/);
+  await threeMembers.cluster.member(2).kill();
+  await screen.waitForText(/m2 +down/, /^m2: /m, /^ {4}/m);
   screen.resize(60, 24);
-  await screen.shows(/^m0 +(?:leader|follower) +ok .*\d$/m);
+  await screen.waitForText(/^m0 +(?:leader|follower) +ok .*\d$/m);
   screen.resize(80, 24);
-  await three.cluster.member(1).kill();
-  await screen.shows("no leader: keys may be stale");
+  await threeMembers.cluster.member(1).kill();
+  await screen.waitForText("no leader: keys may be stale");
 });
 
-test("the UI has pages for members, changes, leases and users", async (context) => {
+test("the UI has pages for members, changes, leases and users", async (t) => {
   const granted = await ui.ctl("lease", "grant", "600");
   const [, lease = ""] = /lease (\w+)/.exec(granted) ?? [];
   await ui.ctl("put", "--lease", lease, "/leased", "x");
@@ -101,107 +101,107 @@ test("the UI has pages for members, changes, leases and users", async (context) 
   await ui.ctl("role", "add", "reader");
   await ui.ctl("role", "grant-permission", "--prefix", "reader", "read", "/app/");
   await ui.ctl("user", "grant-role", "alice", "reader");
-  const screen = ui.open(context, []);
-  await screen.shows("/leased");
+  const screen = ui.open(t, []);
+  await screen.waitForText("/leased");
   screen.press("2");
-  await screen.shows(/m0 +leader +ok +kvorum/, "All is well.", "requests per second");
+  await screen.waitForText(/m0 +leader +ok +kvorum/, "All is well.", "requests per second");
   screen.press("3");
-  await screen.shows("all keys: waiting for changes");
+  await screen.waitForText("all keys: waiting for changes");
   await ui.ctl("put", "/live/a", "hello");
-  await screen.shows("all keys: 1 change", /> \/live\/a +hello/);
+  await screen.waitForText("all keys: 1 change", /> \/live\/a +hello/);
   screen.press("4");
-  await screen.shows(lease, "/leased", "600 s");
+  await screen.waitForText(lease, "/leased", "600 s");
   screen.press("5");
-  await screen.shows("authentication is disabled", "> alice", "read /app/*");
+  await screen.waitForText("authentication is disabled", "> alice", "read /app/*");
   screen.press("?");
-  await screen.shows("Ctrl-C");
+  await screen.waitForText("Ctrl-C");
   assertGolden(screen.text, "ui-help.txt");
   screen.press("?", KEYS.ctrlC);
-  assert.equal(await screen.ended, 0);
+  assert.equal(await screen.exited, 0);
   screen.assertRestored();
 });
 
-test("with --read-only, no key binding writes", async (context) => {
+test("with --read-only, no key binding writes", async (t) => {
   await ui.ctl("put", "/safe/key", "value");
   const before = await ui.ctl("get", "/safe/key", "-w", "json");
-  const screen = ui.open(context, ["--read-only", "/safe/"]);
-  await screen.shows("read-only", /│ value$/m);
+  const screen = ui.open(t, ["--read-only", "/safe/"]);
+  await screen.waitForText("read-only", /│ value$/m);
   for (const key of ["n", "e", "u", KEYS.ctrlD]) {
     screen.press(key);
-    await screen.shows("cannot modify anything with --read-only");
+    await screen.waitForText("cannot modify anything with --read-only");
     screen.press("y");
-    await screen.shows("? help");
+    await screen.waitForText("? help");
   }
-  assert.equal(kvOf(await ui.ctl("get", "/safe/key", "-w", "json")), kvOf(before));
+  assert.equal(extractKvs(await ui.ctl("get", "/safe/key", "-w", "json")), extractKvs(before));
 });
 
-test('"/" filters keys by substring, and ":" jumps to a key', async (context) => {
+test('"/" filters keys by substring, and ":" jumps to a key', async (t) => {
   for (const name of ["alpha", "beta", "gamma"]) await ui.ctl("put", `/find/${name}/port`, name);
-  const screen = ui.open(context, ["/find/"]);
-  await screen.shows("alpha/");
+  const screen = ui.open(t, ["/find/"]);
+  await screen.waitForText("alpha/");
   screen.press("/a/po");
-  await screen.shows("3 of 3 keys", "/find/gamma/port");
+  await screen.waitForText("3 of 3 keys", "/find/gamma/port");
   screen.press("\u007f\u007f\u007f\u007fbeta", KEYS.enter);
-  await screen.shows("1 of 3 keys", /│ beta$/m);
+  await screen.waitForText("1 of 3 keys", /│ beta$/m);
   screen.press(":/find/gamma/port", KEYS.enter);
-  await screen.shows(/> +port/, "▾ gamma/", /│ gamma$/m);
+  await screen.waitForText(/> +port/, "▾ gamma/", /│ gamma$/m);
   screen.press(":/find/delta", KEYS.enter);
-  await screen.shows("/find/delta not found");
+  await screen.waitForText("/find/delta not found");
   screen.press(":/shop/config", KEYS.enter);
-  await screen.shows("this view is limited to keys under /find/");
+  await screen.waitForText("this view is limited to keys under /find/");
 });
 
-test("control characters and binary data are escaped", async (context) => {
+test("control characters and binary data are escaped", async (t) => {
   await ui.ctl("put", "/odd/a", "\u001b[2J\u001b[31mred\ttab 👍🏽 👨‍👩‍👧");
   await ui.ctl("put", "/odd/\u001b[31m", "v");
-  const screen = ui.open(context, ["/odd/"]);
-  await screen.shows(String.raw`"\x1b[31m"`);
+  const screen = ui.open(t, ["/odd/"]);
+  await screen.waitForText(String.raw`"\x1b[31m"`);
   screen.press(KEYS.down);
-  await screen.shows(String.raw`\x1b[2J\x1b[31mred  tab`);
-  assert.doesNotMatch(screen.written, /\p{Cc}\[31m/u);
+  await screen.waitForText(String.raw`\x1b[2J\x1b[31mred  tab`);
+  assert.doesNotMatch(screen.rawOutput, /\p{Cc}\[31m/u);
 });
 
-test("the UI reports a lost connection and reconnects", async (context) => {
-  const alone = await UiCluster.start();
-  context.after(() => alone.dispose());
-  const member = alone.cluster.member(0);
-  const screen = alone.open(context);
-  await screen.shows("no keys");
+test("the UI reports a lost connection and reconnects", async (t) => {
+  const singleMember = await UiCluster.start();
+  t.after(() => singleMember.dispose());
+  const member = singleMember.cluster.member(0);
+  const screen = singleMember.open(t);
+  await screen.waitForText("no keys");
   await member.kill();
-  await screen.shows("no connection");
+  await screen.waitForText("no connection");
   member.spawn();
-  await screen.waitWithout("no connection");
-  await alone.ctl("put", "back", "again");
-  await screen.shows(/> +back/, "again");
+  await screen.waitForNoText("no connection");
+  await singleMember.ctl("put", "back", "again");
+  await screen.waitForText(/> +back/, "again");
 });
 
-test("with etcd, all pages work, and the history page explains its limits", async (context) => {
+test("with etcd, all pages work, and the history page explains its limits", async (t) => {
   const tools = await goTools("etcd");
-  if (tools.skip !== false) return context.skip(tools.skip);
+  if (tools.skip !== false) return t.skip(tools.skip);
   const etcd = await UiCluster.start({ kind: "etcd" });
-  context.after(() => etcd.dispose());
+  t.after(() => etcd.dispose());
   await etcd.ctl("put", "/life/name", "first");
   await etcd.ctl("put", "/life/name", "second");
-  const screen = etcd.open(context, ["/life/"]);
-  await screen.shows(/│ second$/m);
+  const screen = etcd.open(t, ["/life/"]);
+  await screen.waitForText(/│ second$/m);
   screen.press("h");
-  await screen.shows("-first", "+second", "no history before its last compaction");
+  await screen.waitForText("-first", "+second", "no history before its last compaction");
   screen.press("u");
-  await screen.shows("revert /life/name to first? y/n");
+  await screen.waitForText("revert /life/name to first? y/n");
   screen.press("y");
-  await screen.shows("/life/name reverted");
+  await screen.waitForText("/life/name reverted");
   assert.equal(await etcd.ctl("get", "/life/name"), "/life/name\nfirst\n");
   screen.press("2");
-  await screen.shows(/m0 +leader +ok +etcd 3\./, "All is well.", "requests per second");
+  await screen.waitForText(/m0 +leader +ok +etcd 3\./, "All is well.", "requests per second");
   screen.press("3");
-  await screen.shows("/life/: waiting for changes");
+  await screen.waitForText("/life/: waiting for changes");
   await etcd.ctl("put", "/life/name", "third");
-  await screen.shows("/life/: 1 change", /> \/life\/name +third/);
+  await screen.waitForText("/life/: 1 change", /> \/life\/name +third/);
   screen.press("4");
-  await screen.shows("no leases");
+  await screen.waitForText("no leases");
   screen.press("5");
-  await screen.shows("authentication is disabled", "no users");
+  await screen.waitForText("authentication is disabled", "no users");
 });
 
 /** Extracts the key-value pairs without the header, whose term and revision may differ. */
-const kvOf = (json: string): string => JSON.stringify((JSON.parse(json) as { kvs: unknown }).kvs);
+const extractKvs = (json: string): string => JSON.stringify((JSON.parse(json) as { kvs: unknown }).kvs);

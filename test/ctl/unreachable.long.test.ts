@@ -9,7 +9,7 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { goTools } from "../harness/go-tools.ts";
-import { bareEnvironment, runCommand, type RunResult, start } from "../harness/run-command.ts";
+import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness/run-command.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
@@ -20,7 +20,7 @@ const otherCa = new TestCa("a stranger");
 const CA = `--cacert=${testCa.writeFile(dir)}`;
 const LAST_LINE = "Error: context deadline exceeded";
 
-function withPair({ certFile, keyFile }: IssuedFiles): string[] {
+function certFlags({ certFile, keyFile }: IssuedFiles): string[] {
   return [`--cert=${certFile}`, `--key=${keyFile}`];
 }
 
@@ -48,26 +48,26 @@ async function assertCause(result: Promise<RunResult>, endpoint: string, cause: 
   assert.deepEqual([code, stdout], [1, ""]);
 }
 
-async function failureOf(kind: ServerKind): Promise<string | false> {
+async function getSkipReason(kind: ServerKind): Promise<string | false> {
   return kind === "etcd" ? (await goTools("etcd")).skip : false;
 }
 
 for (const kind of ["kvorum", "etcd"] as const) {
-  const skip = await failureOf(kind);
+  const skip = await getSkipReason(kind);
   describe(`an unreachable ${kind} member is reported with the reason`, {
     skip,
   }, () => {
     test("an expired or mismatched server certificate is reported", async () => {
       const expired = testCa.issueFiles(dir, "expired", { days: 0.5 });
-      const elsewhere = testCa.issueFiles(dir, "elsewhere", { hosts: ["node1.example"] });
+      const wrongHost = testCa.issueFiles(dir, "elsewhere", { hosts: ["node1.example"] });
       const clusters = await Promise.all([
         startSecure(kind, expired),
-        startSecure(kind, elsewhere),
+        startSecure(kind, wrongHost),
       ]);
       await Promise.all(clusters.map((cluster) => cluster.startAll()));
-      const [old = "", other = ""] = clusters.map(({ endpoints }) => endpoints);
+      const [expiredEndpoint = "", other = ""] = clusters.map(({ endpoints }) => endpoints);
       const date = new Date(Date.now() - 12 * 3600 * 1000).toISOString().slice(0, 10);
-      await assertCause(get(`https://${old}`, CA), old, `certificate expired on ${date}`);
+      await assertCause(get(`https://${expiredEndpoint}`, CA), expiredEndpoint, `certificate expired on ${date}`);
       const wrongName = "certificate is not valid for 127.0.0.1: it is valid for node1.example";
       await assertCause(get(other, CA), other, wrongName);
     });
@@ -79,24 +79,24 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const flags = { "trusted-ca-file": ca, "client-cert-auth": "true" };
       Object.assign(cluster.member(0).flags, flags);
       await cluster.startAll();
-      const at = cluster.endpoints;
+      const target = cluster.endpoints;
       const plain = `127.0.0.1:${plainPort}`;
-      const own = withPair(testCa.issueFiles(dir, "own"));
-      const good = await get(`https://${at}`, CA, ...own);
+      const clientFlags = certFlags(testCa.issueFiles(dir, "own"));
+      const good = await get(`https://${target}`, CA, ...clientFlags);
       assert.deepEqual([good.code, good.stderr], [0, ""]);
 
       const untrusted =
         'certificate is signed by untrusted CA "ours"; ' +
         "specify the CA certificate with --cacert";
-      await assertCause(get(`https://${at}`), at, untrusted);
+      await assertCause(get(`https://${target}`), target, untrusted);
       const required =
         "the server requires a client certificate; specify one with --cert and --key";
-      await assertCause(get(at, CA), at, required);
-      await assertCause(get(at), at, `the server requires TLS; use https://${at}`);
+      await assertCause(get(target, CA), target, required);
+      await assertCause(get(target), target, `the server requires TLS; use https://${target}`);
       const noTls = `the server does not use TLS; use http://${plain}`;
-      await assertCause(get(plain, CA, ...own), plain, noTls);
-      const strange = withPair(otherCa.issueFiles(dir, "strange"));
-      const rejected = await get(at, CA, ...strange);
+      await assertCause(get(plain, CA, ...clientFlags), plain, noTls);
+      const untrustedFlags = certFlags(otherCa.issueFiles(dir, "strange"));
+      const rejected = await get(target, CA, ...untrustedFlags);
       assert.match(
         rejected.stderr,
         /: the server .* client certificate.*\nError: context deadline/,
@@ -107,14 +107,14 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const cluster = await Cluster.start({ size: 3, kind });
       after(() => cluster.dispose());
       await Promise.all([cluster.member(1).kill(), cluster.member(2).kill()]);
-      const left = cluster.member(0);
+      const survivor = cluster.member(0);
       await waitFor(
-        async () => (await cluster.statusOf(left)).leader === "0",
+        async () => (await cluster.statusOf(survivor)).leader === "0",
         "the leader to be lost",
       );
       const put = ["--command-timeout=500ms", "put", "a", "b"];
-      const at = `--endpoints=${left.endpoint}`;
-      const { code, stderr } = await runCommand(node, [program, at, ...put]);
+      const target = `--endpoints=${survivor.endpoint}`;
+      const { code, stderr } = await runCommand(node, [program, target, ...put]);
       const cause = "Error: no leader: 1 of 3 members reachable (missing: m1, m2)";
       assert.equal(stderr, `${cause}\n${LAST_LINE}\n`);
       assert.equal(code, 1);
@@ -125,7 +125,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
 test("swapped or mismatched --cert and --key files are explained", async () => {
   const { certFile, keyFile } = testCa.issueFiles(dir, "mistaken");
   const other = testCa.issueFiles(dir, "another").keyFile;
-  const mistakes: [cert: string, key: string, explanation: string, message: RegExp][] = [
+  const cases: [cert: string, key: string, explanation: string, message: RegExp][] = [
     [
       keyFile,
       certFile,
@@ -140,7 +140,7 @@ test("swapped or mismatched --cert and --key files are explained", async () => {
       /^Error: tls: private key does not match public key$/,
     ],
   ];
-  for (const [cert, key, explanation, message] of mistakes) {
+  for (const [cert, key, explanation, message] of cases) {
     const { code, stderr } = await get("https://127.0.0.1:1", `--cert=${cert}`, `--key=${key}`);
     const [first, last = "", ...rest] = stderr.split("\n");
     assert.deepEqual([code, first, rest], [128, `Error: ${explanation}`, [""]]);
@@ -148,15 +148,15 @@ test("swapped or mismatched --cert and --key files are explained", async () => {
   }
 });
 
-async function runOnTerminal(...words: string[]): Promise<RunResult> {
-  const sized = ["-c", 'stty rows 24 cols 200; exec "$0" "$@"', node, program, ...words];
-  return runCommand("sh", sized, { pty: true, env: bareEnvironment() });
+async function runOnTerminal(...args: string[]): Promise<RunResult> {
+  const shellArgs = ["-c", 'stty rows 24 cols 200; exec "$0" "$@"', node, program, ...args];
+  return runCommand("sh", shellArgs, { pty: true, env: minimalEnv() });
 }
 
 test("on a terminal, only the cause is printed", async () => {
   const [port = 0] = await freePorts(1);
-  const at = `--endpoints=127.0.0.1:${port}`;
-  const { code, stdout } = await runOnTerminal(at, "--command-timeout=500ms", "get", "a");
+  const target = `--endpoints=127.0.0.1:${port}`;
+  const { code, stdout } = await runOnTerminal(target, "--command-timeout=500ms", "get", "a");
   const rejected = /^Error: 127\.0\.0\.1:\d+: connection refused; .*\r\n$/;
   assert.match(stdout, rejected);
   assert.equal(code, 1);
@@ -172,8 +172,8 @@ test("on a terminal, server errors come with a hint", async () => {
 test("a command without a timeout prints the reason, and continues when a member comes up", async () => {
   const cluster = await Cluster.create({ size: 1 });
   after(() => cluster.dispose());
-  const at = `--endpoints=${cluster.endpoints}`;
-  const watch = start(node, [program, at, "--command-timeout=1ms", "watch", "a"]);
+  const target = `--endpoints=${cluster.endpoints}`;
+  const watch = startCommand(node, [program, target, "--command-timeout=1ms", "watch", "a"]);
   let [stdout, stderr] = ["", ""];
   watch.stdout?.on("data", (chunk: Buffer) => (stdout += chunk.toString()));
   watch.stderr?.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
@@ -181,7 +181,7 @@ test("a command without a timeout prints the reason, and continues when a member
   assert.match(stderr, /"error":"127\.0\.0\.1:\d+: connection refused/);
   await cluster.startAll();
   await waitFor(async () => {
-    await runCommand(node, [program, at, "put", "a", "b"]);
+    await runCommand(node, [program, target, "put", "a", "b"]);
     return stdout.includes("PUT\na\nb\n");
   }, "the event");
   watch.kill();

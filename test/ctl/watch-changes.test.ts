@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { type Client, prefixRange } from "@kvorum/client";
 import type { Store } from "../../packages/ctl/src/keyspace/pages.ts";
-import { resumedWatch } from "../../packages/ctl/src/commands/watch/resume.ts";
+import { resumeWatch } from "../../packages/ctl/src/commands/watch/resume.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import type { ClusterOptions } from "../harness/cluster.ts";
@@ -34,7 +34,7 @@ class Fixture {
   /** Runs the watch until it has received `count` events. Calls `onStart` once it has started. */
   async watch(count: number, onStart?: () => Promise<unknown>): Promise<string[]> {
     const stop = new AbortController();
-    const responses = await resumedWatch({
+    const responses = await resumeWatch({
       store: this.store,
       watch: { ...prefixRange("w/"), signal: stop.signal },
       path: this.path,
@@ -66,9 +66,9 @@ test("a watch resumes where it stopped, even after a compaction", async (t) => {
   await fixture.store.client.kv.deleteRange({ key: "w/b" });
   const revision = await fixture.put("w/a", "3");
   await fixture.store.client.kv.compact({ revision });
-  const listed = ["w/a=3", "w/before=x"];
+  const relisted = ["w/a=3", "w/before=x"];
   const missed = ["w/b=2", "w/b deleted", "w/a=3"];
-  assert.deepEqual(await fixture.watch(isEtcd ? 2 : 3), isEtcd ? listed : missed);
+  assert.deepEqual(await fixture.watch(isEtcd ? 2 : 3), isEtcd ? relisted : missed);
   assert.equal(fixture.warnings.length, isEtcd ? 1 : 0);
 });
 

@@ -1,25 +1,25 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
+const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
 /** A command that stops the watch after the first event. */
-const once = ["--", "sh", "-c", "env | grep ^ETCD_WATCH | sort; exit 3"];
+const exitAfterFirstEvent = ["--", "sh", "-c", "env | grep ^ETCD_WATCH | sort; exit 3"];
 
 compare("watches", [
   line("put foo 1"),
   line("put foo 2"),
   line("del foo"),
   line("put foo/a 3"),
-  { args: ["watch", "foo", "--rev=2", ...once] },
-  { args: ["watch", "foo", "--rev=3", "--prev-kv", ...once] },
-  { args: ["watch", "foo", "--rev=3", "--prev-kv", "-w", "json", ...once] },
-  { args: ["watch", "foo", "--rev=4", "--prev-kv", "-w", "fields", ...once] },
-  { args: ["watch", "foo", "--rev=2", "-w", "protobuf", ...once] },
-  { args: ["watch", "foo", "--rev=2", "-w", "table", ...once] },
-  { args: ["watch", "foo", "--prefix", "--rev=5", ...once] },
-  { args: ["watch", "--rev=2", "foo", "fop", ...once] },
+  { args: ["watch", "foo", "--rev=2", ...exitAfterFirstEvent] },
+  { args: ["watch", "foo", "--rev=3", "--prev-kv", ...exitAfterFirstEvent] },
+  { args: ["watch", "foo", "--rev=3", "--prev-kv", "-w", "json", ...exitAfterFirstEvent] },
+  { args: ["watch", "foo", "--rev=4", "--prev-kv", "-w", "fields", ...exitAfterFirstEvent] },
+  { args: ["watch", "foo", "--rev=2", "-w", "protobuf", ...exitAfterFirstEvent] },
+  { args: ["watch", "foo", "--rev=2", "-w", "table", ...exitAfterFirstEvent] },
+  { args: ["watch", "foo", "--prefix", "--rev=5", ...exitAfterFirstEvent] },
+  { args: ["watch", "--rev=2", "foo", "fop", ...exitAfterFirstEvent] },
   { args: ["watch", "--rev=2", "--", "false"], env: { ETCDCTL_WATCH_KEY: "foo" } },
   {
-    args: ["watch", "--rev=2", ...once],
+    args: ["watch", "--rev=2", ...exitAfterFirstEvent],
     env: { ETCDCTL_WATCH_KEY: "fo", ETCDCTL_WATCH_RANGE_END: "fp" },
   },
   line("watch foo", { env: { ETCDCTL_WATCH_KEY: "foo" } }),

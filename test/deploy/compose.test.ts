@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { services } from "./compose.ts";
+import { readServices } from "./compose.ts";
 import { commandLine } from "./containers.ts";
 import { imageSettings } from "./dockerfile.ts";
 
@@ -14,6 +14,6 @@ test("the container model merges entrypoint and command as Docker Engine does", 
 });
 
 test("Compose services get no flags, which would conflict with their environment variables", () => {
-  const lines = [...services().values()].map((service) => commandLine(imageSettings(), service));
+  const lines = [...readServices().values()].map((service) => commandLine(imageSettings(), service));
   assert.deepEqual(lines, [["kvorum"], ["kvorum"], ["kvorum"]]);
 });

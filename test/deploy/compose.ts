@@ -18,7 +18,7 @@ interface Service {
 
 export const composeFile = join(deployDir, "compose.yaml");
 
-export function services(): Map<string, Service> {
+export function readServices(): Map<string, Service> {
   const text = readFileSync(composeFile, "utf8");
   const file = parse(text, { merge: true }) as { services: Record<string, Service> };
   return new Map(Object.entries(file.services));
@@ -42,23 +42,23 @@ export async function checkCompose(image: Image): Promise<void> {
         command,
         env: environment,
         volumes: Object.fromEntries(
-          volumes.map((volume, at) => [volume.split(":")[1]!, dirs[at]!]),
+          volumes.map((volume, index) => [volume.split(":")[1]!, dirs[index]!]),
         ),
       });
-    const members = [...services()].map(([name, service]) => {
+    const members = [...readServices()].map(([name, service]) => {
       const dirs = service.volumes.map(() => newVolume(image.settings.user));
-      return { name, service, folders: dirs, container: run(name, service, dirs) };
+      return { name, service, dirs, container: run(name, service, dirs) };
     });
     const containers = members.map(({ container }) => container);
     await Promise.all(containers.map((container) => waitUntilHealthy(container, image)));
     const [first, second] = members as [(typeof members)[0], (typeof members)[0]];
     await expectOutput(first.container, ["kvorumctl", "put", "a", "1"], "OK\n");
     assert.equal(await second.container.stop(), 0, second.container.log());
-    const restarted = run(second.name, second.service, second.folders);
+    const restarted = run(second.name, second.service, second.dirs);
     await waitUntilHealthy(restarted, image);
     await expectOutput(restarted, ["kvorumctl", "get", "a"], "a\n1\n");
-    const list = ["kvorumctl", "endpoint", "health", "--cluster"];
-    const health = await restarted.exec(list);
+    const healthCommand = ["kvorumctl", "endpoint", "health", "--cluster"];
+    const health = await restarted.exec(healthCommand);
     assert.equal(health.code, 0, health.stderr);
   } finally {
     host.kill();

@@ -5,7 +5,7 @@
 import type { ChildProcess } from "node:child_process";
 import { chownSync } from "node:fs";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { bareEnvironment, runCommand, type RunResult, start } from "../harness/run-command.ts";
+import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness/run-command.ts";
 import { PermanentError, waitFor } from "../harness/wait-for.ts";
 import type { ImageSettings } from "./dockerfile.ts";
 
@@ -14,7 +14,7 @@ const NETWORK = "192.0.2";
 const FIRST_HOST = 10;
 
 /** Returns why this host cannot run containers, or undefined if it can. */
-export async function containersUnavailable(): Promise<string | undefined> {
+export async function containerSkipReason(): Promise<string | undefined> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) return "needs root on Linux";
   const probe = "ip link add kvorum type bridge && mount -t tmpfs tmpfs /run";
   const { code } = await runCommand("unshare", ["--mount", "--net", "bash", "--norc", "-c", probe]);
@@ -127,16 +127,16 @@ export class ContainerHost {
   readonly #image: Image;
   #started = 0;
 
-  private constructor(process: ChildProcess, first: number, image: Image) {
+  private constructor(process: ChildProcess, initPid: number, image: Image) {
     this.#process = process;
-    this.#initPid = first;
+    this.#initPid = initPid;
     this.#image = image;
   }
 
   static async start(image: Image): Promise<ContainerHost> {
     const namespaces = ["--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
-    const child = start("unshare", [...namespaces, "bash", "--norc", "-c", NETWORK_SETUP]);
-    const output = collect(child);
+    const child = startCommand("unshare", [...namespaces, "bash", "--norc", "-c", NETWORK_SETUP]);
+    const output = captureOutput(child);
     await waitFor(() => output().includes("ready"), "the container network");
     return new ContainerHost(child, await onlyChildOf(child.pid!), image);
   }
@@ -154,11 +154,11 @@ export class ContainerHost {
     ];
     const argv = [...env, ...commandLine(settings, options)];
     const nsenterArgs = ["-t", String(this.#initPid), "--mount", "--net", "--pid"];
-    const child = start(
+    const child = startCommand(
       "nsenter",
       [...nsenterArgs, "bash", "--norc", "-c", HOST_SIDE_SETUP, "container", ...argv],
       {
-        env: bareEnvironment({
+        env: minimalEnv({
           ADDRESS: address,
           ALIASES: (options.aliases ?? []).join(" "),
           INDEX: String(index),
@@ -175,7 +175,7 @@ export class ContainerHost {
   }
 
   /** Returns the HTTP status of a request from outside the containers, or 0 if there is no response in time. */
-  async statusOf(url: string, timeoutMs: number): Promise<number> {
+  async httpStatus(url: string, timeoutMs: number): Promise<number> {
     const fetchCode = `fetch(${JSON.stringify(url)}, { signal: AbortSignal.timeout(${timeoutMs}) })`;
     const script = `${fetchCode}.then((a) => a.status, () => 0).then(console.log)`;
     const nsenterArgs = ["-t", String(this.#initPid), "--net", process.execPath, "-e", script];
@@ -187,7 +187,7 @@ export class ContainerHost {
   }
 }
 
-interface ContainerParts {
+interface ContainerState {
   readonly name: string;
   readonly address: string;
   readonly child: ChildProcess;
@@ -199,12 +199,12 @@ export class Container {
   readonly name: string;
   readonly address: string;
   readonly log: () => string;
-  readonly #parts: ContainerParts;
+  readonly #parts: ContainerState;
 
-  constructor(parts: ContainerParts) {
+  constructor(parts: ContainerState) {
     this.name = parts.name;
     this.address = parts.address;
-    this.log = collect(parts.child);
+    this.log = captureOutput(parts.child);
     this.#parts = parts;
   }
 
@@ -261,7 +261,7 @@ async function onlyChildOf(pid: number): Promise<number> {
 }
 
 /** Returns a function that returns the process's output so far. */
-function collect(child: ChildProcess): () => string {
+function captureOutput(child: ChildProcess): () => string {
   let text = "";
   for (const output of [child.stdout, child.stderr]) {
     output?.on("data", (chunk: Buffer) => (text += chunk.toString()));

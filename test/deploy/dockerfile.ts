@@ -24,7 +24,7 @@ export interface ImageSettings {
 
 const PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-function instructions(): Instruction[] {
+function readInstructions(): Instruction[] {
   const text = readFileSync(join(deployDir, "Dockerfile"), "utf8")
     .replaceAll(/^\s*#.*\n/gm, "")
     .replaceAll("\\\n", "");
@@ -37,13 +37,13 @@ function instructions(): Instruction[] {
     });
 }
 
-function list(text: string): string[] {
+function parseList(text: string): string[] {
   return JSON.parse(text) as string[];
 }
 
 export function imageSettings(): ImageSettings {
-  const last = new Map(instructions().map(({ name, text }) => [name, text]));
-  const env = instructions().filter(({ name }) => name === "ENV");
+  const last = new Map(readInstructions().map(({ name, text }) => [name, text]));
+  const env = readInstructions().filter(({ name }) => name === "ENV");
   return {
     env: {
       PATH,
@@ -51,10 +51,10 @@ export function imageSettings(): ImageSettings {
     },
     user: last.get("USER") ?? "0:0",
     workdir: last.get("WORKDIR") ?? "/",
-    entrypoint: list(last.get("ENTRYPOINT") ?? "[]"),
-    command: list(last.get("CMD") ?? "[]"),
-    healthcheck: list(/CMD (.*)$/.exec(last.get("HEALTHCHECK") ?? "")?.[1] ?? "[]"),
-    volumes: instructions().flatMap(({ name, text }) => (name === "VOLUME" ? [text] : [])),
+    entrypoint: parseList(last.get("ENTRYPOINT") ?? "[]"),
+    command: parseList(last.get("CMD") ?? "[]"),
+    healthcheck: parseList(/CMD (.*)$/.exec(last.get("HEALTHCHECK") ?? "")?.[1] ?? "[]"),
+    volumes: readInstructions().flatMap(({ name, text }) => (name === "VOLUME" ? [text] : [])),
   };
 }
 
@@ -85,7 +85,7 @@ run() { chroot "$ROOT" /usr/bin/env -i PATH="${PATH}" DEBIAN_FRONTEND=noninterac
 /** Builds the image's file system in `root`. `context` is the build context directory. */
 export async function buildImage(root: string, context: string): Promise<void> {
   const steps: string[] = [];
-  for (const { name, text } of instructions()) {
+  for (const { name, text } of readInstructions()) {
     if (name === "FROM") await bootstrap(root, text);
     else if (name === "RUN") steps.push(`run ${quote(text)}`);
     else if (name === "WORKDIR") steps.push(`mkdir -p "$ROOT"${quote(text)}`);

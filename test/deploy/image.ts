@@ -19,7 +19,7 @@ export async function checkImage(image: Image): Promise<void> {
     const second = host.run({ name: "kvorum", volumes });
     await waitUntilHealthy(second, image);
     await expectOutput(second, ["kvorumctl", "get", "greeting"], "greeting\nhello\n");
-    assert.equal(await host.statusOf(`http://${second.address}:2379/version`, 5_000), 200);
+    assert.equal(await host.httpStatus(`http://${second.address}:2379/version`, 5_000), 200);
   } finally {
     host.kill();
   }

@@ -48,7 +48,7 @@ interface StatefulSet {
   };
 }
 
-function statefulSet(): StatefulSet {
+function readStatefulSet(): StatefulSet {
   const documents = parseAllDocuments(readFileSync(kubernetesFile, "utf8"));
   assert.ok("map" in documents);
   const set = documents.find((document) => document.get("kind") === "StatefulSet");
@@ -56,7 +56,7 @@ function statefulSet(): StatefulSet {
 }
 
 /** Returns the arguments with `$(NAME)` expanded as in Kubernetes. */
-function argumentsOf({ args, env }: ContainerSpec, pod: string): string[] {
+function expandArgs({ args, env }: ContainerSpec, pod: string): string[] {
   const values = new Map(
     env.map(({ name, valueFrom }) => {
       assert.equal(valueFrom.fieldRef.fieldPath, "metadata.name");
@@ -68,23 +68,23 @@ function argumentsOf({ args, env }: ContainerSpec, pod: string): string[] {
 
 /** Starts the pods. They must become live, and become ready once two are running. A replaced pod must rejoin. */
 export async function checkKubernetes(image: Image): Promise<void> {
-  const { metadata, spec } = statefulSet();
+  const { metadata, spec } = readStatefulSet();
   const { securityContext, containers } = spec.template.spec;
   const [container] = containers;
   const user = `${securityContext.runAsUser}:${securityContext.runAsGroup}`;
   const host = await ContainerHost.start(image);
   const volumes = Array.from({ length: spec.replicas }, () => newVolume("0:0"));
-  const run = (at: number): Container => {
-    const name = `${metadata.name}-${at}`;
+  const run = (index: number): Container => {
+    const name = `${metadata.name}-${index}`;
     // Storage drivers may ignore fsGroupChangePolicy, so assume that every mount changes the permissions.
-    applyFsGroup(volumes[at]!, securityContext.fsGroup);
+    applyFsGroup(volumes[index]!, securityContext.fsGroup);
     return host.run({
       name,
       aliases: [`${name}.${spec.serviceName}`],
-      command: argumentsOf(container, name),
+      command: expandArgs(container, name),
       user,
       volumes: Object.fromEntries(
-        container.volumeMounts.map(({ mountPath }) => [mountPath, volumes[at]!]),
+        container.volumeMounts.map(({ mountPath }) => [mountPath, volumes[index]!]),
       ),
       isReadOnly: container.securityContext.readOnlyRootFilesystem,
     });
@@ -92,9 +92,9 @@ export async function checkKubernetes(image: Image): Promise<void> {
   const probe = ({ httpGet, timeoutSeconds }: Probe, pod: Container): Promise<number> => {
     const port = container.ports.find(({ name }) => name === httpGet.port)?.containerPort;
     const url = `http://${pod.address}:${port}${httpGet.path}`;
-    return host.statusOf(url, timeoutSeconds * 1000);
+    return host.httpStatus(url, timeoutSeconds * 1000);
   };
-  const passes = (kind: "livenessProbe" | "readinessProbe", pod: Container): Promise<unknown> =>
+  const waitForProbe = (kind: "livenessProbe" | "readinessProbe", pod: Container): Promise<unknown> =>
     waitFor(async () => (await probe(container[kind], pod)) === 200, `${kind} of ${pod.name}`, {
       timeoutMs: 60_000,
     }).catch((error: unknown) => {
@@ -102,17 +102,17 @@ export async function checkKubernetes(image: Image): Promise<void> {
     });
   try {
     const first = run(0);
-    await passes("livenessProbe", first);
+    await waitForProbe("livenessProbe", first);
     assert.notEqual(
       await probe(container.readinessProbe, first),
       200,
       "a pod is ready without a quorum",
     );
-    const others = Array.from({ length: spec.replicas - 1 }, (_, at) => run(at + 1));
-    for (const pod of [first, ...others]) await passes("readinessProbe", pod);
+    const others = Array.from({ length: spec.replicas - 1 }, (_, index) => run(index + 1));
+    for (const pod of [first, ...others]) await waitForProbe("readinessProbe", pod);
     assert.equal(await others[0]!.stop(), 0, others[0]!.log());
     const restarted = run(1);
-    await passes("readinessProbe", restarted);
+    await waitForProbe("readinessProbe", restarted);
     const health = await restarted.exec(["kvorumctl", "endpoint", "health", "--cluster"]);
     assert.equal(health.code, 0, health.stderr);
   } finally {

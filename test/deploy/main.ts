@@ -10,15 +10,15 @@ import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { INSTALLERS, packTarball } from "../package/installed.ts";
-import { checkUnit, systemdUnavailable } from "../package/systemd.ts";
+import { checkUnit, systemdSkipReason } from "../package/systemd.ts";
 import { checkCompose, composeFile } from "./compose.ts";
-import { type Image, containersUnavailable } from "./containers.ts";
+import { type Image, containerSkipReason } from "./containers.ts";
 import { checkImage } from "./image.ts";
 import { dockerfileImage } from "./images.ts";
 import { checkKubernetes, kubernetesFile } from "./kubernetes.ts";
 import { checkAlerts, checkDashboard } from "./monitoring.ts";
 
-interface Part {
+interface Check {
   readonly name: string;
   /** Returns why the part cannot run on this host, or undefined if it can. */
   readonly skipReason: () => Promise<string | undefined> | string | undefined;
@@ -38,8 +38,8 @@ function missingBinary(name: string, debianPackage = name): string | undefined {
   return isInstalled ? undefined : `needs ${name} (Debian package ${debianPackage})`;
 }
 
-const imageBuildUnavailable = async (): Promise<string | undefined> =>
-  (await containersUnavailable()) ??
+const imageSkipReason = async (): Promise<string | undefined> =>
+  (await containerSkipReason()) ??
   missingBinary("apt-get", "apt") ??
   missingBinary("debootstrap");
 
@@ -63,10 +63,10 @@ async function checkKubernetesSchema(): Promise<void> {
   await mustRun("python3", validate, { PYTHONPATH: dir });
 }
 
-const PARTS: readonly Part[] = [
+const CHECKS: readonly Check[] = [
   {
     name: "systemd",
-    skipReason: systemdUnavailable,
+    skipReason: systemdSkipReason,
     run: async () => {
       const dir = makeTempDir("installed");
       await INSTALLERS.npm(await packTarball(), dir);
@@ -75,12 +75,12 @@ const PARTS: readonly Part[] = [
   },
   {
     name: "image",
-    skipReason: imageBuildUnavailable,
+    skipReason: imageSkipReason,
     run: async () => checkImage(await builtImage()),
   },
   {
     name: "compose",
-    skipReason: imageBuildUnavailable,
+    skipReason: imageSkipReason,
     run: async () => checkCompose(await builtImage()),
   },
   {
@@ -90,7 +90,7 @@ const PARTS: readonly Part[] = [
   },
   {
     name: "kubernetes",
-    skipReason: imageBuildUnavailable,
+    skipReason: imageSkipReason,
     run: async () => checkKubernetes(await builtImage()),
   },
   {
@@ -104,7 +104,7 @@ const PARTS: readonly Part[] = [
 
 const filters = process.argv.slice(2);
 const counts = { passed: 0, failed: 0, skipped: 0 };
-for (const { name, skipReason, run } of PARTS) {
+for (const { name, skipReason, run } of CHECKS) {
   if (filters.length > 0 && !filters.some((part) => name.includes(part))) continue;
   const reason = await skipReason();
   if (reason !== undefined) {

@@ -37,8 +37,8 @@ test("the manual lists the same alerts as the rules file, in the same order", ()
     rows.map(([, name]) => name),
     rules.map(({ alert }) => alert),
   );
-  for (const [at, [, name, when = ""]] of rows.entries()) {
+  for (const [index, [, name, when = ""]] of rows.entries()) {
     const [, condition = ""] = /`([^`]+)`/.exec(when) ?? [];
-    assert.ok(withoutSelectors(rules[at]!.expr).includes(condition), `${name}: ${condition}`);
+    assert.ok(withoutSelectors(rules[index]!.expr).includes(condition), `${name}: ${condition}`);
   }
 });

@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
-import { runCommand, start } from "../harness/run-command.ts";
+import { runCommand, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { deployDir } from "./dockerfile.ts";
 
@@ -127,7 +127,7 @@ async function startPrometheus(cluster: Cluster): Promise<string> {
   writeFileSync(file, JSON.stringify(config));
   const [port = 0] = await freePorts(1);
   const listen = `--web.listen-address=127.0.0.1:${port}`;
-  start("prometheus", [`--config.file=${file}`, `--storage.tsdb.path=${dir}/data`, listen]);
+  startCommand("prometheus", [`--config.file=${file}`, `--storage.tsdb.path=${dir}/data`, listen]);
   const url = `http://127.0.0.1:${port}`;
   await waitFor(async () => (await fetch(`${url}/-/ready`)).ok, "Prometheus to be ready");
   return url;

@@ -1,6 +1,6 @@
 /** A fake of a service manager's notification socket. */
 import type { ChildProcess } from "node:child_process";
-import { runCommand, start } from "../harness/run-command.ts";
+import { runCommand, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 /** Prints each message line prefixed with the sender's PID, which systemd also checks. */
@@ -22,18 +22,18 @@ export interface NotifySocket {
 }
 
 /** Returns why the socket cannot be opened on this host, or false if it can. */
-export async function notifySocketUnavailable(): Promise<string | false> {
+export async function notifySocketSkipReason(): Promise<string | false> {
   const python = await runCommand("python3", ["--version"]).catch(() => undefined);
   return (process.platform !== "linux" || python?.code !== 0) && "needs python3 on Linux";
 }
 
 /** `name` is a value for NOTIFY_SOCKET. The caller kills the process. */
 export async function openNotifySocket(name: string): Promise<NotifySocket> {
-  const child = start("python3", ["-u", "-c", RECEIVER, name]);
+  const child = startCommand("python3", ["-u", "-c", RECEIVER, name]);
   let output = "";
   child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
-  const printed = (line: string) =>
+  const waitForLine = (line: string) =>
     waitFor(() => output.split("\n").includes(line), `"${line}" on ${name}`);
-  await printed("bound");
-  return { process: child, received: (pid, line) => printed(`${pid} ${line}`) };
+  await waitForLine("bound");
+  return { process: child, received: (pid, line) => waitForLine(`${pid} ${line}`) };
 }

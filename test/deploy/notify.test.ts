@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { findServiceManager } from "../../packages/server/src/env/service-manager.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { notifySocketUnavailable, openNotifySocket } from "./notify-socket.ts";
+import { notifySocketSkipReason, openNotifySocket } from "./notify-socket.ts";
 
 const NAMES = {
   "a path": () => join(makeTempDir("notify"), "socket"),
   "an abstract name": () => `@kvorum/${randomUUID()}`,
 };
 
-describe("NOTIFY_SOCKET", { skip: await notifySocketUnavailable() }, () => {
+describe("NOTIFY_SOCKET", { skip: await notifySocketSkipReason() }, () => {
   for (const [kind, newName] of Object.entries(NAMES)) {
     test(`READY=1 is delivered to ${kind}, even if the socket's queue was full`, async (t) => {
       const name = newName();

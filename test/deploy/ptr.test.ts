@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { netnsUnavailable, runInNetns } from "../harness/netns.ts";
+import { netnsSkipReason, runInNetns } from "../harness/netns.ts";
 
 test("a peer certificate is checked against every PTR name of the address", {
-  skip: await netnsUnavailable(),
+  skip: await netnsSkipReason(),
 }, async () => {
   const accepted = ["*.clients.test", "*.peers.test", "*.metrics.test", "m1.peers.test"];
   const rejected = ["*.other.test", "*.eers.test", "m2.peers.test", "*.m1.peers.test"];

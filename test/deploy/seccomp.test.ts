@@ -8,14 +8,14 @@ import { after, before, describe, test, type TestContext } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
-import { netnsUnavailable } from "../harness/netns.ts";
+import { netnsSkipReason } from "../harness/netns.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type NotifySocket, openNotifySocket } from "./notify-socket.ts";
-import { seccompUnavailable, underUnitFilter } from "./seccomp.ts";
+import { seccompSkipReason, unitFilterCommand } from "./seccomp.ts";
 import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
 
-const skip = await seccompUnavailable();
+const skip = await seccompSkipReason();
 const DENIED = /EPERM|EAFNOSUPPORT|operation not permitted/i;
 
 describe("three members with mTLS and auth under the unit's filter", { skip }, () => {
@@ -25,7 +25,7 @@ describe("three members with mTLS and auth under the unit's filter", { skip }, (
   before(async () => {
     ({ cluster, ctl } = await createSecureCluster({
       size: 2,
-      command: [...(await underUnitFilter()), ...launcher("kvorum")],
+      command: [...(await unitFilterCommand()), ...launcher("kvorum")],
       flags: {
         "bcrypt-cost": "4",
         "snapshot-count": "2",
@@ -151,14 +151,14 @@ async function exerciseSingleMember(t: TestContext, sandbox: readonly string[]):
   await ctl.out("snapshot", "save", backup, "--dial-timeout=25s");
   assert.equal((await member.stop()).signal, "SIGTERM", member.logTail());
   member.wipe();
-  const identity = ["name", "data-dir", "initial-cluster"].map(
+  const memberFlags = ["name", "data-dir", "initial-cluster"].map(
     (flag) => `--${flag}=${member.flags[flag]}`,
   );
   await ctl.out(
     "snapshot",
     "restore",
     backup,
-    ...identity,
+    ...memberFlags,
     `--initial-advertise-peer-urls=${peerUrl}`,
   );
   await member.start();
@@ -167,13 +167,13 @@ async function exerciseSingleMember(t: TestContext, sandbox: readonly string[]):
 }
 
 test("a single member's features work under the unit's filter", { skip }, async (t) => {
-  const member = await exerciseSingleMember(t, await underUnitFilter());
+  const member = await exerciseSingleMember(t, await unitFilterCommand());
   assert.match(readFileSync(`/proc/${member.pid}/status`, "utf8"), /^Seccomp:\s+2$/m);
   assert.doesNotMatch(member.log.join("\n"), DENIED);
 });
 
 test("the same features work without optional system calls, /proc and /sys", {
-  skip: skip || (await netnsUnavailable()),
+  skip: skip || (await netnsSkipReason()),
 }, async (t) => {
   const optional = [
     "setpriority",
@@ -185,15 +185,15 @@ test("the same features work without optional system calls, /proc and /sys", {
     "chmod",
     "fchmod",
   ];
-  const hide = 'mount -t tmpfs tmpfs /sys && mount -t tmpfs tmpfs /proc && exec "$@"';
+  const hideProcAndSys = 'mount -t tmpfs tmpfs /sys && mount -t tmpfs tmpfs /proc && exec "$@"';
   const sandbox = [
     "unshare",
     "--mount",
     "sh",
     "-c",
-    hide,
+    hideProcAndSys,
     "sh",
-    ...(await underUnitFilter(optional)),
+    ...(await unitFilterCommand(optional)),
   ];
   const member = await exerciseSingleMember(t, sandbox);
   await member.waitForLog("cannot measure free disk space");

@@ -13,7 +13,7 @@ function unitSetting(name: string): string[] {
   return unit.match(new RegExp(`(?<=^${name}=).*`, "gm")) ?? [];
 }
 
-async function allowedCalls(): Promise<string[]> {
+async function allowedSyscalls(): Promise<string[]> {
   const { stdout } = await runCommand("systemd-analyze", ["syscall-filter"]);
   const groups = stdout
     .split(/^(?=[@#])/m)
@@ -35,9 +35,9 @@ async function allowedCalls(): Promise<string[]> {
 }
 
 /** Returns a command prefix that applies the unit's filter and also blocks the system calls in `denied`. */
-export async function underUnitFilter(denied: readonly string[] = []): Promise<string[]> {
+export async function unitFilterCommand(denied: readonly string[] = []): Promise<string[]> {
   const policy = {
-    calls: (await allowedCalls()).filter((call) => !denied.includes(call)),
+    calls: (await allowedSyscalls()).filter((call) => !denied.includes(call)),
     families: unitSetting("RestrictAddressFamilies").flatMap((value) => value.split(" ")),
     error: unitSetting("SystemCallErrorNumber").at(-1),
   };
@@ -52,7 +52,7 @@ assert lib.seccomp_load(ctypes.c_void_p(lib.seccomp_init(0x7FFF0000))) == 0
 `;
 
 /** Returns why the filter cannot be applied on this host, or false if it can. */
-export async function seccompUnavailable(): Promise<string | false> {
+export async function seccompSkipReason(): Promise<string | false> {
   const succeeds = (program: string, ...args: string[]): Promise<boolean> =>
     runCommand(program, args).then(
       ({ code }) => code === 0,

@@ -6,13 +6,13 @@ import { test } from "node:test";
 import { runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { expectOutput, waitUntilHealthy } from "./compose.ts";
-import { ContainerHost, newVolume, containersUnavailable } from "./containers.ts";
+import { ContainerHost, newVolume, containerSkipReason } from "./containers.ts";
 import { applyFsGroup } from "./fs-group.ts";
 import { hostAsImage } from "./images.ts";
 import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
 
 test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) => {
-  const { cluster, ctl, secrets } = await createSecureCluster({ size: 1 });
+  const { cluster, ctl, secretsDir } = await createSecureCluster({ size: 1 });
   t.after(() => cluster.dispose());
   const first = cluster.member(0);
   first.flags["wal-dir"] = join(cluster.dir, "wal");
@@ -21,7 +21,7 @@ test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) 
   const invited = await joinByInvitation(cluster, ctl);
   await cluster.dispose();
 
-  for (const dir of [cluster.dir, secrets]) applyFsGroup(dir, process.getgid!());
+  for (const dir of [cluster.dir, secretsDir]) applyFsGroup(dir, process.getgid!());
   assert.equal((await runCommand("chmod", ["-R", "755", invited.dataDir])).code, 0);
   await cluster.startAll();
   assert.equal(await ctl.out("get", "key"), "key\nvalue\n");
@@ -36,7 +36,7 @@ test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) 
 });
 
 test("a pod running as another user in the same group can serve and rescue the data", {
-  skip: (await containersUnavailable()) ?? false,
+  skip: (await containerSkipReason()) ?? false,
 }, async (t) => {
   const image = hostAsImage();
   const host = await ContainerHost.start(image);

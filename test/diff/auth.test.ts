@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
-import { describe as script } from "./differential.ts";
+import { formatDifference as script } from "./differential.ts";
 import { call } from "./generate/kv.ts";
-import { pathOf } from "./methods.ts";
+import { methodPath } from "./methods.ts";
 import type { CallStep, Request, Step } from "./sequence.ts";
 import { runSequence } from "./run-sequence.ts";
 import type { Fields } from "./value.ts";
@@ -12,7 +12,7 @@ import type { Fields } from "./value.ts";
 const OPTIONS = { left: "etcd", right: "kvorum" } as const;
 const READ = 0;
 const WRITE = 1;
-const BOTH = 2;
+const READWRITE = 2;
 const tools = await goTools("etcd");
 
 const ROOT = { token: "<token 0>" };
@@ -28,7 +28,7 @@ const authSetup: readonly Step[] = [
   call("RoleAdd", { name: "some" }),
   grant("some", { permType: READ, key: "a", range_end: "c" }),
   grant("some", { permType: WRITE, key: "b", range_end: "d" }),
-  grant("some", { permType: BOTH, key: "x" }),
+  grant("some", { permType: READWRITE, key: "x" }),
   call("UserGrantRole", { user: "ann", role: "some" }),
   call("UserGrantRole", { user: "root", role: "root" }),
   call("LeaseGrant", { ID: 1, TTL: 5000 }),
@@ -45,11 +45,11 @@ function grant(name: string, perm: Fields): CallStep {
   return call("RoleGrantPermission", { name, perm });
 }
 
-function by(metadata: Record<string, string>, name: string, request: Request = {}): CallStep {
+function callAs(metadata: Record<string, string>, name: string, request: Request = {}): CallStep {
   return { ...call(name, request), metadata };
 }
 
-async function compare(steps: readonly Step[]): Promise<void> {
+async function assertSameAsEtcd(steps: readonly Step[]): Promise<void> {
   const sequence = { seed: 0, flags: { "bcrypt-cost": "4" }, steps };
   const { difference } = await runSequence(sequence, OPTIONS);
   assert.equal(difference && script(sequence, difference, OPTIONS), undefined);
@@ -82,15 +82,15 @@ function keyRequests(): [string, Fields][] {
 }
 
 const range = (key: string): Fields => ({ request_range: { key } });
-const put = (key: string, more: Fields = {}): Fields => ({
-  request_put: { key, value: "t", ...more },
+const put = (key: string, extra: Fields = {}): Fields => ({
+  request_put: { key, value: "t", ...extra },
 });
 const nested = (...success: Fields[]): Fields => ({ request_txn: { success } });
 const equal = (key: string): Fields => ({ key, target: 0, result: 0, version: 0 });
 
 describe("users and roles", { skip: tools.skip }, () => {
   test("user and role RPCs behave as in etcd, with the same error messages", () =>
-    compare([
+    assertSameAsEtcd([
       call("AuthStatus", {}),
       call("AuthEnable", {}),
       call("AuthDisable", {}),
@@ -133,7 +133,7 @@ describe("users and roles", { skip: tools.skip }, () => {
     ]));
 
   test("granting and revoking role permissions behave as in etcd", () =>
-    compare([
+    assertSameAsEtcd([
       call("RoleAdd", { name: "r" }),
       call("RoleGrantPermission", { name: "r" }),
       grant("missing", { key: "a" }),
@@ -143,7 +143,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       grant("r", { key: "b", range_end: "b" }),
       grant("r", { key: "b", range_end: "\0" }),
       grant("r", { key: "b", range_end: "c", permType: WRITE }),
-      grant("r", { key: "a", permType: BOTH }),
+      grant("r", { key: "a", permType: READWRITE }),
       grant("r", { key: "a", permType: READ }),
       call("RoleGet", { role: "r" }),
       call("RoleRevokePermission", { role: "r", key: "b" }),
@@ -154,7 +154,7 @@ describe("users and roles", { skip: tools.skip }, () => {
     ]));
 
   test("authentication and token invalidation behave as in etcd", () =>
-    compare([
+    assertSameAsEtcd([
       call("UserAdd", { name: "certificate", options: { no_password: true } }),
       ...authSetup,
       call("AuthEnable", {}),
@@ -163,22 +163,22 @@ describe("users and roles", { skip: tools.skip }, () => {
       call("Authenticate", { name: "certificate", password: "a" }),
       call("Authenticate", {}),
       call("Range", { key: "a" }),
-      by({ token: "guessed.1" }, "Range", { key: "a" }),
-      by({ token: "guessed" }, "Put", { key: "b" }),
-      by({ authorization: "<token 1>" }, "Range", { key: "a" }),
-      by({ authorization: "Bearer <token 1>" }, "Range", { key: "a" }),
-      by(ROOT, "UserDelete", { name: "root" }),
-      by(ROOT, "UserRevokeRole", { name: "root", role: "root" }),
-      by(ROOT, "RoleDelete", { role: "root" }),
-      by(ROOT, "UserChangePassword", { name: "ann", password: "b" }),
-      by(ANN, "Range", { key: "a" }),
+      callAs({ token: "guessed.1" }, "Range", { key: "a" }),
+      callAs({ token: "guessed" }, "Put", { key: "b" }),
+      callAs({ authorization: "<token 1>" }, "Range", { key: "a" }),
+      callAs({ authorization: "Bearer <token 1>" }, "Range", { key: "a" }),
+      callAs(ROOT, "UserDelete", { name: "root" }),
+      callAs(ROOT, "UserRevokeRole", { name: "root", role: "root" }),
+      callAs(ROOT, "RoleDelete", { role: "root" }),
+      callAs(ROOT, "UserChangePassword", { name: "ann", password: "b" }),
+      callAs(ANN, "Range", { key: "a" }),
       call("Authenticate", { name: "ann", password: "a" }),
       call("Authenticate", { name: "ann", password: "b" }),
-      by({ token: "<token 2>" }, "Range", { key: "a" }),
-      by(ROOT, "UserDelete", { name: "ann" }),
-      by({ token: "<token 2>" }, "Range", { key: "a" }),
-      by(ROOT, "AuthDisable"),
-      by(ROOT, "Range", { key: "a" }),
+      callAs({ token: "<token 2>" }, "Range", { key: "a" }),
+      callAs(ROOT, "UserDelete", { name: "ann" }),
+      callAs({ token: "<token 2>" }, "Range", { key: "a" }),
+      callAs(ROOT, "AuthDisable"),
+      callAs(ROOT, "Range", { key: "a" }),
       call("Range", { key: "a" }),
       call("AuthStatus", {}),
     ]));
@@ -223,74 +223,74 @@ describe("users and roles", { skip: tools.skip }, () => {
       ["LeaseLeases", {}],
     ];
     const except = (names: string[]) => calls.filter(([name]) => !names.includes(name));
-    return compare([
+    return assertSameAsEtcd([
       ...authSetup,
       ...calls.map(([name, request]) => call(name, request)),
-      ...calls.map(([name, request]) => by(ANN, name, request)),
-      ...except(["AuthDisable", "UserGrantRole"]).map(([name, request]) => by(ROOT, name, request)),
+      ...calls.map(([name, request]) => callAs(ANN, name, request)),
+      ...except(["AuthDisable", "UserGrantRole"]).map(([name, request]) => callAs(ROOT, name, request)),
     ]);
   });
 
   test("read and write permissions on keys are enforced as in etcd", () =>
-    compare([
+    assertSameAsEtcd([
       ...authSetup,
-      ...keyRequests().map(([name, request]) => by(ANN, name, request)),
+      ...keyRequests().map(([name, request]) => callAs(ANN, name, request)),
       ...["a", "b", "c", "x", "y"].flatMap((key) => [
-        by(ANN, "Put", { key }),
-        by(ANN, "Put", { key, prev_kv: true }),
-        by(ANN, "Put", { key, lease: 2 }),
-        by(ANN, "Put", { key, lease: 3 }),
-        by(ANN, "Put", { key, lease: 77 }),
+        callAs(ANN, "Put", { key }),
+        callAs(ANN, "Put", { key, prev_kv: true }),
+        callAs(ANN, "Put", { key, lease: 2 }),
+        callAs(ANN, "Put", { key, lease: 3 }),
+        callAs(ANN, "Put", { key, lease: 77 }),
       ]),
     ]));
 
   test("a transaction requires the permissions of all its operations", () =>
-    compare([
+    assertSameAsEtcd([
       ...authSetup,
-      by(ANN, "Txn", {}),
-      by(ANN, "Txn", { compare: [equal("a")] }),
-      by(ANN, "Txn", { compare: [equal("z")] }),
-      by(ANN, "Txn", { compare: [{ ...equal("a"), range_end: "z" }] }),
+      callAs(ANN, "Txn", {}),
+      callAs(ANN, "Txn", { compare: [equal("a")] }),
+      callAs(ANN, "Txn", { compare: [equal("z")] }),
+      callAs(ANN, "Txn", { compare: [{ ...equal("a"), range_end: "z" }] }),
       ...["success", "failure"].flatMap((branch) => [
-        by(ANN, "Txn", { [branch]: [range("a")] }),
-        by(ANN, "Txn", { [branch]: [range("z")] }),
-        by(ANN, "Txn", { [branch]: [put("b"), range("c")] }),
-        by(ANN, "Txn", { [branch]: [put("c", { prev_kv: true })] }),
-        by(ANN, "Txn", { [branch]: [put("b", { lease: 2 })] }),
-        by(ANN, "Txn", { [branch]: [nested(put("b"), nested(put("z")))] }),
-        by(ANN, "Txn", { [branch]: [nested(put("b"), nested(put("x")))] }),
-        by(ANN, "Txn", { [branch]: [{ request_delete_range: { key: "b", range_end: "z" } }] }),
+        callAs(ANN, "Txn", { [branch]: [range("a")] }),
+        callAs(ANN, "Txn", { [branch]: [range("z")] }),
+        callAs(ANN, "Txn", { [branch]: [put("b"), range("c")] }),
+        callAs(ANN, "Txn", { [branch]: [put("c", { prev_kv: true })] }),
+        callAs(ANN, "Txn", { [branch]: [put("b", { lease: 2 })] }),
+        callAs(ANN, "Txn", { [branch]: [nested(put("b"), nested(put("z")))] }),
+        callAs(ANN, "Txn", { [branch]: [nested(put("b"), nested(put("x")))] }),
+        callAs(ANN, "Txn", { [branch]: [{ request_delete_range: { key: "b", range_end: "z" } }] }),
       ]),
-      by(ROOT, "Range", { key: "\0", range_end: "\0" }),
+      callAs(ROOT, "Range", { key: "\0", range_end: "\0" }),
     ]));
 
   test("a lease requires write permission on all its keys", () =>
-    compare([
+    assertSameAsEtcd([
       ...authSetup,
       ...[1, 2, 3, 77].flatMap((ID) => [
-        by(ANN, "LeaseTimeToLive", { ID }),
-        by(ANN, "LeaseTimeToLive", { ID, keys: true }),
+        callAs(ANN, "LeaseTimeToLive", { ID }),
+        callAs(ANN, "LeaseTimeToLive", { ID, keys: true }),
         {
           do: "open",
           stream: `k${ID}`,
-          path: pathOf("LeaseKeepAlive"),
+          path: methodPath("LeaseKeepAlive"),
           metadata: ANN,
         } as const,
         { do: "send", stream: `k${ID}`, request: { ID }, isLast: true } as const,
         { do: "untilEnded", stream: `k${ID}` } as const,
-        by(ANN, "LeaseRevoke", { ID }),
+        callAs(ANN, "LeaseRevoke", { ID }),
       ]),
-      by(ROOT, "LeaseLeases"),
-      by(ROOT, "LeaseRevoke", { ID: 2 }),
-      by(ANN, "LeaseLeases"),
+      callAs(ROOT, "LeaseLeases"),
+      callAs(ROOT, "LeaseRevoke", { ID: 2 }),
+      callAs(ANN, "LeaseLeases"),
     ]));
 
   test("watchers see only keys that their client may read", () =>
-    compare([
+    assertSameAsEtcd([
       ...authSetup,
-      { do: "open", stream: "w0", path: pathOf("Watch"), metadata: ROOT },
+      { do: "open", stream: "w0", path: methodPath("Watch"), metadata: ROOT },
       { do: "send", stream: "w0", request: { create_request: { key: "\0", range_end: "\0" } } },
-      { do: "open", stream: "w1", path: pathOf("Watch"), metadata: ANN },
+      { do: "open", stream: "w1", path: methodPath("Watch"), metadata: ANN },
       ...[
         { key: "a" },
         { key: "a", range_end: "c" },
@@ -301,35 +301,35 @@ describe("users and roles", { skip: tools.skip }, () => {
       ].map(
         (create_request) => ({ do: "send", stream: "w1", request: { create_request } }) as const,
       ),
-      { do: "open", stream: "w2", path: pathOf("Watch") },
+      { do: "open", stream: "w2", path: methodPath("Watch") },
       { do: "send", stream: "w2", request: { create_request: { key: "a" } } },
-      { do: "open", stream: "w3", path: pathOf("Watch"), metadata: { token: "guessed.1" } },
+      { do: "open", stream: "w3", path: methodPath("Watch"), metadata: { token: "guessed.1" } },
       { do: "send", stream: "w3", request: { create_request: { key: "a" } } },
-      ...["a", "b", "c", "x", "y"].map((key) => by(ROOT, "Put", { key, value: "seen" })),
+      ...["a", "b", "c", "x", "y"].map((key) => callAs(ROOT, "Put", { key, value: "seen" })),
     ]));
 
   test("a watcher without a key starts at the smallest key, if its client may read it", () =>
-    compare([
+    assertSameAsEtcd([
       ...authSetup,
-      by(ROOT, "RoleGrantPermission", {
+      callAs(ROOT, "RoleGrantPermission", {
         name: "some",
         perm: { permType: READ, key: "\0", range_end: "\0" },
       }),
-      { do: "open", stream: "w0", path: pathOf("Watch"), metadata: ANN },
+      { do: "open", stream: "w0", path: methodPath("Watch"), metadata: ANN },
       { do: "send", stream: "w0", request: { create_request: { key: "" } } },
       { do: "send", stream: "w0", request: { create_request: { range_end: "\0" } } },
-      by(ROOT, "Put", { key: "y", value: "seen" }),
+      callAs(ROOT, "Put", { key: "y", value: "seen" }),
     ]));
 
   test("locks and elections use the caller's permissions", () =>
-    compare([
+    assertSameAsEtcd([
       ...authSetup,
-      by(ANN, "Lock", { name: "a", lease: 3 }),
-      by(ANN, "Lock", { name: "z", lease: 3 }),
-      by(ANN, "Campaign", { name: "b", lease: 3, value: "v" }),
-      by(ANN, "Leader", { name: "b" }),
-      by(ANN, "Leader", { name: "z" }),
-      by(ANN, "Unlock", { key: "z" }),
+      callAs(ANN, "Lock", { name: "a", lease: 3 }),
+      callAs(ANN, "Lock", { name: "z", lease: 3 }),
+      callAs(ANN, "Campaign", { name: "b", lease: 3, value: "v" }),
+      callAs(ANN, "Leader", { name: "b" }),
+      callAs(ANN, "Leader", { name: "z" }),
+      callAs(ANN, "Unlock", { key: "z" }),
       call("Lock", { name: "b", lease: 3 }),
     ]));
 });

@@ -12,19 +12,19 @@ const isMessage = (tree: Tree | undefined): tree is { readonly [name: string]: T
   typeof tree === "object" && !Array.isArray(tree);
 
 /** Returns every position at which the trees differ, in order. */
-export function mismatches(left: Tree | undefined, right: Tree | undefined, path = ""): Mismatch[] {
+export function findMismatches(left: Tree | undefined, right: Tree | undefined, path = ""): Mismatch[] {
   if (left === right) return [];
   if (Array.isArray(left) && Array.isArray(right)) {
-    const [ours, theirs] = [left as readonly Tree[], right as readonly Tree[]];
-    const length = Math.max(ours.length, theirs.length);
+    const [leftItems, rightItems] = [left as readonly Tree[], right as readonly Tree[]];
+    const length = Math.max(leftItems.length, rightItems.length);
     return Array.from({ length }, (_, i) => i).flatMap((i) =>
-      mismatches(ours[i], theirs[i], `${path}[${i}]`),
+      findMismatches(leftItems[i], rightItems[i], `${path}[${i}]`),
     );
   }
   if (isMessage(left) && isMessage(right)) {
     const names = new Set([...Object.keys(left), ...Object.keys(right)]);
     return [...names].flatMap((name) =>
-      mismatches(left[name], right[name], path === "" ? name : `${path}.${name}`),
+      findMismatches(left[name], right[name], path === "" ? name : `${path}.${name}`),
     );
   }
   return [{ path, left, right }];

@@ -5,9 +5,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
-import { describe as script } from "./differential.ts";
+import { formatDifference as script } from "./differential.ts";
 import { call } from "./generate/kv.ts";
-import { pathOf } from "./methods.ts";
+import { methodPath } from "./methods.ts";
 import type { Step } from "./sequence.ts";
 import { runSequence } from "./run-sequence.ts";
 import type { Fields, Value } from "./value.ts";
@@ -20,23 +20,23 @@ const SECOND = 0xb2;
 const THIRD = -0xc3;
 
 const setup: readonly Step[] = [
-  { do: "open", stream: "w0", path: pathOf("Watch") },
+  { do: "open", stream: "w0", path: methodPath("Watch") },
   { do: "send", stream: "w0", request: { create_request: { key: "\0", range_end: "\0" } } },
   ...[FIRST, SECOND, THIRD].map((ID) => call("LeaseGrant", { ID, TTL: 5_000 })),
 ];
 
 /** Returns the steps that start a call without waiting for its response. */
-function waiting(stream: string, method: string, request: Fields): Step[] {
+function startCall(stream: string, method: string, request: Fields): Step[] {
   return [
-    { do: "open", stream, path: pathOf(method) },
+    { do: "open", stream, path: methodPath(method) },
     { do: "send", stream, request, isLast: true },
   ];
 }
 
-const untilEnded = (stream: string): Step => ({ do: "untilEnded", stream });
+const waitForEnd = (stream: string): Step => ({ do: "untilEnded", stream });
 const together = (...steps: ReturnType<typeof call>[]): Step => ({ do: "together", steps });
 
-async function compare(...steps: readonly Step[]): Promise<void> {
+async function assertSameAsEtcd(...steps: readonly Step[]): Promise<void> {
   const sequence = { seed: 0, flags: {}, steps: [...setup, ...steps] };
   const { difference } = await runSequence(sequence, OPTIONS);
   assert.equal(difference && script(sequence, difference, OPTIONS), undefined);
@@ -44,33 +44,33 @@ async function compare(...steps: readonly Step[]): Promise<void> {
 
 describe("the Lock and Election services", { skip: tools.skip }, () => {
   const lock = (lease: number): Fields => ({ name: "l", lease });
-  const count = call("Range", { key: "\0", range_end: "\0" });
+  const rangeAll = call("Range", { key: "\0", range_end: "\0" });
 
   test("a lock is granted to clients in FIFO order", () =>
-    compare(
+    assertSameAsEtcd(
       call("Lock", lock(FIRST)),
       call("Put", { key: "other", value: "1" }),
       call("Lock", lock(FIRST)),
-      ...waiting("second", "Lock", lock(SECOND)),
-      ...waiting("third", "Lock", lock(THIRD)),
+      ...startCall("second", "Lock", lock(SECOND)),
+      ...startCall("third", "Lock", lock(THIRD)),
       call("Put", { key: "other", value: "2" }),
       call("Unlock", { key: "l/a1" }),
-      untilEnded("second"),
+      waitForEnd("second"),
       call("Lock", lock(SECOND)),
       call("LeaseRevoke", { ID: SECOND }),
-      untilEnded("third"),
+      waitForEnd("third"),
       call("Unlock", { key: "l/-c3" }),
-      count,
+      rangeAll,
     ));
 
   test("a client that loses its lease while waiting does not get the lock", () =>
-    compare(
+    assertSameAsEtcd(
       call("Lock", lock(FIRST)),
-      ...waiting("second", "Lock", lock(SECOND)),
+      ...startCall("second", "Lock", lock(SECOND)),
       together(call("LeaseRevoke", { ID: SECOND }), call("Unlock", { key: "l/a1" })),
-      untilEnded("second"),
+      waitForEnd("second"),
       call("Lock", lock(SECOND)),
-      count,
+      rangeAll,
     ));
 
   const name = "e";
@@ -80,18 +80,18 @@ describe("the Lock and Election services", { skip: tools.skip }, () => {
   });
 
   test("leadership passes from one candidate to the next, and observers see it", () =>
-    compare(
-      ...waiting("early", "Observe", { name }),
+    assertSameAsEtcd(
+      ...startCall("early", "Observe", { name }),
       call("Campaign", campaign(FIRST, "one")),
       call("Leader", { name }),
-      ...waiting("late", "Observe", { name }),
+      ...startCall("late", "Observe", { name }),
       call("Campaign", campaign(FIRST, "one more")),
       call("Campaign", campaign(FIRST, "one more")),
-      ...waiting("second", "Campaign", campaign(SECOND, "two")),
+      ...startCall("second", "Campaign", campaign(SECOND, "two")),
       call("Proclaim", { ...leader(FIRST, "e/a1", 2), value: "last of one" }),
       call("Leader", { name }),
       call("Resign", leader(FIRST, "e/a1", 2)),
-      untilEnded("second"),
+      waitForEnd("second"),
       call("Proclaim", { ...leader(FIRST, "e/a1", 2), value: "too late" }),
       call("Resign", leader(FIRST, "e/a1", 2)),
       { do: "cancel", stream: "early" },
@@ -99,11 +99,11 @@ describe("the Lock and Election services", { skip: tools.skip }, () => {
       call("LeaseRevoke", { ID: SECOND }),
       call("Leader", { name }),
       call("Campaign", campaign(THIRD, "three")),
-      count,
+      rangeAll,
     ));
 
   test("invalid requests are rejected with the same messages", () =>
-    compare(
+    assertSameAsEtcd(
       call("Lock", { name: "l", lease: 99 }),
       call("Campaign", { name, lease: 99 }),
       call("Campaign", { lease: FIRST }),
@@ -116,6 +116,6 @@ describe("the Lock and Election services", { skip: tools.skip }, () => {
       call("Proclaim", leader(99, "/a1", { $rev: 0 })),
       call("Resign", {}),
       call("Resign", { leader: { lease: FIRST } }),
-      count,
+      rangeAll,
     ));
 });

@@ -17,11 +17,11 @@ interface HttpResult {
 }
 
 /** Masks IDs, terms and sizes, which differ between servers. */
-function comparable(text: string): unknown {
-  const own =
+function normalizeBody(text: string): unknown {
+  const serverSpecific =
     /"(cluster_id|member_id|raft_term|leader|raftIndex|raftTerm|raftAppliedIndex|dbSize|dbSizeInUse|ID|hash)":\s?("\d+"|\d+)/g;
-  const named = text.replaceAll(own, '"$1":"<own>"').replaceAll(/:\d{4,5}"/g, ':<port>"');
-  const lines = named.split("\n").filter((line) => line !== "");
+  const masked = text.replaceAll(serverSpecific, '"$1":"<own>"').replaceAll(/:\d{4,5}"/g, ':<port>"');
+  const lines = masked.split("\n").filter((line) => line !== "");
   return lines.map((line) => {
     try {
       return JSON.parse(line) as unknown;
@@ -31,7 +31,7 @@ function comparable(text: string): unknown {
   });
 }
 
-async function ask(
+async function send(
   { members }: Cluster,
   path: string,
   body: string,
@@ -44,12 +44,12 @@ async function ask(
   return {
     status: response.status,
     type: response.headers.get("content-type"),
-    body: comparable(text),
+    body: normalizeBody(text),
   };
 }
 
 /** Reads the first lines of a streaming response, then disconnects. */
-async function firstLines(cluster: Cluster, path: string, body: string, count: number) {
+async function readFirstLines(cluster: Cluster, path: string, body: string, count: number) {
   const call: ClientRequest = httpRequest(`${cluster.member(0).clientUrl}${path}`, {
     method: "POST",
   });
@@ -61,7 +61,7 @@ async function firstLines(cluster: Cluster, path: string, body: string, count: n
     if (text.split("\n").length > count) break;
   }
   call.destroy();
-  return comparable(text);
+  return normalizeBody(text);
 }
 
 const REQUESTS: [path: string, body: string | object, headers?: Record<string, string>][] = [
@@ -139,49 +139,49 @@ const REJECTED: [path: string, body: string, reason: RegExp][] = [
 
 describe("the gateway", { skip }, () => {
   const clusters: Cluster[] = [];
-  const both = <T>(work: (cluster: Cluster) => Promise<T>): Promise<T[]> =>
+  const onBoth = <T>(work: (cluster: Cluster) => Promise<T>): Promise<T[]> =>
     Promise.all(clusters.map(work));
   before(async () => {
     for (const kind of ["etcd", "kvorum"] as const) {
       clusters.push(await Cluster.start({ size: 1, kind, flags: { "bcrypt-cost": "4" } }));
     }
   });
-  after(() => both((cluster) => cluster.dispose()));
+  after(() => onBoth((cluster) => cluster.dispose()));
 
   const text = (body: string | object): string =>
     typeof body === "string" ? body : JSON.stringify(body);
 
   test("every request gets the same response", async () => {
     for (const [path, body, headers] of REQUESTS) {
-      const [theirs, ours] = await both((cluster) => ask(cluster, path, text(body), headers));
-      assert.deepEqual(ours, theirs, `${path} ${text(body)}`);
+      const [etcd, kvorum] = await onBoth((cluster) => send(cluster, path, text(body), headers));
+      assert.deepEqual(kvorum, etcd, `${path} ${text(body)}`);
     }
   });
 
   test("requests that etcd would partially execute are rejected", async () => {
-    const [, ours] = clusters as [Cluster, Cluster];
-    const before = await ask(ours, "/v3/kv/range", text({ key: "AA==", range_end: "AA==" }));
+    const [, kvorum] = clusters as [Cluster, Cluster];
+    const before = await send(kvorum, "/v3/kv/range", text({ key: "AA==", range_end: "AA==" }));
     for (const [path, body, reason] of REJECTED) {
-      const reply = await ask(ours, path, body);
+      const reply = await send(kvorum, path, body);
       assert.equal(reply.status, 400, body);
       assert.match((reply.body as { message: string }[])[0]!.message, reason);
     }
-    const after = await ask(ours, "/v3/kv/range", text({ key: "AA==", range_end: "AA==" }));
+    const after = await send(kvorum, "/v3/kv/range", text({ key: "AA==", range_end: "AA==" }));
     assert.deepEqual(after, before);
   });
 
   test("a watch sends events line by line", async () => {
     const create = { create_request: { key: b64("w"), start_revision: "4" } };
     const put = { key: b64("w"), value: b64("seen") };
-    await both((cluster) => ask(cluster, "/v3/kv/put", text(put)));
-    const [theirs, ours] = await both((cluster) =>
-      firstLines(cluster, "/v3/watch", text(create), 2),
+    await onBoth((cluster) => send(cluster, "/v3/kv/put", text(put)));
+    const [etcd, kvorum] = await onBoth((cluster) =>
+      readFirstLines(cluster, "/v3/watch", text(create), 2),
     );
-    assert.deepEqual(ours, theirs);
+    assert.deepEqual(kvorum, etcd);
   });
 
   test("a snapshot is streamed in chunks", async () => {
-    for (const line of await both((one) => firstLines(one, "/v3/maintenance/snapshot", "{}", 1))) {
+    for (const line of await onBoth((one) => readFirstLines(one, "/v3/maintenance/snapshot", "{}", 1))) {
       const { result } = (line as { result: { remaining_bytes: string; blob: string } }[])[0]!;
       assert.ok(Number(result.remaining_bytes) > 0 || result.blob.length > 0);
     }

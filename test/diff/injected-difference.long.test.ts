@@ -5,15 +5,15 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { runSeed } from "./differential.ts";
-import { pathOf } from "./methods.ts";
+import { methodPath } from "./methods.ts";
 import { type CallStep, formatStep } from "./sequence.ts";
 import type { CallResult } from "./side.ts";
 
-const BOTH = { left: "kvorum", right: "kvorum" } as const;
+const KVORUM_PAIR = { left: "kvorum", right: "kvorum" } as const;
 
 /** Removes the version of the first key-value pair of a range. */
 function withoutVersion(step: CallStep, response: CallResult): CallResult {
-  if (step.path !== pathOf("Range")) return response;
+  if (step.path !== methodPath("Range")) return response;
   const text = JSON.stringify(response.messages);
   return {
     ...response,
@@ -23,12 +23,12 @@ function withoutVersion(step: CallStep, response: CallResult): CallResult {
 
 describe("a differential run", () => {
   test("finds no difference between two servers of the same kind", async () => {
-    const { found } = await runSeed(3, { ...BOTH, calls: 100 });
+    const { found } = await runSeed(3, { ...KVORUM_PAIR, calls: 100 });
     assert.equal(found, undefined);
   });
 
   test("finds an altered response and shrinks the sequence to the steps that reproduce it", async () => {
-    const options = { ...BOTH, calls: 120, inject: withoutVersion, shrinkRunsMax: 14 };
+    const options = { ...KVORUM_PAIR, calls: 120, inject: withoutVersion, shrinkRunsMax: 14 };
     const { found } = await runSeed(7, options);
     assert.ok(found !== undefined, "the sequence has no range that returns a key");
     const { sequence, difference } = found;

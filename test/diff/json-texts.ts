@@ -24,7 +24,7 @@ const REJECTED_BY_KVORUM: readonly RegExp[] = [
 ];
 /** Errors for input that ends mid-character. The two servers differ in how much of it they consume. */
 const TRUNCATED_CHARACTER = /invalid escape code|proto: unexpected EOF/;
-const ALL = JSON.stringify({ key: "AA==", range_end: "AA==" });
+const ALL_KEYS = JSON.stringify({ key: "AA==", range_end: "AA==" });
 
 async function post(cluster: Cluster, path: string, body: string | Buffer): Promise<HttpResult> {
   const init = { method: "POST", body: typeof body === "string" ? body : new Uint8Array(body) };
@@ -45,50 +45,50 @@ function formatResult({ status, text }: HttpResult): string {
   }
 }
 
-function isKnown(theirs: HttpResult, ours: HttpResult): boolean {
-  if (ours.status !== 400) return false;
-  if (TRUNCATED_CHARACTER.test(theirs.text) && TRUNCATED_CHARACTER.test(ours.text)) return true;
-  return REJECTED_BY_KVORUM.some((text) => text.test(ours.text));
+function isKnownDifference(etcdResult: HttpResult, kvorumResult: HttpResult): boolean {
+  if (kvorumResult.status !== 400) return false;
+  if (TRUNCATED_CHARACTER.test(etcdResult.text) && TRUNCATED_CHARACTER.test(kvorumResult.text)) return true;
+  return REJECTED_BY_KVORUM.some((text) => text.test(kvorumResult.text));
 }
 
 async function revisionOf(cluster: Cluster): Promise<number> {
-  const { text } = await post(cluster, "/v3/kv/range", ALL);
+  const { text } = await post(cluster, "/v3/kv/range", ALL_KEYS);
   return Number(/"revision":\s?"(\d+)"/.exec(text)?.[1]);
 }
 
 /** Deletes all keys on both servers and brings them to the same revision. */
 async function resetToSameRevision(clusters: readonly Cluster[]): Promise<void> {
-  await Promise.all(clusters.map((one) => post(one, "/v3/kv/deleterange", ALL)));
+  await Promise.all(clusters.map((one) => post(one, "/v3/kv/deleterange", ALL_KEYS)));
   const revisions = await Promise.all(clusters.map(revisionOf));
   const highest = Math.max(...revisions) + 2;
   for (const [index, cluster] of clusters.entries()) {
     for (let at = revisions[index]!; at < highest - 1; at++) {
       await post(cluster, "/v3/kv/put", JSON.stringify({ key: "YQ==" }));
     }
-    await post(cluster, "/v3/kv/deleterange", ALL);
+    await post(cluster, "/v3/kv/deleterange", ALL_KEYS);
   }
 }
 
 async function compare(clusters: readonly Cluster[], { path, body }: JsonCall) {
-  const both = (at: string, payload: string | Buffer): Promise<HttpResult[]> =>
+  const postToBoth = (at: string, payload: string | Buffer): Promise<HttpResult[]> =>
     Promise.all(clusters.map((one) => post(one, at, payload)));
-  const [theirs, ours] = (await both(path, body)) as [HttpResult, HttpResult];
-  const [etcd, kvorum] = [formatResult(theirs), formatResult(ours)];
+  const [etcdResult, kvorumResult] = (await postToBoth(path, body)) as [HttpResult, HttpResult];
+  const [etcd, kvorum] = [formatResult(etcdResult), formatResult(kvorumResult)];
   if (etcd !== kvorum) {
     await resetToSameRevision(clusters);
-    return isKnown(theirs, ours) ? undefined : { path, body: body.toString(), etcd, kvorum };
+    return isKnownDifference(etcdResult, kvorumResult) ? undefined : { path, body: body.toString(), etcd, kvorum };
   }
-  if (ours.status !== 200 || path === "/v3/kv/range") return undefined;
-  const [stored, storedInKvorum] = (await both("/v3/kv/range", ALL)).map(formatResult) as [
+  if (kvorumResult.status !== 200 || path === "/v3/kv/range") return undefined;
+  const [storedInEtcd, storedInKvorum] = (await postToBoth("/v3/kv/range", ALL_KEYS)).map(formatResult) as [
     string,
     string,
   ];
-  if (stored === storedInKvorum) return undefined;
-  return { path, body: body.toString(), etcd: stored, kvorum: storedInKvorum };
+  if (storedInEtcd === storedInKvorum) return undefined;
+  return { path, body: body.toString(), etcd: storedInEtcd, kvorum: storedInKvorum };
 }
 
 /** Sends `calls` JSON bodies. Resolves to those that the servers handled differently. */
-export async function compareJsonTexts(seed: number, calls: number): Promise<JsonDifference[]> {
+export async function compareJsonBodies(seed: number, calls: number): Promise<JsonDifference[]> {
   const random = new Random(seed);
   const flags = { "unsafe-no-fsync": "true" };
   const clusters: Cluster[] = [];

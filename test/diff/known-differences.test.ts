@@ -7,18 +7,18 @@ import { KNOWN_DIFFERENCES } from "./known-differences.ts";
 const document = join(import.meta.dirname, "../../docs/compatibility.md");
 
 /** Returns the name and reason of each row in the document's table. */
-function documented(): string[][] {
+function readDocumentedRows(): string[][] {
   const text = readFileSync(document, "utf8");
   const section =
     /^## Deliberate differences\n([\s\S]*?)(?=^## |(?![\s\S]))/m.exec(text)?.[1] ?? "";
   return [...section.matchAll(/^\| (?!what|---)(.*?) \| (.*) \|$/gm)].map(
-    ([, name = "", why = ""]) => [name, why],
+    ([, name = "", reason = ""]) => [name, reason],
   );
 }
 
 test("the known differences and their reasons match docs/compatibility.md", () => {
   const known = KNOWN_DIFFERENCES.map(({ name, reason }) => [name, reason]);
-  assert.deepEqual(documented(), known);
+  assert.deepEqual(readDocumentedRows(), known);
 });
 
 test("every known difference has a unique name", () => {

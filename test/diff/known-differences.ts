@@ -33,7 +33,7 @@ const UNIMPLEMENTED = 12;
 export const CONNECTION_LOST = "connection lost";
 
 /** Returns the final status codes of both calls or both streams. */
-function endCodes(context: MismatchContext): readonly (Tree | undefined)[] {
+function finalCodes(context: MismatchContext): readonly (Tree | undefined)[] {
   if (context.path === "text") return codes(context);
   const log = /^(\w+, end)\[0\]\.text$/.exec(context.path)?.[1] ?? "";
   const { left, right } = context.results;
@@ -45,11 +45,11 @@ const isCallTo = ({ step }: MismatchContext, service: RegExp): boolean =>
 
 /** Returns the list at `path`, or undefined if the value there is not a list. */
 function listAt(tree: Tree, path: string): readonly Tree[] | undefined {
-  let at: Tree | undefined = tree;
+  let node: Tree | undefined = tree;
   for (const part of path.match(/[^.[\]]+/g) ?? []) {
-    at = (at as Message | undefined)?.[part];
+    node = (node as Message | undefined)?.[part];
   }
-  return Array.isArray(at) ? at : undefined;
+  return Array.isArray(node) ? node : undefined;
 }
 
 type KeyValues = readonly Message[];
@@ -61,9 +61,9 @@ function isSameExceptForTies(left: KeyValues, right: KeyValues, request: string)
   if (left.length !== right.length) return false;
   return SORT_TARGETS.some((field, i) => {
     if (!request.includes(`"sort_target":${i + 1}`)) return false;
-    const repeats = new Set(left.map((one) => one[field])).size < left.length;
+    const hasTies = new Set(left.map((one) => one[field])).size < left.length;
     // A limit may have truncated the list between equal values.
-    if (!repeats && !request.includes('"limit":')) return false;
+    if (!hasTies && !request.includes('"limit":')) return false;
     return left.every((one, j) => one[field] === right[j]?.[field]);
   });
 }
@@ -82,13 +82,13 @@ function isSortTie(context: MismatchContext): boolean {
 
 /** Reports whether a watch's log contains only the response to its cancellation. */
 function isCancel(log: Tree | undefined): boolean {
-  const [only, ...more] = (Array.isArray(log) ? log : []) as KeyValues;
-  return more.length === 0 && only?.["canceled"] === true && !("events" in only);
+  const [only, ...rest] = (Array.isArray(log) ? log : []) as KeyValues;
+  return rest.length === 0 && only?.["canceled"] === true && !("events" in only);
 }
 
 function isIdRejection(log: Tree | undefined): boolean {
-  const [only, ...more] = (Array.isArray(log) ? log : []) as KeyValues;
-  return more.length === 0 && startsWith(only?.["cancel_reason"], "kvorum: a watch ID");
+  const [only, ...rest] = (Array.isArray(log) ? log : []) as KeyValues;
+  return rest.length === 0 && startsWith(only?.["cancel_reason"], "kvorum: a watch ID");
 }
 
 const CATCH_UP_BYTES = 1024 * 1024;
@@ -180,7 +180,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     matches: (context) =>
       UNMARSHAL_ERRORS.some((text) =>
         [context.left, context.right].every((one) => startsWith(one, text)),
-      ) && endCodes(context).every((code) => code === INTERNAL),
+      ) && finalCodes(context).every((code) => code === INTERNAL),
   },
 ];
 

@@ -14,10 +14,10 @@
  */
 import { parseArgs } from "node:util";
 import type { ServerKind } from "../harness/server-kind.ts";
-import { describe, runSeed, type SeedOptions } from "./differential.ts";
+import { formatDifference, runSeed, type SeedOptions } from "./differential.ts";
 import { generateSequence } from "./generate/sequence.ts";
 import { transportSequence } from "./generate/transport.ts";
-import { compareJsonTexts } from "./json-texts.ts";
+import { compareJsonBodies } from "./json-texts.ts";
 import { type Difference, runSequence } from "./run-sequence.ts";
 import { ServerPair } from "./v2/differential.ts";
 
@@ -49,20 +49,20 @@ let failed = 0;
 async function survey(seed: number): Promise<void> {
   const sequence = values.transport ? transportSequence() : generateSequence(seed, options.calls);
   let count = 0;
-  const show = (difference: Difference): void => {
+  const report = (difference: Difference): void => {
     count++;
-    const only = {
+    const singleStep = {
       ...sequence,
       steps: sequence.steps.slice(difference.index, difference.index + 1),
     };
-    console.log(`step ${difference.index + 1} of ${describe(only, difference, options)}`);
+    console.log(`step ${difference.index + 1} of ${formatDifference(singleStep, difference, options)}`);
   };
-  await runSequence(sequence, { ...options, survey: show });
+  await runSequence(sequence, { ...options, survey: report });
   if (count > 0) failed++;
 }
 
-async function jsonTexts(seed: number): Promise<void> {
-  const found = await compareJsonTexts(seed, options.calls);
+async function runJsonSeed(seed: number): Promise<void> {
+  const found = await compareJsonBodies(seed, options.calls);
   for (const difference of found) console.log(difference);
   console.log(`seed ${seed}: ${found.length} JSON requests are handled differently`);
   if (found.length > 0) failed++;
@@ -85,7 +85,7 @@ for (const seed of seeds) {
     continue;
   }
   if (values.json) {
-    await jsonTexts(seed);
+    await runJsonSeed(seed);
     continue;
   }
   if (values.survey || values.transport) {
@@ -103,7 +103,7 @@ for (const seed of seeds) {
   failed++;
   const { sequence, difference } = result.found;
   console.log(`seed ${seed}: found a difference, ${seconds} s`);
-  console.log(describe(sequence, difference, options));
+  console.log(formatDifference(sequence, difference, options));
   if (values.logs) console.log(difference.logs);
 }
 await v2?.dispose();

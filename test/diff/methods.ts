@@ -26,12 +26,12 @@ const methods = new Map<string, AnyMethod>(
 );
 
 /** Returns the method with this `:path`, if the schema defines it. */
-export function methodAt(path: string): AnyMethod | undefined {
+export function findMethod(path: string): AnyMethod | undefined {
   return methods.get(path);
 }
 
 /** Returns the path of the method with this name, such as "Range" or "LeaseGrant". */
-export function pathOf(name: string): string {
+export function methodPath(name: string): string {
   for (const path of methods.keys()) if (path.endsWith(`/${name}`)) return path;
   throw new Error(`no method ${name}`);
 }

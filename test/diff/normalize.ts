@@ -26,7 +26,7 @@ export class Placeholders {
   readonly #texts = new Map<string, string>();
 
   /** Registers a placeholder for an integer, and for its decimal form inside strings. */
-  number(value: bigint, name: string): void {
+  addNumber(value: bigint, name: string): void {
     if (value === 0n) return;
     this.#numbers.set(String(value), name);
     const unsigned = String(BigInt.asUintN(64, value));
@@ -37,13 +37,13 @@ export class Placeholders {
     this.#texts.set(value, name);
   }
 
-  inText(text: string): string {
-    let named = this.#numbers.get(text.replace(/n$/, "")) ?? text;
-    for (const [value, name] of this.#texts) named = named.replaceAll(value, name);
-    return named;
+  maskText(text: string): string {
+    let masked = this.#numbers.get(text.replace(/n$/, "")) ?? text;
+    for (const [value, name] of this.#texts) masked = masked.replaceAll(value, name);
+    return masked;
   }
 
-  inNumber(value: number): Tree {
+  maskNumber(value: number): Tree {
     return this.#numbers.get(String(value)) ?? value;
   }
 }
@@ -62,28 +62,28 @@ const sorted = (values: Tree): Tree =>
     : values;
 
 /** Sorts a list that etcd stores in a Go map and therefore returns in random order. */
-export function unordered(tree: Tree, field: string): Tree {
+export function sortField(tree: Tree, field: string): Tree {
   if (typeof tree !== "object" || Array.isArray(tree)) return tree;
   const message = tree as Message;
   const values = message[field];
   return values === undefined ? tree : { ...message, [field]: sorted(values) };
 }
 
-function normalizeMessage(message: Message, names: Placeholders): Tree {
+function normalizeMessage(message: Message, placeholders: Placeholders): Tree {
   const result: Record<string, Tree> = {};
   for (const [field, value] of Object.entries(message)) {
     if (SERVER_SPECIFIC_FIELDS.has(field)) result[field] = `<${field}>`;
-    else result[field] = normalize(value, names);
+    else result[field] = normalize(value, placeholders);
   }
-  const left = remainingTtl(message);
-  if (left !== undefined) result["TTL"] = left;
+  const ttl = remainingTtl(message);
+  if (ttl !== undefined) result["TTL"] = ttl;
   return result;
 }
 
-export function normalize(tree: Tree, names: Placeholders): Tree {
-  if (typeof tree === "number") return names.inNumber(tree);
-  if (typeof tree === "string") return names.inText(tree);
+export function normalize(tree: Tree, placeholders: Placeholders): Tree {
+  if (typeof tree === "number") return placeholders.maskNumber(tree);
+  if (typeof tree === "string") return placeholders.maskText(tree);
   if (typeof tree === "boolean") return tree;
-  if (Array.isArray(tree)) return (tree as readonly Tree[]).map((one) => normalize(one, names));
-  return normalizeMessage(tree as Message, names);
+  if (Array.isArray(tree)) return (tree as readonly Tree[]).map((one) => normalize(one, placeholders));
+  return normalizeMessage(tree as Message, placeholders);
 }

@@ -31,10 +31,10 @@ export class Random {
   /** Picks a choice with probability proportional to its weight. */
   weighted<T>(choices: readonly (readonly [number, T])[]): T {
     const total = choices.reduce((sum, [weight]) => sum + weight, 0);
-    let left = this.next() * total;
+    let remaining = this.next() * total;
     for (const [weight, choice] of choices) {
-      left -= weight;
-      if (left < 0) return choice;
+      remaining -= weight;
+      if (remaining < 0) return choice;
     }
     return (choices.at(-1) as readonly [number, T])[1];
   }

@@ -24,10 +24,10 @@ export function frame(message: Uint8Array): Buffer {
 
 type Headers = Readonly<Record<string, string | string[] | number | undefined>>;
 
-const first = (value: string | string[] | number | undefined): string =>
+const firstValue = (value: string | string[] | number | undefined): string =>
   String(Array.isArray(value) ? value[0] : (value ?? ""));
 
-function percentDecoded(text: string): string {
+function percentDecode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
@@ -92,8 +92,8 @@ export class RawCall {
   #finalStatus(): CallStatus {
     const status = this.#trailers["grpc-status"];
     if (status !== undefined) {
-      const text = percentDecoded(first(this.#trailers["grpc-message"]));
-      return { code: Number(first(status)), text };
+      const text = percentDecode(firstValue(this.#trailers["grpc-message"]));
+      return { code: Number(firstValue(status)), text };
     }
     const reset = `reset ${this.#stream.rstCode}`;
     if (this.#stream.session?.destroyed !== false && this.#status === 0) {

@@ -8,9 +8,9 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { ServerKind } from "../harness/server-kind.ts";
-import { type Mismatch, mismatches } from "./compare.ts";
+import { type Mismatch, findMismatches } from "./compare.ts";
 import { CONNECTION_LOST, type KnownDifference, findKnownDifference } from "./known-differences.ts";
-import { pathOf } from "./methods.ts";
+import { methodPath } from "./methods.ts";
 import {
   type CallStep,
   fieldsOf,
@@ -19,7 +19,7 @@ import {
   type Step,
   type StreamStep,
 } from "./sequence.ts";
-import { type CallResult, type Shared, Side } from "./side.ts";
+import { type CallResult, type SharedBindings, Side } from "./side.ts";
 import { isReference, resolve, type Value } from "./value.ts";
 import type { Tree } from "./wire-tree.ts";
 
@@ -27,7 +27,7 @@ const QUIET_MS = 8;
 /** How long to wait for the response to a stream request. Some requests get none. */
 const FIRST_RESPONSE_MS = 60;
 /** How long both sides may take to send the same messages. etcd syncs lagging watchers every 100 ms. */
-const AGREEMENT_MS = 2_500;
+const CONVERGE_TIMEOUT_MS = 2_500;
 const RETRIES_MAX = 12;
 
 /** A step whose results differ. */
@@ -62,7 +62,7 @@ export interface RunOptions {
 type Message = { readonly [name: string]: Tree };
 
 /** Methods that are retried on a mismatch, because the server may still be applying earlier requests. */
-const EVENTUALLY_CONSISTENT = new Set([pathOf("HashKV"), pathOf("Status"), pathOf("MemberList")]);
+const EVENTUALLY_CONSISTENT = new Set([methodPath("HashKV"), methodPath("Status"), methodPath("MemberList")]);
 
 interface LeftoverWatch {
   readonly stream: string;
@@ -70,7 +70,7 @@ interface LeftoverWatch {
 }
 
 /** Returns the watches that exist only on etcd, because Kvorum canceled them on compaction or rejected their IDs. */
-function leftovers(logs: Tree): LeftoverWatch[] {
+function findLeftoverWatches(logs: Tree): LeftoverWatch[] {
   return Object.entries(logs as Message).flatMap(([name, entries]) => {
     const [, stream = "", id = "", large] = /^(\w+), watch (-?\d+)(n?)$/.exec(name) ?? [];
     const created =
@@ -86,7 +86,7 @@ class Run {
   readonly #known = new Map<string, number>();
   /** True once the left server has crashed (a known difference), which leaves nothing to compare with. */
   #leftCrashed = false;
-  #shared: Shared = { revision: 1, compacted: 0 };
+  #sharedBindings: SharedBindings = { revision: 1, compacted: 0 };
 
   constructor(sides: readonly [Side, Side], options: RunOptions) {
     this.#sides = sides;
@@ -110,7 +110,7 @@ class Run {
   async #step(step: Step): Promise<StepDifference | undefined> {
     switch (step.do) {
       case "call":
-        return (await this.#call(step)) ?? this.#streamsAgree(step);
+        return (await this.#call(step)) ?? this.#compareStreams(step);
       case "repeat":
       case "together": {
         const calls =
@@ -119,25 +119,25 @@ class Run {
           const found = await this.#call(one);
           if (found !== undefined) return found;
         }
-        return this.#streamsAgree(step);
+        return this.#compareStreams(step);
       }
       case "restart":
-        return (await this.#restart(step)) ?? this.#streamsAgree(step);
+        return (await this.#restart(step)) ?? this.#compareStreams(step);
       default:
-        await this.#act(step);
-        return this.#streamsAgree(step);
+        await this.#runStreamStep(step);
+        return this.#compareStreams(step);
     }
   }
 
   /** Restarts both servers. A failure to restart counts as a difference. */
   async #restart(step: StreamStep): Promise<StepDifference | undefined> {
     const started = await Promise.allSettled(
-      this.#sides.map((side) => side.act(step, this.#shared)),
+      this.#sides.map((side) => side.runStreamStep(step, this.#sharedBindings)),
     );
     const [left, right] = started.map((one) =>
       one.status === "fulfilled" ? "restarted" : String(one.reason),
     );
-    const found = this.#unexplained(step, left ?? "", right ?? "");
+    const found = this.#unexplainedMismatches(step, left ?? "", right ?? "");
     return found.length === 0
       ? undefined
       : { mismatches: found, left: left ?? "", right: right ?? "" };
@@ -150,20 +150,20 @@ class Run {
   async #cleanUp(ended: readonly LeftoverWatch[]): Promise<StepDifference | undefined> {
     for (const { stream, watch_id } of ended) {
       const step: SendStep = { do: "send", stream, request: { cancel_request: { watch_id } } };
-      await this.#act(step);
-      const found = await this.#streamsAgree({ ...step, cleansUp: true });
+      await this.#runStreamStep(step);
+      const found = await this.#compareStreams({ ...step, cleansUp: true });
       if (found !== undefined) return found;
     }
     return undefined;
   }
 
   async #call(step: CallStep): Promise<StepDifference | undefined> {
-    if (step.path === pathOf("Compact")) await this.#waitForQuiet();
+    if (step.path === methodPath("Compact")) await this.#waitForQuiet();
     for (let attempt = 0; ; attempt++) {
       const [left, right] = await this.#callBoth(step);
       this.#recordBindings(step, left);
       this.#leftCrashed ||= left.code === CONNECTION_LOST && right.code !== CONNECTION_LOST;
-      const found = this.#unexplained(step, left as unknown as Tree, right as unknown as Tree);
+      const found = this.#unexplainedMismatches(step, left as unknown as Tree, right as unknown as Tree);
       if (found.length === 0) return undefined;
       if (!EVENTUALLY_CONSISTENT.has(step.path) || attempt === RETRIES_MAX) {
         return {
@@ -178,8 +178,8 @@ class Run {
 
   async #callBoth(step: CallStep): Promise<[CallResult, CallResult]> {
     const [left, right] = await Promise.all([
-      this.#sides[0].call(step, this.#shared),
-      this.#sides[1].call(step, this.#shared),
+      this.#sides[0].call(step, this.#sharedBindings),
+      this.#sides[1].call(step, this.#sharedBindings),
     ]);
     const { inject } = this.#options;
     return [left, inject === undefined ? right : inject(step, right)];
@@ -190,26 +190,26 @@ class Run {
     const last = response.messages.at(-1) as Message | undefined;
     const body = (last?.["range_response"] ?? last) as Message | undefined;
     const revision = (body?.["header"] as Message | undefined)?.["revision"];
-    const { compacted } = this.#shared;
-    if (typeof revision === "number" && revision > this.#shared.revision) {
-      this.#shared = { revision, compacted };
+    const { compacted } = this.#sharedBindings;
+    if (typeof revision === "number" && revision > this.#sharedBindings.revision) {
+      this.#sharedBindings = { revision, compacted };
     }
     const fields = fieldsOf(step.request);
-    if (step.path !== pathOf("Compact") || response.code !== 0 || fields === undefined) return;
-    const requested = this.#number(fields["revision"] ?? 0);
-    this.#shared = { revision: this.#shared.revision, compacted: requested };
+    if (step.path !== methodPath("Compact") || response.code !== 0 || fields === undefined) return;
+    const requested = this.#resolveNumber(fields["revision"] ?? 0);
+    this.#sharedBindings = { revision: this.#sharedBindings.revision, compacted: requested };
   }
 
-  #number(value: Value): number {
+  #resolveNumber(value: Value): number {
     if (!isReference(value)) return Number(value);
     const none = { memberId: 0n, leases: [], added: [] };
-    return Number(resolve(value, { ...this.#shared, ...none }));
+    return Number(resolve(value, { ...this.#sharedBindings, ...none }));
   }
 
-  async #act(step: StreamStep): Promise<void> {
+  async #runStreamStep(step: StreamStep): Promise<void> {
     await this.#waitForQuiet();
     const before = this.#sides.map((side) => side.received);
-    await Promise.all(this.#sides.map((side) => side.act(step, this.#shared)));
+    await Promise.all(this.#sides.map((side) => side.runStreamStep(step, this.#sharedBindings)));
     if (step.do !== "send") return;
     const deadline = performance.now() + FIRST_RESPONSE_MS;
     while (this.#sides.some((side, i) => side.received === before[i])) {
@@ -217,7 +217,7 @@ class Run {
       await pause(2);
     }
     if (this.#readsHistory(step)) {
-      await Promise.all(this.#sides.map((side) => side.waitUntilCaughtUp(this.#shared)));
+      await Promise.all(this.#sides.map((side) => side.waitUntilCaughtUp(this.#sharedBindings)));
     }
   }
 
@@ -240,22 +240,22 @@ class Run {
     }
   }
 
-  async #streamsAgree(step: Step): Promise<StepDifference | undefined> {
-    const deadline = performance.now() + AGREEMENT_MS;
+  async #compareStreams(step: Step): Promise<StepDifference | undefined> {
+    const deadline = performance.now() + CONVERGE_TIMEOUT_MS;
     for (;;) {
       const [left, right] = [this.#sides[0].logs(), this.#sides[1].logs()];
-      const found = this.#unexplained(step, left, right);
+      const found = this.#unexplainedMismatches(step, left, right);
       if (found.length === 0) {
         for (const side of this.#sides) side.clearLogs();
-        return this.#cleanUp(leftovers(left));
+        return this.#cleanUp(findLeftoverWatches(left));
       }
       if (performance.now() > deadline) return { mismatches: found, left, right };
       await pause(4);
     }
   }
 
-  #unexplained(step: Step, left: Tree, right: Tree): Mismatch[] {
-    return mismatches(left, right).filter((mismatch) => {
+  #unexplainedMismatches(step: Step, left: Tree, right: Tree): Mismatch[] {
+    return findMismatches(left, right).filter((mismatch) => {
       const table = this.#options.knownDifferences;
       const name = findKnownDifference({ step, ...mismatch, results: { left, right } }, table);
       if (name !== undefined) this.#known.set(name, (this.#known.get(name) ?? 0) + 1);

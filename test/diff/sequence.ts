@@ -79,7 +79,7 @@ export interface Sequence {
   readonly steps: readonly Step[];
 }
 
-function options(metadata: Readonly<Record<string, string>> | undefined): string {
+function formatMetadata(metadata: Readonly<Record<string, string>> | undefined): string {
   return metadata === undefined ? "" : `  with ${JSON.stringify(metadata)}`;
 }
 
@@ -87,9 +87,9 @@ function options(metadata: Readonly<Record<string, string>> | undefined): string
 export function formatStep(step: Step): string {
   switch (step.do) {
     case "call":
-      return `${step.path} ${JSON.stringify(step.request)}${options(step.metadata)}`;
+      return `${step.path} ${JSON.stringify(step.request)}${formatMetadata(step.metadata)}`;
     case "open":
-      return `${step.stream} = open ${step.path}${options(step.metadata)}`;
+      return `${step.stream} = open ${step.path}${formatMetadata(step.metadata)}`;
     case "send":
       return `${step.stream} <- ${JSON.stringify(step.request)}${step.isLast ? ", then half-close" : ""}`;
     case "halfClose":

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
-import { describe as script, runSeed } from "./differential.ts";
+import { formatDifference as script, runSeed } from "./differential.ts";
 
 const OPTIONS = { left: "etcd", right: "kvorum", calls: 300, shrinkRunsMax: 40 } as const;
 const tools = await goTools("etcd");

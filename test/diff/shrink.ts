@@ -59,10 +59,10 @@ function simplerLists(values: readonly Value[]): Value[] {
   const half = Math.ceil(values.length / 2);
   const halves: Value[] = values.length > 3 ? [values.slice(0, half), values.slice(half)] : [];
   const without = values.map((_, i) => values.filter((__, j) => j !== i));
-  const inside = values.flatMap((one, i) =>
+  const simplified = values.flatMap((one, i) =>
     simplerValues(one).map((simpler) => values.map((other, j) => (i === j ? simpler : other))),
   );
-  return [...halves, ...without, ...inside];
+  return [...halves, ...without, ...simplified];
 }
 
 function simplerFields(fields: { readonly [name: string]: Value }): Value[] {
@@ -71,10 +71,10 @@ function simplerFields(fields: { readonly [name: string]: Value }): Value[] {
   const without = names.map((name) =>
     Object.fromEntries(Object.entries(fields).filter(([other]) => other !== name)),
   );
-  const inside = names.flatMap((name) =>
+  const simplified = names.flatMap((name) =>
     simplerValues(fields[name] as Value).map((simpler) => ({ ...fields, [name]: simpler })),
   );
-  return [...without, ...inside];
+  return [...without, ...simplified];
 }
 
 function withRequest(step: CallStep | SendStep, request: Request): Step {

@@ -11,25 +11,25 @@ import {
 import { Cluster } from "../harness/cluster.ts";
 import type { ServerKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { methodAt, pathOf } from "./methods.ts";
-import { Placeholders, normalize, unordered } from "./normalize.ts";
+import { findMethod, methodPath } from "./methods.ts";
+import { Placeholders, normalize, sortField } from "./normalize.ts";
 import { type CallStep, fieldsOf, type Request, type StreamStep } from "./sequence.ts";
 import { type CallStatus, RawChannel, type RawCall } from "./raw-grpc.ts";
 import type { Bindings, Fields } from "./value.ts";
 import { decodeTree, encodeTree, type Tree } from "./wire-tree.ts";
 
 const CALL_TIMEOUT_MS = 15_000;
-const WATCH = pathOf("Watch");
+const WATCH = methodPath("Watch");
 const CLUSTER = /^\/etcdserverpb\.Cluster\//;
-const HASH = pathOf("Hash");
-const LEASES = pathOf("LeaseLeases");
-const TIME_TO_LIVE = pathOf("LeaseTimeToLive");
-const SNAPSHOT = pathOf("Snapshot");
+const HASH = methodPath("Hash");
+const LEASES = methodPath("LeaseLeases");
+const TIME_TO_LIVE = methodPath("LeaseTimeToLive");
+const SNAPSHOT = methodPath("Snapshot");
 /** A key that no sequence writes. It is watched only to detect that the server has sent all history. */
 const SENTINEL_KEY = "\xff\xff\xff sentinel";
 
 /** The reference bindings that are the same on both servers. */
-export type Shared = Pick<Bindings, "revision" | "compacted">;
+export type SharedBindings = Pick<Bindings, "revision" | "compacted">;
 
 /** A call's final status and decoded messages. */
 export interface CallResult {
@@ -46,7 +46,7 @@ interface OpenStream {
 type Message = { readonly [name: string]: Tree };
 
 function decode(path: string, bytes: Buffer): Tree {
-  const method = methodAt(path);
+  const method = findMethod(path);
   if (method === undefined) return bytes.toString("latin1");
   try {
     return decodeTree(method.responseType, bytes);
@@ -58,13 +58,13 @@ function decode(path: string, bytes: Buffer): Tree {
 /** Waits for a call's final status, and cancels the call on timeout. */
 async function waitForStatus(call: RawCall): Promise<CallStatus> {
   const timer = setTimeout(() => call.cancel(), CALL_TIMEOUT_MS);
-  const end = await call.finished;
+  const status = await call.finished;
   clearTimeout(timer);
-  return end;
+  return status;
 }
 
 /** Drops the status message of a successful call, which clients ignore. */
-function comparableStatus({ code, text }: CallStatus): { code: number | string; text: string } {
+function normalizeStatus({ code, text }: CallStatus): { code: number | string; text: string } {
   return { code, text: code === 0 ? "" : text };
 }
 
@@ -90,11 +90,11 @@ export class Side {
   readonly kind: ServerKind;
   readonly #cluster: Cluster;
   readonly #channel: RawChannel;
-  readonly #names = new Placeholders();
+  readonly #placeholders = new Placeholders();
   readonly #streams = new Map<string, OpenStream>();
   readonly #logs = new Map<string, Tree[]>();
   readonly #leases: bigint[] = [];
-  readonly #added: bigint[] = [];
+  readonly #addedMembers: bigint[] = [];
   readonly #tokens: string[] = [];
   /** Metadata of the first stream opened. `waitUntilCaughtUp` reuses it, because that user is allowed to watch. */
   #watcherMetadata: Readonly<Record<string, string>> | undefined;
@@ -123,38 +123,38 @@ export class Side {
   }
 
   async #registerPlaceholders(): Promise<void> {
-    const step: CallStep = { do: "call", path: pathOf("MemberList"), request: {} };
+    const step: CallStep = { do: "call", path: methodPath("MemberList"), request: {} };
     const { bodies } = await this.#exchange(step, { revision: 1, compacted: 0 });
     const { header } = MemberListResponse.decode(bodies[0] ?? Buffer.alloc(0));
     this.#memberId = header?.memberId ?? 0n;
-    this.#names.number(this.#memberId, "<member>");
-    this.#names.number(header?.clusterId ?? 0n, "<cluster>");
+    this.#placeholders.addNumber(this.#memberId, "<member>");
+    this.#placeholders.addNumber(header?.clusterId ?? 0n, "<cluster>");
     const member = this.#cluster.member(0);
-    this.#names.text(member.peerUrl, "<peer url>");
-    this.#names.text(member.clientUrl, "<client url>");
+    this.#placeholders.text(member.peerUrl, "<peer url>");
+    this.#placeholders.text(member.clientUrl, "<client url>");
   }
 
-  #bindings(shared: Shared): Bindings {
+  #bindings(shared: SharedBindings): Bindings {
     const { revision, compacted } = shared;
     return {
       revision,
       compacted,
       memberId: this.#memberId,
       leases: this.#leases,
-      added: this.#added,
+      added: this.#addedMembers,
     };
   }
 
-  #encode(path: string, request: Request, shared: Shared): Buffer {
+  #encode(path: string, request: Request, shared: SharedBindings): Buffer {
     if ("$frames" in request) return Buffer.alloc(0);
     if ("$bytes" in request) return Buffer.from(request.$bytes as string, "hex");
-    const type = methodAt(path)?.requestType;
+    const type = findMethod(path)?.requestType;
     if (type === undefined) return Buffer.alloc(0);
     const text = JSON.stringify(request).replaceAll("<peer url>", this.#cluster.member(0).peerUrl);
     return encodeTree(type, JSON.parse(text) as Fields, this.#bindings(shared));
   }
 
-  async #exchange(step: CallStep, shared: Shared): Promise<CallStatus & { bodies: Buffer[] }> {
+  async #exchange(step: CallStep, shared: SharedBindings): Promise<CallStatus & { bodies: Buffer[] }> {
     const bodies: Buffer[] = [];
     const request = this.#encode(step.path, step.request, shared);
     const metadata = this.#withTokens(step.metadata);
@@ -175,9 +175,9 @@ export class Side {
   }
 
   /** Makes a call and resolves to its result, with this server's IDs replaced by placeholders. */
-  async call(step: CallStep, shared: Shared): Promise<CallResult> {
-    const { bodies, ...end } = await this.#exchange(step, shared);
-    const { code, text } = comparableStatus(end);
+  async call(step: CallStep, shared: SharedBindings): Promise<CallResult> {
+    const { bodies, ...status } = await this.#exchange(step, shared);
+    const { code, text } = normalizeStatus(status);
     this.#recordIds(step, bodies);
     const trees =
       step.path === SNAPSHOT
@@ -185,18 +185,18 @@ export class Side {
         : bodies.map((body) => decode(step.path, body));
     return {
       code,
-      text: this.#names.inText(text),
-      messages: trees.map((tree) => this.#comparable(step.path, normalize(tree, this.#names))),
+      text: this.#placeholders.maskText(text),
+      messages: trees.map((tree) => this.#maskUnstable(step.path, normalize(tree, this.#placeholders))),
     };
   }
 
-  #comparable(path: string, tree: Tree): Tree {
+  #maskUnstable(path: string, tree: Tree): Tree {
     if (path === HASH) return { ...(tree as Message), hash: "<hash of all of the backend>" };
-    if (path === TIME_TO_LIVE) return unordered(tree, "keys");
+    if (path === TIME_TO_LIVE) return sortField(tree, "keys");
     // A restart resets all leases to their full TTL, so their order is random.
-    if (path === LEASES && this.#hasRestarted) return unordered(tree, "leases");
+    if (path === LEASES && this.#hasRestarted) return sortField(tree, "leases");
     // Members are sorted by ID, and IDs are random.
-    if (CLUSTER.test(path)) return unordered(tree, "members");
+    if (CLUSTER.test(path)) return sortField(tree, "members");
     return tree;
   }
 
@@ -204,26 +204,26 @@ export class Side {
     const [body] = bodies;
     if (body === undefined) return;
     const fields = fieldsOf(step.request);
-    if (step.path === pathOf("LeaseGrant") && fields !== undefined) {
+    if (step.path === methodPath("LeaseGrant") && fields !== undefined) {
       const { ID } = LeaseGrantResponse.decode(body);
       if ((fields["ID"] ?? 0) !== 0) return;
-      this.#names.number(ID, `<lease ${this.#leases.length}>`);
+      this.#placeholders.addNumber(ID, `<lease ${this.#leases.length}>`);
       this.#leases.push(ID);
     }
-    if (step.path === pathOf("Authenticate")) {
+    if (step.path === methodPath("Authenticate")) {
       const { token } = AuthenticateResponse.decode(body);
-      this.#names.text(token, `<token ${this.#tokens.length}>`);
+      this.#placeholders.text(token, `<token ${this.#tokens.length}>`);
       this.#tokens.push(token);
     }
-    if (step.path === pathOf("MemberAdd")) {
+    if (step.path === methodPath("MemberAdd")) {
       const { member } = MemberAddResponse.decode(body);
-      this.#names.number(member?.ID ?? 0n, `<added ${this.#added.length}>`);
-      this.#added.push(member?.ID ?? 0n);
+      this.#placeholders.addNumber(member?.ID ?? 0n, `<added ${this.#addedMembers.length}>`);
+      this.#addedMembers.push(member?.ID ?? 0n);
     }
   }
 
   /** Executes a stream step. The resulting messages appear in `logs`. */
-  async act(step: StreamStep, shared: Shared): Promise<void> {
+  async runStreamStep(step: StreamStep, shared: SharedBindings): Promise<void> {
     if (step.do === "restart") return this.#restart();
     if (step.do === "open") return this.#open(step.stream, step.path, step.metadata ?? {});
     const stream = this.#streams.get(step.stream);
@@ -248,7 +248,7 @@ export class Side {
     this.#watcherMetadata ??= metadata;
     const call = this.#channel.open(path, this.#withTokens(metadata), (body) => {
       if (this.#streams.get(name)?.call !== call) return;
-      const tree = normalize(decode(path, body), this.#names) as Message;
+      const tree = normalize(decode(path, body), this.#placeholders) as Message;
       this.#record(
         `${name}, watch ${(tree["watch_id"] as number | string | undefined) ?? 0}`,
         tree,
@@ -257,7 +257,7 @@ export class Side {
     this.#streams.set(name, { call, path });
     void call.finished.then(({ code, text }) => {
       if (this.#streams.get(name)?.call === call) {
-        this.#record(`${name}, end`, comparableStatus({ code, text }));
+        this.#record(`${name}, end`, normalizeStatus({ code, text }));
       }
     });
   }
@@ -298,7 +298,7 @@ export class Side {
    * Waits until all existing watchers have caught up. Creates a sentinel watcher and polls it with progress requests,
    * which the server answers only once the watcher is synced.
    */
-  async waitUntilCaughtUp(shared: Shared): Promise<void> {
+  async waitUntilCaughtUp(shared: SharedBindings): Promise<void> {
     const seen: Message[] = [];
     const call = this.#channel.open(WATCH, this.#withTokens(this.#watcherMetadata), (body) =>
       seen.push(decode(WATCH, body) as Message),

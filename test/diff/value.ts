@@ -47,12 +47,12 @@ export function isReference(value: Value): value is Reference {
 }
 
 /** Resolves a reference. A reference to a lease or member that was never created resolves to the unused ID 404. */
-export function resolve(reference: Reference, at: Bindings): bigint | string {
-  if ("$rev" in reference) return BigInt(at.revision + reference.$rev);
-  if ("$compacted" in reference) return BigInt(at.compacted + reference.$compacted);
-  if ("$lease" in reference) return at.leases[reference.$lease] ?? 404n;
-  if ("$member" in reference) return at.memberId;
-  if ("$added" in reference) return at.added[reference.$added] ?? 404n;
+export function resolve(reference: Reference, bindings: Bindings): bigint | string {
+  if ("$rev" in reference) return BigInt(bindings.revision + reference.$rev);
+  if ("$compacted" in reference) return BigInt(bindings.compacted + reference.$compacted);
+  if ("$lease" in reference) return bindings.leases[reference.$lease] ?? 404n;
+  if ("$member" in reference) return bindings.memberId;
+  if ("$added" in reference) return bindings.added[reference.$added] ?? 404n;
   if ("$big" in reference) return BigInt(reference.$big);
   return reference.$repeat.repeat(reference.count);
 }

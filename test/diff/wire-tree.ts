@@ -43,17 +43,17 @@ export function encodeTree(type: MessageType<unknown>, fields: Fields, bindings:
 }
 
 function writeValue(w: BinaryWriter, field: FieldInfo, value: Value, bindings: Bindings): void {
-  const plain = isReference(value) ? resolve(value, bindings) : value;
+  const resolved = isReference(value) ? resolve(value, bindings) : value;
   if (wireType(field.kind) === 0) {
-    w.bigint(BigInt(plain as bigint | number | boolean));
+    w.bigint(BigInt(resolved as bigint | number | boolean));
   } else if (field.messageType === undefined) {
-    w.bytes(Buffer.from(plain as string, "latin1"));
+    w.bytes(Buffer.from(resolved as string, "latin1"));
   } else {
-    w.bytes(encodeTree(field.messageType, plain as Fields, bindings));
+    w.bytes(encodeTree(field.messageType, resolved as Fields, bindings));
   }
 }
 
-function integer(value: bigint): Tree {
+function integerToTree(value: bigint): Tree {
   const small = Number(value);
   return Number.isSafeInteger(small) ? small : `${value}n`;
 }
@@ -69,9 +69,9 @@ function readScalar(reader: BinaryReader, kind: FieldKind | undefined): Tree {
     case "bool":
       return reader.bool();
     case "uint64":
-      return integer(reader.uint64());
+      return integerToTree(reader.uint64());
     default:
-      return integer(reader.int64());
+      return integerToTree(reader.int64());
   }
 }
 

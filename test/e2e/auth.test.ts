@@ -18,12 +18,12 @@ import type { Member } from "../harness/member.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { launcher, type ServerKind, serverKind } from "../harness/server-kind.ts";
 
-const CHEAP = { "bcrypt-cost": "4" };
-const PAIRS = 30;
-const noEtcdctl = (await openCtl("etcdctl", "")).skip;
+const FAST_BCRYPT = { "bcrypt-cost": "4" };
+const TOKEN_ROUNDS = 30;
+const etcdctlSkip = (await openCtl("etcdctl", "")).skip;
 const dir = makeTempDir("auth");
 
-async function ctl(name: CtlName, { endpoints }: { readonly endpoints: string }): Promise<Ctl> {
+async function requireCtl(name: CtlName, { endpoints }: { readonly endpoints: string }): Promise<Ctl> {
   const opened = await openCtl(name, endpoints);
   assert.ok(opened.skip === false);
   return opened.ctl;
@@ -58,15 +58,15 @@ const rejectedWith =
 describe("auth on three members", () => {
   let cluster: Cluster;
   before(async () => {
-    cluster = await Cluster.start({ size: 3, flags: CHEAP });
-    const command = await ctl("kvorumctl", cluster);
+    cluster = await Cluster.start({ size: 3, flags: FAST_BCRYPT });
+    const command = await requireCtl("kvorumctl", cluster);
     await addUsers({ out: (...args) => command.out(...args) });
   });
   after(() => cluster.dispose());
 
   test("a token issued by one member is immediately valid on the others", async () => {
     const clients = cluster.members.map((member) => clientOf(member));
-    for (let round = 0; round < PAIRS; round++) {
+    for (let round = 0; round < TOKEN_ROUNDS; round++) {
       const token = await authenticate(clients[round % 3]!, "ann", "a");
       const other = clientOf(cluster.member((round + 1) % 3), token);
       await other.kv.put({ key: "a", value: `${round}` });
@@ -79,16 +79,16 @@ describe("auth on three members", () => {
     const token = await authenticate(client, "ann", "a");
     for (const member of cluster.members) await member.stop();
     await cluster.startAll();
-    const again = clientOf(cluster.member(0), token);
-    await assert.rejects(again.kv.range({ key: "a" }), rejectedWith(EtcdErrors.invalidAuthToken));
-    const command = await ctl("kvorumctl", cluster);
+    const staleClient = clientOf(cluster.member(0), token);
+    await assert.rejects(staleClient.kv.range({ key: "a" }), rejectedWith(EtcdErrors.invalidAuthToken));
+    const command = await requireCtl("kvorumctl", cluster);
     assert.match(await command.out("--user=ann:a", "get", "a"), /^a\n/);
   });
 
   for (const name of ["etcdctl", "kvorumctl"] as const) {
-    const skip = name === "etcdctl" ? noEtcdctl : false;
+    const skip = name === "etcdctl" ? etcdctlSkip : false;
     test(`${name} authenticates, and reports rejected requests`, { skip }, async () => {
-      const command = await ctl(name, cluster);
+      const command = await requireCtl(name, cluster);
       const run = async (...args: string[]): Promise<string> => {
         const { code, stdout, stderr } = await command.run(args);
         return `${code} ${stdout}${stderr}`;
@@ -103,9 +103,9 @@ describe("auth on three members", () => {
 });
 
 test("without credentials, KV and lease RPCs are rejected, but AuthStatus and Authenticate are served", async () => {
-  const cluster = await Cluster.start({ size: 1, flags: CHEAP });
+  const cluster = await Cluster.start({ size: 1, flags: FAST_BCRYPT });
   after(() => cluster.dispose());
-  const command = await ctl("kvorumctl", cluster);
+  const command = await requireCtl("kvorumctl", cluster);
   await addUsers({ out: (...args) => command.out(...args) });
   const client = clientOf(cluster.member(0));
   const { enabled } = await client.call(Auth.authStatus, {});
@@ -128,7 +128,7 @@ interface Store {
   readonly restore: readonly string[];
 }
 
-test("a snapshot carries users between Kvorum and etcd", { skip: await noEtcd() }, async () => {
+test("a snapshot carries users between Kvorum and etcd", { skip: await etcdSkipReason() }, async () => {
   const tools = await goTools("etcdutl");
   assert.ok(tools.skip === false);
   const kvorumStore: Store = { kind: "kvorum", restore: launcher("kvorumctl") };
@@ -137,14 +137,14 @@ test("a snapshot carries users between Kvorum and etcd", { skip: await noEtcd() 
     [kvorumStore, etcdStore],
     [etcdStore, kvorumStore],
   ] as const) {
-    const source = await Cluster.start({ size: 1, kind: from.kind, flags: CHEAP });
+    const source = await Cluster.start({ size: 1, kind: from.kind, flags: FAST_BCRYPT });
     after(() => source.dispose());
-    const command = await ctl("kvorumctl", source);
+    const command = await requireCtl("kvorumctl", source);
     await addUsers({ out: (...args) => command.out(...args) });
     const file = join(dir, `${from.kind}.db`);
     await command.out("--user=root:r", "snapshot", "save", file);
 
-    const target = await Cluster.create({ size: 1, kind: to.kind, flags: CHEAP });
+    const target = await Cluster.create({ size: 1, kind: to.kind, flags: FAST_BCRYPT });
     after(() => target.dispose());
     const { dataDir } = target.member(0);
     const [program = "", ...args] = to.restore;
@@ -154,18 +154,18 @@ test("a snapshot carries users between Kvorum and etcd", { skip: await noEtcd() 
       "restore",
       file,
       `--data-dir=${dataDir}`,
-      ...own(target),
+      ...restoreFlags(target),
     ]);
     assert.equal(restored.code, 0, restored.stderr);
     await target.startAll();
-    const there = await ctl("kvorumctl", target);
-    assert.equal(await there.out("--user=ann:a", "put", "a", "1"), "OK\n");
-    const denied = await there.run(["--user=ann:a", "put", "b", "1"]);
+    const targetCtl = await requireCtl("kvorumctl", target);
+    assert.equal(await targetCtl.out("--user=ann:a", "put", "a", "1"), "OK\n");
+    const denied = await targetCtl.run(["--user=ann:a", "put", "b", "1"]);
     assert.match(denied.stderr, /permission denied/);
   }
 });
 
-function own(cluster: Cluster): string[] {
+function restoreFlags(cluster: Cluster): string[] {
   const { flags, peerUrl } = cluster.member(0);
   const names = ["name", "initial-cluster", "initial-cluster-token"];
   return [
@@ -174,7 +174,7 @@ function own(cluster: Cluster): string[] {
   ];
 }
 
-async function noEtcd(): Promise<string | false> {
+async function etcdSkipReason(): Promise<string | false> {
   if (serverKind() === "etcd") return "for Kvorum";
   return (await goTools("etcd", "etcdutl")).skip;
 }
@@ -185,9 +185,9 @@ test("a JWT is valid on every member that has the key", async () => {
   writeFileSync(pub, publicKey.export({ type: "spki", format: "pem" }));
   writeFileSync(priv, privateKey.export({ type: "pkcs8", format: "pem" }));
   const kind = `jwt,pub-key=${pub},priv-key=${priv},sign-method=RS256,ttl=10m`;
-  const cluster = await Cluster.start({ size: 3, flags: { ...CHEAP, "auth-token": kind } });
+  const cluster = await Cluster.start({ size: 3, flags: { ...FAST_BCRYPT, "auth-token": kind } });
   after(() => cluster.dispose());
-  const command = await ctl("kvorumctl", cluster);
+  const command = await requireCtl("kvorumctl", cluster);
   await addUsers({ out: (...args) => command.out(...args) });
   const token = await authenticate(clientOf(cluster.member(0)), "ann", "a");
   for (const member of cluster.members) await clientOf(member, token).kv.put({ key: "a" });
@@ -215,7 +215,7 @@ test("with client certificate auth, the common name identifies the user", async 
   const flags = { "cert-file": certFile, "key-file": keyFile, "trusted-ca-file": ca };
   const cluster = await Cluster.create({
     size: 1,
-    flags: { ...CHEAP, ...flags, "client-cert-auth": "true", "host-whitelist": "db.example" },
+    flags: { ...FAST_BCRYPT, ...flags, "client-cert-auth": "true", "host-whitelist": "db.example" },
   });
   after(() => cluster.dispose());
   for (const name of ["listen-client-urls", "advertise-client-urls"]) {
@@ -224,27 +224,27 @@ test("with client certificate auth, the common name identifies the user", async 
   }
   await cluster.startAll();
   const endpoints = `https://${cluster.member(0).endpoint}`;
-  const command = await ctl("kvorumctl", { endpoints });
-  const as = (commonName: string): string[] => {
+  const command = await requireCtl("kvorumctl", { endpoints });
+  const certFlags = (commonName: string): string[] => {
     const pair = testCa.issueFiles(dir, commonName, { commonName });
     return [`--cacert=${ca}`, `--cert=${pair.certFile}`, `--key=${pair.keyFile}`];
   };
-  const root = as("root");
+  const root = certFlags("root");
   await addUsers({ out: (...args) => command.out(...root, ...args) });
-  assert.equal(await command.out(...as("ann"), "put", "a", "1"), "OK\n");
-  assert.match((await command.run([...as("ann"), "put", "b", "1"])).stderr, /permission denied/);
-  assert.match((await command.run([...as("bob"), "get", "a"])).stderr, /permission denied/);
+  assert.equal(await command.out(...certFlags("ann"), "put", "a", "1"), "OK\n");
+  assert.match((await command.run([...certFlags("ann"), "put", "b", "1"])).stderr, /permission denied/);
+  assert.match((await command.run([...certFlags("bob"), "get", "a"])).stderr, /permission denied/);
   assert.match(await command.out(...root, "user", "list"), /ann\nroot/);
   const ann = testCa.issueFiles(dir, "ann", { commonName: "ann" });
-  const shown = ["--cacert", ca, "--cert", ann.certFile, "--key", ann.keyFile];
+  const curlTlsArgs = ["--cacert", ca, "--cert", ann.certFile, "--key", ann.keyFile];
   for (const version of ["--http1.1", "--http2"]) {
-    const ask = async (path: string, body: object): Promise<string> => {
+    const post = async (path: string, body: object): Promise<string> => {
       const data = JSON.stringify(body);
-      const args = [version, "-sS", ...shown, `${endpoints}/v3/${path}`, "-d", data];
+      const args = [version, "-sS", ...curlTlsArgs, `${endpoints}/v3/${path}`, "-d", data];
       return (await runCommand("curl", args)).stdout;
     };
-    assert.match(await ask("kv/range", { key: "YQ==" }), /CommonName .* will be ignored/, version);
-    const given = await ask("auth/authenticate", { name: "ann", password: "a" });
-    assert.match(given, /"token":"/, version);
+    assert.match(await post("kv/range", { key: "YQ==" }), /CommonName .* will be ignored/, version);
+    const authResponse = await post("auth/authenticate", { name: "ann", password: "a" });
+    assert.match(authResponse, /"token":"/, version);
   }
 });

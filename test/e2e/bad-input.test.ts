@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
-import { bareEnvironment, runCommand } from "../harness/run-command.ts";
+import { minimalEnv, runCommand } from "../harness/run-command.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
@@ -26,7 +26,7 @@ interface StartupFailure {
 /** Runs a server that is expected to exit on its own. */
 async function runUntilExit(argv: readonly string[]): Promise<StartupFailure> {
   const [program = "", ...args] = argv;
-  const result = await runCommand(program, args, { env: bareEnvironment(), timeoutMs: 20_000 });
+  const result = await runCommand(program, args, { env: minimalEnv(), timeoutMs: 20_000 });
   const lines = `${result.stdout}${result.stderr}`.split("\n");
   if (serverKind() === "kvorum") {
     const errorLines = lines.filter((line) => /"level":"(error|fatal|panic)"/.test(line));
@@ -40,7 +40,7 @@ async function runUntilExit(argv: readonly string[]): Promise<StartupFailure> {
 }
 
 /** Returns a member's command line with some flags overridden. */
-function argvWith(member: Member, changes: Readonly<Record<string, string | undefined>>): string[] {
+function argvWithFlags(member: Member, changes: Readonly<Record<string, string | undefined>>): string[] {
   const changed = new Map<string, string | undefined>([
     ...Object.entries(member.flags),
     ...Object.entries(changes),
@@ -85,7 +85,7 @@ function writtenBytes(file: string): number {
  * Simulates a torn write by removing the end of the last write. An etcd file can simply be truncated. A
  * Kvorum segment is preallocated, so an unwritten sector contains zeros.
  */
-function tear(wal: string): void {
+function tearWalTail(wal: string): void {
   const end = writtenBytes(wal);
   if (serverKind() === "etcd") {
     truncateSync(wal, end - 3);
@@ -96,7 +96,7 @@ function tear(wal: string): void {
   writeFileSync(wal, bytes);
 }
 
-const FLAGS: readonly {
+const BAD_FLAG_CASES: readonly {
   readonly name: string;
   readonly flags: Readonly<Record<string, string>>;
   readonly code: number;
@@ -160,10 +160,10 @@ const FLAGS: readonly {
 ];
 
 describe("the server", () => {
-  for (const { name, flags, code, expectedError } of FLAGS) {
+  for (const { name, flags, code, expectedError } of BAD_FLAG_CASES) {
     test(`rejects ${name}`, async () => {
       const cluster = await Cluster.create({ size: 1 });
-      const result = await runUntilExit(argvWith(cluster.member(0), flags));
+      const result = await runUntilExit(argvWithFlags(cluster.member(0), flags));
       assert.match(result.output, expectedError);
       assert.equal(result.code, code, result.output);
     });
@@ -179,7 +179,7 @@ describe("the server", () => {
   test("rejects a flag that is also set in the environment", async () => {
     const cluster = await Cluster.create({ size: 1 });
     const [program = "", ...args] = cluster.member(0).argv;
-    const env = bareEnvironment({ ETCD_NAME: "other" });
+    const env = minimalEnv({ ETCD_NAME: "other" });
     const result = await runCommand(program, args, { env });
     assert.match(result.stderr, /conflicting environment variable is shadowed by corresponding/);
     assert.equal(result.code, 1);
@@ -206,7 +206,7 @@ describe("the server", () => {
     const file = join(cluster.dir, "a-file");
     writeFileSync(file, "");
     const result = await runUntilExit(
-      argvWith(cluster.member(0), { "data-dir": join(file, "data") }),
+      argvWithFlags(cluster.member(0), { "data-dir": join(file, "data") }),
     );
     assert.match(result.output, /not a directory/);
     assert.equal(result.code, 1, result.output);
@@ -218,7 +218,7 @@ describe("the server", () => {
     const nonMember = await cluster.newMember("stranger");
     const others = cluster.members.map((member) => `${member.name}=${member.peerUrl}`).join(",");
     const result = await runUntilExit(
-      argvWith(nonMember, { "initial-cluster": others, "initial-cluster-state": "existing" }),
+      argvWithFlags(nonMember, { "initial-cluster": others, "initial-cluster-state": "existing" }),
     );
     assert.match(result.output, /error validating peerURLs .*: member count is unequal/);
     assert.equal(result.code, 1, result.output);
@@ -232,8 +232,8 @@ describe("the server on a read-only disk", () => {
     mkdirSync(member.dataDir, { mode: 0o700 });
     const mount = `mount -t tmpfs -o ro,mode=0700 tmpfs ${member.dataDir}`;
     const inside = ["--mount", "--map-root-user", "sh", "-c", `${mount} && exec "$@"`, "sh"];
-    const allowed = await runCommand("unshare", [...inside, "true"]).catch(() => undefined);
-    if (allowed?.code !== 0) {
+    const probe = await runCommand("unshare", [...inside, "true"]).catch(() => undefined);
+    if (probe?.code !== 0) {
       t.skip("mounting is not permitted on this host");
       return;
     }
@@ -244,7 +244,7 @@ describe("the server on a read-only disk", () => {
 });
 
 describe("the server with modified data", () => {
-  async function killedMember(): Promise<{ cluster: Cluster; member: Member }> {
+  async function createKilledMember(): Promise<{ cluster: Cluster; member: Member }> {
     const cluster = await Cluster.start({ size: 1 });
     const member = cluster.member(0);
     for (let n = 0; n < 50; n++) await cluster.clientOf(member).put(`key/${n}`).value(String(n));
@@ -254,10 +254,10 @@ describe("the server with modified data", () => {
   }
 
   test("drops the torn tail of its WAL, which was never acknowledged", async () => {
-    const { cluster, member } = await killedMember();
+    const { cluster, member } = await createKilledMember();
     after(() => cluster.dispose());
     const wal = newestWal(member);
-    tear(wal);
+    tearWalTail(wal);
     await member.start();
     const keys = await cluster.clientOf(member).getAll().prefix("key/").keys();
     assert.equal(keys.length, 50);
@@ -267,7 +267,7 @@ describe("the server with modified data", () => {
   });
 
   test("rejects a WAL corrupted in the middle, and leaves all files unchanged", async () => {
-    const { cluster, member } = await killedMember();
+    const { cluster, member } = await createKilledMember();
     after(() => cluster.dispose());
     const wal = newestWal(member);
     const bytes = readFileSync(wal);
@@ -290,15 +290,15 @@ describe("the server with modified data", () => {
     assert.ok(victim);
     await cluster.clientOf(leader).put("ours").value("1");
     await victim.kill();
-    const { cluster: other, member: foreign } = await killedMember();
+    const { cluster: other, member: otherMember } = await createKilledMember();
     after(() => other.dispose());
     victim.wipe();
-    cpSync(foreign.dataDir, victim.dataDir, { recursive: true });
+    cpSync(otherMember.dataDir, victim.dataDir, { recursive: true });
 
     victim.spawn();
-    const noticed = (): boolean =>
+    const hasDetectedMismatch = (): boolean =>
       cluster.members.some((member) => member.hasLogged("cluster ID mismatch"));
-    await waitFor(noticed, "a member to detect the mismatch").catch((error: unknown) => {
+    await waitFor(hasDetectedMismatch, "a member to detect the mismatch").catch((error: unknown) => {
       throw new Error(cluster.logs(30), { cause: error });
     });
     await cluster.clientOf(leader).put("ours").value("2");

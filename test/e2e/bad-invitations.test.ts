@@ -21,9 +21,9 @@ import {
 const skip = serverKind() !== "kvorum" && "etcd does not support invitations";
 
 /** Decodes the token in a join command. Its field `x` is the expiry in seconds, and `e` the endpoints. */
-function contentOf(line: string): object {
-  const [, packed = ""] = line.trim().split("kvorum1_");
-  return JSON.parse(Buffer.from(packed, "base64url").toString()) as object;
+function decodeToken(line: string): object {
+  const [, encoded = ""] = line.trim().split("kvorum1_");
+  return JSON.parse(Buffer.from(encoded, "base64url").toString()) as object;
 }
 
 describe("unusable invitations", { skip }, () => {
@@ -57,17 +57,17 @@ describe("unusable invitations", { skip }, () => {
     await assertRejects(line, /the invitation has already been used/);
     await first.exited();
 
-    const short = await invite("--ttl=1s");
-    const { x: endSeconds } = contentOf(short) as { readonly x: number };
-    await waitFor(() => Date.now() > (endSeconds + 1) * 1000, "the invitation to expire");
-    await assertRejects(short, /the invitation expired at 2.*: create a new one$/);
+    const shortLived = await invite("--ttl=1s");
+    const { x: expirySeconds } = decodeToken(shortLived) as { readonly x: number };
+    await waitFor(() => Date.now() > (expirySeconds + 1) * 1000, "the invitation to expire");
+    await assertRejects(shortLived, /the invitation expired at 2.*: create a new one$/);
 
     const other = await Cluster.start({ size: 1 });
     after(() => other.dispose());
-    const theirs = await kvorumctl(other.endpoints).out("member", "invite");
-    const moved = JSON.stringify({ ...contentOf(theirs), e: [cluster.member(0).clientUrl] });
-    const mixed = `kvorum --join kvorum1_${Buffer.from(moved).toString("base64url")}`;
-    await assertRejects(mixed, /for a different cluster/);
+    const otherInvitation = await kvorumctl(other.endpoints).out("member", "invite");
+    const redirected = JSON.stringify({ ...decodeToken(otherInvitation), e: [cluster.member(0).clientUrl] });
+    const redirectedCommand = `kvorum --join kvorum1_${Buffer.from(redirected).toString("base64url")}`;
+    await assertRejects(redirectedCommand, /for a different cluster/);
   });
 
   test("join waits while a learner added with `member add` has a different peer URL", async () => {
@@ -80,9 +80,9 @@ describe("unusable invitations", { skip }, () => {
       `is waiting for the learner at ${url}; if that is this machine, start it with --initial-advertise-peer-urls=${url}`,
     );
     await joiner.kill();
-    const announced = (await listMembers(ctl)).find(({ isLearner }) => isLearner);
-    assert.ok(announced !== undefined);
-    await removeMember(ctl, announced);
+    const learner = (await listMembers(ctl)).find(({ isLearner }) => isLearner);
+    assert.ok(learner !== undefined);
+    await removeMember(ctl, learner);
   });
 
   test("join is rejected if the token is truncated", async () => {
@@ -109,7 +109,7 @@ describe("unusable invitations", { skip }, () => {
     const join = (time: number) =>
       client.call(Invitations.join, { name: "late", peerUrls: ["127.0.0.1:1"], time });
     const members = await listMembers(ctl);
-    for (const [time, where] of [
+    for (const [time, direction] of [
       [Date.now() - yearMs, "behind"],
       [Date.now() + yearMs, "ahead of"],
     ] as const) {
@@ -117,7 +117,7 @@ describe("unusable invitations", { skip }, () => {
         assert.ok(error instanceof EtcdError);
         assert.equal(
           error.message,
-          `the new host's clock is 365 days ${where} the cluster's: correct it, then rerun the command`,
+          `the new host's clock is 365 days ${direction} the cluster's: correct it, then rerun the command`,
         );
         return true;
       });

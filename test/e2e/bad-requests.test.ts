@@ -12,7 +12,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand } from "../harness/run-command.ts";
 
-const recorded = join(import.meta.dirname, "testdata/bad-requests.jsonl");
+const recordingFile = join(import.meta.dirname, "testdata/bad-requests.jsonl");
 const tools = await goTools("badrequests");
 
 interface CallResult {
@@ -29,7 +29,7 @@ const parse = (lines: string): CallResult[] =>
     .split("\n")
     .map((line) => JSON.parse(line) as CallResult);
 
-async function ask(program: string, endpoint: string, ...flags: string[]): Promise<string> {
+async function runProbe(program: string, endpoint: string, ...flags: string[]): Promise<string> {
   const probeResult = await runCommand(program, [...flags, "-endpoint", endpoint]);
   assert.equal(probeResult.code, 0, probeResult.stderr);
   return probeResult.stdout;
@@ -40,23 +40,23 @@ describe("invalid requests", { skip: tools.skip }, async () => {
   const cluster = await Cluster.start({ size: 1 });
   after(() => cluster.dispose());
   const member = cluster.member(0);
-  const output = await ask(tools.path.badrequests, member.endpoint);
+  const output = await runProbe(tools.path.badrequests, member.endpoint);
   if (process.env["REWRITE"] !== undefined && cluster.kind === "etcd") {
-    writeFileSync(recorded, output);
+    writeFileSync(recordingFile, output);
   }
   const results = parse(output);
-  const expected = parse(readFileSync(recorded, "utf8"));
+  const expected = parse(readFileSync(recordingFile, "utf8"));
 
   for (const group of new Set(expected.map((one) => one.group))) {
-    const of = (all: CallResult[]): CallResult[] => all.filter((one) => one.group === group);
+    const inGroup = (all: CallResult[]): CallResult[] => all.filter((one) => one.group === group);
     test(`${group}: status codes, messages and responses match etcd's`, () => {
-      assert.deepEqual(of(results), of(expected));
+      assert.deepEqual(inGroup(results), inGroup(expected));
     });
   }
 
-  const etcdCrashes = cluster.kind === "etcd" && "etcd itself ends on these";
-  test("requests that crash etcd do not crash Kvorum", { skip: etcdCrashes }, async () => {
-    for (const answer of parse(await ask(tools.path.badrequests, member.endpoint, "-deadly"))) {
+  const skipOnEtcd = cluster.kind === "etcd" && "etcd itself ends on these";
+  test("requests that crash etcd do not crash Kvorum", { skip: skipOnEtcd }, async () => {
+    for (const answer of parse(await runProbe(tools.path.badrequests, member.endpoint, "-deadly"))) {
       assert.notEqual(answer.code, "Unavailable");
       assert.doesNotMatch(answer.answer ?? "", /CHANGED/);
     }

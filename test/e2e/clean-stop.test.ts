@@ -7,7 +7,7 @@ import { after, test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
 import { Cluster } from "../harness/cluster.ts";
 
-const IMAGE_LOADED = "loaded the index from its image";
+const INDEX_LOADED = "loaded the index from its image";
 
 async function readAll(cluster: Cluster): Promise<unknown> {
   const member = cluster.member(0);
@@ -46,7 +46,7 @@ test("a member has all its data after a clean stop, and after a kill", {
   const { dbSize } = await client.maintenance.status();
   assert.ok(Number(dbSize) > 0, "the database size is zero, but etcdctl divides by it");
   assert.ok(
-    member.hasLogged(IMAGE_LOADED),
+    member.hasLogged(INDEX_LOADED),
     "the member rebuilt its index instead of loading the persisted one",
   );
   assert.deepEqual(await readAll(cluster), before);
@@ -55,13 +55,13 @@ test("a member has all its data after a clean stop, and after a kill", {
   const changed = await readAll(cluster);
   await member.kill();
   await member.start();
-  assert.ok(!member.hasLogged(IMAGE_LOADED), "the member loaded a persisted index after a crash");
+  assert.ok(!member.hasLogged(INDEX_LOADED), "the member loaded a persisted index after a crash");
   assert.deepEqual(await readAll(cluster), changed);
 
   await member.stop();
   await member.start();
   assert.ok(
-    member.hasLogged(IMAGE_LOADED),
+    member.hasLogged(INDEX_LOADED),
     "the member rebuilt its index instead of loading the persisted one",
   );
   assert.deepEqual(await readAll(cluster), changed);

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
-import { start } from "../harness/run-command.ts";
+import { startCommand } from "../harness/run-command.ts";
 import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
 const SCENARIOS = ["kv", "txn", "watch", "lease", "lock", "election", "stm"];
@@ -14,13 +14,13 @@ const ROUNDS = 5;
 
 const tools = await goTools("everyday");
 
-class Program {
-  readonly #child: ReturnType<typeof start>;
+class GoClient {
+  readonly #child: ReturnType<typeof startCommand>;
   readonly #rounds = new Map<string, number>();
   #stderr = "";
 
   constructor(path: string, endpoints: string) {
-    this.#child = start(path, ["-endpoints", endpoints]);
+    this.#child = startCommand(path, ["-endpoints", endpoints]);
     this.#child.stdout?.on("data", (chunk: Buffer) => {
       for (const [, scenario = ""] of chunk.toString().matchAll(/^round (\w+)$/gm)) {
         this.#rounds.set(scenario, (this.#rounds.get(scenario) ?? 0) + 1);
@@ -61,7 +61,7 @@ describe("etcd's Go client", { skip: tools.skip }, () => {
     if (tools.skip !== false) return;
     const cluster = await Cluster.start({ size: 3 });
     after(() => cluster.dispose());
-    const program = new Program(tools.path.everyday, cluster.endpoints);
+    const program = new GoClient(tools.path.everyday, cluster.endpoints);
     await program.waitForProgress("all is well");
 
     const leader = await cluster.leader();

@@ -10,7 +10,7 @@ const LOCK_SECONDS = 5;
 
 /** Retries an idempotent call on errors that etcd3 classifies as recoverable. */
 async function retry<T>(call: () => Promise<T>): Promise<T> {
-  const answer = await waitFor(async () => {
+  const result = await waitFor(async () => {
     try {
       return { value: await call() };
     } catch (error) {
@@ -18,7 +18,7 @@ async function retry<T>(call: () => Promise<T>): Promise<T> {
       throw new PermanentError(String(error), { cause: error });
     }
   }, "a call to succeed");
-  return answer.value;
+  return result.value;
 }
 
 describe("npm's etcd3", () => {
@@ -36,18 +36,18 @@ describe("npm's etcd3", () => {
   });
 
   test("puts, gets, lists, sorts and deletes", async () => {
-    const space = client.namespace("basic/");
+    const namespaced = client.namespace("basic/");
     for (const [key, value] of Object.entries({ b: "2", a: "1", c: "3" })) {
-      await space.put(key).value(value);
+      await namespaced.put(key).value(value);
     }
-    assert.equal(await space.get("a").string(), "1");
-    assert.equal(await space.get("nothing").string(), null);
-    assert.deepEqual(await space.getAll().strings(), { a: "1", b: "2", c: "3" });
-    assert.deepEqual(await space.getAll().sort("Value", "Descend").limit(2).keys(), ["c", "b"]);
-    assert.equal(await space.getAll().count(), 3);
-    assert.equal((await space.delete().key("a").exec()).deleted, "1");
-    assert.equal((await space.delete().all().exec()).deleted, "2");
-    assert.equal(await space.getAll().count(), 0);
+    assert.equal(await namespaced.get("a").string(), "1");
+    assert.equal(await namespaced.get("nothing").string(), null);
+    assert.deepEqual(await namespaced.getAll().strings(), { a: "1", b: "2", c: "3" });
+    assert.deepEqual(await namespaced.getAll().sort("Value", "Descend").limit(2).keys(), ["c", "b"]);
+    assert.equal(await namespaced.getAll().count(), 3);
+    assert.equal((await namespaced.delete().key("a").exec()).deleted, "1");
+    assert.equal((await namespaced.delete().all().exec()).deleted, "2");
+    assert.equal(await namespaced.getAll().count(), 0);
   });
 
   test("compares and swaps", async () => {
@@ -102,18 +102,18 @@ describe("npm's etcd3", () => {
     watcher.on("put", (kv) => seen.push(kv.value.toString()));
     const write = (value: string): Promise<unknown> =>
       retry(async () => client.put(`watched/${value}`).value(value));
-    const arrive = (value: string): Promise<unknown> =>
+    const waitForEvent = (value: string): Promise<unknown> =>
       waitFor(() => seen.includes(value), `the watch event for ${value}`);
 
     await write("before");
-    await arrive("before");
+    await waitForEvent("before");
     const victim = await cluster.leader();
     await victim.kill();
     await write("while dead");
-    await arrive("while dead");
+    await waitForEvent("while dead");
     await victim.start();
     await write("after");
-    await arrive("after");
+    await waitForEvent("after");
     assert.deepEqual([...new Set(seen)], ["before", "while dead", "after"]);
     await watcher.cancel();
   });

@@ -11,16 +11,16 @@ import { after, describe, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
-import { bareEnvironment, start } from "../harness/run-command.ts";
+import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Transcript } from "./transcript.ts";
 
-const recorded = join(import.meta.dirname, "testdata/ctl-session.txt");
+const recordingFile = join(import.meta.dirname, "testdata/ctl-session.txt");
 
 async function keys(t: Transcript): Promise<void> {
   t.title("keys");
-  await t.all(
+  await t.runAll(
     ["put", "a", "1"],
     ["put", "--prev-kv", "a", "2"],
     ["get", "a"],
@@ -34,7 +34,7 @@ async function keys(t: Transcript): Promise<void> {
     ["put", "dir/z", "8"],
   );
   await t.run(["put", "dir/stdin"], { input: "from the input" });
-  await t.all(
+  await t.runAll(
     ["get", "--prefix", "dir/"],
     ["get", "--prefix", "dir/", "--keys-only"],
     ["get", "--prefix", "dir/", "--print-value-only"],
@@ -70,7 +70,7 @@ async function transactions(t: Transcript): Promise<void> {
 
 async function usageErrors(t: Transcript): Promise<void> {
   t.title("mistakes");
-  await t.all(
+  await t.runAll(
     ["get"],
     ["get", "a", "--order=UP"],
     ["get", "a", "--sort-by=SIZE"],
@@ -97,8 +97,8 @@ async function leases(t: Transcript, ctl: Ctl): Promise<void> {
   const granted = await ctl.out("lease", "grant", "600");
   const id = /^lease ([0-9a-f]{16}) granted with TTL\(600s\)\n$/.exec(granted)?.[1];
   assert.ok(id, `unexpected output of lease grant: ${granted}`);
-  t.nameId(BigInt(`0x${id}`), "<lease>");
-  await t.all(
+  t.maskId(BigInt(`0x${id}`), "<lease>");
+  await t.runAll(
     ["put", "leased", "v", `--lease=${id}`],
     ["lease", "timetolive", id, "--keys"],
     ["lease", "list"],
@@ -115,17 +115,17 @@ async function leases(t: Transcript, ctl: Ctl): Promise<void> {
 }
 
 /** Runs a long-running command until it prints `expected`, then interrupts it. */
-async function watchFor(ctl: Ctl, args: string[], until: string): Promise<string> {
-  const [program = "", ...before] = ctl.command;
-  const child = start(program, [...before, `--endpoints=${ctl.endpoints}`, ...args], {
-    env: bareEnvironment(),
+async function runUntilPrinted(ctl: Ctl, args: string[], expected: string): Promise<string> {
+  const [program = "", ...programArgs] = ctl.command;
+  const child = startCommand(program, [...programArgs, `--endpoints=${ctl.endpoints}`, ...args], {
+    env: minimalEnv(),
   });
   let stdout = "";
   child.stdout?.on("data", (chunk: Buffer) => (stdout += chunk.toString()));
   let stderr = "";
   child.stderr?.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
-  const printed = (): boolean => stdout.includes(until);
-  await waitFor(printed, `"${until}" from ${args.join(" ")}`).catch((error: unknown) => {
+  const printed = (): boolean => stdout.includes(expected);
+  await waitFor(printed, `"${expected}" from ${args.join(" ")}`).catch((error: unknown) => {
     throw new Error(`${String(error)}; it printed:\n${stdout}${stderr}`);
   });
   child.kill("SIGINT");
@@ -133,7 +133,7 @@ async function watchFor(ctl: Ctl, args: string[], until: string): Promise<string
   return stdout;
 }
 
-async function watching(t: Transcript, ctl: Ctl): Promise<void> {
+async function watches(t: Transcript, ctl: Ctl): Promise<void> {
   t.title("watch");
   const { header } = await ctl.json<{ header: { revision: number } }>("put", "w/a", "1");
   await ctl.out("put", "w/b", "2");
@@ -146,12 +146,12 @@ async function watching(t: Transcript, ctl: Ctl): Promise<void> {
     ["watch", "--prefix", "w/", from, "--prev-kv"],
     ["watch", "w/a", "w/z", from, "-w", "fields"],
   ]) {
-    t.append(`$ ${args.join(" ")}\n${await watchFor(ctl, args, "end")}`);
+    t.append(`$ ${args.join(" ")}\n${await runUntilPrinted(ctl, args, "end")}`);
   }
   const script =
     'printf "%s\\n" "$ETCD_WATCH_REVISION $ETCD_WATCH_EVENT_TYPE" "$ETCD_WATCH_KEY" finished';
   const exec = ["watch", "w/last", from, "--", "sh", "-c", script];
-  t.append(`$ watch with a command\n${await watchFor(ctl, exec, "finished")}`);
+  t.append(`$ watch with a command\n${await runUntilPrinted(ctl, exec, "finished")}`);
 }
 
 async function maintenance(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<void> {
@@ -159,7 +159,7 @@ async function maintenance(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<v
   for (const format of ["simple", "json", "table", "fields"]) {
     await t.runUnordered(["endpoint", "health", "-w", format]);
   }
-  await t.all(
+  await t.runAll(
     ["alarm", "list"],
     ["alarm", "disarm"],
     ["defrag"],
@@ -180,8 +180,8 @@ async function checkHashes(t: Transcript, ctl: Ctl): Promise<void> {
   assert.equal(responses.length, 3);
   const hashes = new Set(responses.map((response) => response.HashKV.hash));
   assert.equal(hashes.size, 1, `members disagree: ${JSON.stringify(responses)}`);
-  t.name(String([...hashes][0]), "<hash>");
-  await t.all(["endpoint", "hashkv"], ["endpoint", "hashkv", "-w", "table"]);
+  t.mask(String([...hashes][0]), "<hash>");
+  await t.runAll(["endpoint", "hashkv"], ["endpoint", "hashkv", "-w", "table"]);
 }
 
 /** Compares only selected columns, because sizes and indexes differ between servers. */
@@ -215,7 +215,7 @@ async function leadership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
     "move-leader",
   );
   await waitFor(async () => (await cluster.leader()) === next, `${next.name} to become leader`);
-  const rejected = await ctl.at(leader.endpoint).run(["move-leader", await id(leader)]);
+  const rejected = await ctl.withEndpoints(leader.endpoint).run(["move-leader", await id(leader)]);
   assert.equal(rejected.code, 128);
   t.append(
     `$ move-leader without the leader\n${rejected.stderr.replaceAll(leader.endpoint, "<follower>")}`,
@@ -228,7 +228,7 @@ async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
     await t.runUnordered(["member", "list", "-w", format]);
   }
   const added = await cluster.newMember("m3");
-  t.nameUrls("m3");
+  t.maskUrls("m3");
   // A member counts as connected to the others only after five seconds.
   const response = await waitFor(async () => {
     const add = ["member", "add", "m3", "--learner", `--peer-urls=${added.peerUrl}`];
@@ -237,10 +237,10 @@ async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
     return attempt.code === 0 ? attempt : undefined;
   }, "the learner to be added");
   const id = /^Member\s+([0-9a-f]+) added/.exec(response.stdout)?.[1] ?? "";
-  t.nameId(BigInt(`0x${id}`), "<m3>");
+  t.maskId(BigInt(`0x${id}`), "<m3>");
   const initial = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(response.stdout)?.[1] ?? "";
-  const inOrder = initial.split(",").sort().join(",");
-  t.append(`$ member add m3 --learner\n${response.stdout.replace(initial, inOrder)}`);
+  const sorted = initial.split(",").sort().join(",");
+  t.append(`$ member add m3 --learner\n${response.stdout.replace(initial, sorted)}`);
   await t.runUnordered(["member", "list"]);
   await t.run(["member", "add", "m4", "--learner", "--peer-urls=http://127.0.0.1:1"]);
 
@@ -254,7 +254,7 @@ async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
   }, "the learner to be promoted");
   t.append(`$ member promote <m3>\n${promoted.stdout}`);
   await t.runUnordered(["member", "list"]);
-  await t.all(
+  await t.runAll(
     ["member", "promote", id],
     ["member", "update", id, `--peer-urls=${added.peerUrl}`],
     ["member", "remove", id],
@@ -270,15 +270,15 @@ async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
 async function snapshot(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<void> {
   t.title("snapshot");
   const file = join(cluster.dir, "saved.db");
-  t.name(file, "<file>");
-  const single = new Transcript(cluster, ctl.at(cluster.member(0).endpoint));
-  single.name(file, "<file>");
+  t.mask(file, "<file>");
+  const single = new Transcript(cluster, ctl.withEndpoints(cluster.member(0).endpoint));
+  single.mask(file, "<file>");
   await single.run(["snapshot", "save", file]);
   t.append(single.text);
   assert.equal(statSync(file).size % 512, 32, "a snapshot ends with a 32-byte checksum");
 }
 
-async function session(name: CtlName): Promise<string> {
+async function recordSession(name: CtlName): Promise<string> {
   const cluster = await Cluster.start({ size: 3 });
   after(() => cluster.dispose());
   const opened = await openCtl(name, cluster.endpoints);
@@ -286,11 +286,11 @@ async function session(name: CtlName): Promise<string> {
   if (opened.skip !== false) return "";
   const { ctl } = opened;
   const t = new Transcript(cluster, ctl);
-  t.name(name, "<ctl>");
+  t.mask(name, "<ctl>");
   const list = await cluster.clientOf(cluster.member(0)).cluster.memberList({});
-  t.nameId(BigInt(list.header.cluster_id), "<cluster>");
-  for (const member of list.members) t.nameId(BigInt(member.ID), `<${member.name}>`);
-  const parts = [keys, transactions, usageErrors, leases, watching, maintenance];
+  t.maskId(BigInt(list.header.cluster_id), "<cluster>");
+  for (const member of list.members) t.maskId(BigInt(member.ID), `<${member.name}>`);
+  const parts = [keys, transactions, usageErrors, leases, watches, maintenance];
   for (const part of parts) await part(t, ctl, cluster);
   await leadership(t, ctl, cluster);
   await membership(t, ctl, cluster);
@@ -315,10 +315,10 @@ export async function describeSession(name: CtlName): Promise<void> {
   const opened = await openCtl(name, "");
   describe(`a session with ${name}`, { skip: opened.skip }, () => {
     test("matches the recorded session of etcdctl with etcd", async () => {
-      const text = await session(name);
+      const text = await recordSession(name);
       const rewrite = process.env["REWRITE"] !== undefined && name === "etcdctl";
-      if (rewrite && serverKind() === "etcd") writeFileSync(recorded, text);
-      assert.deepEqual(text.split("\n"), readFileSync(recorded, "utf8").split("\n"));
+      if (rewrite && serverKind() === "etcd") writeFileSync(recordingFile, text);
+      assert.deepEqual(text.split("\n"), readFileSync(recordingFile, "utf8").split("\n"));
     });
   });
 }

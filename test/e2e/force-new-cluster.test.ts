@@ -51,6 +51,6 @@ test("the last member continues with --force-new-cluster, and the old members ca
   if (serverKind() !== "kvorum") return;
   await last.stop();
   await last.start();
-  const { members: both } = await admin.memberList({});
-  assert.deepEqual(both.map(({ name }) => name).sort(), ["joined", last.name].sort());
+  const { members: finalMembers } = await admin.memberList({});
+  assert.deepEqual(finalMembers.map(({ name }) => name).sort(), ["joined", last.name].sort());
 });

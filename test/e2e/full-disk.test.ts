@@ -17,7 +17,7 @@ const skip = typeof disk === "string" && disk;
 const value = "x".repeat(300_000);
 
 /** Uses a new client, because a client is slow to reconnect after a member has died. */
-async function ask<T>(cluster: Cluster, query: (client: Etcd3) => Promise<T>): Promise<T> {
+async function withClient<T>(cluster: Cluster, query: (client: Etcd3) => Promise<T>): Promise<T> {
   const client = cluster.newClient();
   try {
     return await query(client);
@@ -30,7 +30,7 @@ async function ask<T>(cluster: Cluster, query: (client: Etcd3) => Promise<T>): P
  * Runs `write` while the disk is full, restarts the member, and drops the page cache. Then checks that every key that
  * was acknowledged or read is still present.
  */
-async function failAndLoseCache(
+async function checkDurabilityAfterFullDisk(
   flags: Readonly<Record<string, string>>,
   write: (put: (key: string) => Promise<void>) => Promise<unknown>,
 ): Promise<void> {
@@ -40,10 +40,10 @@ async function failAndLoseCache(
   const member = cluster.member(0);
   const acknowledged: string[] = [];
   const put = async (key: string): Promise<void> => {
-    await ask(cluster, (client) => client.put(key).value(value).exec());
+    await withClient(cluster, (client) => client.put(key).value(value).exec());
     acknowledged.push(key);
   };
-  const getKeys = (): Promise<string[]> => ask(cluster, (client) => client.getAll().keys());
+  const getKeys = (): Promise<string[]> => withClient(cluster, (client) => client.getAll().keys());
   await put("before");
   disk.fill();
   await write(put);
@@ -65,23 +65,23 @@ async function failAndLoseCache(
   await member.start();
   // Read one key at a time, because all values together can exceed the client's message size limit.
   for (const key of new Set([...acknowledged, ...seen])) {
-    const kept = await ask(cluster, (client) => client.get(key).string());
-    assert.ok(kept === value, `${key} is lost`);
+    const stored = await withClient(cluster, (client) => client.get(key).string());
+    assert.ok(stored === value, `${key} is lost`);
   }
   await member.stop();
 }
 
-const inside = (name: string): string => (disk instanceof ThinDisk ? join(disk.dir, name) : "");
+const pathOnDisk = (name: string): string => (disk instanceof ThinDisk ? join(disk.dir, name) : "");
 
 test("no acknowledged or read key is lost after a failed WAL write", { skip }, () =>
-  failAndLoseCache({ "data-dir": inside("all") }, (put) => assert.rejects(put("during"))),
+  checkDurabilityAfterFullDisk({ "data-dir": pathOnDisk("all") }, (put) => assert.rejects(put("during"))),
 );
 
 test("no acknowledged or read key is lost after a failed checkpoint", { skip }, () => {
-  const flags = { "data-dir": inside("store"), "wal-dir": join(makeTempDir("wal"), "wal") };
+  const flags = { "data-dir": pathOnDisk("store"), "wal-dir": join(makeTempDir("wal"), "wal") };
   // The store may have a little space left. Once a checkpoint has failed, puts are rejected.
   const putMany = async (put: (key: string) => Promise<void>): Promise<void> => {
     for (let number = 0; number < 100; number++) await put(`during ${number}`);
   };
-  return failAndLoseCache(flags, (put) => putMany(put).catch(() => undefined));
+  return checkDurabilityAfterFullDisk(flags, (put) => putMany(put).catch(() => undefined));
 });

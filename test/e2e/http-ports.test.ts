@@ -16,7 +16,7 @@ const dir = makeTempDir("http-ports");
 const testCa = new TestCa();
 const ca = testCa.writeFile(dir);
 const { certFile, keyFile } = testCa.issueFiles(dir, "member");
-const curl = await runCommand("curl", ["--version"]).then(
+const curlSkip = await runCommand("curl", ["--version"]).then(
   () => false as const,
   () => "no curl on this machine",
 );
@@ -28,14 +28,14 @@ async function startMember(flags: Record<string, string>): Promise<[Cluster, Mem
 }
 
 /** Returns the HTTP status that curl reports, or 0 if there is none. */
-async function statusOf(url: string, ...args: string[]): Promise<number> {
+async function curlStatus(url: string, ...args: string[]): Promise<number> {
   const output = ["-o", join(dir, "answer"), "-w", "%{http_code}"];
   const { stdout } = await runCommand("curl", ["-s", "--cacert", ca, ...output, ...args, url]);
   return Number(stdout);
 }
 
 test("with --listen-client-http-urls, HTTP and gRPC are served on separate ports", {
-  skip: curl,
+  skip: curlSkip,
 }, async () => {
   const [port = 0, metricsPort = 0] = await freePorts(2);
   const url = `https://127.0.0.1:${port}`;
@@ -47,11 +47,11 @@ test("with --listen-client-http-urls, HTTP and gRPC are served on separate ports
   });
   await cluster.clientOf(member).put("a").value("1");
   for (const version of ["--http1.1", "--http2"]) {
-    assert.equal(await statusOf(`${url}/health`, version), 200, version);
-    assert.equal(await statusOf(`${url}/v3/kv/range`, version, "-d", '{"key":"YQ=="}'), 200);
-    assert.equal(await statusOf(`https://127.0.0.1:${metricsPort}/metrics`, version), 200);
+    assert.equal(await curlStatus(`${url}/health`, version), 200, version);
+    assert.equal(await curlStatus(`${url}/v3/kv/range`, version, "-d", '{"key":"YQ=="}'), 200);
+    assert.equal(await curlStatus(`https://127.0.0.1:${metricsPort}/metrics`, version), 200);
   }
-  assert.equal(await statusOf(`${member.clientUrl}/health`), 0);
+  assert.equal(await curlStatus(`${member.clientUrl}/health`), 0);
   const rejected = await kvorumctl(url).run([`--cacert=${ca}`, "get", "a"]);
   assert.match(rejected.stderr, /unknown service etcdserverpb\.KV/);
 });
@@ -59,10 +59,10 @@ test("with --listen-client-http-urls, HTTP and gRPC are served on separate ports
 /** Returns a profile's sample types and functions. */
 async function readProfile(response: Response): Promise<{ types: string[]; functions: string[] }> {
   const profile = Profile.decode(gunzipSync(Buffer.from(await response.arrayBuffer())));
-  const textAt = (index: number): string => profile.stringTable[index]!;
+  const stringAt = (index: number): string => profile.stringTable[index]!;
   return {
-    types: profile.sampleType.map(({ type, unit }) => `${textAt(type)}/${textAt(unit)}`),
-    functions: profile.function.map(({ name }) => textAt(name)),
+    types: profile.sampleType.map(({ type, unit }) => `${stringAt(type)}/${stringAt(unit)}`),
+    functions: profile.function.map(({ name }) => stringAt(name)),
   };
 }
 
@@ -70,10 +70,10 @@ test("the debug pages expose the member's state, but no passwords", async () => 
   const [cluster, member] = await startMember({ "log-level": "debug" });
   const client = cluster.clientOf(member);
   await client.user("root").create("changeme123");
-  const ask = async (path: string): Promise<string> =>
+  const fetchText = async (path: string): Promise<string> =>
     (await fetch(member.clientUrl + path)).text();
 
-  const vars = JSON.parse(await ask("/debug/vars")) as Record<string, unknown>;
+  const vars = JSON.parse(await fetchText("/debug/vars")) as Record<string, unknown>;
   assert.deepEqual(Object.keys(vars), [
     "cmdline",
     "file_descriptor_limit",
@@ -84,14 +84,14 @@ test("the debug pages expose the member's state, but no passwords", async () => 
   const raft = vars["raft.status"] as { id: string; lead: string; raftState: string };
   assert.deepEqual([raft.lead, raft.raftState], [raft.id, "StateLeader"]);
 
-  const requests = await ask("/debug/requests?fam=grpc.Recv.etcdserverpb.Auth&b=0&exp=1");
+  const requests = await fetchText("/debug/requests?fam=grpc.Recv.etcdserverpb.Auth&b=0&exp=1");
   assert.match(requests, /OK \/etcdserverpb\.Auth\/UserAdd 127\.0\.0\.1:\d+\n/);
   assert.ok(!requests.includes("changeme123"));
 
   const profiles = `${member.clientUrl}/debug/pprof`;
-  const both = Promise.all([1, 2].map(() => fetch(`${profiles}/profile?seconds=1`)));
+  const concurrent = Promise.all([1, 2].map(() => fetch(`${profiles}/profile?seconds=1`)));
   for (let index = 0; index < 500; index++) await client.put("a").value(String(index));
-  const [profiled, rejected] = (await both).toSorted((a, b) => a.status - b.status);
+  const [profiled, rejected] = (await concurrent).toSorted((a, b) => a.status - b.status);
   assert.deepEqual(
     [profiled!.status, rejected!.status],
     [200, 500],

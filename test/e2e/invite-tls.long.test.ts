@@ -42,7 +42,7 @@ const TLS_FLAGS = {
   "peer-client-cert-auth": "true",
 };
 
-async function secureMember(flags: Readonly<Record<string, string>>): Promise<Cluster> {
+async function startSecureCluster(flags: Readonly<Record<string, string>>): Promise<Cluster> {
   const cluster = await Cluster.create({ size: 1, flags: { ...TLS_FLAGS, ...flags } });
   const own = cluster.member(0).flags;
   for (const name of Object.keys(own)) own[name] = own[name]!.replaceAll("http:", "https:");
@@ -51,22 +51,22 @@ async function secureMember(flags: Readonly<Record<string, string>>): Promise<Cl
 }
 
 /** Returns kvorumctl with the operator's certificate and credentials. */
-async function operator(endpoint: string, ...more: string[]): Promise<Ctl> {
+async function operatorCtl(endpoint: string, ...extraArgs: string[]): Promise<Ctl> {
   const { name, command, endpoints } = kvorumctl(`https://${endpoint}`);
   const pair = [`--cert=${adminCert.certFile}`, `--key=${adminCert.keyFile}`, `--cacert=${ca}`];
-  return new Ctl(name, [...command, ...pair, ...more], endpoints);
+  return new Ctl(name, [...command, ...pair, ...extraArgs], endpoints);
 }
 
 describe("invitations with TLS and auth", { skip }, () => {
   let cluster: Cluster;
   let ctl: Ctl;
   before(async () => {
-    cluster = await secureMember({ "authority-key-file": keyFile });
-    const first = await operator(cluster.member(0).endpoint);
+    cluster = await startSecureCluster({ "authority-key-file": keyFile });
+    const first = await operatorCtl(cluster.member(0).endpoint);
     await first.out("user", "add", "root:secret");
     await first.out("user", "grant-role", "root", "root");
     await first.out("auth", "enable");
-    ctl = await operator(
+    ctl = await operatorCtl(
       cluster.member(0).endpoint,
       "--user=root:secret",
       "--dial-timeout=20s",
@@ -102,13 +102,13 @@ describe("invitations with TLS and auth", { skip }, () => {
     // Any member can invite: the newest member signs the certificate of the next.
     const [last] = (await listMembers(ctl)).filter(({ name }) => name === "m3");
     const endpoint = (last?.clientURLs[0] ?? "").replace("https://", "");
-    const fromLast = await operator(
+    const newestCtl = await operatorCtl(
       endpoint,
       "--user=root:secret",
       "--dial-timeout=20s",
       "--command-timeout=20s",
     );
-    const line = await fromLast.out("member", "invite", "--name=m4");
+    const line = await newestCtl.out("member", "invite", "--name=m4");
     assert.doesNotMatch(line, /FILE/);
 
     for (const name of ["m2", "m3"]) {
@@ -122,24 +122,24 @@ describe("invitations with TLS and auth", { skip }, () => {
 
   test("a token for another CA is rejected before any secret is sent", async () => {
     const line = (await ctl.out("member", "invite")).trim();
-    const [start = "", packed = ""] = line.split("kvorum1_");
-    const token = JSON.parse(Buffer.from(packed, "base64url").toString()) as object;
+    const [start = "", encoded = ""] = line.split("kvorum1_");
+    const token = JSON.parse(Buffer.from(encoded, "base64url").toString()) as object;
     const changed = Buffer.from(JSON.stringify({ ...token, a: "00".repeat(32) }));
     const reason = await joinError(`${start}kvorum1_${changed.toString("base64url")}`);
     assert.match(reason, /^the CA at https:/);
   });
 
   test("a member without an invitation is rejected", async () => {
-    const plain = `kvorum --name=x --join=https://${cluster.member(0).endpoint}`;
+    const joinCommand = `kvorum --name=x --join=https://${cluster.member(0).endpoint}`;
     const own = `--cert-file=${memberCert.certFile} --key-file=${memberCert.keyFile} --trusted-ca-file=${ca}`;
-    assert.match(await joinError(`${plain} ${own}`), /new members need an invitation: /);
+    assert.match(await joinError(`${joinCommand} ${own}`), /new members need an invitation: /);
   });
 });
 
 test("without the CA key, the join command requires certificates", { skip }, async () => {
-  const cluster = await secureMember({});
+  const cluster = await startSecureCluster({});
   after(() => cluster.dispose());
-  const ctl = await operator(cluster.member(0).endpoint);
+  const ctl = await operatorCtl(cluster.member(0).endpoint);
   const { stdout, stderr } = await ctl.run(["member", "invite"]);
   assert.match(stderr, /^The responding member cannot sign certificates/);
   const files: Readonly<Record<string, string>> = TLS_FLAGS;
@@ -173,12 +173,12 @@ test("a member joins a cluster that uses self-signed certificates", { skip }, as
 test("a CA key that is readable by others, or matches no CA, is rejected", {
   skip,
 }, async () => {
-  const open = join(dir, "open-key.pem");
-  writeFileSync(open, testCa.key);
-  chmodSync(open, 0o644);
-  const another = join(dir, "another-key.pem");
-  writeFileSync(another, new TestCa("another").key, { mode: 0o600 });
+  const worldReadableKey = join(dir, "open-key.pem");
+  writeFileSync(worldReadableKey, testCa.key);
+  chmodSync(worldReadableKey, 0o644);
+  const otherCaKey = join(dir, "another-key.pem");
+  writeFileSync(otherCaKey, new TestCa("another").key, { mode: 0o600 });
   const line = `kvorum --data-dir=unused --peer-trusted-ca-file=${ca} --authority-key-file=`;
-  assert.match(await joinError(line + open), /other users can read the CA key .*chmod 600/);
-  assert.match(await joinError(line + another), /another-key.pem is not the key of a CA in/);
+  assert.match(await joinError(line + worldReadableKey), /other users can read the CA key .*chmod 600/);
+  assert.match(await joinError(line + otherCaKey), /another-key.pem is not the key of a CA in/);
 });

@@ -44,11 +44,11 @@ test("the cluster grows to three members and shrinks back to one using only invi
   await puts.waitForPuts(50);
 
   // The new member has the same data as the others and uses the cluster's settings.
-  const own = createClient({ endpoints: clientURLs });
-  after(() => own.close());
+  const joinerClient = createClient({ endpoints: clientURLs });
+  after(() => joinerClient.close());
   const last = puts.acknowledged.at(-1) ?? "";
-  assert.ok((await own.kv.get(last)) !== undefined, `${last} is missing`);
-  const { dbSizeQuota } = await own.maintenance.status(clientURLs[0] ?? "");
+  assert.ok((await joinerClient.kv.get(last)) !== undefined, `${last} is missing`);
+  const { dbSizeQuota } = await joinerClient.maintenance.status(clientURLs[0] ?? "");
   assert.equal(dbSizeQuota, 123456789);
 
   // A restart needs only the data directory.
@@ -56,7 +56,7 @@ test("the cluster grows to three members and shrinks back to one using only invi
   third.command = [...third.command.slice(0, -2), "--name=third"];
   third.spawn();
   await third.ready(60_000);
-  assert.deepEqual(await own.kv.get(last), await client.kv.get(last));
+  assert.deepEqual(await joinerClient.kv.get(last), await client.kv.get(last));
 
   for (const name of ["m2", "third"]) {
     await removeMember(ctl, await waitForPromotion(ctl, name));

@@ -104,12 +104,12 @@ export interface KillOptions {
   readonly log?: (line: string) => void;
 }
 
-export async function killRounds(options: KillOptions): Promise<void> {
+export async function runKillRounds(options: KillOptions): Promise<void> {
   const log = options.log ?? ((): void => undefined);
   const cluster = await Cluster.start({ size: 3, flags: options.flags ?? {} });
   const writers = Array.from({ length: WRITERS }, (_, index) => new Writer(cluster, index));
   const total = (): number => writers.reduce((sum, writer) => sum + writer.acknowledged.length, 0);
-  const load = (reason: string): Promise<void> =>
+  const waitForLoad = (reason: string): Promise<void> =>
     waitForMore(total, PUTS_BETWEEN_KILLS, `puts ${reason}`);
   const timed = async (label: string, step: Promise<void>): Promise<void> => {
     const startMs = performance.now();
@@ -120,14 +120,14 @@ export async function killRounds(options: KillOptions): Promise<void> {
     await victim.kill();
     await timed(
       `${PUTS_BETWEEN_KILLS} puts without the ${role} ${victim.name}`,
-      load("on two members"),
+      waitForLoad("on two members"),
     );
     await timed(`restart of ${victim.name}`, victim.start());
-    await load(`with ${victim.name} back`);
+    await waitForLoad(`with ${victim.name} back`);
   };
   try {
     for (const writer of writers) writer.start();
-    await load("before the first kill");
+    await waitForLoad("before the first kill");
     for (let round = 0; round < options.rounds; round++) {
       await killAndRestart(cluster.member(round % cluster.members.length), "member");
       await killAndRestart(await cluster.leader(), "leader");

@@ -18,9 +18,9 @@ test("the highest-priority member becomes leader, and regains leadership after a
   preferred.flags["leader-priority"] = "1";
   cluster.member(2).flags["leader-priority"] = "-1";
   await cluster.startAll();
-  const leads = (): Promise<boolean> =>
+  const waitForPreferredLeader = (): Promise<boolean> =>
     waitFor(async () => (await cluster.leader()) === preferred, "the preferred leader", LONG_WAIT);
-  await leads();
+  await waitForPreferredLeader();
 
   await preferred.stop();
   assert.equal(
@@ -30,6 +30,6 @@ test("the highest-priority member becomes leader, and regains leadership after a
   );
   await cluster.clientOf(cluster.member(0)).put("k").value("meanwhile");
   await preferred.start();
-  await leads();
+  await waitForPreferredLeader();
   assert.equal(await cluster.clientOf(preferred).get("k").string(), "meanwhile");
 });

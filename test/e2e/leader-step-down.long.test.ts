@@ -13,7 +13,7 @@ import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const ON_STALLING_DISK = [
+const STALLED_DISK_COMMAND = [
   process.execPath,
   join(import.meta.dirname, "../harness/member-on-stalled-disk.js"),
 ];
@@ -26,15 +26,15 @@ const skip = serverKind() === "etcd" && "etcd keeps a stalled leader and expires
 /** A three-member cluster whose leader will get a fault, with a lease that is kept alive through one member. */
 class Fixture {
   readonly cluster: Cluster;
-  readonly former: Member;
+  readonly oldLeader: Member;
   readonly others: readonly Member[];
   #written = 0;
   #isLeaseLost = false;
 
-  private constructor(cluster: Cluster, former: Member) {
+  private constructor(cluster: Cluster, oldLeader: Member) {
     this.cluster = cluster;
-    this.former = former;
-    this.others = cluster.members.filter((member) => member !== former);
+    this.oldLeader = oldLeader;
+    this.others = cluster.members.filter((member) => member !== oldLeader);
   }
 
   static async start(t: TestContext, command?: readonly string[]): Promise<Fixture> {
@@ -43,8 +43,8 @@ class Fixture {
     return new Fixture(cluster, await cluster.leader());
   }
 
-  async holdLease(through: Member): Promise<Lease> {
-    const lease = this.cluster.clientOf(through).lease(TTL_SECONDS);
+  async holdLease(member: Member): Promise<Lease> {
+    const lease = this.cluster.clientOf(member).lease(TTL_SECONDS);
     lease.on("lost", () => {
       this.#isLeaseLost = true;
     });
@@ -53,11 +53,11 @@ class Fixture {
   }
 
   /** Waits until the other two members agree that one of them is the leader. */
-  async nextLeader(): Promise<Member> {
+  async waitForNewLeader(): Promise<Member> {
     return waitFor(async () => {
       const statuses = await Promise.all(this.others.map((each) => this.cluster.statusOf(each)));
-      const at = statuses.findIndex(({ id }) => statuses.every(({ leader }) => leader === id));
-      return this.others[at];
+      const index = statuses.findIndex(({ id }) => statuses.every(({ leader }) => leader === id));
+      return this.others[index];
     }, "another leader");
   }
 
@@ -72,7 +72,7 @@ class Fixture {
 
   /** Checks that the old leader serves all writes, and that the lease has survived. */
   async check(lease: Lease): Promise<void> {
-    const client = this.cluster.clientOf(this.former);
+    const client = this.cluster.clientOf(this.oldLeader);
     const found = await waitFor(
       () => client.getAll().prefix("written/").count(),
       "a response from the old leader",
@@ -86,23 +86,23 @@ class Fixture {
 }
 
 test("a leader with a stalled disk transfers leadership", { skip }, async (t) => {
-  const fixture = await Fixture.start(t, ON_STALLING_DISK);
-  const { former } = fixture;
+  const fixture = await Fixture.start(t, STALLED_DISK_COMMAND);
+  const { oldLeader } = fixture;
   // This client connects only to the old leader.
-  const lease = await fixture.holdLease(former);
+  const lease = await fixture.holdLease(oldLeader);
   await fixture.write();
 
-  const stallFile = `${former.dataDir}.hangs`;
+  const stallFile = `${oldLeader.dataDir}.hangs`;
   writeFileSync(stallFile, "");
   await fixture.write();
-  const next = await fixture.nextLeader();
-  assert.ok(former.hasLogged("disk stall detected; transferring leadership"));
+  const next = await fixture.waitForNewLeader();
+  assert.ok(oldLeader.hasLogged("disk stall detected; transferring leadership"));
   await fixture.write();
-  const ready = await fetch(`${former.clientUrl}/readyz?verbose`);
+  const ready = await fetch(`${oldLeader.clientUrl}/readyz?verbose`);
   assert.equal(ready.status, 503);
   assert.match(await ready.text(), /^\[-\]linearizable_read failed: disk stall/m);
-  assert.equal((await fetch(`${former.clientUrl}/livez`)).status, 200);
-  await renewals(next, TTL_SECONDS);
+  assert.equal((await fetch(`${oldLeader.clientUrl}/livez`)).status, 200);
+  await waitForRenewals(next, TTL_SECONDS);
 
   rmSync(stallFile);
   await fixture.check(lease);
@@ -110,22 +110,22 @@ test("a leader with a stalled disk transfers leadership", { skip }, async (t) =>
 
 test("a leader whose process freezes is replaced", { skip }, async (t) => {
   const fixture = await Fixture.start(t);
-  const { former, others } = fixture;
+  const { oldLeader, others } = fixture;
   const lease = await fixture.holdLease(others[0]!);
   await fixture.write();
 
-  const since = performance.now();
-  former.pause();
-  await fixture.nextLeader();
+  const pausedAtMs = performance.now();
+  oldLeader.pause();
+  await fixture.waitForNewLeader();
   await fixture.write();
-  await sleep(FREEZE_MS - (performance.now() - since));
+  await sleep(FREEZE_MS - (performance.now() - pausedAtMs));
   await fixture.write();
-  former.resume();
+  oldLeader.resume();
   await fixture.check(lease);
 });
 
 /** Waits until the leader has renewed leases `count` times. */
-async function renewals(leader: Member, count: number): Promise<void> {
+async function waitForRenewals(leader: Member, count: number): Promise<void> {
   await waitFor(async () => {
     const metrics = await (await fetch(`${leader.clientUrl}/metrics`)).text();
     const renewed = /^etcd_debugging_lease_renewed_total (\d+)/m.exec(metrics)?.[1];

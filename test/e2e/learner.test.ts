@@ -31,8 +31,8 @@ test("a wiped member rejoins as a learner via snapshot and is promoted", async (
       () => admin.memberAdd({ peerURLs: [victim.peerUrl], isLearner: true }),
       "the learner to be added",
     );
-    const others = cluster.members.map((member) => `${member.name}=${member.peerUrl}`);
-    victim.flags["initial-cluster"] = others.join(",");
+    const initialCluster = cluster.members.map((member) => `${member.name}=${member.peerUrl}`);
+    victim.flags["initial-cluster"] = initialCluster.join(",");
     victim.flags["initial-cluster-state"] = "existing";
     await victim.start();
     await load.waitForPuts(100, "with a learner");

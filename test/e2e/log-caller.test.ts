@@ -44,8 +44,8 @@ const COMMANDS = {
   "the bundle with its code cache": launcher("kvorum", launchers),
 };
 
-for (const [form, command] of Object.entries(COMMANDS)) {
-  test(`callers are correct in ${form}`, async (t) => {
+for (const [variant, command] of Object.entries(COMMANDS)) {
+  test(`callers are correct in ${variant}`, async (t) => {
     const flags = { "log-level": "debug", "bcrypt-cost": "99" };
     const cluster = await Cluster.start({ size: 1, command, flags });
     t.after(() => cluster.dispose());

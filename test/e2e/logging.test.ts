@@ -11,7 +11,7 @@ import { waitFor } from "../harness/wait-for.ts";
 
 const MEBIBYTE = 1024 * 1024;
 const READY = "ready to serve client requests";
-const noFullDevice = existsSync("/dev/full") ? false : "this system has no /dev/full";
+const fullDeviceSkip = existsSync("/dev/full") ? false : "this system has no /dev/full";
 
 async function startMember(flags: Readonly<Record<string, string>>): Promise<Member> {
   return (await startCluster(flags)).member(0);
@@ -46,7 +46,7 @@ test("a full log file is rotated and compressed", async () => {
 });
 
 test("a member that cannot write its log file reports it, logs to stderr and keeps serving", {
-  skip: noFullDevice,
+  skip: fullDeviceSkip,
 }, async () => {
   const member = await startMember({ "log-outputs": "/dev/full", "log-format": "console" });
   assert.equal((await fetch(`${member.clientUrl}/health`)).status, 200);

@@ -18,7 +18,7 @@ async function scrape(url: string): Promise<string> {
 }
 
 /** Returns the samples, keyed by name and labels as they appear in the text. */
-function samplesOf(text: string): ReadonlyMap<string, number> {
+function parseSamples(text: string): ReadonlyMap<string, number> {
   const lines = text.split("\n").filter((line) => line !== "" && !line.startsWith("#"));
   return new Map(lines.map((line) => [line.replace(/ \S+$/, ""), Number(/\S+$/.exec(line)?.[0])]));
 }
@@ -32,7 +32,7 @@ test("a member's metrics reflect client activity", async () => {
   const member = cluster.member(0);
   const client = cluster.clientOf(member);
   await client.put("warm").value("up");
-  const before = samplesOf(await scrape(member.clientUrl));
+  const before = parseSamples(await scrape(member.clientUrl));
 
   await client.put("a").value("12345");
   await client.put("b").value("1");
@@ -44,10 +44,10 @@ test("a member's metrics reflect client activity", async () => {
   await client.put("a").value("2");
   await seen;
 
-  const now = samplesOf(await scrape(url));
+  const current = parseSamples(await scrape(url));
   const increase = (sample: string): number => {
-    assert.ok(now.has(sample), `missing sample ${sample}`);
-    return now.get(sample)! - before.get(sample)!;
+    assert.ok(current.has(sample), `missing sample ${sample}`);
+    return current.get(sample)! - before.get(sample)!;
   };
   const put = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"';
   assert.equal(increase("etcd_mvcc_put_total"), 3);
@@ -66,9 +66,9 @@ test("a member's metrics reflect client activity", async () => {
   assert.equal(increase(`grpc_server_handling_seconds_count{${put}}`), 4);
   assert.ok(increase("etcd_disk_wal_fsync_duration_seconds_count") >= 3);
   assert.ok(increase("etcd_network_client_grpc_received_bytes_total") > 10);
-  assert.equal(now.get("etcd_server_has_leader"), 1);
-  assert.equal(now.get("etcd_server_is_leader"), 1);
-  assert.ok(now.get("process_resident_memory_bytes")! > 1e7);
+  assert.equal(current.get("etcd_server_has_leader"), 1);
+  assert.equal(current.get("etcd_server_is_leader"), 1);
+  assert.ok(current.get("process_resident_memory_bytes")! > 1e7);
   assert.equal((await fetch(`${url}/health`)).status, 200);
   assert.equal((await fetch(`${url}/version`)).status, 404);
   await watcher.cancel();
@@ -77,7 +77,7 @@ test("a member's metrics reflect client activity", async () => {
 const tools = await goTools("etcd", "metricshape");
 
 /** Returns the name, type, labels and buckets of every metric family, as parsed by Prometheus's own parser. */
-async function shapesOf(kind: ServerKind, parser: string): Promise<Map<string, string>> {
+async function scrapeMetricShapes(kind: ServerKind, parser: string): Promise<Map<string, string>> {
   const cluster = await Cluster.start({ size: 3, kind, flags: { metrics: "extensive" } });
   after(() => cluster.dispose());
   const member = await cluster.leader();
@@ -112,15 +112,15 @@ function documentedAsMissing(): RegExp[] {
 
 test("metrics match etcd's format, and only the documented ones are missing", async (t) => {
   if (tools.skip !== false) return t.skip(tools.skip);
-  const etcd = await shapesOf("etcd", tools.path.metricshape);
-  const ours = await shapesOf("kvorum", tools.path.metricshape);
-  const both = [...etcd.keys()].filter((name) => ours.has(name));
-  assert.ok(both.length > 60, `only ${both.length} metrics in common`);
+  const etcd = await scrapeMetricShapes("etcd", tools.path.metricshape);
+  const kvorum = await scrapeMetricShapes("kvorum", tools.path.metricshape);
+  const common = [...etcd.keys()].filter((name) => kvorum.has(name));
+  assert.ok(common.length > 60, `only ${common.length} metrics in common`);
   assert.deepEqual(
-    both.map((name) => ours.get(name)),
-    both.map((name) => etcd.get(name)),
+    common.map((name) => kvorum.get(name)),
+    common.map((name) => etcd.get(name)),
   );
-  const missing = [...etcd.keys()].filter((name) => !ours.has(name));
+  const missing = [...etcd.keys()].filter((name) => !kvorum.has(name));
   const documented = documentedAsMissing();
   const isDocumented = (name: string): boolean => documented.some((pattern) => pattern.test(name));
   assert.deepEqual(
@@ -133,5 +133,5 @@ test("metrics match etcd's format, and only the documented ones are missing", as
     [],
     "listed in docs/compatibility.md, but not missing",
   );
-  assert.deepEqual([...ours.keys()].filter(isDocumented), [], "documented as missing, but present");
+  assert.deepEqual([...kvorum.keys()].filter(isDocumented), [], "documented as missing, but present");
 });

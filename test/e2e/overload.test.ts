@@ -30,7 +30,7 @@ const LIST = RangeRequest.create({ key: Buffer.from("k"), rangeEnd: Buffer.from(
 const PUT = PutRequest.create({ key: Buffer.from("a"), value: Buffer.from("small") });
 const LIST_OP = RequestOp.create({ requestRange: LIST });
 
-function start<Request, Response>(
+function startCall<Request, Response>(
   session: ClientHttp2Session,
   { path, requestType }: MethodDefinition<Request, Response>,
   request: Partial<Request>,
@@ -42,7 +42,7 @@ function start<Request, Response>(
 }
 
 /** Reads the response of a call that must succeed, and returns its length. */
-async function read(stream: ClientHttp2Stream): Promise<number> {
+async function readResponse(stream: ClientHttp2Stream): Promise<number> {
   let status: unknown;
   let bytes = 0;
   stream.on("trailers", (trailers) => (status = trailers["grpc-status"]));
@@ -70,80 +70,80 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
   });
   after(() => cluster.dispose());
 
-  function open(t: TestContext): ClientHttp2Session {
+  function openSession(t: TestContext): ClientHttp2Session {
     const session = connect(member.clientUrl, { maxSessionMemory: 1000 });
     t.after(() => session.destroy());
     return session;
   }
 
-  async function metric(name: string): Promise<number> {
+  async function readMetric(name: string): Promise<number> {
     const page = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
     return Number(page.split(`\nkvorum_${name} `)[1]?.split("\n")[0]);
   }
 
   function http1(t: TestContext, path: string, options = {}): ClientRequest {
-    const sent = httpRequest(member.clientUrl + path, { agent: false, ...options });
-    t.after(() => sent.destroy());
-    return sent.on("error", () => undefined);
+    const clientRequest = httpRequest(member.clientUrl + path, { agent: false, ...options });
+    t.after(() => clientRequest.destroy());
+    return clientRequest.on("error", () => undefined);
   }
 
-  const responseOf = async (sent: ClientRequest) =>
-    (await once(sent, "response"))[0] as IncomingMessage;
-  const rejections = (reason: string) => metric(`overload_rejections_total{reason="${reason}"}`);
-  const queued = () => waitFor(async () => (await metric("reads_queued")) > 0, "queued calls");
-  const released = () =>
+  const waitForResponse = async (clientRequest: ClientRequest) =>
+    (await once(clientRequest, "response"))[0] as IncomingMessage;
+  const countRejections = (reason: string) => readMetric(`overload_rejections_total{reason="${reason}"}`);
+  const waitForQueuedReads = () => waitFor(async () => (await readMetric("reads_queued")) > 0, "queued calls");
+  const waitForMemoryRelease = () =>
     waitFor(
-      async () => (await metric("read_memory_bytes")) === 0,
+      async () => (await readMetric("read_memory_bytes")) === 0,
       "all read memory to be released",
     );
 
-  const lists: Record<string, (session: ClientHttp2Session) => ClientHttp2Stream> = {
-    Range: (session) => start(session, KV.range, LIST),
-    RangeStream: (session) => start(session, KV.rangeStream, LIST),
-    "read-only Txn": (session) => start(session, KV.txn, { success: [LIST_OP] }),
+  const largeReads: Record<string, (session: ClientHttp2Session) => ClientHttp2Stream> = {
+    Range: (session) => startCall(session, KV.range, LIST),
+    RangeStream: (session) => startCall(session, KV.rangeStream, LIST),
+    "read-only Txn": (session) => startCall(session, KV.txn, { success: [LIST_OP] }),
     "writing Txn": (session) =>
-      start(session, KV.txn, { success: [RequestOp.create({ requestPut: PUT }), LIST_OP] }),
-    "history at a revision": (session) => start(session, History.rangeAt, LIST),
-    "history of changes": (session) => start(session, History.changes, LIST),
-    Snapshot: (session) => start(session, Maintenance.snapshot, {}),
+      startCall(session, KV.txn, { success: [RequestOp.create({ requestPut: PUT }), LIST_OP] }),
+    "history at a revision": (session) => startCall(session, History.rangeAt, LIST),
+    "history of changes": (session) => startCall(session, History.changes, LIST),
+    Snapshot: (session) => startCall(session, Maintenance.snapshot, {}),
   };
-  for (const [name, list] of Object.entries(lists)) {
+  for (const [name, list] of Object.entries(largeReads)) {
     test(`${name}: large reads over the memory budget are queued, small requests proceed, and all succeed`, async (t) => {
-      const session = open(t);
+      const session = openSession(t);
       const streams = Array.from({ length: 8 }, () => list(session));
-      await queued();
-      assert.ok((await metric("read_memory_bytes")) <= MEMORY_BYTES / 8);
-      await read(start(session, KV.put, PUT));
-      await read(start(session, KV.range, { key: Buffer.from("k1") }));
-      await read(start(session, KV.range, { key: PUT.key, rangeEnd: Buffer.from("b") }));
-      const lengths = await Promise.all(streams.map(read));
+      await waitForQueuedReads();
+      assert.ok((await readMetric("read_memory_bytes")) <= MEMORY_BYTES / 8);
+      await readResponse(startCall(session, KV.put, PUT));
+      await readResponse(startCall(session, KV.range, { key: Buffer.from("k1") }));
+      await readResponse(startCall(session, KV.range, { key: PUT.key, rangeEnd: Buffer.from("b") }));
+      const lengths = await Promise.all(streams.map(readResponse));
       for (const bytes of lengths) assert.ok(bytes > KEYS * VALUE.length);
-      await released();
+      await waitForMemoryRelease();
     });
   }
 
   test("JSON: a list waits for memory until unread responses are canceled", async (t) => {
-    const unread = Array.from({ length: 4 }, () => start(open(t), KV.range, LIST));
+    const unread = Array.from({ length: 4 }, () => startCall(openSession(t), KV.range, LIST));
     await Promise.all(unread.map((stream) => once(stream, "response")));
     const body = JSON.stringify({ key: btoa("k"), range_end: btoa("l") });
     const response = await fetch(`${member.clientUrl}/v3/kv/range`, { method: "POST", body });
     const { kvs, count } = (await response.json()) as { kvs: { value: string }[]; count: string };
     assert.equal(count, String(KEYS));
     assert.equal(kvs.filter(({ value }) => value === VALUE.toString("base64")).length, KEYS);
-    assert.ok((await rejections("unread_response")) > 0);
+    assert.ok((await countRejections("unread_response")) > 0);
     await member.waitForLog("is not reading the response");
     for (const stream of unread) stream.destroy();
-    await released();
+    await waitForMemoryRelease();
   });
 
   test("v2: listings queue for memory, and all arrive complete", async (t) => {
-    const unread = start(open(t), KV.range, { ...LIST, sortOrder: 2 });
+    const unread = startCall(openSession(t), KV.range, { ...LIST, sortOrder: 2 });
     await once(unread, "response");
     const responses = Array.from({ length: 6 }, async () =>
-      text(await responseOf(http1(t, "/v2/keys/?recursive=true").end())),
+      text(await waitForResponse(http1(t, "/v2/keys/?recursive=true").end())),
     );
-    await queued();
-    await read(start(open(t), KV.put, PUT));
+    await waitForQueuedReads();
+    await readResponse(startCall(openSession(t), KV.put, PUT));
     unread.destroy();
     for (const body of await Promise.all(responses)) {
       const listing = JSON.parse(body) as { node: { nodes: { value: string }[] } };
@@ -153,29 +153,29 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
         KEYS,
       );
     }
-    await released();
+    await waitForMemoryRelease();
   });
 
   test("JSON: a large body waits for memory until stalled uploads are canceled", async (t) => {
     const body = JSON.stringify({ key: btoa("upload"), value: btoa("x".repeat(1_000_000)) });
     const headers = { "content-length": body.length };
     const put = () => http1(t, "/v3/kv/put", { method: "POST", headers });
-    const before = await rejections("unread_response");
+    const before = await countRejections("unread_response");
     for (let count = 0; count < 9; count++) put().write(body.slice(0, 100));
-    await queued();
-    await read(start(open(t), KV.put, PUT));
-    assert.equal((await responseOf(put().end(body))).statusCode, 200);
-    assert.ok((await rejections("unread_response")) > before);
+    await waitForQueuedReads();
+    await readResponse(startCall(openSession(t), KV.put, PUT));
+    assert.equal((await waitForResponse(put().end(body))).statusCode, 200);
+    assert.ok((await countRejections("unread_response")) > before);
   });
 
   test("JSON: an oversized body is rejected, with or without a declared length", async (t) => {
     const body = Buffer.from(JSON.stringify({ key: btoa("a"), value: "A".repeat(6_000_000) }));
     const chunked = http1(t, "/v3/kv/put", { method: "POST" });
     chunked.write(body.subarray(0, 100));
-    const whole = http1(t, "/v3/kv/put", { method: "POST" }).end(body);
-    assert.equal((await responseOf(whole)).statusCode, 429);
-    assert.equal((await responseOf(chunked.end(body.subarray(100)))).statusCode, 429);
-    await read(start(open(t), KV.put, PUT));
+    const withLength = http1(t, "/v3/kv/put", { method: "POST" }).end(body);
+    assert.equal((await waitForResponse(withLength)).statusCode, 429);
+    assert.equal((await waitForResponse(chunked.end(body.subarray(100)))).statusCode, 429);
+    await readResponse(startCall(openSession(t), KV.put, PUT));
   });
 
   test("JSON: a watch with a large request body stays open when later uploads need memory", async (t) => {
@@ -183,9 +183,9 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     const body = create + " ".repeat(3_000_000);
     const watches: IncomingMessage[] = [];
     for (let count = 0; count < 4; count++) {
-      watches.push(await responseOf(http1(t, "/v3/watch", { method: "POST" }).end(body)));
+      watches.push(await waitForResponse(http1(t, "/v3/watch", { method: "POST" }).end(body)));
     }
-    await read(start(open(t), KV.put, { ...PUT, key: Buffer.from("watched") }));
+    await readResponse(startCall(openSession(t), KV.put, { ...PUT, key: Buffer.from("watched") }));
     for (const watch of watches) {
       let lines = "";
       watch.on("data", (chunk) => (lines += chunk)).on("error", () => undefined);
@@ -195,39 +195,39 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
 
   test("v2: a value is counted once, regardless of directory depth", async (t) => {
     const key = Buffer.from(`/deep${"/d".repeat(100)}`);
-    await read(start(open(t), KV.put, { key, value: Buffer.alloc(1_000_000, "v") }));
-    const response = await responseOf(http1(t, "/v2/keys/deep?recursive=true").end());
+    await readResponse(startCall(openSession(t), KV.put, { key, value: Buffer.alloc(1_000_000, "v") }));
+    const response = await waitForResponse(http1(t, "/v2/keys/deep?recursive=true").end());
     assert.equal(response.statusCode, 200);
     assert.ok((await text(response)).includes("v".repeat(1_000_000)));
   });
 
   test("a burst of large puts over the budget is throttled by flow control, and all succeed", async (t) => {
-    const sessions = Array.from({ length: 12 }, () => open(t));
+    const sessions = Array.from({ length: 12 }, () => openSession(t));
     const put = { key: Buffer.from("burst"), value: Buffer.alloc(1_000_000) };
     const burst = (session: ClientHttp2Session) =>
-      Array.from({ length: 16 }, () => read(start(session, KV.put, put)));
+      Array.from({ length: 16 }, () => readResponse(startCall(session, KV.put, put)));
     await Promise.all(sessions.flatMap(burst));
-    assert.equal(await rejections("connection_limits"), 0);
+    assert.equal(await countRejections("connection_limits"), 0);
   });
 
   test("JSON: unread watches are closed when their memory is needed", async (t) => {
-    const before = await rejections("unread_response");
-    const session = open(t);
+    const before = await countRejections("unread_response");
+    const session = openSession(t);
     const value = Buffer.alloc(1_000_000);
     for (const key of "abcdefgh") {
-      await read(start(session, KV.put, { key: Buffer.from(`w/${key}`), value }));
+      await readResponse(startCall(session, KV.put, { key: Buffer.from(`w/${key}`), value }));
     }
     const create = { key: btoa("w/"), range_end: btoa("w0"), prev_kv: true };
     for (let count = 0; count < 20; count++) {
       const watch = http1(t, "/v3/watch", { method: "POST" });
       watch.write(JSON.stringify({ create_request: create }));
-      (await responseOf(watch)).on("error", () => undefined);
+      (await waitForResponse(watch)).on("error", () => undefined);
     }
-    await read(
-      start(session, KV.deleteRange, { key: Buffer.from("w/"), rangeEnd: Buffer.from("w0") }),
+    await readResponse(
+      startCall(session, KV.deleteRange, { key: Buffer.from("w/"), rangeEnd: Buffer.from("w0") }),
     );
-    await waitFor(async () => (await rejections("unread_response")) > before, "closed watches");
-    await read(start(open(t), KV.put, PUT));
+    await waitFor(async () => (await countRejections("unread_response")) > before, "closed watches");
+    await readResponse(startCall(openSession(t), KV.put, PUT));
   });
 
   test("a read that would exhaust memory is rejected, and its transaction has no effect", async (t) => {
@@ -244,19 +244,19 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     for (let key = 0; key < 140; key++) await client.kv.put({ key: `large/${key}`, value });
     await assert.rejects(client.kv.range(prefixRange("large/")), tooLarge);
     assert.match(await (await fetch(`${member.clientUrl}/v2/keys/large`)).text(), tooLarge);
-    assert.equal(await rejections("read_too_large"), 4);
+    assert.equal(await countRejections("read_too_large"), 4);
     assert.equal((await client.kv.range({ ...prefixRange("large/"), limit: 20 })).kvs.length, 20);
-    await released();
+    await waitForMemoryRelease();
   });
 
   test("a few large values among small ones do not cause a read to be rejected", async (t) => {
     const client = createClient({ endpoints: [member.clientUrl], commandTimeoutMs: 60_000 });
     t.after(() => client.close());
-    const keys = Array.from({ length: 1600 }, (_, at) => `skewed/${1000 + at}`);
+    const keys = Array.from({ length: 1600 }, (_, index) => `skewed/${1000 + index}`);
     // The member extrapolates from the first two values and every hundredth value.
-    const isLarge = (at: number): boolean => at < 2 || at % 100 === 50;
+    const isLarge = (index: number): boolean => index < 2 || index % 100 === 50;
     await Promise.all(
-      keys.map((key, at) => client.kv.put({ key, value: Buffer.alloc(isLarge(at) ? 200_000 : 1) })),
+      keys.map((key, index) => client.kv.put({ key, value: Buffer.alloc(isLarge(index) ? 200_000 : 1) })),
     );
     const range = prefixRange("skewed/");
     assert.equal((await client.kv.range(range)).kvs.length, keys.length);
@@ -265,22 +265,22 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
   });
 
   test("with leaked connections on every port, existing and new clients are still served", async (t) => {
-    const established = open(t);
-    await read(start(established, KV.put, PUT));
+    const established = openSession(t);
+    await readResponse(startCall(established, KV.put, PUT));
     const ports = { client: member.clientPort, peer: member.peerPort, metrics: metricsPort };
     for (const port of Object.values(ports)) {
       for (let count = 0; count < OPEN_FILES; count++) {
         const socket = createConnection(port, "127.0.0.1").on("error", () => undefined);
         t.after(() => socket.destroy());
-        const isSilent = count % 2 === 0;
-        if (!isSilent) socket.write("GET /version HTTP/1.1\r\nhost: localhost\r\n\r\n");
-        await once(socket, isSilent ? "connect" : "data");
+        const isIdle = count % 2 === 0;
+        if (!isIdle) socket.write("GET /version HTTP/1.1\r\nhost: localhost\r\n\r\n");
+        await once(socket, isIdle ? "connect" : "data");
       }
     }
-    await read(start(established, KV.put, PUT));
-    await read(start(open(t), KV.put, PUT));
+    await readResponse(startCall(established, KV.put, PUT));
+    await readResponse(startCall(openSession(t), KV.put, PUT));
     for (const name of Object.keys(ports)) {
-      assert.ok((await rejections(`${name}_connections`)) > 0);
+      assert.ok((await countRejections(`${name}_connections`)) > 0);
       await member.waitForLog(`${name}_connections`);
     }
   });

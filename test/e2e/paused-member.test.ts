@@ -38,10 +38,10 @@ test("a write whose log entry was replaced gets an error, and has no effect", as
   if (!isKvorum) return t.skip("etcd leaves the request pending until it times out");
   const cluster = await Cluster.start({ size: 3 });
   after(() => cluster.dispose());
-  const former = await cluster.leader();
-  const others = cluster.members.filter((member) => member !== former);
+  const oldLeader = await cluster.leader();
+  const others = cluster.members.filter((member) => member !== oldLeader);
   // Unlike the `etcd3` npm client, this client does not retry a failed put.
-  const client = createClient({ endpoints: [former.endpoint] });
+  const client = createClient({ endpoints: [oldLeader.endpoint] });
   after(() => client.close());
   const key = Buffer.from("lost");
   await client.call(KV.range, { key, serializable: true });
@@ -54,12 +54,12 @@ test("a write whose log entry was replaced gets an error, and has no effect", as
   await client.call(KV.range, { key, serializable: true });
   // Killing the others also drops the entry, which is still in their socket buffers.
   await Promise.all(others.map((other) => other.kill()));
-  former.pause();
+  oldLeader.pause();
   for (const other of others) other.spawn();
   const [next] = others;
   assert.ok(next);
   await waitFor(() => cluster.clientOf(next).put("next").value("1"), "another leader");
-  former.resume();
+  oldLeader.resume();
 
   assert.match(await failure, /etcdserver: leader changed/);
   assert.equal(await cluster.clientOf(next).get("lost").string(), null);

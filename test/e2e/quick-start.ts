@@ -24,7 +24,7 @@ const BINARIES =
 const SKIPPED_COMMANDS = /^etcdctl|kvorumctl watch/;
 
 /** Creates `dir` with links to only these binaries, and returns it for use as PATH. */
-function pathOf(dir: string, programs: readonly string[]): string {
+function createBinDir(dir: string, programs: readonly string[]): string {
   mkdirSync(dir);
   for (const program of programs) {
     const found = execFileSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" }).trim();
@@ -33,7 +33,7 @@ function pathOf(dir: string, programs: readonly string[]): string {
   return dir;
 }
 
-function quickStart(readme: string): string[] {
+function parseQuickStart(readme: string): string[] {
   const section = /^##+ Quick ?start\b[^\n]*\n([\s\S]*?)(?=^## |(?![\s\S]))/im.exec(readme)?.[1];
   const blocks = [...(section ?? "").matchAll(/```\w*\n([\s\S]*?)```/g)];
   if (blocks.length === 0) throw new Error('README.md has no fenced block below "Quick start"');
@@ -59,9 +59,9 @@ mkdirSync(home);
 const archive = execFileSync("git", ["archive", "HEAD"], { cwd: root, maxBuffer: 1 << 30 });
 execFileSync("tar", ["-x", "-C", clone], { input: archive });
 
-const path = pathOf(join(dir, "bin"), BINARIES.split(" "));
+const path = createBinDir(join(dir, "bin"), BINARIES.split(" "));
 const env = { PATH: path, HOME: home };
-const [server, ...commands] = quickStart(readFileSync(join(clone, "README.md"), "utf8"));
+const [server, ...commands] = parseQuickStart(readFileSync(join(clone, "README.md"), "utf8"));
 if (server === undefined || commands.length === 0) {
   throw new Error("the quick start needs a server and at least one command");
 }

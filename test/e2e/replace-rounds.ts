@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import type { Prng } from "../../packages/server/src/lib/prng.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
-import { bareEnvironment, start } from "../harness/run-command.ts";
+import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Load } from "./load.ts";
@@ -29,13 +29,13 @@ interface Run {
 }
 
 /** Runs kvorumctl until it exits, or kills it when its output matches one of `steps`. */
-function runUntil(
+function runUntilStep(
   args: readonly string[],
   steps: ReadonlySet<RegExp>,
   onOutput: OutputListener,
 ): Promise<Run> {
-  const [program = "", ...before] = launcher("kvorumctl");
-  const child = start(program, [...before, ...args], { env: bareEnvironment() });
+  const [program = "", ...programArgs] = launcher("kvorumctl");
+  const child = startCommand(program, [...programArgs, ...args], { env: minimalEnv() });
   let output = "";
   let killedAt: RegExp | undefined;
   const onData = (chunk: Buffer): void => {
@@ -62,7 +62,7 @@ function runUntil(
 type OutputListener = (output: string) => void;
 
 /** Parses the flags from the printed command that starts the new member. */
-function printedFlags(output: string): Record<string, string> | undefined {
+function parsePrintedFlags(output: string): Record<string, string> | undefined {
   const text = /^(?:kvorum|etcd) (--(?:name|join) [^]*?)\n\n/m.exec(output)?.[1];
   if (text === undefined) return undefined;
   const words = text.replaceAll("\\\n", " ").split(/\s+/);
@@ -75,7 +75,7 @@ function printedFlags(output: string): Record<string, string> | undefined {
  * Starts the joiner with the printed flags, but keeps the test's client URLs, because free ports are
  * unpredictable.
  */
-function startAs(joiner: Member, printed: Readonly<Record<string, string>>): void {
+function startJoiner(joiner: Member, printed: Readonly<Record<string, string>>): void {
   const { "listen-client-urls": _listen, "advertise-client-urls": _advertise, ...flags } = printed;
   for (const flag of Object.keys(joiner.flags)) {
     if (flag === "name" || flag.startsWith("initial-")) delete joiner.flags[flag];
@@ -84,18 +84,18 @@ function startAs(joiner: Member, printed: Readonly<Record<string, string>>): voi
   joiner.spawn();
 }
 
-export interface LostMember {
+export interface ReplaceOptions {
   readonly cluster: Cluster;
   readonly victim: Member;
   readonly random: Prng;
   readonly log: (line: string) => void;
 }
 
-interface Round extends LostMember {
+interface ReplaceContext extends ReplaceOptions {
   readonly joiner: Member;
 }
 
-async function replace({ cluster, victim, joiner, random, log }: Round): Promise<void> {
+async function replace({ cluster, victim, joiner, random, log }: ReplaceContext): Promise<void> {
   const running = cluster.members.filter((member) => member.running);
   const endpoints = running.map(({ endpoint }) => endpoint).join(",");
   const args = [
@@ -106,11 +106,11 @@ async function replace({ cluster, victim, joiner, random, log }: Round): Promise
   ];
   const remainingSteps = new Set(STEPS.filter(() => random.chance(0.8)));
   const onOutput = (output: string): void => {
-    const printed = joiner.running ? undefined : printedFlags(output);
-    if (printed !== undefined) startAs(joiner, printed);
+    const printed = joiner.running ? undefined : parsePrintedFlags(output);
+    if (printed !== undefined) startJoiner(joiner, printed);
   };
   for (;;) {
-    const { output, killedAt, code } = await runUntil(args, remainingSteps, onOutput);
+    const { output, killedAt, code } = await runUntilStep(args, remainingSteps, onOutput);
     if (killedAt === undefined) {
       assert.equal(code, 0, output);
       return;
@@ -120,7 +120,7 @@ async function replace({ cluster, victim, joiner, random, log }: Round): Promise
   }
 }
 
-async function voters(cluster: Cluster): Promise<string[]> {
+async function listVoters(cluster: Cluster): Promise<string[]> {
   const client = cluster.clientOf(await cluster.leader());
   const { members } = await waitFor(() => client.cluster.memberList({}), "the member list");
   assert.ok(members.every(({ isLearner }) => !isLearner));
@@ -128,7 +128,7 @@ async function voters(cluster: Cluster): Promise<string[]> {
 }
 
 /** Kills, wipes and replaces a member under load. Resolves to the keys written meanwhile. */
-export async function loseAndReplace(round: LostMember): Promise<readonly string[]> {
+export async function killAndReplace(round: ReplaceOptions): Promise<readonly string[]> {
   const { cluster, victim, random, log } = round;
   await victim.kill();
   victim.wipe();
@@ -148,6 +148,6 @@ export async function loseAndReplace(round: LostMember): Promise<readonly string
     await load.stop();
   }
   const names = cluster.members.filter(({ running }) => running).map(({ name }) => name);
-  assert.deepEqual(await voters(cluster), names.toSorted());
+  assert.deepEqual(await listVoters(cluster), names.toSorted());
   return load.acknowledged;
 }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Prng } from "../../packages/server/src/lib/prng.ts";
 import { Cluster } from "../harness/cluster.ts";
-import { loseAndReplace } from "./replace-rounds.ts";
+import { killAndReplace } from "./replace-rounds.ts";
 
 const SEED = 1;
 const random = new Prng(SEED);
@@ -19,7 +19,7 @@ after(() => cluster.dispose());
 for (const index of [0, 1, 2]) {
   test(`m${index} is killed and replaced, even if the command is interrupted`, async () => {
     const victim = cluster.member(index);
-    for (const key of await loseAndReplace({ cluster, victim, random, log })) written.add(key);
+    for (const key of await killAndReplace({ cluster, victim, random, log })) written.add(key);
   });
 }
 

@@ -27,7 +27,7 @@ function rescue(args: readonly string[], options?: RunOptions): Promise<RunResul
   return runCommand(node, [program, "cluster", "rescue", ...args], options);
 }
 
-async function clusterOf(t: TestContext, size: number): Promise<Cluster> {
+async function startCluster(t: TestContext, size: number): Promise<Cluster> {
   const cluster = await Cluster.start({ size, kind: "kvorum" });
   t.after(() => cluster.dispose());
   return cluster;
@@ -55,7 +55,7 @@ async function put(cluster: Cluster, member: Member, from: number, to: number): 
 }
 
 test("two of three are lost: one command restores a cluster that accepts writes and new members", async (t) => {
-  const cluster = await clusterOf(t, 3);
+  const cluster = await startCluster(t, 3);
   const [last, ...others] = cluster.members as [Member, Member, Member];
   await put(cluster, last, 0, 20);
   const running = await rescue([last.dataDir, "--yes"]);
@@ -101,13 +101,13 @@ test("two of three are lost: one command restores a cluster that accepts writes 
     new Ctl("kvorumctl", [node, program], last.endpoint),
     "joined",
   );
-  const own = createClient({ endpoints: clientURLs });
-  t.after(() => own.close());
-  assert.equal((await own.kv.get("alone"))?.value.toString(), "1");
+  const joinerClient = createClient({ endpoints: clientURLs });
+  t.after(() => joinerClient.close());
+  assert.equal((await joinerClient.kv.get("alone"))?.value.toString(), "1");
 });
 
 test("three of five are lost: the more up-to-date member continues, and the other cannot rejoin", async (t) => {
-  const cluster = await clusterOf(t, 5);
+  const cluster = await startCluster(t, 5);
   const [lagging, newest, ...others] = cluster.members as [Member, Member, ...Member[]];
   await put(cluster, newest, 0, 10);
   await lagging.stop();
@@ -120,13 +120,13 @@ test("three of five are lost: the more up-to-date member continues, and the othe
   others.forEach(destroy);
 
   const directories = [lagging.dataDir, newest.dataDir];
-  const look = await rescue([...directories, "--dry-run", "-w", "json"]);
-  const found = JSON.parse(look.stdout) as { members: { name: string }[]; rescued: boolean };
-  assert.deepEqual([found.members.map(({ name }) => name), found.rescued], [["m1", "m0"], false]);
+  const dryRun = await rescue([...directories, "--dry-run", "-w", "json"]);
+  const report = JSON.parse(dryRun.stdout) as { members: { name: string }[]; rescued: boolean };
+  assert.deepEqual([report.members.map(({ name }) => name), report.rescued], [["m1", "m0"], false]);
   assert.equal((await rescue([...directories, "--yes"])).code, 0);
-  const again = await rescue([...directories, "--yes"]);
-  assert.equal(again.code, 0);
-  assert.match(again.stdout, /^m1 is a cluster of its own already\.$/m);
+  const rerun = await rescue([...directories, "--yes"]);
+  assert.equal(rerun.code, 0);
+  assert.match(rerun.stdout, /^m1 is a cluster of its own already\.$/m);
 
   await newest.start();
   assert.equal(await cluster.clientOf(newest).getAll().prefix("key/").count(), 30);
@@ -141,20 +141,20 @@ test("three of five are lost: the more up-to-date member continues, and the othe
 });
 
 test("rescue compares running members without a quorum, and prints the command for the most up-to-date one", async (t) => {
-  const cluster = await clusterOf(t, 3);
-  const [left, ...others] = cluster.members as [Member, Member, Member];
-  await put(cluster, left, 0, 3);
-  const working = await rescue([left.endpoint]);
-  assert.match(working.stderr, /^Error: the cluster still has a quorum, led by m\d/);
+  const cluster = await startCluster(t, 3);
+  const [remaining, ...others] = cluster.members as [Member, Member, Member];
+  await put(cluster, remaining, 0, 3);
+  const withQuorum = await rescue([remaining.endpoint]);
+  assert.match(withQuorum.stderr, /^Error: the cluster still has a quorum, led by m\d/);
   await Promise.all(others.map((member) => member.kill()));
   await waitFor(
-    async () => (await cluster.statusOf(left)).leader === "0",
+    async () => (await cluster.statusOf(remaining)).leader === "0",
     "the member to lose its leader",
   );
-  const { code, stdout } = await rescue([left.endpoint]);
+  const { code, stdout } = await rescue([remaining.endpoint]);
   assert.equal(code, 7);
   assert.match(stdout, /^1\. Stop m0\.\n2\. On the host of m0:$/m);
-  assert.ok(stdout.includes(`kvorumctl cluster rescue ${left.dataDir}\n`));
+  assert.ok(stdout.includes(`kvorumctl cluster rescue ${remaining.dataDir}\n`));
   // One more member restores the quorum, so the third member's data must not bootstrap a second cluster.
   const copy = join(cluster.dir, "copy");
   await others[0].start();
@@ -165,21 +165,21 @@ test("rescue compares running members without a quorum, and prints the command f
 });
 
 test("directories that cannot be rescued get a one-sentence error and are left unchanged", async (t) => {
-  const [one, other] = [await clusterOf(t, 1), await clusterOf(t, 1)];
-  const [member, unrelated] = [one.member(0), other.member(0)];
+  const [cluster, other] = [await startCluster(t, 1), await startCluster(t, 1)];
+  const [member, unrelated] = [cluster.member(0), other.member(0)];
   await Promise.all([member.stop(), unrelated.stop()]);
-  const at = (name: string): string => join(one.dir, name);
-  cpSync(member.dataDir, at("copy"), { recursive: true });
-  mkdirSync(at("etcd/member/snap"), { recursive: true });
-  writeFileSync(at("etcd/member/snap/db"), "");
-  mkdirSync(at("empty"));
+  const pathTo = (name: string): string => join(cluster.dir, name);
+  cpSync(member.dataDir, pathTo("copy"), { recursive: true });
+  mkdirSync(pathTo("etcd/member/snap"), { recursive: true });
+  writeFileSync(pathTo("etcd/member/snap/db"), "");
+  mkdirSync(pathTo("empty"));
   const cases: [args: string[], code: number, message: RegExp][] = [
     [[], 128, /requires the data directories or the endpoints/],
-    [[at("nowhere")], 128, /is neither a readable directory nor an endpoint/],
-    [[at("empty")], 1, /empty is not a member's data directory$/],
-    [[at("etcd")], 1, /was written by etcd/],
+    [[pathTo("nowhere")], 128, /is neither a readable directory nor an endpoint/],
+    [[pathTo("empty")], 1, /empty is not a member's data directory$/],
+    [[pathTo("etcd")], 1, /was written by etcd/],
     [[member.dataDir, "127.0.0.1:1"], 128, /data directories or endpoints, not both/],
-    [[member.dataDir, at("copy")], 1, /belong to the same member/],
+    [[member.dataDir, pathTo("copy")], 1, /belong to the same member/],
     [[member.dataDir, unrelated.dataDir], 1, /belong to different clusters/],
     [["127.0.0.1:1"], 2, /no member is responding/],
   ];
@@ -189,5 +189,5 @@ test("directories that cannot be rescued get a one-sentence error and are left u
     assert.match(result.stderr, /^Error: [^\n]+\n$/);
     assert.match(result.stderr.trimEnd(), message);
   }
-  assert.deepEqual(readdirSync(at("empty")), []);
+  assert.deepEqual(readdirSync(pathTo("empty")), []);
 });

@@ -51,29 +51,29 @@ async function assertStartFails(member: Member, reason: string): Promise<void> {
 
 test("a member restored from another snapshot is rejected, and receives the data once it is wiped", async (t) => {
   const cluster = await createCluster(t, 3);
-  const odd = cluster.member(0);
-  await restore("early", odd);
-  odd.spawn();
+  const mismatched = cluster.member(0);
+  await restore("early", mismatched);
+  mismatched.spawn();
   await restoreAndStart("late", cluster.members.slice(1));
-  await odd.waitForLog(REMEDY);
-  await odd.kill();
-  odd.wipe();
-  odd.flags["initial-cluster-state"] = "existing";
-  await odd.start();
-  assert.equal(await cluster.clientOf(odd).get("a").string(), "late");
+  await mismatched.waitForLog(REMEDY);
+  await mismatched.kill();
+  mismatched.wipe();
+  mismatched.flags["initial-cluster-state"] = "existing";
+  await mismatched.start();
+  assert.equal(await cluster.clientOf(mismatched).get("a").string(), "late");
 });
 
 test("a second restore of a snapshot has a higher term, and rejects members of the first", async (t) => {
   const cluster = await createCluster(t, 3);
-  const [old, kept, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-  await restoreAndStart("late", [old, kept]);
+  const [old, reused, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  await restoreAndStart("late", [old, reused]);
   const first = await cluster.clientOf(old).put("a").value("first");
-  await kept.kill();
-  kept.wipe();
-  await Promise.all([restore("late", kept), restore("late", added)]);
-  await assertStartFails(kept, "still runs an earlier restore");
+  await reused.kill();
+  reused.wipe();
+  await Promise.all([restore("late", reused), restore("late", added)]);
+  await assertStartFails(reused, "still runs an earlier restore");
   await old.stop();
-  await Promise.all([kept.start(), added.start()]);
+  await Promise.all([reused.start(), added.start()]);
   const second = await cluster.clientOf(added).put("b").value("second");
   assert.ok(Number(second.header.raft_term) > Number(first.header.raft_term));
   old.spawn();
@@ -83,16 +83,16 @@ test("a second restore of a snapshot has a higher term, and rejects members of t
 
 test("a member from the first restore that starts later does not undo the second", async (t) => {
   const cluster = await createCluster(t, 3);
-  const [old, kept, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-  await restoreAndStart("late", [old, kept]);
+  const [old, reused, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  await restoreAndStart("late", [old, reused]);
   await cluster.clientOf(old).put("a").value("first");
-  await Promise.all([old.stop(), kept.stop()]);
-  kept.wipe();
-  await Promise.all([restore("late", kept), restore("late", added)]);
-  kept.spawn();
-  await waitFor(async () => (await fetch(`${kept.peerUrl}/members`)).ok, "the peer port to open");
+  await Promise.all([old.stop(), reused.stop()]);
+  reused.wipe();
+  await Promise.all([restore("late", reused), restore("late", added)]);
+  reused.spawn();
+  await waitFor(async () => (await fetch(`${reused.peerUrl}/members`)).ok, "the peer port to open");
   old.spawn();
-  await kept.waitForLog("still runs an earlier restore");
+  await reused.waitForLog("still runs an earlier restore");
   await old.kill();
   await added.start();
   assert.equal(await cluster.clientOf(added).get("a").string(), "late");
@@ -124,7 +124,7 @@ test("an interrupted restore prevents startup, and exactly one of several concur
   assert.deepEqual(readdirSync(member.dataDir), ["member"]);
   await member.start();
   assert.deepEqual(
-    files.filter((_file, at) => results[at]?.status === "fulfilled"),
+    files.filter((_file, index) => results[index]?.status === "fulfilled"),
     [await cluster.clientOf(member).get("a").string()],
   );
 });

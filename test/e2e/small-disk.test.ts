@@ -13,8 +13,8 @@ import { SmallDisk } from "../harness/small-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Load } from "./load.ts";
 
-const reason = serverKind() === "kvorum" ? undefined : "only Kvorum promises this";
-const disk = reason ?? SmallDisk.create(200);
+const unsupported = serverKind() === "kvorum" ? undefined : "only Kvorum promises this";
+const disk = unsupported ?? SmallDisk.create(200);
 const skip = typeof disk === "string" && disk;
 /** Large enough that the store writes tables while the disk fills up. */
 const valueOf = (n: number): string => `${n} ${"x".repeat(4_000)}`;
@@ -29,9 +29,9 @@ async function startOnSmallDisk(t: TestContext, size: number): Promise<Cluster> 
   return cluster;
 }
 
-async function assertRetained(cluster: Cluster, { acknowledged }: Load): Promise<void> {
-  const kept = await cluster.clientOf(cluster.member(0)).getAll().prefix("load/").keys();
-  const all = new Set(kept);
+async function assertNoWritesLost(cluster: Cluster, { acknowledged }: Load): Promise<void> {
+  const stored = await cluster.clientOf(cluster.member(0)).getAll().prefix("load/").keys();
+  const all = new Set(stored);
   assert.deepEqual(
     acknowledged.filter((key) => !all.has(key)),
     [],
@@ -61,25 +61,25 @@ test("a single member rejects puts while its disk is full, and recovers on its o
   await load.stop();
   assert.deepEqual((await maintenance.alarm({})).alarms, []);
   assert.equal(cluster.member(0).pid, pid);
-  await assertRetained(cluster, load);
+  await assertNoWritesLost(cluster, load);
   await cluster.member(0).kill();
   await cluster.member(0).start();
-  await assertRetained(cluster, load);
+  await assertNoWritesLost(cluster, load);
 });
 
 test("the other members continue while one member's disk is full", { skip }, async (t) => {
   assert.ok(disk instanceof SmallDisk);
   const cluster = await startOnSmallDisk(t, 3);
   const pids = cluster.members.map(({ pid }) => pid);
-  const full = cluster.member(0);
+  const fullMember = cluster.member(0);
   const { maintenance } = connect(t, cluster);
-  const { header } = await maintenance.status(full.endpoint);
+  const { header } = await maintenance.status(fullMember.endpoint);
   const leader = await cluster.leader();
-  if (leader !== full) await maintenance.moveLeader(leader.endpoint, header?.memberId ?? 0n);
+  if (leader !== fullMember) await maintenance.moveLeader(leader.endpoint, header?.memberId ?? 0n);
   const load = new Load(cluster, 4, valueOf);
   await load.waitForPuts(200, "before the disk is full");
   disk.fill();
-  await waitFor(async () => (await cluster.leader()) !== full, "another leader");
+  await waitFor(async () => (await cluster.leader()) !== fullMember, "another leader");
   await load.waitForPuts(200, "while the disk is full");
   assert.deepEqual((await maintenance.alarm({})).alarms, []);
   disk.freeSpace();
@@ -90,5 +90,5 @@ test("the other members continue while one member's disk is full", { skip }, asy
     pids,
   );
   assert.equal(new Set((await cluster.hashes()).values()).size, 1);
-  await assertRetained(cluster, load);
+  await assertNoWritesLost(cluster, load);
 });

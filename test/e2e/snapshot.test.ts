@@ -14,15 +14,15 @@ import { runCommand, type RunResult } from "../harness/run-command.ts";
 import { launcher, serverKind } from "../harness/server-kind.ts";
 import { Load } from "./load.ts";
 
-const utl = await (async (): Promise<string[] | undefined> => {
+const restoreTool = await (async (): Promise<string[] | undefined> => {
   if (serverKind() === "kvorum") return launcher("kvorumctl");
   const tools = await goTools("etcdutl");
   return tools.skip === false ? [tools.path.etcdutl] : undefined;
 })();
 
-async function offline(...args: string[]): Promise<string> {
-  const [program = "", ...before] = utl ?? [];
-  const result = await runCommand(program, [...before, ...args]);
+async function runOffline(...args: string[]): Promise<string> {
+  const [program = "", ...programArgs] = restoreTool ?? [];
+  const result = await runCommand(program, [...programArgs, ...args]);
   assert.equal(result.code, 0, `${args.join(" ")}: ${result.stdout}${result.stderr}`);
   return result.stdout;
 }
@@ -30,7 +30,7 @@ async function offline(...args: string[]): Promise<string> {
 /** Restores the file for every member of a cluster that has not been started. */
 async function restoreAll(cluster: Cluster, file: string): Promise<void> {
   for (const member of cluster.members) {
-    await offline(
+    await runOffline(
       "snapshot",
       "restore",
       file,
@@ -63,7 +63,7 @@ async function readAll(client: Etcd3, revision: number): Promise<Entry[]> {
   }));
 }
 
-const skip = utl === undefined && "etcdutl is not available";
+const skip = restoreTool === undefined && "etcdutl is not available";
 describe("a snapshot", { skip }, () => {
   test("contains all data when saved under load and restored into three members", async () => {
     const source = await Cluster.start({ size: 1 });
@@ -91,7 +91,7 @@ describe("a snapshot", { skip }, () => {
       readonly revision: number;
       readonly totalKey: number;
     }
-    const status = JSON.parse(await offline("snapshot", "status", file, "-w", "json")) as Status;
+    const status = JSON.parse(await runOffline("snapshot", "status", file, "-w", "json")) as Status;
     const expected = await readAll(client, status.revision);
     assert.equal(
       status.totalKey,
@@ -99,13 +99,13 @@ describe("a snapshot", { skip }, () => {
       "the snapshot has the wrong number of live keys",
     );
 
-    const copy = await Cluster.create({ size: 3 });
-    after(() => copy.dispose());
-    await restoreAll(copy, file);
-    await copy.startAll();
-    const leader = await copy.leader();
-    for (const member of copy.members) {
-      const restored = copy.clientOf(member);
+    const target = await Cluster.create({ size: 3 });
+    after(() => target.dispose());
+    await restoreAll(target, file);
+    await target.startAll();
+    const leader = await target.leader();
+    for (const member of target.members) {
+      const restored = target.clientOf(member);
       assert.deepEqual(await readAll(restored, status.revision), expected, member.name);
       assert.equal((await restored.get("history").revision(2).string()) ?? "", "1");
       const { leases } = await restored.leaseClient.leaseLeases();
@@ -115,13 +115,13 @@ describe("a snapshot", { skip }, () => {
         `wrong leases on ${member.name}`,
       );
     }
-    const { revision } = await copy.statusOf(leader);
+    const { revision } = await target.statusOf(leader);
     assert.equal(revision, status.revision, "the revision differs from the snapshot's");
-    const put = await copy.clientOf(leader).put("new").value("life").exec();
+    const put = await target.clientOf(leader).put("new").value("life").exec();
     assert.equal(Number(put.header.revision), status.revision + 1);
-    await copy.clientOf(leader).leaseClient.leaseRevoke({ ID: leaseId });
-    assert.equal(await copy.clientOf(leader).get("leased").string(), null);
-    assert.equal(new Set((await copy.hashes()).values()).size, 1, "members disagree");
+    await target.clientOf(leader).leaseClient.leaseRevoke({ ID: leaseId });
+    assert.equal(await target.clientOf(leader).get("leased").string(), null);
+    assert.equal(new Set((await target.hashes()).values()).size, 1, "members disagree");
   });
 
   test("is rejected if it is corrupt, and never overwrites other data", async () => {
@@ -131,9 +131,9 @@ describe("a snapshot", { skip }, () => {
     const file = join(source.dir, "backup.db");
     await save(source, file);
     const restore = async (from: string, dataDir: string): Promise<RunResult> => {
-      const [program = "", ...before] = utl ?? [];
+      const [program = "", ...programArgs] = restoreTool ?? [];
       const args = ["snapshot", "restore", from, `--data-dir=${dataDir}`];
-      return runCommand(program, [...before, ...args]);
+      return runCommand(program, [...programArgs, ...args]);
     };
     const fresh = join(source.dir, "fresh");
     const bytes = readFileSync(file);
@@ -148,13 +148,13 @@ describe("a snapshot", { skip }, () => {
     assert.equal(existsSync(join(fresh, "member", "wal")), false, "nothing should be restored");
 
     writeFileSync(corrupted, bytes.subarray(0, bytes.length - 32));
-    const unsigned = await restore(corrupted, join(source.dir, "fresh2"));
-    assert.equal(unsigned.code, 1);
-    assert.match(unsigned.stderr, /Error: snapshot missing hash but --skip-hash-check=false/);
+    const withoutHash = await restore(corrupted, join(source.dir, "fresh2"));
+    assert.equal(withoutHash.code, 1);
+    assert.match(withoutHash.stderr, /Error: snapshot missing hash but --skip-hash-check=false/);
 
-    const taken = await restore(file, source.member(0).dataDir);
-    assert.equal(taken.code, 1);
-    assert.match(taken.stderr, /Error: data-dir ".*" not empty or could not be read/);
+    const intoUsedDir = await restore(file, source.member(0).dataDir);
+    assert.equal(intoUsedDir.code, 1);
+    assert.match(intoUsedDir.stderr, /Error: data-dir ".*" not empty or could not be read/);
     assert.equal(await source.clientOf(source.member(0)).get("a").string(), "b");
   });
 });

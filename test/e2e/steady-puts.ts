@@ -33,8 +33,8 @@ export class SteadyPuts {
 
   /** Waits for `count` more puts. Rejects if one has failed. */
   async waitForPuts(count: number): Promise<void> {
-    const goal = this.acknowledged.length + count;
-    await waitFor(() => this.#failure !== undefined || this.acknowledged.length >= goal, "puts");
+    const target = this.acknowledged.length + count;
+    await waitFor(() => this.#failure !== undefined || this.acknowledged.length >= target, "puts");
     if (this.#failure !== undefined) throw this.#failure;
   }
 

@@ -31,7 +31,7 @@ const memberCert = testCa.issueFiles(dir, "member");
 const grpcOptions = { "grpc.ssl_target_name_override": "localhost" };
 
 /** Switches the members' client or peer URLs from `http:` to `https:`. */
-function secure({ members }: Cluster, side: "client" | "peer"): void {
+function useHttps({ members }: Cluster, side: "client" | "peer"): void {
   const names = {
     client: ["listen-client-urls", "advertise-client-urls"],
     peer: ["listen-peer-urls", "initial-advertise-peer-urls", "initial-cluster"],
@@ -48,26 +48,26 @@ function probeWith(name: CtlName): Probe {
   return async (endpoint, pair) => {
     const opened = await openCtl(name, `https://${endpoint}`);
     assert.ok(opened.skip === false);
-    const own = pair ? [`--cert=${pair.certFile}`, `--key=${pair.keyFile}`] : [];
+    const clientCert = pair ? [`--cert=${pair.certFile}`, `--key=${pair.keyFile}`] : [];
     // etcdctl retries a rejected handshake until its timeout, while kvorumctl fails immediately.
     const timeout = `--command-timeout=${name === "etcdctl" ? 1 : 5}s`;
-    const args = [`--cacert=${ca}`, ...own, timeout, "put", name, "here"];
+    const args = [`--cacert=${ca}`, ...clientCert, timeout, "put", name, "here"];
     return (await opened.ctl.run(args)).code === 0;
   };
 }
 
 const probeWithCurl: Probe = async (endpoint, pair) => {
-  const own = pair ? ["--cert", pair.certFile, "--key", pair.keyFile] : [];
-  const args = ["-sS", "--cacert", ca, ...own, `https://${endpoint}/health`];
+  const clientCert = pair ? ["--cert", pair.certFile, "--key", pair.keyFile] : [];
+  const args = ["-sS", "--cacert", ca, ...clientCert, `https://${endpoint}/health`];
   return (await runCommand("curl", args)).stdout.includes('"health":"true"');
 };
 
 const probeWithEtcd3: Probe = async (endpoint, pair) => {
-  const own = pair && {
+  const clientCert = pair && {
     privateKey: readFileSync(pair.keyFile),
     certChain: readFileSync(pair.certFile),
   };
-  const credentials = { rootCertificate: readFileSync(ca), ...own };
+  const credentials = { rootCertificate: readFileSync(ca), ...clientCert };
   const client = new Etcd3({ hosts: `https://${endpoint}`, credentials, grpcOptions });
   const response = client.get("x").then(
     () => true,
@@ -76,7 +76,7 @@ const probeWithEtcd3: Probe = async (endpoint, pair) => {
   return response.finally(() => client.close());
 };
 
-async function curlUnavailable(): Promise<string | false> {
+async function curlSkipReason(): Promise<string | false> {
   const found = runCommand("curl", ["--version"]);
   return found.then(
     () => false,
@@ -87,30 +87,30 @@ async function curlUnavailable(): Promise<string | false> {
 const CLIENTS: [name: string, skip: string | false, ask: Probe][] = [
   ["etcdctl", (await openCtl("etcdctl", "")).skip, probeWith("etcdctl")],
   ["kvorumctl", false, probeWith("kvorumctl")],
-  ["curl", await curlUnavailable(), probeWithCurl],
+  ["curl", await curlSkipReason(), probeWithCurl],
   ["npm's etcd3", false, probeWithEtcd3],
 ];
 
 describe("a member that requires client certificates", () => {
   let cluster: Cluster;
-  const named = { hosts: ["client.example"] };
-  const revoked = testCa.issue(named);
+  const allowedHost = { hosts: ["client.example"] };
+  const revoked = testCa.issue(allowedHost);
   const crl = join(dir, "revoked.crl");
   writeFileSync(crl, toDer(testCa.revoke([revoked.serial])));
   const pairs: [name: string, pair: IssuedFiles | undefined, isServed: boolean][] = [
-    ["a good certificate", testCa.issueFiles(dir, "good", named), true],
+    ["a good certificate", testCa.issueFiles(dir, "good", allowedHost), true],
     ["none", undefined, false],
-    ["another authority's", new TestCa("another").issueFiles(dir, "other", named), false],
+    ["another authority's", new TestCa("another").issueFiles(dir, "other", allowedHost), false],
     ["a revoked one", writePair(dir, "revoked", revoked), false],
     ["one of another name", testCa.issueFiles(dir, "unnamed"), false],
   ];
 
-  let monitorUrl = "";
+  let metricsUrl = "";
   before(async () => {
     const [port] = await freePorts(1);
-    monitorUrl = `http://127.0.0.1:${port}`;
+    metricsUrl = `http://127.0.0.1:${port}`;
     const flags = {
-      "listen-metrics-urls": monitorUrl,
+      "listen-metrics-urls": metricsUrl,
       "cert-file": memberCert.certFile,
       "key-file": memberCert.keyFile,
       "trusted-ca-file": ca,
@@ -119,16 +119,16 @@ describe("a member that requires client certificates", () => {
       "client-cert-allowed-hostname": "client.example",
     };
     cluster = await Cluster.create({ size: 1, flags });
-    secure(cluster, "client");
+    useHttps(cluster, "client");
     await cluster.startAll();
   });
   after(() => cluster.dispose());
 
-  for (const [name, skip, ask] of CLIENTS) {
+  for (const [name, skip, probe] of CLIENTS) {
     for (const [certificate, pair, isServed] of pairs) {
       const outcome = isServed ? "is served" : "is refused";
       test(`${name} with ${certificate} ${outcome}`, { skip }, async () => {
-        assert.equal(await ask(cluster.member(0).endpoint, pair), isServed);
+        assert.equal(await probe(cluster.member(0).endpoint, pair), isServed);
       });
     }
   }
@@ -136,18 +136,18 @@ describe("a member that requires client certificates", () => {
   test("reports its release and the remaining validity of its certificates", async () => {
     const { endpoint } = cluster.member(0);
     const ctl = kvorumctl(`https://${endpoint}`);
-    const { certFile, keyFile } = testCa.issueFiles(dir, "asking", named);
-    const own = [`--cacert=${ca}`, `--cert=${certFile}`, `--key=${keyFile}`];
-    const [status] = await ctl.json<[{ Kvorum: MemberDetails }]>("endpoint", "status", ...own);
+    const { certFile, keyFile } = testCa.issueFiles(dir, "asking", allowedHost);
+    const clientCert = [`--cacert=${ca}`, `--cert=${certFile}`, `--key=${keyFile}`];
+    const [status] = await ctl.json<[{ Kvorum: MemberDetails }]>("endpoint", "status", ...clientCert);
     const { version, clusterVersion, certificates } = status.Kvorum;
     assert.equal(clusterVersion, version);
     // Issued yesterday for thirty days.
     const expected = ["server", "authority"].map((use) => ({ side: "client", use, daysLeft: 28 }));
     assert.deepEqual(certificates, expected);
-    const fields = await ctl.out("endpoint", "status", ...own, "-w", "fields");
+    const fields = await ctl.out("endpoint", "status", ...clientCert, "-w", "fields");
     assert.match(fields, /^"KvorumCertificateDaysLeft client server" : 28$/m);
     await cluster.member(0).waitForLog("a certificate expires soon");
-    const metrics = await fetch(`${monitorUrl}/metrics`).then((response) => response.text());
+    const metrics = await fetch(`${metricsUrl}/metrics`).then((response) => response.text());
     assert.match(metrics, /^kvorum_certificate_days_left\{side="client",use="server"\} 28$/m);
     assert.ok(metrics.includes(`kvorum_cluster_version{cluster_version="${version}"} 1`));
     assert.ok(metrics.includes(`kvorum_server_version{server_version="${version}"} 1`));
@@ -187,7 +187,7 @@ test("a certificate is renewed while clients are connected", async () => {
   const flags = { "cert-file": pair.certFile, "key-file": pair.keyFile };
   const cluster = await Cluster.create({ size: 1, flags });
   after(() => cluster.dispose());
-  secure(cluster, "client");
+  useHttps(cluster, "client");
   await cluster.startAll();
   const member = cluster.member(0);
   const credentials = { rootCertificate: readFileSync(ca) };
@@ -218,7 +218,7 @@ test("members communicate over mutual TLS", async () => {
   };
   const cluster = await Cluster.create({ size: 3, flags });
   after(() => cluster.dispose());
-  secure(cluster, "peer");
+  useHttps(cluster, "peer");
   await cluster.startAll();
   const client = cluster.newClient();
   after(() => client.close());
@@ -236,7 +236,7 @@ test("members communicate over mutual TLS", async () => {
     "initial-cluster": urls.join(","),
     "initial-cluster-state": "existing",
   });
-  secure(cluster, "peer");
+  useHttps(cluster, "peer");
   await joining.start();
   assert.ok(joining.hasLogged("applied snapshot"));
 
@@ -249,19 +249,19 @@ test("members communicate over mutual TLS", async () => {
   assert.equal(new Set(hashes.values()).size, 1);
 
   const { peerPort } = cluster.member(0);
-  const bare = await runCommand(process.execPath, [
+  const plaintext = await runCommand(process.execPath, [
     "-e",
     `require("http").get("http://127.0.0.1:${peerPort}/members").on("error", () => process.exit(3))`,
   ]);
-  assert.equal(bare.code, 3);
+  assert.equal(plaintext.code, 3);
 });
 
 test("members generate their own certificates and reuse them after a restart", async () => {
   const flags = { "auto-tls": "true", "peer-auto-tls": "true" };
   const cluster = await Cluster.create({ size: 3, flags });
   after(() => cluster.dispose());
-  secure(cluster, "client");
-  secure(cluster, "peer");
+  useHttps(cluster, "client");
+  useHttps(cluster, "peer");
   await cluster.startAll();
   const member = cluster.member(0);
   const generated = join(member.dataDir, "fixtures", "client", "cert.pem");
@@ -275,16 +275,16 @@ test("members generate their own certificates and reuse them after a restart", a
   assert.equal(readFileSync(generated, "utf8"), before);
 });
 
-const MISTAKES: [flags: Record<string, string>, text: string][] = [
+const BAD_TLS_FLAGS: [flags: Record<string, string>, text: string][] = [
   [{ "cert-file": "/nope" }, "open /nope: no such file or directory"],
   [{ "key-file": join(dir, "good-key.pem") }, "tls: private key does not match public key"],
   [{ "trusted-ca-file": memberCert.keyFile }, "there is no certificate in"],
 ];
-for (const [mistake, text] of MISTAKES) {
-  test(`a member does not start with an invalid --${Object.keys(mistake).join()}`, async () => {
+for (const [badFlags, text] of BAD_TLS_FLAGS) {
+  test(`a member does not start with an invalid --${Object.keys(badFlags).join()}`, async () => {
     const pair = { "cert-file": memberCert.certFile, "key-file": memberCert.keyFile };
-    const cluster = await Cluster.create({ size: 1, flags: { ...pair, ...mistake } });
-    secure(cluster, "client");
+    const cluster = await Cluster.create({ size: 1, flags: { ...pair, ...badFlags } });
+    useHttps(cluster, "client");
     const [program = "", ...args] = cluster.member(0).argv;
     const result = await runCommand(program, args);
     assert.equal(result.code, 1);

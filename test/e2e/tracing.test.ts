@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import protobuf from "protobufjs";
 import { unary } from "../../packages/server/src/rpc/service.ts";
-import { startToy } from "../../packages/server/src/rpc/testing/toy-service.ts";
+import { startToyServer } from "../../packages/server/src/rpc/testing/toy-service.ts";
 import { Cluster } from "../harness/cluster.ts";
 
 /** The part of OTLP that the test reads. */
@@ -44,7 +44,7 @@ const EXPORT = {
 
 test("a member exports spans for traced calls, and flushes the rest on shutdown", async () => {
   const exports: Export[] = [];
-  const collector = await startToy([unary(EXPORT, (request) => void exports.push(request))]);
+  const collector = await startToyServer([unary(EXPORT, (request) => void exports.push(request))]);
   after(() => collector.close());
   const flags = {
     "enable-distributed-tracing": "true",

@@ -24,13 +24,13 @@ const MEMBER_JSON = /\{"(?:ID|endpoint)":[^{}]*\}/g;
 export class Transcript {
   readonly #cluster: Cluster;
   readonly #ctl: Ctl;
-  readonly #names: [from: string, to: string][] = [];
+  readonly #placeholders: [from: string, to: string][] = [];
   #text = "";
 
   constructor(cluster: Cluster, ctl: Ctl) {
     this.#cluster = cluster;
     this.#ctl = ctl;
-    for (const member of cluster.members) this.nameUrls(member.name);
+    for (const member of cluster.members) this.maskUrls(member.name);
   }
 
   get text(): string {
@@ -38,32 +38,32 @@ export class Transcript {
   }
 
   /** Replaces `value` with `mask` in all later output. */
-  name(value: string, name: string): void {
+  mask(value: string, mask: string): void {
     if (value.length < 4) {
       throw new Error(`"${value}" is too short to be distinguished from other text`);
     }
-    this.#names.push([value, name]);
-    this.#names.sort(([a], [b]) => b.length - a.length);
+    this.#placeholders.push([value, mask]);
+    this.#placeholders.sort(([a], [b]) => b.length - a.length);
   }
 
   /** Registers a placeholder for an ID in both hexadecimal and decimal. */
-  nameId(id: bigint, name: string): void {
-    this.name(id.toString(16).padStart(16, "0"), name);
-    this.name(id.toString(16), name);
-    this.name(id.toString(), name);
+  maskId(id: bigint, mask: string): void {
+    this.mask(id.toString(16).padStart(16, "0"), mask);
+    this.mask(id.toString(16), mask);
+    this.mask(id.toString(), mask);
   }
 
-  nameUrls(memberName: string): void {
+  maskUrls(memberName: string): void {
     const member = this.#cluster.members.find((one) => one.name === memberName);
     if (member === undefined) throw new Error(`no member ${memberName}`);
-    this.name(member.clientUrl, `<${memberName} client>`);
-    this.name(member.endpoint, `<${memberName} endpoint>`);
-    this.name(member.peerUrl, `<${memberName} peer>`);
+    this.mask(member.clientUrl, `<${memberName} client>`);
+    this.mask(member.endpoint, `<${memberName} endpoint>`);
+    this.mask(member.peerUrl, `<${memberName} peer>`);
   }
 
   normalize(text: string): string {
     let out = text.replaceAll("\r\n", "\n");
-    for (const [from, to] of this.#names) out = out.replaceAll(from, to);
+    for (const [from, to] of this.#placeholders) out = out.replaceAll(from, to);
     for (const [pattern, to] of PATTERNS) out = out.replace(pattern, to);
     return out;
   }
@@ -92,7 +92,7 @@ export class Transcript {
     return result;
   }
 
-  async all(...commands: readonly (readonly string[])[]): Promise<void> {
+  async runAll(...commands: readonly (readonly string[])[]): Promise<void> {
     for (const args of commands) await this.run(args);
   }
 

@@ -14,7 +14,7 @@ import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const PREFIX = "undo/";
-const NAMES = 30;
+const KEY_COUNT = 30;
 const COMPACT_EVERY = 6;
 const REQUEST_TIMEOUT_MS = 20_000;
 
@@ -28,14 +28,14 @@ interface TracePoint {
   readonly contents: Contents;
 }
 
-export interface UndoRunOptions {
+export interface UndoWorkloadOptions {
   readonly seed: number;
   readonly edits: number;
   readonly undos: number;
   readonly log?: (line: string) => void;
 }
 
-function contentsOf(kvs: readonly KeyValue[]): Contents {
+function toContents(kvs: readonly KeyValue[]): Contents {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
   return new Map(kvs.map(({ key, value }) => [text(key), Buffer.from(value).toString("base64")]));
 }
@@ -43,13 +43,13 @@ function contentsOf(kvs: readonly KeyValue[]): Contents {
 const sorted = (contents: Contents): object =>
   Object.fromEntries([...contents].toSorted(([a], [b]) => (a < b ? -1 : 1)));
 
-class UndoRun {
+class UndoWorkload {
   readonly #cluster: Cluster;
   readonly #client: Client;
   readonly #random: Prng;
   readonly #trace: TracePoint[] = [];
   #contents: Contents = new Map();
-  #outside = 0;
+  #outsideWrites = 0;
 
   constructor(cluster: Cluster, seed: number) {
     this.#cluster = cluster;
@@ -81,7 +81,7 @@ class UndoRun {
   async edit(): Promise<void> {
     const contents = new Map(this.#contents);
     const names = new Set(
-      Array.from({ length: 1 + this.#below(4) }, () => `${PREFIX}${this.#below(NAMES)}`),
+      Array.from({ length: 1 + this.#below(4) }, () => `${PREFIX}${this.#below(KEY_COUNT)}`),
     );
     const success: RequestOp[] = [...names].map((name) => {
       if (this.#below(3) === 0) {
@@ -93,7 +93,7 @@ class UndoRun {
       return putOp(name, value);
     });
     // A key just outside the prefix, which no undo may touch.
-    success.push(putOp("undo0", String(++this.#outside)));
+    success.push(putOp("undo0", String(++this.#outsideWrites)));
     const { header } = await this.#client.kv.txn(
       { success },
       { retry: "repeatable", timeoutMs: REQUEST_TIMEOUT_MS },
@@ -144,31 +144,31 @@ class UndoRun {
   async verify(): Promise<void> {
     for (const { endpoint, name } of this.#cluster.members.filter(({ running }) => running)) {
       const options = { endpoint, timeoutMs: REQUEST_TIMEOUT_MS };
-      const now = await this.#client.kv.range(prefixRange(PREFIX), options);
-      assert.deepEqual(sorted(contentsOf(now.kvs)), sorted(this.#contents), `${name} now`);
+      const current = await this.#client.kv.range(prefixRange(PREFIX), options);
+      assert.deepEqual(sorted(toContents(current.kvs)), sorted(this.#contents), `${name} now`);
       const { revision, contents } = this.#pick(this.#trace);
-      const then = await this.#client.history.rangeAt(
+      const historical = await this.#client.history.rangeAt(
         { ...prefixRange(PREFIX), revision },
         options,
       );
-      assert.deepEqual(sorted(contentsOf(then.kvs)), sorted(contents), `${name} at ${revision}`);
+      assert.deepEqual(sorted(toContents(historical.kvs)), sorted(contents), `${name} at ${revision}`);
       const outside = await this.#client.kv.get("undo0", options);
-      assert.equal(Buffer.from(outside?.value ?? []).toString(), String(this.#outside));
+      assert.equal(Buffer.from(outside?.value ?? []).toString(), String(this.#outsideWrites));
     }
   }
 }
 
-export async function undoRun({
+export async function runUndoWorkload({
   seed,
   edits,
   undos,
   log = () => undefined,
-}: UndoRunOptions): Promise<void> {
+}: UndoWorkloadOptions): Promise<void> {
   const cluster = await Cluster.start({ size: 3 });
-  const run = new UndoRun(cluster, seed);
+  const run = new UndoWorkload(cluster, seed);
   const killAt = Math.floor(edits / 3);
   const restartAt = Math.floor(edits / 2);
-  const every = Math.floor(edits / undos);
+  const undoInterval = Math.floor(edits / undos);
   let killed: Member | undefined;
   try {
     for (let i = 1; i <= edits; i++) {
@@ -176,7 +176,7 @@ export async function undoRun({
       if (i % COMPACT_EVERY === 0) await run.compact();
       if (i === killAt) await (killed = await cluster.leader()).kill();
       if (i === restartAt) await killed?.start();
-      if (i % every !== 0) continue;
+      if (i % undoInterval !== 0) continue;
       log(`after ${i} edits: ${await run.undo()}`);
       await run.verify();
     }

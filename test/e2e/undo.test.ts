@@ -1,11 +1,11 @@
 import { test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
-import { undoRun } from "./undo-rounds.ts";
+import { runUndoWorkload } from "./undo-rounds.ts";
 
 const skip = serverKind() === "etcd" && "etcd keeps no history after compaction";
 
 test("undo restores the exact earlier state on every member, despite compactions and a member crash", {
   skip,
 }, async () => {
-  await undoRun({ seed: 1, edits: 120, undos: 4, log: (line) => console.log(line) });
+  await runUndoWorkload({ seed: 1, edits: 120, undos: 4, log: (line) => console.log(line) });
 });

@@ -4,7 +4,7 @@
  * Usage: `node --conditions=source --import tsx test/e2e/undo.ts [--seed 1] [--edits 1000] [--undos 10]`
  */
 import { parseArgs } from "node:util";
-import { undoRun } from "./undo-rounds.ts";
+import { runUndoWorkload } from "./undo-rounds.ts";
 
 const { values } = parseArgs({
   options: {
@@ -14,7 +14,7 @@ const { values } = parseArgs({
   },
 });
 const [seed, edits, undos] = [values.seed, values.edits, values.undos].map(Number);
-await undoRun({
+await runUndoWorkload({
   seed: seed ?? 1,
   edits: edits ?? 0,
   undos: undos ?? 0,

@@ -14,7 +14,7 @@ after(() => cluster.dispose());
 const member = cluster.member(0);
 const client = cluster.clientOf(member);
 
-async function ask(
+async function v2Request(
   method: string,
   path: string,
   form?: Record<string, string>,
@@ -26,36 +26,36 @@ async function ask(
 
 test("both APIs see the same keys", async () => {
   await client.put("greeting").value("hello");
-  assert.equal((await ask("GET", "/keys/greeting")).node?.value, "hello");
-  const { node } = await ask("PUT", "/keys/app/x", { value: "1" });
+  assert.equal((await v2Request("GET", "/keys/greeting")).node?.value, "hello");
+  const { node } = await v2Request("PUT", "/keys/app/x", { value: "1" });
   assert.equal(node?.key, "/app/x");
   assert.equal(await client.get("/app/x").string(), "1");
-  assert.equal((await ask("GET", "/keys/nothing")).errorCode, 100);
+  assert.equal((await v2Request("GET", "/keys/nothing")).errorCode, 100);
 });
 
 test("a watch reports changes made through either API, including compacted ones", async () => {
-  const next = ask("GET", "/keys/jobs?wait=true&recursive=true&waitIndex=1");
+  const next = v2Request("GET", "/keys/jobs?wait=true&recursive=true&waitIndex=1");
   await client.put("/jobs/1").value("a");
   const first = await next;
   assert.deepEqual([first.action, first.node?.key, first.node?.value], ["set", "/jobs/1", "a"]);
-  await ask("DELETE", "/keys/jobs/1");
+  await v2Request("DELETE", "/keys/jobs/1");
   const { header } = await client.put("/other").value("1");
   await client.kv.compact({ revision: header.revision, physical: true });
   const waitIndex = first.node!.modifiedIndex + 1;
-  const second = await ask("GET", `/keys/jobs?wait=true&recursive=true&waitIndex=${waitIndex}`);
+  const second = await v2Request("GET", `/keys/jobs?wait=true&recursive=true&waitIndex=${waitIndex}`);
   assert.deepEqual([second.action, second.node?.key], ["delete", "/jobs/1"]);
 });
 
 test("a node expires after its TTL", async () => {
-  const { node } = await ask("PUT", "/keys/short", { value: "1", ttl: "1" });
-  const event = await ask("GET", `/keys/short?wait=true&waitIndex=${node!.modifiedIndex + 1}`);
+  const { node } = await v2Request("PUT", "/keys/short", { value: "1", ttl: "1" });
+  const event = await v2Request("GET", `/keys/short?wait=true&waitIndex=${node!.modifiedIndex + 1}`);
   assert.equal(event.action, "expire");
 });
 
 test("members and statistics name the same leader", async () => {
-  const { id, name } = (await ask("GET", "/members/leader")) as { id?: string; name?: string };
+  const { id, name } = (await v2Request("GET", "/members/leader")) as { id?: string; name?: string };
   assert.equal(name, member.name);
-  const self = (await ask("GET", "/stats/self")) as { leaderInfo?: { leader: string } };
+  const self = (await v2Request("GET", "/stats/self")) as { leaderInfo?: { leader: string } };
   assert.equal(self.leaderInfo?.leader, id);
   const machines = await fetch(`${member.clientUrl}/v2/machines`);
   assert.equal(await machines.text(), member.clientUrl);
@@ -71,8 +71,8 @@ test("with auth enabled, a client needs a user name and password", async () => {
   const root = { user: "root", password: "secret" };
   assert.equal((await send("PUT", "/auth/users/root", root)).status, 201);
   assert.equal((await send("PUT", "/auth/enable")).status, 200);
-  assert.equal((await ask("GET", "/keys/greeting?wait=true")).errorCode, 110);
-  assert.equal((await ask("PUT", "/keys/greeting", { value: "2" })).errorCode, 110);
+  assert.equal((await v2Request("GET", "/keys/greeting?wait=true")).errorCode, 110);
+  assert.equal((await v2Request("PUT", "/keys/greeting", { value: "2" })).errorCode, 110);
   assert.equal((await send("GET", "/keys/greeting", undefined, "wrong")).status, 401);
   assert.equal((await send("GET", "/keys/greeting")).status, 200);
   assert.equal((await send("DELETE", "/auth/enable")).status, 200);

@@ -10,10 +10,10 @@ import { serverKind } from "../harness/server-kind.ts";
 const skip = serverKind() === "kvorum" ? false : "etcd logs different messages";
 
 /** Starts the member and expects it to exit on its own, with all these messages in its log. */
-async function assertExitsWith(member: Member, ...texts: string[]): Promise<void> {
+async function assertExitsWith(member: Member, ...messages: string[]): Promise<void> {
   member.spawn();
   await member.exited();
-  for (const text of texts)
+  for (const text of messages)
     assert.ok(member.hasLogged(text), `"${text}" was not logged:\n${member.logTail()}`);
 }
 

@@ -61,13 +61,13 @@ async function makeWritable(dir: string): Promise<void> {
 }
 
 async function adaptRobustness(dir: string): Promise<void> {
-  const change = async (path: string, from: string, to: string): Promise<void> => {
+  const patch = async (path: string, from: string, to: string): Promise<void> => {
     const text = await readFile(join(dir, path), "utf8");
     if (!text.includes(from)) throw new Error(`${path} does not contain ${from}`);
     await writeFile(join(dir, path), text.replaceAll(from, to));
   };
-  await change("report/wal.go", "func ReadWAL(", "func readWALOfEtcd(");
+  await patch("report/wal.go", "func ReadWAL(", "func readWALOfEtcd(");
   await copyFile(join(import.meta.dirname, "read-wal.go"), join(dir, "report/read-wal.go"));
   // Faults are injected externally, because Kvorum has no failpoints.
-  await change("scenarios/scenarios.go", "WithGoFailEnabled(true)", "WithGoFailEnabled(false)");
+  await patch("scenarios/scenarios.go", "WithGoFailEnabled(true)", "WithGoFailEnabled(false)");
 }

@@ -18,7 +18,7 @@ import { pipeline } from "node:stream/promises";
 import { parseArgs } from "node:util";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { goTools } from "../harness/go-tools.ts";
-import { runCommand, start } from "../harness/run-command.ts";
+import { runCommand, startCommand } from "../harness/run-command.ts";
 import { buildSuite, type BuiltSuite, type Suite, SUITES } from "./build-suite.ts";
 import { unsupportedTests } from "./unsupported-tests.ts";
 
@@ -46,7 +46,7 @@ async function createBinDir(): Promise<string> {
 }
 
 /** Sets up a network with an address other than 127.0.0.1, which some tests need. */
-const NETWORK =
+const NETWORK_SETUP =
   "ip link set lo up && ip address add 10.99.0.1/24 dev lo && ip route add default dev lo";
 
 /**
@@ -54,7 +54,7 @@ const NETWORK =
  * network namespace, because the suites use fixed ports.
  */
 async function isolationPrefix(): Promise<string[]> {
-  const command = ["unshare", "--net", "sh", "-c", `${NETWORK} && exec "$@" 2>&1`, "sh"];
+  const command = ["unshare", "--net", "sh", "-c", `${NETWORK_SETUP} && exec "$@" 2>&1`, "sh"];
   const [program, ...args] = [...command, "true"];
   const isAllowed = await runCommand(program, args).then(
     ({ code }) => code === 0,
@@ -71,13 +71,13 @@ function exactPattern(test: string): string {
     .join("/");
 }
 
-interface Count {
+interface Counts {
   PASS: number;
   FAIL: number;
   SKIP: number;
 }
 
-async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Count> {
+async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Counts> {
   const skipped = unsupportedTests[suite];
   const tsx = import.meta.resolve("tsx");
   const printLog = join(import.meta.dirname, "print-log.ts");
@@ -94,12 +94,12 @@ async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Count> {
   ];
   const command = [program, "-bin-dir", await createBinDir(), ...flags, ...selection];
   const [file = "", ...args] = [...(await isolationPrefix()), ...command];
-  const child = start(file, args, { cwd, env });
+  const child = startCommand(file, args, { cwd, env });
   const log = `${program}.log`;
-  const count: Count = { PASS: 0, FAIL: 0, SKIP: 0 };
+  const count: Counts = { PASS: 0, FAIL: 0, SKIP: 0 };
   createInterface({ input: child.stdout! }).on("line", (line) => {
     const [, outcome] = /^--- (PASS|FAIL|SKIP): /.exec(line) ?? [];
-    if (outcome !== undefined) count[outcome as keyof Count]++;
+    if (outcome !== undefined) count[outcome as keyof Counts]++;
     if (/^\s*--- (PASS|FAIL|SKIP)|^panic:/.test(line)) console.log(line);
   });
   await pipeline(child.stdout!, createWriteStream(log));

@@ -3,7 +3,7 @@ import type { Suite } from "./build-suite.ts";
 
 const BBOLT = "opens etcd's database file in the data directory";
 const FAILPOINTS = "needs etcd's compiled-in failpoints";
-const ALERTS =
+const TLS_ALERTS =
   "expects a TLS alert that Node.js cannot send, because it checks names only after the handshake";
 
 export const unsupportedTests: Readonly<Record<Suite, Readonly<Record<string, string>>>> = {
@@ -23,8 +23,8 @@ export const unsupportedTests: Readonly<Record<Suite, Readonly<Record<string, st
     TestBreakConsistentIndexNewerThanSnapshot: BBOLT,
     TestRestoreCompactionRevBump: "starts a member on a data directory restored by etcdutl",
     TestFailoverOnDefrag: FAILPOINTS,
-    TestEtcdPeerCNAuth: ALERTS,
-    TestEtcdPeerMultiCNAuth: ALERTS,
+    TestEtcdPeerCNAuth: TLS_ALERTS,
+    TestEtcdPeerMultiCNAuth: TLS_ALERTS,
     TestEtcdPeerLocalAddr:
       "uses the same name for the CA and the members, which OpenSSL treats as self-signed",
     TestNoMetricsMissing: "expects Go runtime and bbolt metrics",

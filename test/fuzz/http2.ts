@@ -17,8 +17,8 @@ const { values } = parseArgs({
  * Number of sessions before the baseline heap measurement, so that compiled code and warm caches do not count
  * as leaks.
  */
-const WARM_SESSIONS = 2000;
-const GROWN_MIB_MAX = 8;
+const WARMUP_SESSIONS = 2000;
+const HEAP_GROWTH_MIB_MAX = 8;
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
@@ -37,14 +37,14 @@ process.on("uncaughtException", (error) => {
   console.error(`seed ${current} failed; reproduce it with --seed=${current}`, error);
   process.exit(1);
 });
-let warmBytes = heapBytes();
+let baselineBytes = heapBytes();
 for (let seed = first; ; seed++) {
   current = seed;
   await runFuzzSession(seed);
   sessions += 1;
-  if (sessions === WARM_SESSIONS) warmBytes = heapBytes();
+  if (sessions === WARMUP_SESSIONS) baselineBytes = heapBytes();
   if (values.seed !== undefined || Date.now() >= endMs) break;
 }
-const grownMiB = (heapBytes() - warmBytes) / 2 ** 20;
-console.log(`${sessions} sessions from seed ${first}, heap grown by ${grownMiB.toFixed(1)} MiB`);
-if (grownMiB > GROWN_MIB_MAX) process.exitCode = 1;
+const growthMiB = (heapBytes() - baselineBytes) / 2 ** 20;
+console.log(`${sessions} sessions from seed ${first}, heap grown by ${growthMiB.toFixed(1)} MiB`);
+if (growthMiB > HEAP_GROWTH_MIB_MAX) process.exitCode = 1;

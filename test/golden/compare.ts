@@ -3,7 +3,7 @@ import { intentionalDifference } from "./differences.ts";
 import type { Combination, Entry } from "./session.ts";
 
 /** Returns the lines that appear in only one of the outputs, in order. */
-function difference(expected: string, actual: string): string {
+function diffLines(expected: string, actual: string): string {
   const [before, after] = [expected.split("\n"), actual.split("\n")];
   const missing = before.filter((line) => !after.includes(line)).map((line) => `  - ${line}\n`);
   const added = after.filter((line) => !before.includes(line)).map((line) => `  + ${line}\n`);
@@ -24,9 +24,9 @@ export function compareEntries(
   const mismatches: string[] = [];
   for (const [i, { title, text }] of expected.entries()) {
     const expectedText = intentionalDifference(scenario, title, combination) ?? text;
-    const other = actual[i];
-    if (other?.title === title && other.text === expectedText) continue;
-    const detail = other?.title === title ? difference(expectedText, other.text) : "  not run\n";
+    const actualEntry = actual[i];
+    if (actualEntry?.title === title && actualEntry.text === expectedText) continue;
+    const detail = actualEntry?.title === title ? diffLines(expectedText, actualEntry.text) : "  not run\n";
     mismatches.push(`  ${title}\n${detail}`);
   }
   return mismatches;

@@ -9,31 +9,31 @@ export interface Difference {
   /** The title of the entry. */
   readonly title: string;
   /** The program that causes the difference. */
-  readonly of: "kvorumctl" | "kvorum";
+  readonly program: "kvorumctl" | "kvorum";
   /** The expected output, in the format of the golden files. */
-  readonly says: string;
+  readonly output: string;
 }
 
-const GTE = 'txn <<< "mod(\\"foo\\") >= \\"1\\"\\n\\nget yes\\n\\nget no\\n\\n"';
+const GTE_TXN = 'txn <<< "mod(\\"foo\\") >= \\"1\\"\\n\\nget yes\\n\\nget no\\n\\n"';
 
 export const DIFFERENCES: readonly Difference[] = [
   {
     scenario: "txn",
-    title: `$ ${GTE}`,
-    of: "kvorumctl",
-    says: "! Error: Unknown result op\nexit 2\n",
+    title: `$ ${GTE_TXN}`,
+    program: "kvorumctl",
+    output: "! Error: Unknown result op\nexit 2\n",
   },
   {
     scenario: "lease",
     title: "$ lease revoke {fifth} -w protobuf",
-    of: "kvorumctl",
-    says: "| 1: {1: {clusterDec} 2: {memberDec} 3: 6 4: <n>}\n",
+    program: "kvorumctl",
+    output: "| 1: {1: {clusterDec} 2: {memberDec} 3: 6 4: <n>}\n",
   },
   {
     scenario: "concurrency",
     title: "$ lease list",
-    of: "kvorumctl",
-    says: "| found 0 leases\n",
+    program: "kvorumctl",
+    output: "| found 0 leases\n",
   },
   ...[
     "$ ETCDCTL_ENDPOINTS={endpoint} ETCDCTL_MAX_REQUEST_BYTES=5 put a 1234567890",
@@ -43,15 +43,15 @@ export const DIFFERENCES: readonly Difference[] = [
       ({
         scenario: "environment",
         title,
-        of: "kvorumctl",
-        says: "! Error: rpc error: code = ResourceExhausted desc = trying to send message larger than max (5)\nexit 1\n",
+        program: "kvorumctl",
+        output: "! Error: rpc error: code = ResourceExhausted desc = trying to send message larger than max (5)\nexit 1\n",
       }) as const,
   ),
   {
     scenario: "unreachable",
     title: "$ get a --endpoints=ftp://{endpoint} --command-timeout=300ms",
-    of: "kvorumctl",
-    says: "",
+    program: "kvorumctl",
+    output: "",
   },
 ];
 
@@ -63,6 +63,6 @@ export function intentionalDifference(
 ): string | undefined {
   return DIFFERENCES.find(
     (one) =>
-      one.scenario === scenario && one.title === title && (one.of === ctl || one.of === server),
-  )?.says;
+      one.scenario === scenario && one.title === title && (one.program === ctl || one.program === server),
+  )?.output;
 }

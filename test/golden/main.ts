@@ -20,7 +20,7 @@ const OTHERS: readonly Combination[] = [
 ];
 
 /** Returns the combinations to run, with the reference first. */
-function combinationsOf({
+function getCombinations({
   members,
   kvorumctlOnly,
 }: Scenario): readonly [Combination, ...Combination[]] {
@@ -31,32 +31,32 @@ function combinationsOf({
   return [REFERENCE, ...(members === 0 ? OTHERS.slice(2) : OTHERS)];
 }
 
-async function check(scenario: Scenario): Promise<number> {
-  const combinations = combinationsOf(scenario);
+async function checkScenario(scenario: Scenario): Promise<number> {
+  const combinations = getCombinations(scenario);
   const [expected = [], ...others] = await Promise.all(
     combinations.map((combination) => runScenario(scenario, combination)),
   );
   if (process.env["REWRITE"] !== undefined) writeRecorded(scenario.name, expected);
-  let different = 0;
+  let mismatchCount = 0;
   for (const [i, entries] of others.entries()) {
     const combination = combinations[i + 1] as Combination;
-    const found = compareEntries(scenario.name, combination, expected, entries);
-    different += found.length;
-    for (const text of found) {
+    const mismatches = compareEntries(scenario.name, combination, expected, entries);
+    mismatchCount += mismatches.length;
+    for (const text of mismatches) {
       console.log(`${scenario.name}: ${combination.ctl} with ${combination.server}\n${text}`);
     }
   }
   const count = invocationCount(scenario);
   console.log(
-    `${scenario.name}: ${count} invocations, ${combinations.length} combinations, ${different} differences`,
+    `${scenario.name}: ${count} invocations, ${combinations.length} combinations, ${mismatchCount} differences`,
   );
-  return different;
+  return mismatchCount;
 }
 
 const requested = process.argv.slice(2);
 const selected = SCENARIOS.filter(({ name }) => requested.length === 0 || requested.includes(name));
 let total = 0;
-for (const scenario of selected) total += await check(scenario);
+for (const scenario of selected) total += await checkScenario(scenario);
 const invocations = selected.reduce((sum, scenario) => sum + invocationCount(scenario), 0);
 console.log(`${invocations} invocations, ${total} differences`);
 process.exit(total === 0 ? 0 : 1);

@@ -10,7 +10,7 @@ const LOG_LINE = /^\{"level":[^\n]*\}\r?$/gm;
 const VOLATILE_FIELDS = new Set(["ts", "caller", "logger", "stacktrace"]);
 
 /** Strips the time and source location from a log line. */
-function logLine(line: string): string {
+function stripVolatileFields(line: string): string {
   try {
     const fields = Object.entries(JSON.parse(line) as object);
     return JSON.stringify(
@@ -43,11 +43,11 @@ export function normalize(
   placeholders: Placeholders,
   replacements: Replacements = [],
 ): string {
-  let normal = text.replaceAll(LIBRARY_LOG, "").replaceAll(CAUSE_LINES, "");
-  normal = normal.replaceAll(LOG_LINE, logLine);
-  normal = placeholders.mask(normal).replaceAll(PROTO_TERM, "$1<n>");
+  let normalized = text.replaceAll(LIBRARY_LOG, "").replaceAll(CAUSE_LINES, "");
+  normalized = normalized.replaceAll(LOG_LINE, stripVolatileFields);
+  normalized = placeholders.mask(normalized).replaceAll(PROTO_TERM, "$1<n>");
   for (const [pattern, replacement] of [...PATTERNS, ...replacements]) {
-    normal = normal.replaceAll(pattern, replacement);
+    normalized = normalized.replaceAll(pattern, replacement);
   }
-  return normal;
+  return normalized;
 }

@@ -32,7 +32,7 @@ export class Placeholders {
 
   /** Replaces placeholders with their values. */
   expand(text: string): string {
-    return text.replaceAll(/\{(\w+)\}/g, (whole, name: string) => this.#values.get(name) ?? whole);
+    return text.replaceAll(/\{(\w+)\}/g, (match, name: string) => this.#values.get(name) ?? match);
   }
 
   /** Replaces values with their placeholders. */

@@ -1,10 +1,10 @@
 /** Runs the two CLIs as subprocesses. kvorumctl can also run in-process, which is much faster. */
 import type { ChildProcess } from "node:child_process";
 import { Readable } from "node:stream";
-import type { Host } from "../../packages/ctl/src/host/host.ts";
+import type { Io } from "../../packages/ctl/src/host/host.ts";
 import { unstyled } from "../../packages/ctl/src/host/style.ts";
 import { run } from "../../packages/ctl/src/run.ts";
-import { bareEnvironment, start } from "../harness/run-command.ts";
+import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import type { CommandLine } from "./scenario.ts";
 
@@ -31,10 +31,10 @@ export class RunningProcess {
   readonly #title: string;
 
   constructor(program: readonly string[], command: CommandLine, { pty, cwd }: RunOptions) {
-    const [file = "", ...before] = program;
-    const env = bareEnvironment(command.env);
+    const [file = "", ...baseArgs] = program;
+    const env = minimalEnv(command.env);
     this.#title = command.args.join(" ");
-    this.#child = start(file, [...before, ...command.args], { env, cwd, pty: pty ?? false });
+    this.#child = startCommand(file, [...baseArgs, ...command.args], { env, cwd, pty: pty ?? false });
     this.#child.stdout?.on("data", (chunk: Buffer) => this.#stdout.push(chunk));
     this.#child.stderr?.on("data", (chunk: Buffer) => this.#stderr.push(chunk));
     this.#child.stdin?.on("error", () => undefined); // The process may exit without reading its input.
@@ -85,7 +85,7 @@ export function runProcess(
   return running.outcome();
 }
 
-class CapturingHost implements Host {
+class CapturingIo implements Io {
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly stdin: Readable;
@@ -97,7 +97,7 @@ class CapturingHost implements Host {
 
   constructor({ args, env }: CommandLine, input: string) {
     this.args = args;
-    this.env = bareEnvironment(env);
+    this.env = minimalEnv(env);
     this.stdin = Readable.from(input === "" ? [] : [Buffer.from(input)]);
   }
 
@@ -113,18 +113,18 @@ class CapturingHost implements Host {
     return Promise.resolve();
   }
 
-  styleOf(): Promise<typeof unstyled> {
+  loadStyle(): Promise<typeof unstyled> {
     return Promise.resolve(unstyled);
   }
 }
 
 export async function runInProcess(command: CommandLine, input = ""): Promise<Outcome> {
-  const host = new CapturingHost(command, input);
+  const io = new CapturingIo(command, input);
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<string>((resolve) => {
     timer = setTimeout(() => resolve("timed out"), TIMEOUT_MS);
   });
-  const exit = await Promise.race([run(host), timeout]);
+  const exit = await Promise.race([run(io), timeout]);
   clearTimeout(timer);
-  return { stdout: Buffer.concat(host.stdout), stderr: Buffer.concat(host.stderr), exit };
+  return { stdout: Buffer.concat(io.stdout), stderr: Buffer.concat(io.stderr), exit };
 }

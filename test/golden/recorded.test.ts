@@ -30,9 +30,9 @@ describe("kvorumctl with Kvorum prints the same as etcdctl with etcd", { concurr
 test("the scenarios have enough invocations, and no intentional difference is stale", () => {
   const counts = SCENARIOS.map(invocationCount);
   assert.ok(counts.reduce((sum, count) => sum + count, 0) >= INVOCATIONS_MIN);
-  for (const { scenario, title, says } of DIFFERENCES) {
+  for (const { scenario, title, output } of DIFFERENCES) {
     const entry = readRecorded(scenario).find((one) => one.title === title);
     assert.ok(entry, `${scenario} has no ${title}`);
-    assert.notEqual(entry.text, says);
+    assert.notEqual(entry.text, output);
   }
 });

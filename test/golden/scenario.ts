@@ -23,7 +23,7 @@ export interface Invocation {
   readonly lease?: string;
   /** The placeholder name for the added member's ID in the output. */
   readonly newMember?: string;
-  readonly same?: Replacements;
+  readonly masks?: Replacements;
   /** Sorts the output lines, because their order depends on IDs. */
   readonly sorted?: true;
 }
@@ -37,10 +37,10 @@ export type Action =
       readonly begin: string;
       readonly run: string;
       readonly pty?: true;
-      readonly same?: Replacements;
+      readonly masks?: Replacements;
     }
   | { readonly type: string; readonly text: string }
-  | { readonly until: string; readonly shows: RegExp }
+  | { readonly until: string; readonly matches: RegExp }
   /** Stops the command with a signal or by closing its stdin, and records its output. */
   | { readonly end: string; readonly signal?: NodeJS.Signals }
   /** Writes a file under {dir}, from a string or a fixture. `.gz` fixtures are decompressed. */
@@ -53,9 +53,9 @@ export interface Scenario {
   /** The cluster size, or 0 for commands that need no server. */
   readonly members: 0 | 1 | 3;
   /** Disables the default `--endpoints` and timeout flags. */
-  readonly bare?: true;
+  readonly omitEndpoints?: true;
   /** Set when the reference is etcdutl instead of etcdctl. */
-  readonly utl?: true;
+  readonly usesEtcdutl?: true;
   /** Set when only kvorumctl has the commands. The reference is kvorumctl with etcd. */
   readonly kvorumctlOnly?: true;
   readonly steps: readonly Step[];
@@ -73,10 +73,10 @@ const ASSIGNMENT = /^([A-Z][A-Z0-9_]*)=([\s\S]*)$/;
 export function parseCommandLine(text: string): CommandLine {
   const words = (text.match(WORD) ?? []).map((word) => word.replaceAll("'", ""));
   const env: Record<string, string> = {};
-  for (let found = ASSIGNMENT.exec(words[0] ?? ""); found !== null; ) {
-    env[found[1] ?? ""] = found[2] ?? "";
+  for (let match = ASSIGNMENT.exec(words[0] ?? ""); match !== null; ) {
+    env[match[1] ?? ""] = match[2] ?? "";
     words.shift();
-    found = ASSIGNMENT.exec(words[0] ?? "");
+    match = ASSIGNMENT.exec(words[0] ?? "");
   }
   return { env, args: words };
 }

@@ -6,11 +6,11 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
-import { helpStructure } from "../harness/help-structure.ts";
+import { toHelpStructure } from "../harness/help-structure.ts";
 import { Placeholders } from "./placeholders.ts";
 import { normalize } from "./normalize.ts";
 import { type Outcome, runInProcess, RunningProcess, runProcess } from "./programs.ts";
-import { protoText } from "./proto-text.ts";
+import { formatProto } from "./proto-text.ts";
 import { type CommandLine, type Invocation, parseCommandLine } from "./scenario.ts";
 import type { Action, Replacements, Scenario, Step } from "./scenario.ts";
 
@@ -32,11 +32,11 @@ const ID_DIGITS = 16;
 const LONG_TIMEOUTS = ["--command-timeout=30s", "--dial-timeout=30s"];
 
 /** Prefixes each line to distinguish stdout from stderr. `\` marks a missing final newline. */
-function marked(text: string, mark: string): string {
+function prefixLines(text: string, mark: string): string {
   if (text === "") return "";
   const lines = text.replace(/\n$/, "").split("\n");
-  const open = text.endsWith("\n") ? "" : "\\\n";
-  return `${lines.map((line) => `${mark}${line === "" ? "" : ` ${line}`}`).join("\n")}\n${open}`;
+  const noNewlineMark = text.endsWith("\n") ? "" : "\\\n";
+  return `${lines.map((line) => `${mark}${line === "" ? "" : ` ${line}`}`).join("\n")}\n${noNewlineMark}`;
 }
 
 function isProtobuf({ args, env }: CommandLine): boolean {
@@ -62,7 +62,7 @@ class Session {
   readonly #directory = makeTempDir("golden");
   readonly #running = new Map<
     string,
-    { running: RunningProcess; run: string; same: Replacements }
+    { running: RunningProcess; run: string; masks: Replacements }
   >();
 
   constructor(scenario: Scenario, combination: Combination, program: readonly string[]) {
@@ -91,21 +91,21 @@ class Session {
   async step(step: Step): Promise<void> {
     if (typeof step === "string") await this.#invoke({ run: step });
     else if ("run" in step && !("begin" in step)) await this.#invoke(step);
-    else await this.#act(step);
+    else await this.#runAction(step);
   }
 
   #commandLine(run: string): CommandLine {
     const { env, args } = parseCommandLine(run);
-    const fill = (text: string): string => this.#placeholders.expand(text);
-    const isBare = this.#scenario.bare === true || this.#scenario.members === 0;
-    const at = isBare || run.includes("--endpoints") ? [] : [`--endpoints=${fill("{endpoint}")}`];
-    const timeouts = isBare || run.includes("-timeout=") ? [] : LONG_TIMEOUTS;
-    const filled = Object.entries(env).map(([name, value]) => [name, fill(value)]);
-    return { env: Object.fromEntries(filled), args: [...at, ...timeouts, ...args.map(fill)] };
+    const expand = (text: string): string => this.#placeholders.expand(text);
+    const omitsDefaults = this.#scenario.omitEndpoints === true || this.#scenario.members === 0;
+    const endpointArgs = omitsDefaults || run.includes("--endpoints") ? [] : [`--endpoints=${expand("{endpoint}")}`];
+    const timeouts = omitsDefaults || run.includes("-timeout=") ? [] : LONG_TIMEOUTS;
+    const expandedEnv = Object.entries(env).map(([name, value]) => [name, expand(value)]);
+    return { env: Object.fromEntries(expandedEnv), args: [...endpointArgs, ...timeouts, ...args.map(expand)] };
   }
 
   async #invoke(invocation: Invocation): Promise<void> {
-    const { run, pty, same } = invocation;
+    const { run, pty, masks } = invocation;
     const command = this.#commandLine(run);
     const input =
       invocation.input === undefined ? undefined : this.#placeholders.expand(invocation.input);
@@ -115,9 +115,9 @@ class Session {
       ? await runInProcess(command, input)
       : await runProcess(this.#program, command, { input, pty, cwd: this.#directory });
     this.#captureIds(invocation, outcome.stdout.toString());
-    const typed = input === undefined ? "" : ` <<< ${JSON.stringify(invocation.input)}`;
-    this.#write(`${pty === true ? "pty" : ""}$ ${run}${typed}`, command, outcome, {
-      same: same ?? [],
+    const inputSuffix = input === undefined ? "" : ` <<< ${JSON.stringify(invocation.input)}`;
+    this.#record(`${pty === true ? "pty" : ""}$ ${run}${inputSuffix}`, command, outcome, {
+      masks: masks ?? [],
       isSorted: invocation.sorted === true,
     });
   }
@@ -132,55 +132,55 @@ class Session {
     if (newMember !== undefined) capture(newMember, /Member +(?<hex>\w+) added/);
   }
 
-  #write(
+  #record(
     title: string,
     command: CommandLine,
     { stdout, stderr, exit }: Outcome,
-    { same, isSorted }: { same: Replacements; isSorted: boolean },
+    { masks, isSorted }: { masks: Replacements; isSorted: boolean },
   ): void {
     const isMessage = isProtobuf(command) && (exit === 0 || typeof exit === "string");
-    const raw = isMessage ? `${protoText(stdout)}\n` : stdout.toString();
-    const normalized = (text: string): string => {
-      const comparable = this.#scenario.kvorumctlOnly === true ? text : helpStructure(text);
-      const normal = normalize(comparable, this.#placeholders, same);
-      return isSorted ? normal.split("\n").toSorted().join("\n").replace(/^\n/, "") : normal;
+    const raw = isMessage ? `${formatProto(stdout)}\n` : stdout.toString();
+    const normalizeOutput = (text: string): string => {
+      const comparable = this.#scenario.kvorumctlOnly === true ? text : toHelpStructure(text);
+      const masked = normalize(comparable, this.#placeholders, masks);
+      return isSorted ? masked.split("\n").toSorted().join("\n").replace(/^\n/, "") : masked;
     };
     const end = exit === 0 ? "" : `exit ${exit}\n`;
-    const text = marked(normalized(raw), "|") + marked(normalized(stderr.toString()), "!") + end;
+    const text = prefixLines(normalizeOutput(raw), "|") + prefixLines(normalizeOutput(stderr.toString()), "!") + end;
     // A title must be a single line in the golden file.
     this.entries.push({ title: title.replaceAll("\n", String.raw`\n`), text });
   }
 
-  async #act(action: Action): Promise<void> {
+  async #runAction(action: Action): Promise<void> {
     if ("begin" in action) {
-      const { begin, run, pty, same = [] } = action;
+      const { begin, run, pty, masks = [] } = action;
       const options = { pty, cwd: this.#directory };
       const running = new RunningProcess(this.#program, this.#commandLine(run), options);
-      this.#running.set(begin, { running, run: `${pty === true ? "pty" : ""}$ ${run} &`, same });
+      this.#running.set(begin, { running, run: `${pty === true ? "pty" : ""}$ ${run} &`, masks });
     } else if ("file" in action) {
       this.#writeFile(action);
     } else if ("type" in action) {
-      this.#named(action.type).running.type(this.#placeholders.expand(action.text));
+      this.#getRunning(action.type).running.type(this.#placeholders.expand(action.text));
     } else if ("until" in action) {
-      await this.#named(action.until).running.waitForOutput(action.shows);
+      await this.#getRunning(action.until).running.waitForOutput(action.matches);
     } else {
       await this.#end(action.end, action.signal);
     }
   }
 
-  #named(name: string): { running: RunningProcess; run: string; same: Replacements } {
+  #getRunning(name: string): { running: RunningProcess; run: string; masks: Replacements } {
     const found = this.#running.get(name);
     if (found === undefined) throw new Error(`no background command is named ${name}`);
     return found;
   }
 
   async #end(name: string, signal: NodeJS.Signals | undefined): Promise<void> {
-    const { running, run, same } = this.#named(name);
+    const { running, run, masks } = this.#getRunning(name);
     if (signal === undefined) running.endInput();
     else running.signal(signal);
     const outcome = await running.outcome();
     this.#running.delete(name);
-    this.#write(run, parseCommandLine(run), outcome, { same, isSorted: false });
+    this.#record(run, parseCommandLine(run), outcome, { masks, isSorted: false });
   }
 
   #writeFile({ file, text, from }: Extract<Action, { file: string }>): void {
@@ -200,18 +200,18 @@ class Session {
   }
 }
 
-async function programOf(scenario: Scenario, { ctl }: Combination): Promise<readonly string[]> {
+async function resolveProgram(scenario: Scenario, { ctl }: Combination): Promise<readonly string[]> {
   if (ctl === "kvorumctl") return launcher(ctl);
   const tools = await goTools("etcdctl", "etcdutl");
   if (tools.skip !== false) throw new Error(tools.skip);
-  return [scenario.utl === true ? tools.path.etcdutl : tools.path.etcdctl];
+  return [scenario.usesEtcdutl === true ? tools.path.etcdutl : tools.path.etcdctl];
 }
 
 export async function runScenario(
   scenario: Scenario,
   combination: Combination,
 ): Promise<readonly Entry[]> {
-  const session = new Session(scenario, combination, await programOf(scenario, combination));
+  const session = new Session(scenario, combination, await resolveProgram(scenario, combination));
   const cluster =
     scenario.members === 0 ? undefined : await startCluster(combination.server, scenario.members);
   try {

@@ -9,11 +9,11 @@ import { join } from "node:path";
 
 const children = new Set<ChildProcess>();
 const dirs = new Set<string>();
-const releases = new Set<() => void>();
+const exitHooks = new Set<() => void>();
 
 function cleanUp(): void {
   for (const child of children) child.kill("SIGKILL");
-  for (const release of releases) release();
+  for (const hook of exitHooks) hook();
   if (process.env["KVORUM_TEST_KEEP"] !== undefined) return;
   for (const dir of dirs) rmSync(dir, { recursive: true, force: true });
 }
@@ -36,7 +36,7 @@ export function makeTempDir(label: string): string {
   return dir;
 }
 
-/** Runs `release` when this process exits. */
-export function atExit(release: () => void): void {
-  releases.add(release);
+/** Runs `hook` when this process exits. */
+export function atExit(hook: () => void): void {
+  exitHooks.add(hook);
 }

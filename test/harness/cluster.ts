@@ -90,10 +90,10 @@ export class Cluster {
   }
 
   async startAll(): Promise<void> {
-    const down = this.members.filter((member) => !member.running);
-    for (const member of down) member.spawn();
+    const stopped = this.members.filter((member) => !member.running);
+    for (const member of stopped) member.spawn();
     try {
-      await Promise.all(down.map((member) => member.ready()));
+      await Promise.all(stopped.map((member) => member.ready()));
     } catch (error) {
       console.error(this.logs());
       await this.dispose();
@@ -138,9 +138,9 @@ export class Cluster {
       const statuses = await Promise.all(
         running.map(async (member) => ({ member, ...(await this.statusOf(member)) })),
       );
-      const own = statuses.find((response) => response.leader === response.id);
-      const votes = statuses.filter((response) => response.leader === own?.id);
-      return votes.length * 2 > statuses.length ? own?.member : undefined;
+      const leaderStatus = statuses.find((response) => response.leader === response.id);
+      const agreeing = statuses.filter((response) => response.leader === leaderStatus?.id);
+      return agreeing.length * 2 > statuses.length ? leaderStatus?.member : undefined;
     }, "a leader");
   }
 

@@ -14,9 +14,9 @@ export function corruptValue(member: Member, value: string): void {
   for (const file of files.filter((name) => name.endsWith(".ldb"))) {
     const path = join(member.dataDir, file);
     const bytes = readFileSync(path);
-    const at = bytes.indexOf(value);
-    if (at < 0) continue;
-    bytes[at]! ^= 1;
+    const offset = bytes.indexOf(value);
+    if (offset < 0) continue;
+    bytes[offset]! ^= 1;
     writeFileSync(path, bytes);
     found += 1;
   }

@@ -1,7 +1,7 @@
 /** Runs a CLI: etcdctl, or kvorumctl, which must behave the same. */
 import assert from "node:assert/strict";
 import { goTools } from "./go-tools.ts";
-import { bareEnvironment, runCommand, type RunOptions, type RunResult } from "./run-command.ts";
+import { minimalEnv, runCommand, type RunOptions, type RunResult } from "./run-command.ts";
 import { launcher } from "./server-kind.ts";
 
 export type CtlName = "etcdctl" | "kvorumctl";
@@ -24,16 +24,16 @@ export class Ctl {
     this.endpoints = endpoints;
   }
 
-  at(endpoints: string): Ctl {
+  withEndpoints(endpoints: string): Ctl {
     return new Ctl(this.name, this.command, endpoints);
   }
 
   /** Runs a command to completion, regardless of its exit code. */
   run(args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
-    const [program = "", ...before] = this.command;
-    return runCommand(program, [...before, `--endpoints=${this.endpoints}`, ...args], {
+    const [program = "", ...baseArgs] = this.command;
+    return runCommand(program, [...baseArgs, `--endpoints=${this.endpoints}`, ...args], {
       ...options,
-      env: bareEnvironment(options.env),
+      env: minimalEnv(options.env),
     });
   }
 

@@ -42,11 +42,11 @@ const MODULES: Readonly<Partial<Record<GoTool, string>>> = {
   v2session: V2,
 };
 
-function moduleOf(tool: GoTool): string {
+function moduleDir(tool: GoTool): string {
   return MODULES[tool] ?? GO;
 }
 
-const targetOf = (tool: GoTool): string => join(moduleOf(tool), "bin", tool);
+const binaryPath = (tool: GoTool): string => join(moduleDir(tool), "bin", tool);
 
 export type GoTool = keyof typeof PACKAGES;
 
@@ -55,7 +55,7 @@ export type GoTools<T extends GoTool> =
   | { readonly skip: false; readonly path: Readonly<Record<T, string>> }
   | { readonly skip: string };
 
-const MINOR_MIN = 26;
+const GO_MINOR_MIN = 26;
 
 async function go(module: string, args: readonly string[]): Promise<string> {
   const options = { cwd: module, env: process.env, timeoutMs: 240_000 };
@@ -73,10 +73,10 @@ async function skipReason(module: string): Promise<string | undefined> {
   try {
     version = await go(module, ["env", "GOVERSION"]);
   } catch {
-    return `no Go 1.${MINOR_MIN} or newer on this machine`;
+    return `no Go 1.${GO_MINOR_MIN} or newer on this machine`;
   }
-  if (Number(/^go1\.(\d+)/.exec(version)?.[1] ?? 0) < MINOR_MIN) {
-    return `Go 1.${MINOR_MIN} or newer is needed, this machine has ${version}`;
+  if (Number(/^go1\.(\d+)/.exec(version)?.[1] ?? 0) < GO_MINOR_MIN) {
+    return `Go 1.${GO_MINOR_MIN} or newer is needed, this machine has ${version}`;
   }
   try {
     await go(module, ["mod", "download"]);
@@ -86,7 +86,7 @@ async function skipReason(module: string): Promise<string | undefined> {
   }
 }
 
-async function newestSource(module: string): Promise<number> {
+async function newestSourceMtime(module: string): Promise<number> {
   let newest = 0;
   for (const entry of await readdir(module, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile() || entry.parentPath === join(module, "bin")) continue;
@@ -106,17 +106,17 @@ export async function goTools<T extends GoTool>(...tools: readonly T[]): Promise
     );
   }
   for (const tool of tools) {
-    const module = moduleOf(tool);
-    const target = targetOf(tool);
-    const changed = await newestSource(module);
-    if (existsSync(target) && (await stat(target)).mtimeMs >= changed) continue;
+    const module = moduleDir(tool);
+    const target = binaryPath(tool);
+    const sourceMtime = await newestSourceMtime(module);
+    if (existsSync(target) && (await stat(target)).mtimeMs >= sourceMtime) continue;
     const reason = await skipReason(module);
     if (reason !== undefined) return { skip: reason };
     await mkdir(join(module, "bin"), { recursive: true });
-    const built = `${target}.${process.pid}`;
-    await go(module, ["build", "-buildvcs=false", "-ldflags=-s -w", "-o", built, PACKAGES[tool]]);
-    await rename(built, target);
+    const tempPath = `${target}.${process.pid}`;
+    await go(module, ["build", "-buildvcs=false", "-ldflags=-s -w", "-o", tempPath, PACKAGES[tool]]);
+    await rename(tempPath, target);
   }
-  const path = Object.fromEntries(tools.map((tool) => [tool, targetOf(tool)]));
+  const path = Object.fromEntries(tools.map((tool) => [tool, binaryPath(tool)]));
   return { skip: false, path: path as Record<T, string> };
 }

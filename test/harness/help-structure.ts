@@ -7,7 +7,7 @@ import type { CommandSpec } from "../../packages/ctl/src/grammar/command-spec.ts
 
 const descendants = (command: CommandSpec): CommandSpec[] =>
   (command.commands ?? []).flatMap((each) => [each, ...descendants(each)]);
-const OWN_COMMANDS = new Set(
+const EXTENSION_COMMANDS = new Set(
   descendants(ROOT).flatMap(({ extension, name, short }) =>
     extension === true ? `${name} ${short}` : [],
   ),
@@ -22,24 +22,24 @@ const DESCRIPTION = /^[\s\S]+?(?=\r?\n\r?\nUsage:[\s\S]*\n(?:Use|Run) "\w+ optio
 const FOOTER = /\b(?:Use|Run) ("\w+ (?:options|[\w -]*\[command\] --help)") .*/g;
 const OPTIONS_TITLE = /^.*\bcommand\b.*:(?=\r?\n\r?\n +--)/;
 const EXAMPLES = /\r?\n\r?\nExamples:(?:(?:\r?\n)+ .*)+/g;
-const OWN_FLAGS = /\r?\n\r?\nFlags that etcdctl does not have:(?:\r?\n +-.*)+/g;
+const EXTENSION_FLAGS = /\r?\n\r?\nFlags that etcdctl does not have:(?:\r?\n +-.*)+/g;
 const COMMAND_LIST = /^(?:Available Commands:|[\w -]+ commands)(?:\r?\n {2}\S.*)+/gm;
 const COMMAND = /(\r?\n {2})(\S+) +(.*)/g;
 const FLAG = /^( {2}(?:-\w,| {3}) --[\w-]+(?: \w+)?) {3,}.*?( \(default .*\))?$/gm;
 
-function commandNames(list: string): string {
+function toCommandNames(list: string): string {
   return list.replaceAll(COMMAND, (_, indent: string, name: string, short: string) =>
-    OWN_COMMANDS.has(`${name} ${short}`) ? "" : indent + name,
+    EXTENSION_COMMANDS.has(`${name} ${short}`) ? "" : indent + name,
   );
 }
 
-export function helpStructure(text: string): string {
+export function toHelpStructure(text: string): string {
   return text
     .replace(DESCRIPTION, "<description>")
     .replace(OPTIONS_TITLE, "<description>")
     .replaceAll(FOOTER, "<see $1>")
     .replaceAll(EXAMPLES, "")
-    .replaceAll(OWN_FLAGS, "")
-    .replaceAll(COMMAND_LIST, commandNames)
+    .replaceAll(EXTENSION_FLAGS, "")
+    .replaceAll(COMMAND_LIST, toCommandNames)
     .replaceAll(FLAG, "$1$2");
 }

@@ -14,7 +14,7 @@ const SUITE = fileURLToPath(import.meta.resolve("../suite.ts"));
 const TIMEOUT_MS = 60_000;
 
 /** Runs a file whose only test, "a broken test", opens a server and then runs the statement `body`. */
-function runBroken(t: TestContext, rest: string, runner: readonly string[]): Promise<RunResult> {
+function runBroken(t: TestContext, body: string, runner: readonly string[]): Promise<RunResult> {
   const dir = realpathSync(mkdtempSync(join(tmpdir(), "kvorum-left-open-")));
   t.after(() => rmSync(dir, { recursive: true }));
   const lines = [
@@ -22,7 +22,7 @@ function runBroken(t: TestContext, rest: string, runner: readonly string[]): Pro
     'import { test } from "node:test";',
     'test("a broken test", async () => {',
     '  await new Promise((resolve) => createServer().listen(0, "127.0.0.1", () => resolve(0)));',
-    `  ${rest}`,
+    `  ${body}`,
     "});",
   ];
   writeFileSync(join(dir, "broken.test.mts"), lines.join("\n"));
@@ -31,36 +31,36 @@ function runBroken(t: TestContext, rest: string, runner: readonly string[]): Pro
 }
 
 /** Returns the Node arguments that run the file as test/unit.ts does. */
-function asUnitTest(more = ""): string[] {
+function unitRunnerArgs(extraCode = ""): string[] {
   const script = [
     `import { limitEachTest, runTestFiles, testThatAllIsClosed } from ${JSON.stringify(RUNNER)};`,
     'await runTestFiles(["broken.test.mts"].map((name) => `${process.cwd()}/${name}`));',
-    more,
+    extraCode,
     "testThatAllIsClosed();",
   ];
   return ["--input-type=module", "--eval", script.join("\n")];
 }
 
-function check({ code, stdout, stderr }: RunResult): void {
+function assertLeakReported({ code, stdout, stderr }: RunResult): void {
   const output = stdout + stderr;
   assert.equal(code, 1, output);
   assert.match(output, /TCPSERVERWRAP of "a broken test"/);
 }
 
 test("a server leaked by a failed unit test is reported", async (t) => {
-  check(await runBroken(t, 'throw new Error("failed");', asUnitTest()));
+  assertLeakReported(await runBroken(t, 'throw new Error("failed");', unitRunnerArgs()));
 });
 
 test("a hanging unit test is aborted and reported", async (t) => {
   const result = await runBroken(
     t,
     "await new Promise(() => 0);",
-    asUnitTest("limitEachTest(2_000);"),
+    unitRunnerArgs("limitEachTest(2_000);"),
   );
-  check(result);
+  assertLeakReported(result);
   assert.match(result.stderr, /did not end: "a broken test"/);
 });
 
 test("a server leaked by a failed test in a suite is reported", async (t) => {
-  check(await runBroken(t, 'throw new Error("failed");', [SUITE, "broken.test.mts"]));
+  assertLeakReported(await runBroken(t, 'throw new Error("failed");', [SUITE, "broken.test.mts"]));
 });

@@ -18,7 +18,7 @@ const sign = `${config.dataDir}.hangs`;
 /** The methods that block on disk I/O. */
 const SLOW = new Set(["write", "writev", "datasync", "sync"]);
 
-function onHangingDisk(file) {
+function onStalledDisk(file) {
   const get = (_target, name) => {
     const member = file[name];
     if (typeof member !== "function") return member;
@@ -33,7 +33,7 @@ function onHangingDisk(file) {
 
 const env = createNodeEnv({ logLevel: "info" });
 const open = env.fs.open.bind(env.fs);
-env.fs.open = async (...words) => onHangingDisk(await open(...words));
+env.fs.open = async (...words) => onStalledDisk(await open(...words));
 const onStopped = (failure) => {
   env.log.fatal("member failed and must stop", { error: failure });
   process.exit(1);

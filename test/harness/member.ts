@@ -8,7 +8,7 @@ import { join } from "node:path";
 import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { trackChild } from "./cleanup.ts";
-import { bareEnvironment } from "./run-command.ts";
+import { minimalEnv } from "./run-command.ts";
 import { PermanentError, waitFor } from "./wait-for.ts";
 
 const READY = "ready to serve client requests";
@@ -99,7 +99,7 @@ export class Member {
     if (this.#child !== undefined) throw new Error(`member ${this.name} is already running`);
     const [program = "", ...args] = this.argv;
     const child = spawn(program, args, {
-      env: bareEnvironment(this.env),
+      env: minimalEnv(this.env),
       cwd: this.#cwd,
       stdio: ["ignore", "pipe", "pipe"],
     });

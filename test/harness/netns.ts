@@ -4,7 +4,7 @@ import { runCommand, type RunOptions, type RunResult } from "./run-command.ts";
 const UNSHARE_FLAGS = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
 /** Returns why a network namespace cannot be created on this host, or false if it can. */
-export async function netnsUnavailable(): Promise<string | false> {
+export async function netnsSkipReason(): Promise<string | false> {
   const result = await runCommand("unshare", [...UNSHARE_FLAGS, "true"]).catch(() => undefined);
   return result?.code === 0 ? false : "cannot create a network namespace on this host";
 }

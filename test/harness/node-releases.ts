@@ -1,6 +1,6 @@
 /** Fetches other Node.js releases for the tests from the npm package `node`. */
 import { join } from "node:path";
-import { failureOf, npmInstall } from "./npm-install.ts";
+import { tryRun, npmInstall } from "./npm-install.ts";
 
 /** Major versions on which Kvorum is tested. */
 export const NODE_MAJORS = [20, 22, 24, 26] as const;
@@ -11,11 +11,11 @@ export const CURRENT_MAJOR: number = Number.parseInt(process.versions.node, 10);
 export type NodeRelease = { readonly path: string } | { readonly skip: string };
 
 /** Fetches the latest release of a major version, or returns the cached one. */
-export async function nodeRelease(major: number): Promise<NodeRelease> {
+export async function fetchNodeRelease(major: number): Promise<NodeRelease> {
   if (major === CURRENT_MAJOR) return { path: process.execPath };
   const installed = await npmInstall(`node-releases/${major}`, `node@${major}`);
   if ("skip" in installed) return installed;
   const path = join(installed.dir, "node_modules/node/bin/node");
-  const failure = await failureOf(path, ["--version"], installed.dir);
+  const failure = await tryRun(path, ["--version"], installed.dir);
   return failure === undefined ? { path } : { skip: `Node.js ${major} does not run: ${failure}` };
 }

@@ -20,12 +20,12 @@ export async function npmInstall(
   mkdirSync(dir, { recursive: true });
   writeFileSync(join(dir, "package.json"), '{ "private": true }\n');
   const args = ["install", "--no-audit", "--no-fund", "--prefix", dir, ...flags, spec];
-  const failure = await failureOf("npm", args, dir);
+  const failure = await tryRun("npm", args, dir);
   return failure === undefined ? { dir } : { skip: `npm cannot fetch ${spec}: ${failure}` };
 }
 
 /** Runs a command. Returns the first line of its stderr if it fails, or undefined if it succeeds. */
-export async function failureOf(
+export async function tryRun(
   program: string,
   args: readonly string[],
   cwd: string,

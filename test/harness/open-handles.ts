@@ -72,7 +72,7 @@ createHook({
  * Returns the stack frames in our own code as `path:line`, innermost first. Empty if the event loop created
  * the resource.
  */
-function ownFrames(stack: string): string[] {
+function projectFrames(stack: string): string[] {
   return [...stack.matchAll(/(?:file:\/\/)?(\/[^\s():]+):(\d+):\d+/g)]
     .filter(([, file = ""]) => file.startsWith(root) && !file.includes("node_modules"))
     .map(([, file = "", line]) => `${relative(root, file)}:${line}`)
@@ -85,7 +85,7 @@ export function currentTest(name: string = current): string {
   return file === undefined ? `"${name}"` : `"${name}" in ${relative(root, file)}`;
 }
 
-function open(): TrackedHandle[] {
+function referencedHandles(): TrackedHandle[] {
   const output: unknown[] = [process.stdout, process.stderr].map((stream) =>
     Reflect.get(stream, "_handle"),
   );
@@ -97,8 +97,8 @@ function open(): TrackedHandle[] {
  * created.
  */
 export function openHandles(): string[] {
-  return open().map(({ kind, createdAt, test }) => {
-    const frames = ownFrames(createdAt.stack ?? "");
+  return referencedHandles().map(({ kind, createdAt, test }) => {
+    const frames = projectFrames(createdAt.stack ?? "");
     const calls = frames.length === 0 ? "" : `, created at ${frames.join(" < ")}`;
     return `${kind} of ${currentTest(test)}${calls}`;
   });
@@ -106,5 +106,5 @@ export function openHandles(): string[] {
 
 /** Unrefs the open resources so that the process can exit. */
 export function releaseHandles(): void {
-  for (const { handle } of open()) handle.unref();
+  for (const { handle } of referencedHandles()) handle.unref();
 }

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { trackChild } from "./cleanup.ts";
 
 export interface RunOptions {
-  /** The command's complete environment. Defaults to `bareEnvironment()`, which omits HOME, LANG and TERM. */
+  /** The command's complete environment. Defaults to `minimalEnv()`, which omits HOME, LANG and TERM. */
   readonly env?: NodeJS.ProcessEnv;
   readonly cwd?: string;
   /** Written to stdin, which is then closed. */
@@ -23,12 +23,12 @@ export interface RunResult {
 const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /** An environment for commands that must not depend on the user's settings. Deprecation warnings are fatal. */
-export function bareEnvironment(extra: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
+export function minimalEnv(extra: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
   return { PATH: process.env["PATH"], NODE_OPTIONS: "--throw-deprecation", ...extra };
 }
 
 /** Starts a command without waiting for it. It is killed when this process exits. */
-export function start(
+export function startCommand(
   file: string,
   args: readonly string[],
   options: RunOptions = {},
@@ -37,7 +37,7 @@ export function start(
     ? ["script", ["-qefc", [file, ...args].map(quote).join(" "), "/dev/null"]]
     : [file, [...args]];
   const child = spawn(program, argv, {
-    env: options.env ?? bareEnvironment(),
+    env: options.env ?? minimalEnv(),
     ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
     stdio: ["pipe", "pipe", "pipe"],
   });
@@ -56,7 +56,7 @@ export function runCommand(
 ): Promise<RunResult> {
   const timeoutMs = options.timeoutMs ?? 30_000;
   return new Promise((resolve, reject) => {
-    const child = start(file, args, options);
+    const child = startCommand(file, args, options);
     const stdout: Buffer[] = [];
     const stderr: Buffer[] = [];
     const timer = setTimeout(() => {

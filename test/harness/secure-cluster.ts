@@ -13,7 +13,7 @@ export interface SecureCluster {
   /** Connects to the first member, with a certificate for the user root. */
   readonly ctl: Ctl;
   /** The directory that holds all certificates and keys. */
-  readonly secrets: string;
+  readonly secretsDir: string;
   readonly caFile: string;
   /** Issues a client certificate for a user. */
   readonly issue: (user: string) => IssuedFiles;
@@ -21,12 +21,12 @@ export interface SecureCluster {
 
 /** Creates members with mTLS on both ports and with the CA key. Does not start them. */
 export async function createSecureCluster(options: ClusterOptions): Promise<SecureCluster> {
-  const secrets = makeTempDir("secrets");
+  const secretsDir = makeTempDir("secrets");
   const testCa = new TestCa();
-  const ca = testCa.writeFile(secrets);
-  const caKey = join(secrets, "ca-key.pem");
+  const ca = testCa.writeFile(secretsDir);
+  const caKey = join(secretsDir, "ca-key.pem");
   writeFileSync(caKey, testCa.key, { mode: 0o600 });
-  const { certFile, keyFile } = testCa.issueFiles(secrets, "root", { commonName: "root" });
+  const { certFile, keyFile } = testCa.issueFiles(secretsDir, "root", { commonName: "root" });
   const flags: Record<string, string> = { "authority-key-file": caKey, ...options.flags };
   for (const side of ["", "peer-"]) {
     flags[`${side}cert-file`] = certFile;
@@ -44,9 +44,9 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
   const command = [...launcher("kvorumctl"), ...tls, "--dial-timeout=25s", "--command-timeout=25s"];
   return {
     cluster,
-    secrets,
+    secretsDir,
     caFile: ca,
-    issue: (commonName) => testCa.issueFiles(secrets, `user-${commonName}`, { commonName }),
+    issue: (commonName) => testCa.issueFiles(secretsDir, `user-${commonName}`, { commonName }),
     ctl: new Ctl("kvorumctl", command, `https://${cluster.member(0).endpoint}`),
   };
 }

@@ -15,7 +15,7 @@ export interface Suite {
   /** The script and its arguments. */
   readonly script: readonly string[];
   /** Set for a suite that does not use node:test. Such a suite counts as one test. */
-  readonly plain?: true;
+  readonly isScript?: true;
   /** The Node executable that runs the script. Defaults to the current one. */
   readonly node?: string;
 }
@@ -58,7 +58,7 @@ export function runSuite(suite: Suite): Promise<Outcome> {
   const report = join(makeTempDir("test-report"), "report.tap");
   const flags = ["--conditions=source", "--import", "tsx"];
   if (suite.node !== undefined) flags.push("--throw-deprecation");
-  const argv = [...flags, ...(suite.plain ? [] : reporters(report)), ...suite.script];
+  const argv = [...flags, ...(suite.isScript ? [] : reporters(report)), ...suite.script];
   const started = performance.now();
   return new Promise((resolve) => {
     const child = spawn(suite.node ?? process.execPath, argv, {
@@ -80,18 +80,18 @@ export function runSuite(suite: Suite): Promise<Outcome> {
       clearTimeout(timer);
       running.delete(child);
       const seconds = (performance.now() - started) / 1000;
-      const counts = suite.plain ? plainCounts(code) : reportCounts(report, code);
+      const counts = suite.isScript ? countsFromExitCode(code) : countsFromReport(report, code);
       resolve({ suite, seconds, output, ...counts });
     });
   });
 }
 
-function plainCounts(code: number | null): Counts {
+function countsFromExitCode(code: number | null): Counts {
   return code === 0 ? { passed: 1, failed: 0, skipped: [] } : { passed: 0, failed: 1, skipped: [] };
 }
 
 /** Counts a suite's results. A process that crashed or was killed without a failed test counts as one failure. */
-function reportCounts(report: string, code: number | null): Counts {
+function countsFromReport(report: string, code: number | null): Counts {
   const text = existsSync(report) ? readFileSync(report, "utf8") : "";
   const count = (name: string): number =>
     Number(new RegExp(`^# ${name} (\\d+)$`, "m").exec(text)?.[1] ?? 0);

@@ -40,11 +40,11 @@ export async function waitFor<T>(
 /** Waits until `count()` has increased by `increase`. Times out only if it makes no progress for a minute. */
 export async function waitForMore(
   count: () => number,
-  more: number,
+  increase: number,
   description: string,
 ): Promise<void> {
-  for (let last = count(), goal = last + more; last < goal; last = count()) {
+  for (let last = count(), target = last + increase; last < target; last = count()) {
     const hasGrown = (): boolean => count() > last;
-    await waitFor(hasGrown, `progress toward ${more} ${description}`, { timeoutMs: 60_000 });
+    await waitFor(hasGrown, `progress toward ${increase} ${description}`, { timeoutMs: 60_000 });
   }
 }

@@ -19,7 +19,7 @@ import { launcher as commandLine } from "../harness/server-kind.ts";
 const launcher = join(import.meta.dirname, "../../bin/compiled.js");
 
 /** Creates a fake bundle that prints `content`, with helpers to rewrite it and run it through the code cache. */
-function program(content: string) {
+function createBundle(content: string) {
   const dir = makeTempDir("compiled");
   const file = join(dir, "program.cjs");
   const write = (text: string): void =>
@@ -30,25 +30,25 @@ function program(content: string) {
     const { stdout, stderr } = await runCommand(process.execPath, ["-e", code], { env });
     return stdout + stderr;
   };
-  return { folder: dir, kept: join(dir, ".compiled"), write, run };
+  return { dir, cacheDir: join(dir, ".compiled"), write, run };
 }
 
 test("the code cache is saved, and used only for the same content", async () => {
-  const { kept: cached, write, run } = program("one");
+  const { cacheDir, write, run } = createBundle("one");
   assert.equal(await run(), "one\n");
-  const [first = ""] = readdirSync(cached);
-  const bytes = readFileSync(join(cached, first));
+  const [first = ""] = readdirSync(cacheDir);
+  const bytes = readFileSync(join(cacheDir, first));
   assert.equal(await run(), "one\n");
-  assert.deepEqual(readFileSync(join(cached, first)), bytes);
+  assert.deepEqual(readFileSync(join(cacheDir, first)), bytes);
   write("two");
   assert.equal(await run(), "two\n");
-  assert.equal(readdirSync(cached).length, 2);
+  assert.equal(readdirSync(cacheDir).length, 2);
 });
 
 test("a corrupt code cache is rebuilt", async () => {
-  const { kept: cached, run } = program("one");
+  const { cacheDir, run } = createBundle("one");
   await run();
-  const file = join(cached, readdirSync(cached)[0]!);
+  const file = join(cacheDir, readdirSync(cacheDir)[0]!);
   const intact = readFileSync(file);
   for (const corrupted of [
     Buffer.alloc(0),
@@ -63,11 +63,11 @@ test("a corrupt code cache is rebuilt", async () => {
 });
 
 test("a code cache in a directory writable by others is not used", async () => {
-  const { kept: cached, run } = program("one");
-  mkdirSync(cached);
-  chmodSync(cached, 0o777);
+  const { cacheDir, run } = createBundle("one");
+  mkdirSync(cacheDir);
+  chmodSync(cacheDir, 0o777);
   await run();
-  const file = join(cached, readdirSync(cached)[0]!);
+  const file = join(cacheDir, readdirSync(cacheDir)[0]!);
   const before = statSync(file).ino;
   assert.equal(await run(), "one\n");
   const after = statSync(file).ino;
@@ -75,30 +75,30 @@ test("a code cache in a directory writable by others is not used", async () => {
 });
 
 test("the bundle runs even if the code cache cannot be saved", async () => {
-  const { folder: dir, kept: cached, run } = program("one");
-  writeFileSync(cached, "in the way");
+  const { dir, cacheDir, run } = createBundle("one");
+  writeFileSync(cacheDir, "in the way");
   assert.equal(await run(), "one\n");
-  assert.equal(await run({ HOME: cached }), "one\n");
+  assert.equal(await run({ HOME: cacheDir }), "one\n");
   assert.equal(await run({ XDG_CACHE_HOME: join(dir, "cache") }), "one\n");
   assert.equal(readdirSync(join(dir, "cache/kvorum")).length, 1);
 });
 
 test("a failed cache write leaves no partial file", async () => {
-  const { folder: dir, kept: cached, run } = program("one");
+  const { dir, cacheDir, run } = createBundle("one");
   const rename = join(dir, "no-rename.cjs");
   writeFileSync(rename, 'require("node:fs").renameSync = () => { throw new Error("disk full"); };');
   assert.equal(await run({ NODE_OPTIONS: `--require=${rename}` }), "one\n");
-  assert.deepEqual(readdirSync(cached), []);
+  assert.deepEqual(readdirSync(cacheDir), []);
 });
 
 test("a process killed by a signal retains the code cache that it saved explicitly", async () => {
-  const { folder: dir, kept: cached } = program("one");
+  const { dir, cacheDir } = createBundle("one");
   const run = `require(${JSON.stringify(launcher)}).run(${JSON.stringify(join(dir, "program.cjs"))})`;
   const end = 'process.kill(process.pid, "SIGKILL")';
   await runCommand(process.execPath, ["-e", `${run}; ${end}`]);
-  assert.equal(existsSync(cached), false);
+  assert.equal(existsSync(cacheDir), false);
   await runCommand(process.execPath, ["-e", `${run}(); ${end}`]);
-  assert.equal(readdirSync(cached).length, 1);
+  assert.equal(readdirSync(cacheDir).length, 1);
 });
 
 test("a bundle that is older than a module is not used", async () => {
@@ -107,19 +107,19 @@ test("a bundle that is older than a module is not used", async () => {
   copyFileSync(join(dirname(launcher), "is-current.js"), join(dir, "bin/is-current.cjs"));
   const bundle = join(dir, "bundle");
   writeFileSync(bundle, "");
-  const ask = `console.log(require("./bin/is-current.cjs")(${JSON.stringify(bundle)}))`;
-  const answer = async (): Promise<string> =>
-    (await runCommand(process.execPath, ["-e", ask], { cwd: dir })).stdout.trim();
-  assert.equal(await answer(), "false", "without build info, the bundle is not current");
+  const script = `console.log(require("./bin/is-current.cjs")(${JSON.stringify(bundle)}))`;
+  const checkIsCurrent = async (): Promise<string> =>
+    (await runCommand(process.execPath, ["-e", script], { cwd: dir })).stdout.trim();
+  assert.equal(await checkIsCurrent(), "false", "without build info, the bundle is not current");
   const compiled = ["proto", "client", "server"].map((name) => join(dir, "packages", name));
   for (const module of compiled) {
     mkdirSync(join(module, "dist"), { recursive: true });
     writeFileSync(join(module, "dist/.tsbuildinfo"), "");
     utimesSync(join(module, "dist/.tsbuildinfo"), 1, 1);
   }
-  assert.equal(await answer(), "true");
+  assert.equal(await checkIsCurrent(), "true");
   utimesSync(join(compiled[1]!, "dist/.tsbuildinfo"), 1, Date.now() / 1000 + 60);
-  assert.equal(await answer(), "false");
+  assert.equal(await checkIsCurrent(), "false");
 });
 
 test("a bundle handles non-ASCII characters", async () => {

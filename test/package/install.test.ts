@@ -2,7 +2,7 @@ import { before, describe, test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { checkInstalled, checkLibrary, checkUi, INSTALLERS, packTarball } from "./installed.ts";
-import { checkUnit, systemdUnavailable } from "./systemd.ts";
+import { checkUnit, systemdSkipReason } from "./systemd.ts";
 
 const isOnline = (await runCommand("npm", ["ping"], { env: process.env })).code === 0;
 
@@ -23,7 +23,7 @@ describe("the package, installed with npm alone", {
   test("provides the embedded server library and the client", () => checkLibrary(binDir));
 
   test("runs as a systemd service, and notifies systemd when it is ready and when it stops", async (context) => {
-    const reason = await systemdUnavailable();
+    const reason = await systemdSkipReason();
     if (reason !== undefined) return context.skip(reason);
     await checkUnit(dir);
   });

@@ -20,7 +20,7 @@ const NPM_FLAGS = ["--allow-git=all", "--ignore-scripts=false"];
 const TOOLS = ["basename", "dirname", "sed", "uname"];
 
 /** Returns a PATH with Node, npm, and the few system tools that they need. */
-function barePath(): string {
+function minimalPath(): string {
   const dir = makeTempDir("path");
   for (const name of ["node", "npm", "npx", "sh", "env", "git", ...TOOLS]) {
     const real = execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim();
@@ -29,7 +29,7 @@ function barePath(): string {
   return dir;
 }
 
-const PATH = barePath();
+const PATH = minimalPath();
 
 async function mustRun(
   program: string,
@@ -125,12 +125,12 @@ export async function checkInstalled(binDir: string, dir: string): Promise<void>
 /** Opens the installed `kvorumctl ui` on a terminal, against an installed member. */
 export async function checkUi(binDir: string): Promise<void> {
   const cluster = await Cluster.start({ size: 1, command: [join(binDir, "kvorum")] });
-  const at = `--endpoints=${cluster.endpoints}`;
-  const screen = new Screen([join(binDir, "kvorumctl"), at, "ui"]);
+  const endpointsFlag = `--endpoints=${cluster.endpoints}`;
+  const screen = new Screen([join(binDir, "kvorumctl"), endpointsFlag, "ui"]);
   try {
-    await screen.shows("[1 keys]", "no keys", "? help");
+    await screen.waitForText("[1 keys]", "no keys", "? help");
     screen.press("q");
-    assert.equal(await screen.ended, 0);
+    assert.equal(await screen.exited, 0);
   } finally {
     screen.close();
     await cluster.dispose();

@@ -6,14 +6,14 @@ import assert from "node:assert/strict";
 import { accessSync, chmodSync, constants, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { bareEnvironment, runCommand, start } from "../harness/run-command.ts";
+import { minimalEnv, runCommand, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const root = join(import.meta.dirname, "../..");
 const SYSTEMD = "/lib/systemd/systemd";
 
 /** Returns why this host cannot run systemd, or undefined if it can. */
-export async function systemdUnavailable(): Promise<string | undefined> {
+export async function systemdSkipReason(): Promise<string | undefined> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) return "needs root on Linux";
   if (!existsSync(SYSTEMD)) return "no systemd on this machine";
   const { code } = await runCommand("unshare", ["--mount", "--pid", "--net", "--fork", "true"]);
@@ -87,11 +87,11 @@ function runUnit(installed: string): UnitRun {
   const script = join(makeTempDir("systemd"), "prepare.sh");
   writeFileSync(script, PREPARE);
   const namespaces = ["--mount", "--pid", "--cgroup", "--ipc", "--uts", "--net"];
-  const child = start(
+  const child = startCommand(
     "unshare",
     [...namespaces, "--fork", "--kill-child", "--mount-proc", "bash", script],
     {
-      env: bareEnvironment({
+      env: minimalEnv({
         INSTALLED: installed,
         NODE: process.execPath,
         ROOT: root,

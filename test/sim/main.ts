@@ -22,7 +22,7 @@ const { values } = parseArgs({
 /** Every twentieth seed runs twice, and both runs must be identical. */
 const REPEAT_EVERY = 20;
 
-function describe(result: SeedResult): string {
+function formatResult(result: SeedResult): string {
   const { seed, members, committed, acknowledged, reads, events, digest } = result;
   const summary = `${members} members, ${committed} entries, ${acknowledged} writes acknowledged, ${reads} reads, ${events} events`;
   return `seed ${seed}: ${summary}, ${digest}`;
@@ -30,13 +30,13 @@ function describe(result: SeedResult): string {
 
 async function runOne(seed: number): Promise<boolean> {
   const result = await runSeed({ seed, skipsWalSync: values.plant, print: console.log });
-  console.log(describe(result));
+  console.log(formatResult(result));
   if (result.violation !== undefined) console.log(result.violation.stack);
   return result.violation === undefined;
 }
 
 /** Returns the first violation for a seed, or undefined. */
-async function problemOf(seed: number): Promise<string | undefined> {
+async function findViolation(seed: number): Promise<string | undefined> {
   const result = await runSeed({ seed });
   if (result.violation !== undefined) return result.violation.message;
   if (seed % REPEAT_EVERY !== 0) return undefined;
@@ -47,7 +47,7 @@ async function problemOf(seed: number): Promise<string | undefined> {
 async function runMany(first: number, count: number): Promise<number> {
   let failed = 0;
   for (let seed = first; seed < first + count; seed++) {
-    const problem = await problemOf(seed);
+    const problem = await findViolation(seed);
     if (problem === undefined) continue;
     failed++;
     console.log(`seed ${seed}: ${problem}`);

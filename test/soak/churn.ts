@@ -40,7 +40,7 @@ const SOURCES = [
 const TRANSIENT_CODES: ReadonlySet<number> = new Set([4, 14]);
 const ATTEMPTS = 100;
 
-export async function retrying<T>(request: () => Promise<T>): Promise<T> {
+export async function withRetry<T>(request: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await request();
@@ -89,7 +89,7 @@ export class Churn {
    */
   async #update(key: string, value: Buffer): Promise<void> {
     const expected = this.#acknowledged.get(key)?.revision ?? 0;
-    const { succeeded, header, responses } = await retrying(() =>
+    const { succeeded, header, responses } = await withRetry(() =>
       this.#client
         .txn()
         .if(compare(key, "modRevision", "=", expected))
@@ -113,7 +113,7 @@ export class Churn {
   async lease(isRunning: () => boolean): Promise<void> {
     const { kv, lease } = this.#client;
     while (isRunning()) {
-      await retrying(async () => {
+      await withRetry(async () => {
         const { ID } = await lease.grant({ TTL: 3 });
         await kv.put({ key: `/soak/leased/${ID}`, value: "x".repeat(VALUE_BYTES_MIN), lease: ID });
         await lease.keepAliveOnce(ID);
@@ -148,7 +148,7 @@ export class Churn {
   /** Checks that a member has exactly the acknowledged data. Call it when the writers have stopped. */
   async verify(endpoint: string): Promise<void> {
     const list = (prefix: string) =>
-      retrying(() => this.#client.kv.range(prefixRange(prefix), { endpoint }));
+      withRetry(() => this.#client.kv.range(prefixRange(prefix), { endpoint }));
     const { kvs } = await list("/soak/data/");
     assert.equal(kvs.length, this.#acknowledged.size);
     for (const { key, value } of kvs) {

@@ -34,7 +34,7 @@ export async function deploy(flags: Readonly<Record<string, string>>): Promise<D
     return createClient({ endpoints, tls, commandTimeoutMs: 30_000 });
   };
   const rootFiles = issue("root");
-  const ctl = first.at(endpoints.join());
+  const ctl = first.withEndpoints(endpoints.join());
   for (const line of [
     "user add root --no-password",
     "user add app --no-password",

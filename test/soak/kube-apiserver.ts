@@ -24,8 +24,8 @@ const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 250 };
  * it.
  */
 export async function findKubeApiserver(): Promise<string | undefined> {
-  const named = process.env["KUBE_APISERVER"];
-  if (named !== undefined) return named;
+  const fromEnv = process.env["KUBE_APISERVER"];
+  if (fromEnv !== undefined) return fromEnv;
   const prefix = join(import.meta.dirname, "../../node_modules/.cache/kubernetes");
   const program = join(prefix, "bin/kube-apiserver");
   if (!existsSync(program)) {

@@ -22,7 +22,7 @@ export function storeBytes({ dataDir }: Member): number {
   }
 }
 
-export function resourcesOf({ pid }: Member): Resources {
+export function measureResources({ pid }: Member): Resources {
   const [, kibibytes] = /^RssAnon:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))!;
   return {
     memoryBytes: Number(kibibytes) * 1024,

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { waitFor } from "../harness/wait-for.ts";
-import { Churn, retrying } from "./churn.ts";
+import { Churn, withRetry } from "./churn.ts";
 import { deploy, type Deployment } from "./deployment.ts";
 import { KubeApiserver } from "./kube-apiserver.ts";
-import { type Resources, resourcesOf, storeBytes } from "./resources.ts";
+import { type Resources, measureResources, storeBytes } from "./resources.ts";
 
 export interface SoakOptions {
   readonly quotaBytes: number;
@@ -22,7 +22,7 @@ export interface SoakOptions {
 const WRITERS = 32;
 const COMPACTIONS_PER_QUOTA = 6;
 const SAMPLES_PER_QUOTA = 64;
-const STALL = { timeoutMs: 600_000, intervalMs: 20 };
+const STALL_TIMEOUT = { timeoutMs: 600_000, intervalMs: 20 };
 
 const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`;
 
@@ -69,20 +69,20 @@ class SoakRun {
   async load(): Promise<void> {
     const { faultInterval, kubeApiserver, seed } = this.#options;
     await this.#kubernetes?.start(kubeApiserver!);
-    const writers = Array.from({ length: WRITERS }, (_, at) =>
-      this.#churn.write(at, seed, this.#isRunning),
+    const writers = Array.from({ length: WRITERS }, (_, index) =>
+      this.#churn.write(index, seed, this.#isRunning),
     );
     await Promise.all([
       Promise.all(writers).then(() => this.#stop.abort()),
       this.#churn.lease(this.#isRunning),
       ...[0, 1].map((writer) => this.#churn.watch(writer, this.#stop.signal)),
       this.#kubernetes?.write(this.#isRunning),
-      this.#every(1 / COMPACTIONS_PER_QUOTA, () => this.#compact()),
-      this.#every(1 / SAMPLES_PER_QUOTA, () => this.#sample()),
-      this.#every(faultInterval, (round) =>
+      this.#repeatEvery(1 / COMPACTIONS_PER_QUOTA, () => this.#compact()),
+      this.#repeatEvery(1 / SAMPLES_PER_QUOTA, () => this.#sample()),
+      this.#repeatEvery(faultInterval, (round) =>
         round % 2 === 0 ? this.#kill(round / 2) : this.#saveSnapshot(),
       ),
-      this.#every(1, () => this.#report()),
+      this.#repeatEvery(1, () => this.#report()),
     ]);
   }
 
@@ -118,14 +118,14 @@ class SoakRun {
     );
   }
 
-  async #afterWriting(quotas: number): Promise<void> {
-    const goal = this.#churn.writtenBytes + quotas * this.#options.quotaBytes;
-    await waitFor(() => this.#churn.writtenBytes >= goal || !this.#isRunning(), "writes", STALL);
+  async #waitForWrites(quotas: number): Promise<void> {
+    const target = this.#churn.writtenBytes + quotas * this.#options.quotaBytes;
+    await waitFor(() => this.#churn.writtenBytes >= target || !this.#isRunning(), "writes", STALL_TIMEOUT);
   }
 
-  async #every(quotas: number, work: (round: number) => Promise<void> | void): Promise<void> {
+  async #repeatEvery(quotas: number, work: (round: number) => Promise<void> | void): Promise<void> {
     for (let round = 0; ; round++) {
-      await this.#afterWriting(quotas);
+      await this.#waitForWrites(quotas);
       if (!this.#isRunning()) return;
       await work(round);
     }
@@ -139,7 +139,7 @@ class SoakRun {
     const revision = this.#compactRevision;
     this.#compactRevision = this.#churn.revision;
     if (revision === 0) return;
-    await retrying(() =>
+    await withRetry(() =>
       this.#deployment.root.kv.compact({ revision }, { timeoutMs: 1_000 }),
     ).catch((error: Error) => assert.match(error.message, /has been compacted/));
   }
@@ -150,16 +150,16 @@ class SoakRun {
    */
   async #kill(round: number): Promise<void> {
     const { cluster, ctl, endpoints, root } = this.#deployment;
-    const at = 1 + (round % 2);
+    const index = 1 + (round % 2);
     if (round % 4 < 2) {
-      const { header } = await root.maintenance.status(endpoints[at]!);
+      const { header } = await root.maintenance.status(endpoints[index]!);
       await ctl.run(["move-leader", header!.memberId.toString(16)]);
     }
-    const member = cluster.member(at);
+    const member = cluster.member(index);
     await member.kill();
-    await this.#afterWriting(round % 3 === 2 ? 1.25 : this.#options.faultInterval / 4);
+    await this.#waitForWrites(round % 3 === 2 ? 1.25 : this.#options.faultInterval / 4);
     member.spawn();
-    await member.ready(STALL.timeoutMs);
+    await member.ready(STALL_TIMEOUT.timeoutMs);
     this.#options.log(`${member.name} was killed and has caught up`);
   }
 
@@ -168,8 +168,8 @@ class SoakRun {
     const file = join(cluster.dir, "snapshot.db");
     for (const command of ["save", "status"]) {
       const { code, stderr } = await ctl
-        .at(endpoints[0]!)
-        .run(["snapshot", command, file, "--command-timeout=10m"], STALL);
+        .withEndpoints(endpoints[0]!)
+        .run(["snapshot", command, file, "--command-timeout=10m"], STALL_TIMEOUT);
       assert.equal(code, 0, stderr);
       this.#options.log(`snapshot ${command} succeeded`);
     }
@@ -179,14 +179,14 @@ class SoakRun {
     const { cluster } = this.#deployment;
     this.#peakLiveBytes = Math.max(this.#peakLiveBytes, this.#churn.liveBytes);
     this.#peakStoreBytes = Math.max(this.#peakStoreBytes, ...cluster.members.map(storeBytes));
-    this.samples.push(resourcesOf(cluster.member(0)));
+    this.samples.push(measureResources(cluster.member(0)));
     for (const member of cluster.members) {
       assert.ok(!member.hasLogged("NOSPACE"), `${member.name} raised an alarm`);
     }
   }
 
   #report(): void {
-    const { memoryBytes, descriptors } = resourcesOf(this.#deployment.cluster.member(0));
+    const { memoryBytes, descriptors } = measureResources(this.#deployment.cluster.member(0));
     this.#options.log(
       `${megabytes(this.#churn.writtenBytes)} written, ${this.#kubernetes?.updates ?? 0} ConfigMap updates; ` +
         `largest store ${megabytes(this.#peakStoreBytes)} of ${megabytes(this.#storeBytesMax)} allowed; ` +

@@ -22,7 +22,7 @@ export interface WrittenRevisions {
   readonly last: number;
 }
 
-export async function write(client: Client): Promise<WrittenRevisions> {
+export async function writeContent(client: Client): Promise<WrittenRevisions> {
   await client.lease.grant({ ID: LEASE, TTL: TTL_SECONDS });
   await client.kv.put({ key: "kept/leased", value: "for a while", lease: LEASE });
   await addUsers(client);
@@ -34,8 +34,8 @@ export async function write(client: Client): Promise<WrittenRevisions> {
 }
 
 async function writeKeys(client: Client, round: string): Promise<number> {
-  const puts = Array.from({ length: KEYS }, (_none, at) =>
-    client.kv.put({ key: `kept/${at}`, value: `${round} of ${at} `.padEnd(VALUE_BYTES, ".") }),
+  const puts = Array.from({ length: KEYS }, (_none, index) =>
+    client.kv.put({ key: `kept/${index}`, value: `${round} of ${index} `.padEnd(VALUE_BYTES, ".") }),
   );
   const revisions = (await Promise.all(puts)).map(({ header }) => header?.revision ?? 0);
   return Math.max(...revisions);
@@ -50,7 +50,7 @@ async function addUsers(client: Client): Promise<void> {
   await client.call(Auth.userGrantRole, { user: USER.name, role: "reader" });
 }
 
-export async function contentOf(
+export async function readContent(
   client: Client,
   endpoint: string,
   { compacted, middle, last }: WrittenRevisions,
@@ -72,7 +72,7 @@ export async function contentOf(
   return {
     now: await keysAt(0),
     middle: await keysAt(middle),
-    compacted: await keysAt(compacted - 1).catch(textOf),
+    compacted: await keysAt(compacted - 1).catch(errorMessage),
     hash: (await client.maintenance.hashKV(endpoint, last)).hash,
     leases: leases.map(({ ID }) => ID),
     lease: { grantedTTL, keys: keys.map(toText) },
@@ -87,7 +87,7 @@ export async function contentOf(
   };
 }
 
-/** Must precede `write`, whose compaction moves these versions from the store into history files. */
+/** Must precede `writeContent`, whose compaction moves these versions from the store into history files. */
 export async function writeExtensions(client: Client): Promise<void> {
   await client.cluster.changeSettings({ set: { "max-txn-ops": "333" } });
   for (const key of ["past/kept", "past/purged"]) {
@@ -98,7 +98,7 @@ export async function writeExtensions(client: Client): Promise<void> {
 }
 
 /** Checks what `writeExtensions` wrote, and returns the history with its times and authors. */
-export async function extensionsOf(client: Client): Promise<unknown> {
+export async function checkExtensions(client: Client): Promise<unknown> {
   const { settings } = await client.cluster.settings();
   assert.equal(settings.find(({ name }) => name === "max-txn-ops")?.cluster, "333");
   const changes = [];
@@ -113,7 +113,7 @@ export async function extensionsOf(client: Client): Promise<unknown> {
   return changes;
 }
 
-function textOf(error: unknown): string {
+function errorMessage(error: unknown): string {
   if (!(error instanceof EtcdError)) throw error;
   return error.message;
 }

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { createClient } from "@kvorum/proto/client";
 import { Cluster } from "../harness/cluster.ts";
-import { contentOf, extensionsOf, setAlarm, write, writeExtensions } from "./content.ts";
+import { readContent, checkExtensions, setAlarm, writeContent, writeExtensions } from "./content.ts";
 import { hasExtensions, LAST_RELEASE, type Release } from "./releases.ts";
 
 export interface DataDirUpgradeOptions {
@@ -31,16 +31,16 @@ export async function checkDataDirUpgrade({
   try {
     const isExtended = hasExtensions(release.version);
     if (isExtended) await writeExtensions(client);
-    const written = await write(client);
+    const written = await writeContent(client);
     await setAlarm(client, endpoint, true);
-    const content = await contentOf(client, endpoint, written);
-    const history = isExtended ? await extensionsOf(client) : undefined;
+    const content = await readContent(client, endpoint, written);
+    const history = isExtended ? await checkExtensions(client) : undefined;
     for (const command of release === LAST_RELEASE ? [to, from, to] : [to, to]) {
       await (isKilled ? member.kill() : member.stop());
       member.command = command;
       await member.start();
-      assert.deepEqual(await contentOf(client, endpoint, written), content);
-      if (isExtended) assert.deepEqual(await extensionsOf(client), history);
+      assert.deepEqual(await readContent(client, endpoint, written), content);
+      if (isExtended) assert.deepEqual(await checkExtensions(client), history);
     }
     await setAlarm(client, endpoint, false);
     await client.kv.put({ key: "kept/more", value: "there is room again" });

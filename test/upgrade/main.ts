@@ -24,7 +24,7 @@ const { values } = parseArgs({
 const log = (line: string): void => console.log(line);
 const to = values.plant ? injectFormatChange() : launcher("kvorum");
 
-async function commandOf(release: Release): Promise<readonly string[]> {
+async function releaseCommand(release: Release): Promise<readonly string[]> {
   const build = await releasedBuild(release);
   if (build.skip !== false) throw new Error(build.skip);
   return build.command;
@@ -32,25 +32,25 @@ async function commandOf(release: Release): Promise<readonly string[]> {
 
 async function upgrade(): Promise<void> {
   for (const release of RELEASES) {
-    const from = await commandOf(release);
+    const from = await releaseCommand(release);
     for (const isKilled of [false, true]) {
       await checkDataDirUpgrade({ release, from, to, isKilled });
-      const how = isKilled ? "killed" : "stopped";
-      log(`${release.version}: the data of a ${how} member is served`);
+      const stopMode = isKilled ? "killed" : "stopped";
+      log(`${release.version}: the data of a ${stopMode} member is served`);
     }
     if (hasExtensions(release.version)) {
       await checkInvitationUpgrade(from, to);
       log(`${release.version}: history, settings, invitations and a joined member carry over`);
     }
   }
-  const from = await commandOf(LAST_RELEASE);
+  const from = await releaseCommand(LAST_RELEASE);
   await compareRestored(from, to);
   log("members of both releases report the same hash for a restored store");
   // Only the first release lacks some request types, so only a cluster that includes it exercises the version
   // gate.
   for (const release of [LAST_RELEASE, RELEASES[0]]) {
     log(`rolling upgrade from ${release.version}`);
-    await rollingUpgrade({ from: await commandOf(release), to, puts: Number(values.puts), log });
+    await rollingUpgrade({ from: await releaseCommand(release), to, puts: Number(values.puts), log });
   }
 }
 

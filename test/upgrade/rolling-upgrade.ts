@@ -6,7 +6,7 @@ import { FIRST_VERSION, isReleaseBefore } from "../../packages/server/src/lib/ve
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { contentOf, setAlarm, USER, write, type WrittenRevisions } from "./content.ts";
+import { readContent, setAlarm, USER, writeContent, type WrittenRevisions } from "./content.ts";
 import { hasExtensions } from "./releases.ts";
 import { SteadyLoad, WRITERS } from "./steady-load.ts";
 
@@ -20,7 +20,7 @@ export interface UpgradeOptions {
   readonly log: (line: string) => void;
 }
 
-function flags(puts: number): Record<string, string> {
+function memberFlags(puts: number): Record<string, string> {
   return {
     // Retain fewer entries than are written while a member is down, so that it needs a snapshot from a member of the
     // other release. Still retain most of them, so that it can catch up under load after the snapshot.
@@ -34,7 +34,7 @@ function flags(puts: number): Record<string, string> {
 }
 
 /** A cluster, and the content that every member must keep returning. */
-interface Prepared {
+interface UpgradeContext {
   readonly cluster: Cluster;
   readonly client: Client;
   readonly written: WrittenRevisions;
@@ -43,28 +43,28 @@ interface Prepared {
 
 export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
   const { from, to, puts, log } = options;
-  const cluster = await Cluster.start({ size: 3, command: from, flags: flags(puts) });
+  const cluster = await Cluster.start({ size: 3, command: from, flags: memberFlags(puts) });
   const client = createClient({
     endpoints: cluster.endpoints.split(","),
     commandTimeoutMs: 15_000,
   });
   try {
-    const written = await write(client);
-    const content = await contentOf(client, cluster.member(0).endpoint, written);
-    const prepared = { cluster, client, written, content };
+    const written = await writeContent(client);
+    const content = await readContent(client, cluster.member(0).endpoint, written);
+    const context = { cluster, client, written, content };
     const [first, second, last] = cluster.members as [Member, Member, Member];
-    const oldRelease = await releaseOf(last);
-    await restartUnderLoad(prepared, options, [first, to, "upgraded"]);
+    const oldRelease = await fetchRelease(last);
+    await restartUnderLoad(context, options, [first, to, "upgraded"]);
     await waitForLowestRelease(first, oldRelease);
-    await checkAlarm(prepared);
-    if (isReleaseBefore(oldRelease, "0.3.0")) await checkErasure(prepared, first);
-    await restartUnderLoad(prepared, options, [second, to, "upgraded"]);
-    await restartUnderLoad(prepared, options, [second, from, "rolled back"]);
-    await restartUnderLoad(prepared, options, [second, to, "upgraded again"]);
-    if (!hasExtensions(oldRelease)) await checkVersionGate(prepared, [first, last]);
-    await restartUnderLoad(prepared, options, [last, to, "upgraded"]);
-    await waitForLowestRelease(first, await releaseOf(last));
-    await checkVersionGateOpen(prepared, [first, last]);
+    await checkAlarm(context);
+    if (isReleaseBefore(oldRelease, "0.3.0")) await checkErasure(context, first);
+    await restartUnderLoad(context, options, [second, to, "upgraded"]);
+    await restartUnderLoad(context, options, [second, from, "rolled back"]);
+    await restartUnderLoad(context, options, [second, to, "upgraded again"]);
+    if (!hasExtensions(oldRelease)) await checkVersionGate(context, [first, last]);
+    await restartUnderLoad(context, options, [last, to, "upgraded"]);
+    await waitForLowestRelease(first, await fetchRelease(last));
+    await checkVersionGateOpen(context, [first, last]);
     await checkAuthentication(client);
   } catch (error) {
     log(cluster.logs(15));
@@ -77,12 +77,12 @@ export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
 
 /** Restarts a member with another binary under load, and checks that the cluster's content is unchanged. */
 async function restartUnderLoad(
-  prepared: Prepared,
+  context: UpgradeContext,
   { puts, log }: UpgradeOptions,
   [member, command, action]: readonly [Member, Command, string],
 ): Promise<void> {
-  const { cluster, client } = prepared;
-  const termBefore = await termOf(prepared);
+  const { cluster, client } = context;
+  const termBefore = await currentTerm(context);
   const load = new SteadyLoad(client, `${member.name} ${action}`);
   try {
     await load.more(puts, "before");
@@ -96,18 +96,18 @@ async function restartUnderLoad(
   }
   const { acknowledged, failures } = load;
   // Each writer may see one failure when the member stops, and one per election.
-  const elections = (await termOf(prepared)) - termBefore;
+  const elections = (await currentTerm(context)) - termBefore;
   const allowedFailures = WRITERS * (1 + elections);
   assert.ok(
     failures.length <= allowedFailures,
     `${member.name} ${action}:\n${failures.join("\n")}`,
   );
-  await verify(prepared);
+  await verify(context);
   for (const { endpoint } of cluster.members) await load.verify(endpoint);
-  const cost = `${elections} elections, ${failures.length} calls failed`;
-  log(`${member.name} ${action}: ${acknowledged} puts, ${cost}, nothing missing`);
+  const summary = `${elections} elections, ${failures.length} calls failed`;
+  log(`${member.name} ${action}: ${acknowledged} puts, ${summary}, nothing missing`);
   // Transfer leadership, so that each release leads members of the other.
-  await makeLeader(prepared, member);
+  await makeLeader(context, member);
 }
 
 interface Versions {
@@ -115,53 +115,53 @@ interface Versions {
   readonly kvorumcluster?: string;
 }
 
-async function versionsOf({ clientUrl }: Member): Promise<Versions> {
+async function fetchVersions({ clientUrl }: Member): Promise<Versions> {
   return (await (await fetch(`${clientUrl}/version`)).json()) as Versions;
 }
 
 /** Returns the member's release. The first release does not report its version. */
-async function releaseOf(member: Member): Promise<string> {
-  return (await versionsOf(member)).kvorum ?? FIRST_VERSION;
+async function fetchRelease(member: Member): Promise<string> {
+  return (await fetchVersions(member)).kvorum ?? FIRST_VERSION;
 }
 
 /** Waits until the member reports the cluster's lowest release, which it does once all peers are connected. */
 async function waitForLowestRelease(member: Member, release: string): Promise<void> {
   const isReported = async (): Promise<boolean> =>
-    (await versionsOf(member)).kvorumcluster === release;
+    (await fetchVersions(member)).kvorumcluster === release;
   await waitFor(isReported, `${member.name} to report ${release} as the lowest release`);
 }
 
-async function termOf({ cluster, client }: Prepared): Promise<number> {
+async function currentTerm({ cluster, client }: UpgradeContext): Promise<number> {
   const { endpoint } = await cluster.leader();
   return (await client.maintenance.status(endpoint)).raftTerm;
 }
 
-async function makeLeader({ cluster, client }: Prepared, member: Member): Promise<void> {
+async function makeLeader({ cluster, client }: UpgradeContext, member: Member): Promise<void> {
   const leader = await cluster.leader();
   if (leader === member) return;
   const { header } = await client.maintenance.status(member.endpoint);
   await client.maintenance.moveLeader(leader.endpoint, header?.memberId ?? 0n);
 }
 
-async function verify({ cluster, client, written, content }: Prepared): Promise<void> {
+async function verify({ cluster, client, written, content }: UpgradeContext): Promise<void> {
   const hashes = await cluster.hashes();
   assert.equal(new Set(hashes.values()).size, 1, `members differ: ${[...hashes].join(" ")}`);
   for (const { endpoint, name } of cluster.members) {
-    assert.deepEqual(await contentOf(client, endpoint, written), content, `content of ${name}`);
+    assert.deepEqual(await readContent(client, endpoint, written), content, `content of ${name}`);
   }
 }
 
 /** An alarm applies to members of both releases, whichever one raises or disarms it. */
-async function checkAlarm({ cluster, client }: Prepared): Promise<void> {
+async function checkAlarm({ cluster, client }: UpgradeContext): Promise<void> {
   const endpoints = cluster.members.map(({ endpoint }) => endpoint);
   for (const endpoint of endpoints.slice(0, 2)) {
     await setAlarm(client, endpoint, true);
-    for (const on of endpoints) {
-      const put = client.kv.put({ key: "refused" }, { endpoint: on });
+    for (const target of endpoints) {
+      const put = client.kv.put({ key: "refused" }, { endpoint: target });
       await assert.rejects(put, /database space exceeded/);
     }
     await setAlarm(client, endpoint, false);
-    for (const on of endpoints) await client.kv.put({ key: "taken" }, { endpoint: on });
+    for (const target of endpoints) await client.kv.put({ key: "taken" }, { endpoint: target });
   }
 }
 
@@ -169,7 +169,7 @@ async function checkAlarm({ cluster, client }: Prepared): Promise<void> {
  * The upgraded member erases its own files and reports the others as too old. The next step verifies that all members
  * keep running.
  */
-async function checkErasure({ client }: Prepared, upgraded: Member): Promise<void> {
+async function checkErasure({ client }: UpgradeContext, upgraded: Member): Promise<void> {
   const { endpoint } = upgraded;
   let members = 0;
   for await (const { name, error } of client.history.erase({ force: true }, { endpoint })) {
@@ -179,20 +179,20 @@ async function checkErasure({ client }: Prepared, upgraded: Member): Promise<voi
   assert.equal(members, 3);
 }
 
-const CHANGE = { set: { "max-txn-ops": "200" } };
+const SETTINGS_CHANGE = { set: { "max-txn-ops": "200" } };
 
 /**
  * A settings change must be rejected while the last member on the old release is down, because that member
  * would miss it. A restarted member can determine this from the log alone.
  */
 async function checkVersionGate(
-  { client }: Prepared,
+  { client }: UpgradeContext,
   [upgraded, old]: readonly [Member, Member],
 ): Promise<void> {
   await old.stop();
   await upgraded.stop();
   await upgraded.start();
-  const change = client.cluster.changeSettings(CHANGE, { endpoint: upgraded.endpoint });
+  const change = client.cluster.changeSettings(SETTINGS_CHANGE, { endpoint: upgraded.endpoint });
   await assert.rejects(change, new RegExp(`"${old.name}" .* is down, .* remove it`));
   await old.start();
 }
@@ -202,17 +202,17 @@ async function checkVersionGate(
  * down.
  */
 async function checkVersionGateOpen(
-  { client }: Prepared,
+  { client }: UpgradeContext,
   [down, last]: readonly [Member, Member],
 ): Promise<void> {
-  const releases = async (): Promise<number> =>
+  const countKnownReleases = async (): Promise<number> =>
     (await (await fetch(`${last.peerUrl}/members`)).text()).split('"release"').length - 1;
   await waitFor(
-    async () => (await releases()) === 3,
+    async () => (await countKnownReleases()) === 3,
     `${last.name} to learn the releases of all members`,
   );
   await down.stop();
-  await client.cluster.changeSettings(CHANGE, { endpoint: last.endpoint });
+  await client.cluster.changeSettings(SETTINGS_CHANGE, { endpoint: last.endpoint });
   await down.start();
 }
 

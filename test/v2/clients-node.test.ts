@@ -32,10 +32,10 @@ interface Client {
 const installed = await npmInstall("node-etcd", "node-etcd@7.0.0", "--ignore-scripts");
 
 /** Loads node-etcd with a stub for `deasync`, the native library that only its synchronous calls need. */
-function load(dir: string): new (hosts: readonly string[]) => Client {
+function loadNodeEtcd(dir: string): new (hosts: readonly string[]) => Client {
   const require = createRequire(join(dir, "package.json"));
-  const unused = require.resolve("deasync");
-  require.cache[unused] = { exports: {}, loaded: true, id: unused } as NodeJS.Module;
+  const deasyncPath = require.resolve("deasync");
+  require.cache[deasyncPath] = { exports: {}, loaded: true, id: deasyncPath } as NodeJS.Module;
   return require("node-etcd") as new (
     hosts: readonly string[],
   ) => Client;
@@ -47,7 +47,7 @@ test("npm's node-etcd reads, writes and watches keys", {
   assert.ok("dir" in installed);
   const cluster = await startV2Cluster(1);
   t.after(() => cluster.dispose());
-  const Etcd = load(installed.dir);
+  const Etcd = loadNodeEtcd(installed.dir);
   const client = new Etcd([cluster.member(0).clientUrl]);
   const call = (method: string, ...args: readonly unknown[]): Promise<V2Response> =>
     new Promise((resolve, reject) => {
@@ -72,8 +72,8 @@ test("npm's node-etcd reads, writes and watches keys", {
   assert.deepEqual(queue, ["first", "second"]);
 
   const watcher = client.watcher("app", last.node.modifiedIndex, { recursive: true });
-  const [past] = (await once(watcher, "change")) as [V2Response];
-  assert.equal(past.node.value, "second", "historical event");
+  const [historical] = (await once(watcher, "change")) as [V2Response];
+  assert.equal(historical.node.value, "second", "historical event");
   const next = once(watcher, "change");
   await call("set", "app/b", "3");
   assert.equal(((await next) as [V2Response])[0].node.key, "/app/b", "live event");

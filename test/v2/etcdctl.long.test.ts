@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
-import { bareEnvironment, runCommand, start } from "../harness/run-command.ts";
+import { minimalEnv, runCommand, startCommand } from "../harness/run-command.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { startV2Cluster } from "../harness/v2-cluster.ts";
 
@@ -78,7 +78,7 @@ class Session {
   async run(command: string): Promise<string> {
     const args = ["--endpoints", this.#cluster.member(0).clientUrl, ...command.split(" ")];
     const { code, stdout, stderr } = await runCommand(this.#program, args, { env: this.#env });
-    return this.#comparable(`$ ${command}\n${stdout}${stderr}exit ${code}\n`);
+    return this.#normalize(`$ ${command}\n${stdout}${stderr}exit ${code}\n`);
   }
 
   /** Returns the output of `etcdctl watch --forever` for three changes. */
@@ -89,7 +89,7 @@ class Session {
       await this.#raw("-o extended get /watched/a"),
     )!;
     const watch = ["watch", "/watched", "--recursive", "--forever", "--after-index", index];
-    const child = start(this.#program, [...url, ...watch], { env: this.#env });
+    const child = startCommand(this.#program, [...url, ...watch], { env: this.#env });
     await this.run("set /watched/a 1");
     await this.run("rm /watched/a");
     await this.run("set /watched/deep/b 2");
@@ -108,10 +108,10 @@ class Session {
   }
 
   get #env(): NodeJS.ProcessEnv {
-    return bareEnvironment({ ETCDCTL_API: "2" });
+    return minimalEnv({ ETCDCTL_API: "2" });
   }
 
-  #comparable(text: string): string {
+  #normalize(text: string): string {
     return text
       .replaceAll(this.#cluster.member(0).clientUrl, "<url>")
       .replaceAll(/(?<=member )[0-9a-f]{12,}/g, "<member>")
@@ -127,12 +127,12 @@ test("etcdctl prints the same output as for etcd", { skip: tools.skip }, async (
     startV2Cluster(1, serverKind()),
   ]);
   t.after(() => Promise.all([etcd.dispose(), kvorum.dispose()]));
-  const theirs = new Session(etcd, tools.path.etcdctl35);
-  const ours = new Session(kvorum, tools.path.etcdctl35);
+  const etcdSession = new Session(etcd, tools.path.etcdctl35);
+  const kvorumSession = new Session(kvorum, tools.path.etcdctl35);
   for (const command of COMMANDS.trim().split("\n")) {
-    const [expected, printed] = await Promise.all([theirs.run(command), ours.run(command)]);
+    const [expected, printed] = await Promise.all([etcdSession.run(command), kvorumSession.run(command)]);
     assert.equal(printed, expected);
   }
-  const [expected, printed] = await Promise.all([theirs.watch(), ours.watch()]);
+  const [expected, printed] = await Promise.all([etcdSession.watch(), kvorumSession.watch()]);
   assert.equal(printed, expected);
 });

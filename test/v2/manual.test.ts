@@ -4,21 +4,21 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { netnsUnavailable, runInNetns } from "../harness/netns.ts";
-import { bareEnvironment } from "../harness/run-command.ts";
+import { netnsSkipReason, runInNetns } from "../harness/netns.ts";
+import { minimalEnv } from "../harness/run-command.ts";
 
 const root = join(import.meta.dirname, "../..");
-const skip = await netnsUnavailable();
-const WAITS = /^curl .*[?&]wait=true.*$/m;
+const skip = await netnsSkipReason();
+const WATCH_COMMAND = /^curl .*[?&]wait=true.*$/m;
 
 test("the commands in docs/v2.md work as shown", { skip }, async () => {
   const page = readFileSync(join(root, "docs/v2.md"), "utf8");
-  const [keys = "", users = "", ...more] = [...page.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(
+  const [keys = "", users = "", ...otherBlocks] = [...page.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(
     ([, commands = ""]) => commands,
   );
-  assert.deepEqual(more, [], "every command block must be covered by this test");
+  assert.deepEqual(otherBlocks, [], "every command block must be covered by this test");
   const [start = "", ...commands] = keys.split("\n");
-  const [wait = ""] = WAITS.exec(keys) ?? [];
+  const [wait = ""] = WATCH_COMMAND.exec(keys) ?? [];
   // The watch request gets its response with the next change.
   const change = "curl localhost:2379/v2/keys/app/name -XPUT -d value=found";
   const script = [
@@ -30,7 +30,7 @@ test("the commands in docs/v2.md work as shown", { skip }, async () => {
     "wait $W; cat event",
     users,
   ].join("\n");
-  const env = bareEnvironment({ PATH: `${join(root, "bin")}:${process.env["PATH"]}` });
+  const env = minimalEnv({ PATH: `${join(root, "bin")}:${process.env["PATH"]}` });
   const options = { cwd: makeTempDir("v2"), env, timeoutMs: 90_000 };
   const { code, stdout, stderr } = await runInNetns(script, options);
   assert.equal(code, 0, stderr.slice(-4000));

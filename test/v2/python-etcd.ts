@@ -3,14 +3,14 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { netnsUnavailable, runInNetns } from "../harness/netns.ts";
+import { netnsSkipReason, runInNetns } from "../harness/netns.ts";
 import { openPython } from "../harness/python.ts";
-import { bareEnvironment } from "../harness/run-command.ts";
+import { minimalEnv } from "../harness/run-command.ts";
 
-const { skip: noPython, path: python } = await openPython();
+const { skip: pythonSkip, path: python } = await openPython();
 
 /** The tests use fixed ports, so they need a private network namespace. */
-export const skipPythonEtcd: string | false = noPython || (await netnsUnavailable());
+export const skipPythonEtcd: string | false = pythonSkip || (await netnsSkipReason());
 
 export interface PythonEtcdRun {
   /** The command line that the tests start for each member, without flags. */
@@ -27,7 +27,7 @@ export async function runPythonEtcd(run: PythonEtcdRun): Promise<Record<string, 
   const script = `#!/bin/sh\nexec ${command} --enable-v2 "$@" >>etcd.log 2>&1\n`;
   writeFileSync(join(dir, "etcd"), script, { mode: 0o755 });
   const tests = join(import.meta.dirname, "python-etcd-tests.py");
-  const env = bareEnvironment({ PATH: `${dir}:${process.env["PATH"]}` });
+  const env = minimalEnv({ PATH: `${dir}:${process.env["PATH"]}` });
   const { code, stdout, stderr } = await runInNetns(
     `exec ${python} ${tests} ${run.members} ${(run.names ?? []).join(" ")}`,
     { cwd: dir, env, timeoutMs: 280_000 },

@@ -51,9 +51,9 @@ function withStatus(entry: EtcdStatus): (error: EtcdError) => true {
   };
 }
 
-const pathOf = ({ path }: { readonly path: string }): string => path;
+const getPath = ({ path }: { readonly path: string }): string => path;
 
-function rangeOf(count: number): rpc.RangeResponse {
+function rangeResponse(count: number): rpc.RangeResponse {
   return rpc.RangeResponse.create({ count });
 }
 
@@ -70,7 +70,7 @@ describe("unary calls", () => {
     const bad = await start(t, unavailableServer());
     const good = await start(
       t,
-      new ScriptedServer().unary(rpc.KV.range, () => rangeOf(1)),
+      new ScriptedServer().unary(rpc.KV.range, () => rangeResponse(1)),
     );
     const client = connect(t, { endpoints: [bad.endpoint, good.endpoint] });
     for (let i = 0; i < 3; i++) {
@@ -81,7 +81,7 @@ describe("unary calls", () => {
   test("the guard sees each request, and a rejected request is not sent", async (t) => {
     let puts = 0;
     const server = new ScriptedServer()
-      .unary(rpc.KV.range, () => rangeOf(1))
+      .unary(rpc.KV.range, () => rangeResponse(1))
       .unary(rpc.KV.put, () => {
         puts++;
         return rpc.PutResponse.create();
@@ -97,7 +97,7 @@ describe("unary calls", () => {
     await assert.rejects(client.kv.put({ key: "a" }), { message: "read only" });
     const stream = client.stream(rpc.KV.put, { key: Buffer.from("a") });
     await assert.rejects(stream.next(), { message: "read only" });
-    assert.deepEqual([seen, puts], [[rpc.KV.range, rpc.KV.put, rpc.KV.put].map(pathOf), 0]);
+    assert.deepEqual([seen, puts], [[rpc.KV.range, rpc.KV.put, rpc.KV.put].map(getPath), 0]);
   });
 
   test("the guard can check the endpoint, and the check does not count toward the timeout", async (t) => {
@@ -107,7 +107,7 @@ describe("unary calls", () => {
       return rpc.PutResponse.create();
     });
     const { endpoint } = await start(t, server);
-    let check = (at: string): Promise<void> => Promise.reject(new Error(`not ${at}`));
+    let check = (target: string): Promise<void> => Promise.reject(new Error(`not ${target}`));
     const client = connect(t, { endpoints: [endpoint], guard: () => check });
     await assert.rejects(client.kv.put({ key: "a" }), { message: `not ${endpoint}` });
     assert.equal(puts, 0);
@@ -149,23 +149,23 @@ describe("unary calls", () => {
   });
 
   test("an endpoint that times out is avoided", async (t) => {
-    let isMute = false;
-    const mute = await start(
+    let isUnresponsive = false;
+    const unresponsive = await start(
       t,
-      new ScriptedServer().unary(rpc.KV.range, () => (isMute ? never : rangeOf(2))),
+      new ScriptedServer().unary(rpc.KV.range, () => (isUnresponsive ? never : rangeResponse(2))),
     );
     const good = await start(
       t,
-      new ScriptedServer().unary(rpc.KV.range, () => rangeOf(1)),
+      new ScriptedServer().unary(rpc.KV.range, () => rangeResponse(1)),
     );
     for (const balancing of ["roundRobin", "pinned"] as const) {
-      const client = connect(t, { endpoints: [mute.endpoint, good.endpoint], balancing });
+      const client = connect(t, { endpoints: [unresponsive.endpoint, good.endpoint], balancing });
       // Connect first: a timeout counts against an endpoint only if the request was sent.
-      isMute = false;
-      await client.kv.range({}, { endpoint: mute.endpoint });
-      isMute = true;
-      const muted = client.kv.range({}, { timeoutMs: 200, endpoint: mute.endpoint });
-      await assert.rejects(muted, withStatus(EtcdErrors.contextDeadlineExceeded));
+      isUnresponsive = false;
+      await client.kv.range({}, { endpoint: unresponsive.endpoint });
+      isUnresponsive = true;
+      const timedOut = client.kv.range({}, { timeoutMs: 200, endpoint: unresponsive.endpoint });
+      await assert.rejects(timedOut, withStatus(EtcdErrors.contextDeadlineExceeded));
       for (let i = 0; i < 4; i++) {
         assert.equal((await client.kv.range({}, { timeoutMs: 10_000 })).count, 1);
       }
@@ -179,9 +179,9 @@ describe("unary calls", () => {
     const first = new ScriptedServer().unary(rpc.KV.range, async () => {
       arrive();
       await new Promise<void>((resolve) => (reply = resolve));
-      return rangeOf(1);
+      return rangeResponse(1);
     });
-    const second = new ScriptedServer().unary(rpc.KV.range, () => rangeOf(2));
+    const second = new ScriptedServer().unary(rpc.KV.range, () => rangeResponse(2));
     await start(t, first);
     await start(t, second);
     const client = connect(t, { endpoints: [first.endpoint] });
@@ -219,8 +219,8 @@ describe("unary calls", () => {
       };
       connect(t, { endpoints: [endpoint], autoSyncIntervalMs: 10, log });
       // The client's own timer does not keep the process alive.
-      const keep = setTimeout(() => undefined, 10_000);
-      t.after(() => clearTimeout(keep));
+      const keepAliveTimer = setTimeout(() => undefined, 10_000);
+      t.after(() => clearTimeout(keepAliveTimer));
     });
     assert.match(String(logged), /permission denied/);
   });
@@ -294,8 +294,8 @@ describe("unary calls", () => {
     const { endpoint } = await start(t, server);
     const reply = connect(t, { endpoints: [endpoint] }).kv.range({}, { signal: arrived.signal });
     await assert.rejects(reply, withStatus(EtcdErrors.contextCanceled));
-    const early = AbortSignal.abort();
-    const dead = connect(t, { endpoints: [await deadEndpoint()] }).kv.range({}, { signal: early });
+    const abortedSignal = AbortSignal.abort();
+    const dead = connect(t, { endpoints: [await deadEndpoint()] }).kv.range({}, { signal: abortedSignal });
     await assert.rejects(dead, withStatus(EtcdErrors.contextCanceled));
   });
 
@@ -321,7 +321,7 @@ describe("unary calls", () => {
     const seen: Record<string, unknown>[] = [];
     const server = new ScriptedServer().unary(rpc.KV.range, (_request, metadata) => {
       seen.push(metadata.getMap());
-      return rangeOf(0);
+      return rangeResponse(0);
     });
     const { endpoint } = await start(t, server);
     const client = connect(t, { endpoints: [endpoint] });
@@ -375,7 +375,7 @@ function eventAt(modRevision: number): Event {
 }
 
 /** Starts a server that runs the n-th script on the n-th watch stream, after the create request arrives. */
-async function watchServer(
+async function startWatchServer(
   t: TestContext,
   ...scripts: ((stream: WatchStream, create: rpc.WatchCreateRequest) => void)[]
 ): Promise<Client> {
@@ -389,7 +389,7 @@ async function watchServer(
   return connect(t, { endpoints: [endpoint] });
 }
 
-async function revisionsOf(
+async function collectRevisions(
   responses: AsyncIterable<rpc.WatchResponse>,
   count: number,
 ): Promise<number[]> {
@@ -404,7 +404,7 @@ async function revisionsOf(
 describe("watch", () => {
   test("a watch resumes after the last revision when the stream breaks", async (t) => {
     const starts: number[] = [];
-    const client = await watchServer(
+    const client = await startWatchServer(
       t,
       (stream, create) => {
         starts.push(create.startRevision);
@@ -426,12 +426,12 @@ describe("watch", () => {
       },
     );
     const watcher = client.watch({ key: Buffer.from("k"), fragment: true });
-    assert.deepEqual(await revisionsOf(watcher, 6), [6, 6, 7, 8, 8, 9]);
+    assert.deepEqual(await collectRevisions(watcher, 6), [6, 6, 7, 8, 8, 9]);
     assert.deepEqual(starts, [0, 6, 8]);
   });
 
   test("the error after a compaction has the first available revision", async (t) => {
-    const client = await watchServer(t, (stream) => {
+    const client = await startWatchServer(t, (stream) => {
       stream.write(WatchResponse.create({ created: true, header: header(5) }));
       stream.write(WatchResponse.create({ canceled: true, compactRevision: 4 }));
     });
@@ -447,7 +447,7 @@ describe("watch", () => {
 
   test("a watch that the server rejects fails with its reason", async (t) => {
     const cancelReason = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
-    const client = await watchServer(t, (stream) => {
+    const client = await startWatchServer(t, (stream) => {
       stream.write(
         WatchResponse.create({ created: true, canceled: true, watchId: -1, cancelReason }),
       );
@@ -458,7 +458,7 @@ describe("watch", () => {
   });
 
   test("a watch with hasLeader fails when there is no leader", async (t) => {
-    const client = await watchServer(t, (stream) => {
+    const client = await startWatchServer(t, (stream) => {
       stream.emit("error", toStatus(EtcdErrors.noLeader));
     });
     const watcher = client.watch({ hasLeader: true });
@@ -467,7 +467,7 @@ describe("watch", () => {
 
   test("a progress request gets a response without events", async (t) => {
     let received: rpc.WatchRequest | undefined;
-    const client = await watchServer(t, (stream) => {
+    const client = await startWatchServer(t, (stream) => {
       stream.write(WatchResponse.create({ created: true, header: header(5) }));
       stream.once("data", (request: rpc.WatchRequest) => {
         received = request;
@@ -482,7 +482,7 @@ describe("watch", () => {
   });
 
   test("cancel ends iteration without an error, even if the client then closes", async (t) => {
-    const client = await watchServer(t, (stream) => {
+    const client = await startWatchServer(t, (stream) => {
       stream.write(WatchResponse.create({ created: true, header: header(5) }));
     });
     const watcher = client.watch({});
@@ -494,7 +494,7 @@ describe("watch", () => {
   });
 
   test("closing the client ends iteration with an error", async (t) => {
-    const client = await watchServer(t, (stream) => {
+    const client = await startWatchServer(t, (stream) => {
       stream.write(WatchResponse.create({ created: true, header: header(5) }));
     });
     const watcher = client.watch({});
@@ -508,7 +508,7 @@ describe("watch", () => {
 type KeepAliveStream = ServerDuplexStream<rpc.LeaseKeepAliveRequest, rpc.LeaseKeepAliveResponse>;
 
 /** Starts a server that responds to keep-alive requests with the given TTLs, in order. */
-async function leaseServer(t: TestContext, ...replies: (number | "break")[]): Promise<Client> {
+async function startLeaseServer(t: TestContext, ...replies: (number | "break")[]): Promise<Client> {
   const server = new ScriptedServer().bidi(rpc.Lease.leaseKeepAlive, (stream: KeepAliveStream) => {
     stream.on("data", ({ ID }: rpc.LeaseKeepAliveRequest) => {
       const reply = replies.shift();
@@ -526,13 +526,13 @@ async function leaseServer(t: TestContext, ...replies: (number | "break")[]): Pr
 
 describe("lease keep-alive", () => {
   test("keepAliveOnce retries after a broken stream, and throws for a missing lease", async (t) => {
-    const client = await leaseServer(t, "break", 7, 0);
+    const client = await startLeaseServer(t, "break", 7, 0);
     assert.equal((await client.lease.keepAliveOnce(3n)).TTL, 7);
     await assert.rejects(client.lease.keepAliveOnce(3n), withStatus(EtcdErrors.leaseNotFound));
   });
 
   test("keepAlive survives a broken stream and reports a lost lease", async (t) => {
-    const client = await leaseServer(t, "break", 1, 0);
+    const client = await startLeaseServer(t, "break", 1, 0);
     const responses = client.lease.keepAlive(3n);
     assert.equal((await responses.next()).value?.TTL, 1);
     await assert.rejects(responses.next(), withStatus(EtcdErrors.leaseNotFound));
@@ -541,9 +541,9 @@ describe("lease keep-alive", () => {
   test("an unresponsive stream is replaced before the lease is lost", async (t) => {
     let streams = 0;
     const server = new ScriptedServer().bidi(rpc.Lease.leaseKeepAlive, (stream) => {
-      const isMute = ++streams === 1;
+      const isUnresponsive = ++streams === 1;
       stream.on("data", ({ ID }: rpc.LeaseKeepAliveRequest) => {
-        if (!isMute) stream.write(rpc.LeaseKeepAliveResponse.create({ ID, TTL: 60 }));
+        if (!isUnresponsive) stream.write(rpc.LeaseKeepAliveResponse.create({ ID, TTL: 60 }));
       });
       stream.on("end", () => stream.end());
     });
@@ -555,7 +555,7 @@ describe("lease keep-alive", () => {
   });
 
   test("a lease without keep-alive responses is lost after its TTL", async (t) => {
-    const client = await leaseServer(t, 1);
+    const client = await startLeaseServer(t, 1);
     const responses = client.lease.keepAlive(3n);
     assert.equal((await responses.next()).value?.TTL, 1);
     await assert.rejects(responses.next(), (error: EtcdError) => {
@@ -565,7 +565,7 @@ describe("lease keep-alive", () => {
   });
 
   test("keepAlive ends cleanly on abort, and fails when the client closes", async (t) => {
-    const client = await leaseServer(t, 60, 60);
+    const client = await startLeaseServer(t, 60, 60);
     const stop = new AbortController();
     const one = client.lease.keepAlive(3n, { signal: stop.signal });
     const other = client.lease.keepAlive(4n);

@@ -1,6 +1,6 @@
 import type { CommandPath } from "./grammar/command-spec.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
-import type { Host } from "./host/host.ts";
+import type { Io } from "./host/host.ts";
 import type { Report } from "./report.ts";
 import type { Session } from "./session/session.ts";
 
@@ -8,10 +8,10 @@ export interface CommandContext {
   readonly path: CommandPath;
   readonly args: readonly string[];
   /** The number of `args` before `--`, or undefined if there is no `--`. */
-  readonly dashAt: number | undefined;
+  readonly dashIndex: number | undefined;
   /** The flags on the command line. `Session.flags` also includes those set by ETCDCTL_* variables. */
   readonly flags: FlagValues;
-  readonly host: Host;
+  readonly io: Io;
   /**
    * Opens the session (client and printer), or returns the one already open. Commands validate their
    * arguments first, so that an invalid argument is reported before a connection failure.

@@ -27,14 +27,14 @@ const FULL_FORM_CANCEL_REASONS: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
 ]);
 
 /** Returns etcdctl's message for a canceled watch: the cancel reason as the server sent it. */
-export function watchErrorText(error: unknown): string {
-  if (!(error instanceof EtcdError)) return errorText(error);
+export function formatWatchError(error: unknown): string {
+  if (!(error instanceof EtcdError)) return formatError(error);
   const isFullForm = error.status !== undefined && FULL_FORM_CANCEL_REASONS.has(error.status);
   return isFullForm ? error.toRpcString() : error.message;
 }
 
 /** Returns etcdctl's message for an RPC error. */
-export function errorText(error: unknown): string {
+export function formatError(error: unknown): string {
   if (!(error instanceof EtcdError)) return error instanceof Error ? error.message : String(error);
   const isMapped = error.status !== undefined && !UNMAPPED_ERRORS.has(error.status);
   return isMapped ? error.message : error.toRpcString();

@@ -1,4 +1,4 @@
-import { processHost } from "./host/host.ts";
+import { processIo } from "./host/host.ts";
 import { run } from "./run.ts";
 
 // Node's deprecation warnings are for library authors, not operators, and extra output breaks scripts.
@@ -6,13 +6,13 @@ import { run } from "./run.ts";
 if (!process.throwDeprecation && !process.noDeprecation) process.noDeprecation = true;
 
 async function main(): Promise<void> {
-  const host = processHost();
+  const io = processIo();
   // gRPC prints some failures itself, once for each attempt. Commands report them anyway.
   process.env["GRPC_VERBOSITY"] ??= "NONE";
   // The terminal rendering libraries read FORCE_COLOR, but not NO_COLOR.
-  if (host.env["NO_COLOR"]) process.env["FORCE_COLOR"] = "0";
-  const status = await run(host);
-  await host.flush();
+  if (io.env["NO_COLOR"]) process.env["FORCE_COLOR"] = "0";
+  const status = await run(io);
+  await io.flush();
   process.exit(status);
 }
 

@@ -11,7 +11,7 @@ export const escapeControl = (character: string): string =>
   `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 
 /** Serializes a value as one line of JSON that is safe to print on a terminal. */
-export function plainJson(value: unknown): string {
+export function toSafeJson(value: unknown): string {
   return JSON.stringify(value).replaceAll(CONTROL_CHARACTERS, escapeControl);
 }
 

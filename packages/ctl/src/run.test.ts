@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { run } from "./run.ts";
-import { MemoryHost } from "./testing/memory-host.ts";
+import { MemoryIo } from "./testing/memory-host.ts";
 
 interface Outcome {
   readonly code: number;
@@ -9,18 +9,18 @@ interface Outcome {
   readonly stderr: string;
 }
 
-async function ctl(line: string, env: NodeJS.ProcessEnv = {}, input = ""): Promise<Outcome> {
-  const host = new MemoryHost(
+async function runCtl(line: string, env: NodeJS.ProcessEnv = {}, input = ""): Promise<Outcome> {
+  const io = new MemoryIo(
     line.split(" ").filter((word) => word !== ""),
     input,
     env,
   );
-  const code = await run(host);
-  return { code, stdout: host.stdout, stderr: host.stderr };
+  const code = await run(io);
+  return { code, stdout: io.stdout, stderr: io.stderr };
 }
 
 test("help lists the commands in groups", async () => {
-  const { code, stdout, stderr } = await ctl("");
+  const { code, stdout, stderr } = await runCtl("");
   assert.equal(code, 0);
   assert.equal(stderr, "");
   assert.match(stdout, /^Read and write keys/);
@@ -53,14 +53,14 @@ const failures: readonly (readonly [string, number, string])[] = [
 
 for (const [line, code, stderr] of failures) {
   test(`${line}: exit ${code}`, async () => {
-    assert.deepEqual(await ctl(line), { code, stdout: "", stderr });
+    assert.deepEqual(await runCtl(line), { code, stdout: "", stderr });
   });
 }
 
 test("invalid arguments are reported before a conflict between a flag and the environment", async () => {
   const env = { ETCDCTL_HEX: "true" };
-  assert.equal((await ctl("get --hex", env)).code, 128);
-  const { code, stderr } = await ctl("get a --hex", env);
+  assert.equal((await runCtl("get --hex", env)).code, 128);
+  const { code, stderr } = await runCtl("get a --hex", env);
   assert.equal(code, 1);
   const line = JSON.parse(stderr) as Record<string, string>;
   assert.equal(line["level"], "fatal");
@@ -68,9 +68,9 @@ test("invalid arguments are reported before a conflict between a flag and the en
 });
 
 test("every shell has a completion script", async () => {
-  assert.match((await ctl("completion bash")).stdout, /complete .* kvorumctl$/m);
-  assert.match((await ctl("completion zsh")).stdout, /^#compdef kvorumctl$/m);
-  assert.match((await ctl("completion fish")).stdout, /^complete -c kvorumctl -a /m);
-  assert.match((await ctl("completion powershell")).stdout, /^Register-ArgumentCompleter /m);
-  assert.deepEqual((await ctl("__complete -- mem")).stdout, "member\n");
+  assert.match((await runCtl("completion bash")).stdout, /complete .* kvorumctl$/m);
+  assert.match((await runCtl("completion zsh")).stdout, /^#compdef kvorumctl$/m);
+  assert.match((await runCtl("completion fish")).stdout, /^complete -c kvorumctl -a /m);
+  assert.match((await runCtl("completion powershell")).stdout, /^Register-ArgumentCompleter /m);
+  assert.deepEqual((await runCtl("__complete -- mem")).stdout, "member\n");
 });

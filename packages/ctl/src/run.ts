@@ -3,24 +3,24 @@ import { DecodeError, EtcdError } from "@kvorum/proto";
 import type { Command, CommandContext } from "./command.ts";
 import { ROOT } from "./commands/root.ts";
 import { CtlError, SilentExit } from "./ctl-error.ts";
-import { errorText } from "./error-text.ts";
+import { formatError } from "./error-text.ts";
 import { ExitCode } from "./exit-codes.ts";
 import {
   allFlags,
-  commandOf,
+  leafCommand,
   COMPLETE_COMMAND,
   type CommandPath,
   HELP_FLAG,
   isExtensionCommand,
-  pathName,
+  fullCommandName,
 } from "./grammar/command-spec.ts";
 import { findCommand } from "./grammar/find-command.ts";
-import { type ScannedArguments, scannedFlags } from "./grammar/flag-scan.ts";
+import { type ScannedArguments, toFlagValues } from "./grammar/flag-scan.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
 import { scanCommand } from "./grammar/scan-command.ts";
-import { multiline } from "./host/escape.ts";
-import { type EscapePolicy, escapingHost } from "./host/escaping-host.ts";
-import type { Host } from "./host/host.ts";
+import { markLineBreaks } from "./host/escape.ts";
+import { type EscapePolicy, escapingIo } from "./host/escaping-host.ts";
+import type { Io } from "./host/host.ts";
 import { Output } from "./printers/output.ts";
 import type { Printer } from "./printers/printer.ts";
 import type { Report } from "./report.ts";
@@ -39,7 +39,7 @@ class UsageError extends Error {
 
 /** One command invocation. It opens at most one session and closes it. */
 class Invocation {
-  readonly #host: Host;
+  readonly #io: Io;
   readonly #path: CommandPath;
   readonly #flags: FlagValues;
   readonly #policy: EscapePolicy;
@@ -47,23 +47,23 @@ class Invocation {
   #session: Promise<OpenSession> | undefined;
   #printer: Promise<Printer> | undefined;
 
-  constructor(host: Host, path: CommandPath, flags: FlagValues, policy: EscapePolicy) {
-    this.#host = host;
+  constructor(io: Io, path: CommandPath, flags: FlagValues, policy: EscapePolicy) {
+    this.#io = io;
     this.#path = path;
     this.#flags = flags;
     this.#policy = policy;
   }
 
   async command(scanned: ScannedArguments): Promise<void> {
-    const load = commandOf(this.#path).load;
+    const load = leafCommand(this.#path).load;
     if (load === undefined) return;
     const command = (await load()) as Command;
     const context: CommandContext = {
       path: this.#path,
       args: scanned.args,
-      dashAt: scanned.dashAt,
+      dashIndex: scanned.dashIndex,
       flags: this.#flags,
-      host: this.#host,
+      io: this.#io,
       session: () => this.#open(),
       print: (report) => this.#print(report),
       explain: (error) => this.#explain(error),
@@ -76,7 +76,7 @@ class Invocation {
       const isExplained = await this.#explain(error);
       // Scripts look for etcdctl's last line. On a terminal it is omitted, because the printed causes are
       // more specific.
-      const omitsMessage = isExplained && this.#host.stderrIsTTY;
+      const omitsMessage = isExplained && this.#io.stderrIsTTY;
       throw omitsMessage ? new SilentExit(describeError(error).code) : error;
     } finally {
       await this.#close();
@@ -86,13 +86,13 @@ class Invocation {
   async #explain(error: unknown): Promise<boolean> {
     if (!(error instanceof Error) || error.cause === undefined) return false;
     const { printCauses } = await import("./session/causes.ts");
-    return printCauses(this.#host, error, this.#printedCauses);
+    return printCauses(this.#io, error, this.#printedCauses);
   }
 
   #open(): Promise<OpenSession> {
     // The client is imported lazily, because offline commands do not need it.
     this.#session ??= import("./session/session.ts").then(({ openSession }) =>
-      openSession(this.#path, this.#flags, this.#host),
+      openSession(this.#path, this.#flags, this.#io),
     );
     return this.#session;
   }
@@ -116,8 +116,8 @@ class Invocation {
   async #print(report: Report): Promise<void> {
     const printer = await this.#openPrinter();
     // Listings are always Kvorum's own output, even when an etcdctl command prints one for a Kvorum flag.
-    const isOwn = this.#policy.escapesInPipes || report.kind === "listing";
-    await this.#write((output) => printer.print(report, output), isOwn);
+    const isExtension = this.#policy.escapesInPipes || report.kind === "listing";
+    await this.#write((output) => printer.print(report, output), isExtension);
   }
 
   async #endOutput(): Promise<void> {
@@ -125,49 +125,49 @@ class Invocation {
     if (printer?.end !== undefined) await this.#write((output) => printer.end?.(output), true);
   }
 
-  async #write(print: (output: Output) => void, isOwn: boolean): Promise<void> {
-    const { columns } = this.#host;
-    const style = await this.#host.styleOf("stdout");
-    const output = new Output(style, columns, isOwn || columns !== undefined);
+  async #write(print: (output: Output) => void, isExtension: boolean): Promise<void> {
+    const { columns } = this.#io;
+    const style = await this.#io.loadStyle("stdout");
+    const output = new Output(style, columns, isExtension || columns !== undefined);
     print(output);
     const text = output.stdout;
-    if (text.length > 0) this.#host.out(text);
-    for (const line of output.errorLines) this.#host.err(line);
-    await this.#host.flush();
+    if (text.length > 0) this.#io.out(text);
+    for (const line of output.errorLines) this.#io.err(line);
+    await this.#io.flush();
   }
 }
 
-async function usageError(message: string, path: CommandPath): Promise<UsageError> {
-  const { usageText } = await import("./grammar/help-text.ts");
-  return new UsageError(message, `${usageText(path)}\n`);
+async function createUsageError(message: string, path: CommandPath): Promise<UsageError> {
+  const { formatUsage } = await import("./grammar/help-text.ts");
+  return new UsageError(message, `${formatUsage(path)}\n`);
 }
 
-async function showHelp(host: Host, path: CommandPath): Promise<void> {
-  const { helpText } = await import("./grammar/help-text.ts");
-  const { examplesOf } = await import("./commands/examples.ts");
-  const { strong } = await host.styleOf("stdout");
-  host.out(multiline(helpText(path, strong, examplesOf(path))));
+async function showHelp(io: Io, path: CommandPath): Promise<void> {
+  const { formatHelp } = await import("./grammar/help-text.ts");
+  const { getExamples } = await import("./commands/examples.ts");
+  const { strong } = await io.loadStyle("stdout");
+  io.out(markLineBreaks(formatHelp(path, strong, getExamples(path))));
 }
 
-async function dispatch(host: Host, policy: EscapePolicy): Promise<void> {
-  if (host.args[0] === COMPLETE_COMMAND) {
-    return (await import("./completion/shell-request.ts")).printCompletions(ROOT, host);
+async function dispatch(io: Io, policy: EscapePolicy): Promise<void> {
+  if (io.args[0] === COMPLETE_COMMAND) {
+    return (await import("./completion/shell-request.ts")).printCompletions(ROOT, io);
   }
-  const { path, args, error } = findCommand(ROOT, host.args);
+  const { path, args, error } = findCommand(ROOT, io.args);
   policy.escapesInPipes = isExtensionCommand(path);
   if (error !== undefined) {
-    throw new UsageError(multiline(error), `Run '${pathName(path)} --help' for usage.\n`);
+    throw new UsageError(markLineBreaks(error), `Run '${fullCommandName(path)} --help' for usage.\n`);
   }
   const flags = allFlags(path);
   const scanned = scanCommand(path, args);
-  if (scanned.error !== undefined) throw await usageError(scanned.error, path);
-  const command = commandOf(path);
+  if (scanned.error !== undefined) throw await createUsageError(scanned.error, path);
+  const command = leafCommand(path);
   const isHelp = scanned.given.findLast(({ flag }) => flag.name === HELP_FLAG)?.value === true;
-  if (isHelp || command.load === undefined) return showHelp(host, path);
-  const argumentError = command.argumentRule?.(scanned.args, pathName(path));
-  if (argumentError !== undefined) throw await usageError(argumentError, path);
+  if (isHelp || command.load === undefined) return showHelp(io, path);
+  const argumentError = command.argumentRule?.(scanned.args, fullCommandName(path));
+  if (argumentError !== undefined) throw await createUsageError(argumentError, path);
   policy.escapesInPipes ||= scanned.given.some(({ flag }) => flag.name === "output");
-  return new Invocation(host, path, scannedFlags(flags, scanned), policy).command(scanned);
+  return new Invocation(io, path, toFlagValues(flags, scanned), policy).command(scanned);
 }
 
 function describeError(error: unknown): { message: string; code: number; usage: string } {
@@ -176,28 +176,28 @@ function describeError(error: unknown): { message: string; code: number; usage: 
     return { message: error.message, code: ExitCode.error, usage: error.usage };
   }
   if (error instanceof EtcdError || error instanceof DecodeError) {
-    return { message: errorText(error), code: ExitCode.error, usage: "" };
+    return { message: formatError(error), code: ExitCode.error, usage: "" };
   }
   const isBug = error instanceof TypeError || error instanceof RangeError;
-  const stack = isBug && multiline(error.stack ?? "");
+  const stack = isBug && markLineBreaks(error.stack ?? "");
   const text = error instanceof Error ? stack || error.message : String(error);
   return { message: text, code: ExitCode.error, usage: "" };
 }
 
 /** Runs one command line; resolves to its exit code and never rejects. */
-export async function run(rawHost: Host): Promise<number> {
+export async function run(rawIo: Host): Promise<number> {
   const policy: EscapePolicy = { escapesInPipes: false };
-  const host = escapingHost(rawHost, policy);
+  const io = escapingIo(rawIo, policy);
   try {
-    await dispatch(host, policy);
+    await dispatch(io, policy);
     return ExitCode.success;
   } catch (error) {
     if (error instanceof SilentExit) return error.exitCode;
     const { message, code, usage } = describeError(error);
-    const { bad } = await host.styleOf("stderr");
-    const advice = host.stderrIsTTY && (await import("./session/hints.ts")).hintFor(error);
-    host.err(`${bad("Error:")} ${message}${advice ? `; ${advice}` : ""}\n`);
-    if (usage !== "") host.err(multiline(usage));
+    const { bad } = await io.loadStyle("stderr");
+    const hint = io.stderrIsTTY && (await import("./session/hints.ts")).hintFor(error);
+    io.err(`${bad("Error:")} ${message}${hint ? `; ${hint}` : ""}\n`);
+    if (usage !== "") io.err(markLineBreaks(usage));
     return code;
   }
 }

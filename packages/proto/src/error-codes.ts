@@ -134,10 +134,10 @@ export const EtcdErrors = {
   invalidAuthToken: { code: 16, message: "etcdserver: invalid auth token" },
 } as const;
 
-const byText = new Map<string, EtcdStatus>(
+const byCodeAndMessage = new Map<string, EtcdStatus>(
   Object.values(EtcdErrors).map((entry) => [`${entry.code} ${entry.message}`, entry]),
 );
 
 export function findEtcdStatus(code: number, message: string): EtcdStatus | undefined {
-  return byText.get(`${code} ${message}`);
+  return byCodeAndMessage.get(`${code} ${message}`);
 }

@@ -10,10 +10,10 @@ import type { FieldInfo, MessageType } from "./index.ts";
 type Message = Record<string, unknown>;
 type Type = MessageType<Message>;
 
-const protoFolder = join(import.meta.dirname, "../proto");
-const files = readdirSync(protoFolder).filter((name) => name.endsWith(".proto"));
+const protoDir = join(import.meta.dirname, "../proto");
+const files = readdirSync(protoDir).filter((name) => name.endsWith(".proto"));
 const schema = new protobuf.Root();
-schema.resolvePath = (_origin, target) => join(protoFolder, basename(target));
+schema.resolvePath = (_origin, target) => join(protoDir, basename(target));
 schema.loadSync(files, { keepCase: true });
 schema.resolveAll();
 
@@ -23,29 +23,29 @@ const types = Object.values(proto).filter(
 
 function messageNames(object: protobuf.ReflectionObject): string[] {
   const nested = object instanceof protobuf.Namespace ? object.nestedArray : [];
-  const inside = nested.flatMap(messageNames);
-  return object instanceof protobuf.Type ? [object.fullName.slice(1), ...inside] : inside;
+  const descendants = nested.flatMap(messageNames);
+  return object instanceof protobuf.Type ? [object.fullName.slice(1), ...descendants] : descendants;
 }
 
-const bytesOf = fc.oneof(
+const bytesArbitrary = fc.oneof(
   fc.uint8Array({ maxLength: 6 }),
   fc.uint8Array({ minLength: 90, maxLength: 300 }),
 );
-const textOf = fc.oneof(
+const stringArbitrary = fc.oneof(
   fc.string({ maxLength: 5 }),
   fc.string({ unit: "grapheme", maxLength: 90 }),
 );
 const signedNumber = fc.oneof(fc.nat(300), fc.maxSafeInteger(), fc.constantFrom(-1, 2 ** 31));
 const unsignedNumber = fc.oneof(fc.nat(300), fc.maxSafeNat(), fc.constantFrom(2 ** 32, 2 ** 35));
 
-function scalar(field: FieldInfo): fc.Arbitrary<unknown> {
+function scalarArbitrary(field: FieldInfo): fc.Arbitrary<unknown> {
   switch (field.kind) {
     case "bool":
       return fc.boolean();
     case "bytes":
-      return bytesOf.map((bytes) => Buffer.from(bytes));
+      return bytesArbitrary.map((bytes) => Buffer.from(bytes));
     case "string":
-      return textOf;
+      return stringArbitrary;
     case "enum":
       return fc.constantFrom(...Object.values(field.enumType ?? {}), 77, -3);
     case "int32":
@@ -63,16 +63,16 @@ function scalar(field: FieldInfo): fc.Arbitrary<unknown> {
 
 function fieldArbitrary(field: FieldInfo, depth: number): fc.Arbitrary<unknown> {
   if (field.kind !== "message") {
-    const value = scalar(field);
+    const value = scalarArbitrary(field);
     return field.repeated ? fc.array(value, { maxLength: 3 }) : value;
   }
   if (depth === 0) return fc.constant(field.repeated ? [] : undefined);
-  const message = arbitrary(field.messageType as Type, depth - 1);
+  const message = messageArbitrary(field.messageType as Type, depth - 1);
   return field.repeated ? fc.array(message, { maxLength: 2 }) : message;
 }
 
 /** Generates random messages with a subset of the fields set, and at most one field of each oneof. */
-function arbitrary(type: Type, depth: number): fc.Arbitrary<Message> {
+function messageArbitrary(type: Type, depth: number): fc.Arbitrary<Message> {
   const fields = type.fields();
   const values = fields.map((field) => fc.option(fieldArbitrary(field, depth), { nil: undefined }));
   return fc.tuple(...values).map((row) => {
@@ -135,7 +135,7 @@ describe("messages", () => {
         assert.deepEqual(bytes, Buffer.from(expected));
         assert.deepEqual(type.decode(bytes), message);
       };
-      fc.assert(fc.property(arbitrary(type, 3), check), { numRuns: 15 });
+      fc.assert(fc.property(messageArbitrary(type, 3), check), { numRuns: 15 });
     });
   }
 
@@ -164,7 +164,7 @@ describe("messages", () => {
         }
       }
     };
-    fc.assert(fc.property(arbitrary(type, 2), check), { numRuns: 10 });
+    fc.assert(fc.property(messageArbitrary(type, 2), check), { numRuns: 10 });
   });
 });
 
@@ -224,8 +224,8 @@ describe("protobuf encoding rules", () => {
     const encoded = KeyValue.encode(KeyValue.create({ key: Buffer.from("abc") }));
     const decoded = KeyValue.decode(encoded);
     assert.equal(decoded.key.buffer, encoded.buffer);
-    const foreign = Uint8Array.from(encoded);
-    assert.equal(KeyValue.decode(foreign).key.buffer, foreign.buffer);
+    const plainArray = Uint8Array.from(encoded);
+    assert.equal(KeyValue.decode(plainArray).key.buffer, plainArray.buffer);
   });
 
   test("encoding a message does not overwrite the previous result", () => {

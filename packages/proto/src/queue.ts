@@ -29,7 +29,7 @@ export type QueuePut = Pick<PutInput, "value" | "lease" | "ignoreLease">;
 export interface QueueEntry {
   readonly createRevision: number;
   /** The existing key, if this lease was already in the queue. */
-  readonly before: KeyValue | undefined;
+  readonly existing: KeyValue | undefined;
   readonly isHead: boolean;
   readonly header: ResponseHeader | undefined;
 }
@@ -79,13 +79,13 @@ export function enterQueue(
 
 /** Parses the response to `enterQueue`. */
 export function toQueueEntry({ succeeded, header, responses }: TxnResponse): QueueEntry {
-  const before = succeeded ? undefined : responses[0]?.responseRange?.kvs[0];
-  const createRevision = before?.createRevision ?? header?.revision ?? 0;
+  const existing = succeeded ? undefined : responses[0]?.responseRange?.kvs[0];
+  const createRevision = existing?.createRevision ?? header?.revision ?? 0;
   const head = responses[1]?.responseRange?.kvs[0];
   // A reader of a read-write lock competes only with writers, so its own key is outside the range. The head may
   // therefore be missing or newer than the key.
   const isHead = head === undefined || head.createRevision >= createRevision;
-  return { createRevision, before, header, isHead };
+  return { createRevision, existing, header, isHead };
 }
 
 /** A condition that holds while the key created at this revision exists. */

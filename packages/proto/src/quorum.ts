@@ -1,4 +1,4 @@
 /** The size of a majority of `voters`. */
-export function quorumOf(voters: number): number {
+export function quorumSize(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }

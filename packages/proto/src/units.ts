@@ -1,14 +1,14 @@
 /** Parses sizes and durations in flags, environment variables, configuration files and cluster settings. */
 
 const SIZE = /^(\d+(?:\.\d+)?) ?([kmgt]i?b|b|)$/i;
-const LETTERS = "bkmgt";
+const UNIT_LETTERS = "bkmgt";
 
 /** Parses `8GiB`, `1.5 GB` or a plain number of bytes. Returns undefined for anything else. */
 export function parseSize(text: string): number | undefined {
   const [, amount = "", unit = ""] = SIZE.exec(text) ?? [];
   if (amount === "") return undefined;
   const base = /^.i/i.test(unit) ? 1024 : 1000;
-  const bytes = Number(amount) * base ** Math.max(0, LETTERS.indexOf(unit.charAt(0).toLowerCase()));
+  const bytes = Number(amount) * base ** Math.max(0, UNIT_LETTERS.indexOf(unit.charAt(0).toLowerCase()));
   return bytes <= Number.MAX_SAFE_INTEGER ? Math.round(bytes) : undefined;
 }
 

@@ -9,8 +9,8 @@ import type { ConfigNotice } from "./config/notice.ts";
 import { type ConfigInput, parseConfig } from "./config/parse-config.ts";
 import type { Daemon } from "./daemon/daemon.ts";
 import { openLogOutput } from "./daemon/log/log-output.ts";
-import type { ServiceReports } from "./daemon/service-reports.ts";
-import { configInput } from "./embed/config-input.ts";
+import type { ServiceNotifier } from "./daemon/service-reports.ts";
+import { loadConfigInput } from "./embed/config-input.ts";
 import type { Env, LogFormat, LogLevel } from "./env/env.ts";
 import { notifyLauncher } from "./env/launcher.ts";
 import { createNodeEnv } from "./env/node-env.ts";
@@ -39,7 +39,7 @@ function exitWithSignal(signal: NodeJS.Signals): void {
   process.kill(process.pid, signal);
 }
 
-function watchSignals(program: { stop(): Promise<void> }, env: Env): void {
+function stopOnSignal(program: { stop(): Promise<void> }, env: Env): void {
   let stopping = false;
   const onSignal = (signal: NodeJS.Signals): void => {
     if (stopping) return;
@@ -73,12 +73,12 @@ function createLoggingEnv(config: Config): Env | undefined {
 }
 
 /** Connects to systemd or a similar service manager. Returns undefined if there is none or it is unreachable. */
-async function openServiceReports(daemon: Daemon, env: Env): Promise<ServiceReports | undefined> {
+async function openServiceNotifier(daemon: Daemon, env: Env): Promise<ServiceNotifier | undefined> {
   try {
     const manager = await findServiceManager(process.env);
     if (manager === undefined) return undefined;
-    const { ServiceReports } = await import("./daemon/service-reports.ts");
-    return new ServiceReports(manager, env.clock, () => daemon.describe());
+    const { ServiceNotifier } = await import("./daemon/service-reports.ts");
+    return new ServiceNotifier(manager, env.clock, () => daemon.describe());
   } catch (error) {
     env.log.warn("cannot notify the service manager of readiness", { error });
     return undefined;
@@ -98,7 +98,7 @@ async function joinIfNeeded(config: Config, input: ConfigInput, env: Env): Promi
 }
 
 async function run(): Promise<void> {
-  const input = await configInput(process.argv.slice(2), process.env);
+  const input = await loadConfigInput(process.argv.slice(2), process.env);
   const result = parseConfig(input);
   if (result.kind === "exit") {
     process.stdout.write(result.stdout);
@@ -123,16 +123,16 @@ async function run(): Promise<void> {
   // Imported lazily, because `--version` and flag errors do not need it.
   const { Daemon } = await import("./daemon/daemon.ts");
   const daemon = new Daemon({ config, env, onStopped: (failure) => exitOnStop(env, failure) });
-  const reports = await openServiceReports(daemon, env);
+  const notifier = await openServiceNotifier(daemon, env);
   const stop = async (): Promise<void> => {
-    await reports?.stopping();
+    await notifier?.stopping();
     await daemon.stop();
   };
-  watchSignals({ stop }, env);
+  stopOnSignal({ stop }, env);
   try {
     await daemon.start();
     notifyLauncher(true);
-    reports?.ready();
+    notifier?.ready();
   } catch (error) {
     env.log.fatal(failureMessage(error), { error });
     process.exit(ExitCode.failure);
@@ -175,12 +175,12 @@ async function runSubcommand(
   const env = createNodeEnv({ logLevel });
   try {
     const program = await load();
-    watchSignals(await program(args, env), env);
+    stopOnSignal(await program(args, env), env);
     notifyLauncher(false);
   } catch (error) {
-    const isUsage = error instanceof UsageRequested;
-    const isHelp = isUsage && error.code === 0;
-    const text = isUsage ? error.message : `Error: ${toError(error).message}\n`;
+    const isUsageText = error instanceof UsageRequested;
+    const isHelp = isUsageText && error.code === 0;
+    const text = isUsageText ? error.message : `Error: ${toError(error).message}\n`;
     (isHelp ? process.stdout : process.stderr).write(text);
     process.exitCode = isHelp ? ExitCode.success : ExitCode.failure;
   }

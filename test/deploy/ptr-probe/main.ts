@@ -27,9 +27,9 @@ const server = createSocket("udp4", (query, { port, address }) => {
 });
 await once(server.bind(53, "127.0.0.1"), "listening");
 
-const authority = new TestCa();
+const ca = new TestCa();
 for (const name of process.argv.slice(2)) {
-  const certificate = new X509Certificate(authority.issue({ hosts: [name] }).cert);
+  const certificate = new X509Certificate(ca.issue({ hosts: [name] }).cert);
   if ((await checkAddress(certificate, "127.0.0.9")) === undefined) console.log(name);
 }
 server.close();

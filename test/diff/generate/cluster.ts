@@ -1,4 +1,4 @@
-import { pathOf } from "../methods.ts";
+import { methodPath } from "../methods.ts";
 import type { CallStep, Step } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
@@ -10,8 +10,8 @@ import { extreme } from "./parts.ts";
  * member, which would shut it down.
  */
 function memberChange(random: Random): CallStep {
-  const unknown = (): Value => (random.chance(0.3) ? extreme(random) : random.pick([0, 99]));
-  const bad = random.pick<Value>([
+  const unknownId = (): Value => (random.chance(0.3) ? extreme(random) : random.pick([0, 99]));
+  const invalidUrls = random.pick<Value>([
     [],
     [""],
     ["http://a"],
@@ -22,7 +22,7 @@ function memberChange(random: Random): CallStep {
     ["<peer url>"],
   ]);
   return random.weighted<() => CallStep>([
-    [3, () => call("MemberAdd", { peerURLs: bad, isLearner: random.chance(0.5) })],
+    [3, () => call("MemberAdd", { peerURLs: invalidUrls, isLearner: random.chance(0.5) })],
     [
       1,
       () =>
@@ -34,14 +34,14 @@ function memberChange(random: Random): CallStep {
     [
       2,
       () =>
-        call("MemberRemove", { ID: random.chance(0.4) ? { $added: random.below(2) } : unknown() }),
+        call("MemberRemove", { ID: random.chance(0.4) ? { $added: random.below(2) } : unknownId() }),
     ],
     [
       1,
       () =>
         call("MemberPromote", { ID: random.pick<Value>([{ $member: true }, { $added: 0 }, 99]) }),
     ],
-    [1, () => call("MemberUpdate", { ID: unknown(), peerURLs: ["http://127.0.0.1:3"] })],
+    [1, () => call("MemberUpdate", { ID: unknownId(), peerURLs: ["http://127.0.0.1:3"] })],
     [0.5, () => call("MemberUpdate", { ID: { $member: true }, peerURLs: ["<peer url>"] })],
   ])();
 }
@@ -63,7 +63,7 @@ function alarm(random: Random): CallStep {
 /** Raises an alarm and disarms it a few calls later, because writes are rejected while it is active. */
 function alarmThenDisarm(random: Random): Step {
   const raised: Fields = { memberID: { $member: true }, alarm: random.pick([1, 2]) };
-  const between = [
+  const callsDuringAlarm = [
     call("Put", { key: "a", value: "x" }),
     call("DeleteRange", { key: "a" }),
     call("Txn", { success: [{ request_put: { key: "a" } }] }),
@@ -87,7 +87,7 @@ function alarmThenDisarm(random: Random): Step {
     do: "together",
     steps: [
       call("Alarm", { action: 1, ...raised }),
-      ...random.list(4, () => random.pick(between)),
+      ...random.list(4, () => random.pick(callsDuringAlarm)),
       call("Alarm", { action: 2, ...raised }),
     ],
   };
@@ -174,7 +174,7 @@ export function disarm(): Step {
     do: "together",
     steps: raised.map((one) => ({
       do: "call",
-      path: pathOf("Alarm"),
+      path: methodPath("Alarm"),
       request: { action: 2, ...one },
     })),
   };

@@ -30,8 +30,8 @@ const METHODS: readonly (readonly [weight: number, path: string, type: unknown])
   [0.5, "/v3/auth/role/get", AuthRoleGetRequest],
 ];
 
-const PLAIN = ['"YQ=="', '"Yg=="', '"aGVsbG8="', '"YWJj"'];
-const BYTES = [
+const VALID_BASE64 = ['"YQ=="', '"Yg=="', '"aGVsbG8="', '"YWJj"'];
+const UNUSUAL_BASE64 = [
   ...[
     '"YQ"',
     '"YR=="',
@@ -54,16 +54,16 @@ const BYTES = [
   ],
   ...['"Y\\nQ=\\n="', '"YWJj\\nYQ"', '"\\u0059Q=="', "null", "5", "true", "[]", "{}"],
 ];
-const TEXTS = ['"a"', '""', '"\\ud83d\\ude00"', '"\\/\\b\\u0000"', '"é"', "'a'", "5", "null", "[]"];
+const STRING_LITERALS = ['"a"', '""', '"\\ud83d\\ude00"', '"\\/\\b\\u0000"', '"é"', "'a'", "5", "null", "[]"];
 const NUMBERS = [
   ...["0", "1", "-1", "2", "-0", "1e0", "1E+0", "10e-1", "1.0", "1.5", "0.1e1", "0.10e1", "1e-1"],
   ...["007", "+1", "1.", ".5", "1e", "1e400", "0e99999999999", "9223372036854775807"],
   ...["9223372036854775808", "-9223372036854775808", "922337203685477580.7e1", "1e19", "0x10"],
 ];
 const BOOLEANS = ["true", "false", '"true"', "1", "null", "True", "tru"];
-const STRUCTURE = [...Array.from('{}[]",:\\0e-+. \n\tun'), "\u00e9", "'", "\u0001", "\u007f"];
+const CORRUPTION_CHARS = [...Array.from('{}[]",:\\0e-+. \n\tun'), "\u00e9", "'", "\u0001", "\u007f"];
 const SPACES = ["", "", "", " ", "\n", "\t", "\r\n  "];
-const UNKNOWN = [
+const UNKNOWN_FIELDS = [
   ...[
     '"x":1',
     '"x":{"key":["a",{}]}',
@@ -76,12 +76,12 @@ const UNKNOWN = [
   ...['"x":"\\ud83d\\ude00"', '"x":[[],[[]]]', '"toString":1', '"__proto__":{"key":"YQ=="}'],
 ];
 
-function integerText(random: Random): string {
+function randomInteger(random: Random): string {
   const number = random.chance(0.7) ? random.pick(["0", "1", "2"]) : random.pick(NUMBERS);
   return random.chance(0.4) ? `"${number}"` : number;
 }
 
-function enumText(random: Random, { enumType = {} }: FieldInfo): string {
+function randomEnum(random: Random, { enumType = {} }: FieldInfo): string {
   const names = Object.keys(enumType);
   if (random.chance(0.8)) return JSON.stringify(random.pick(names));
   return random.pick([
@@ -98,57 +98,57 @@ function enumText(random: Random, { enumType = {} }: FieldInfo): string {
   ]);
 }
 
-function valueText(random: Random, field: FieldInfo, depth: number): string {
+function randomValue(random: Random, field: FieldInfo, depth: number): string {
   switch (field.kind) {
     case "message":
       if (random.chance(0.05)) return random.pick(["null", "[]", "5", '"x"']);
-      return messageText(random, field.messageType!, depth + 1);
+      return randomMessage(random, field.messageType!, depth + 1);
     case "bytes":
-      return random.pick(random.chance(0.8) ? PLAIN : BYTES);
+      return random.pick(random.chance(0.8) ? VALID_BASE64 : UNUSUAL_BASE64);
     case "bool":
       return random.chance(0.8) ? random.pick(["true", "false"]) : random.pick(BOOLEANS);
     case "enum":
-      return enumText(random, field);
+      return randomEnum(random, field);
     case "string":
-      return random.pick(TEXTS);
+      return random.pick(STRING_LITERALS);
     default:
-      return integerText(random);
+      return randomInteger(random);
   }
 }
 
-function inCamelCase(name: string): string {
+function toCamelCase(name: string): string {
   return name.replaceAll(/_([a-z])/g, (_all, letter: string) => letter.toUpperCase());
 }
 
-function fieldText(random: Random, field: FieldInfo, depth: number): string {
-  const name = random.chance(0.5) ? field.name : inCamelCase(field.name);
+function randomField(random: Random, field: FieldInfo, depth: number): string {
+  const name = random.chance(0.5) ? field.name : toCamelCase(field.name);
   const count = field.repeated && random.chance(0.95) ? random.below(3) : undefined;
-  const value = (): string => valueText(random, field, depth);
+  const value = (): string => randomValue(random, field, depth);
   const text = count === undefined ? value() : `[${random.list(count, value).join(",")}]`;
   return `"${name}"${random.pick(SPACES)}:${random.pick(SPACES)}${text}`;
 }
 
 /** Most messages get a key, so that most requests have an effect. */
-function messageText(random: Random, type: MessageType<unknown>, depth: number): string {
+function randomMessage(random: Random, type: MessageType<unknown>, depth: number): string {
   const fields = type.fields().filter((field) => field.kind !== "message" || depth < 4);
-  const isChoice = fields.some((field) => field.oneof !== undefined && field.kind === "message");
-  const selected = isChoice
+  const isOneof = fields.some((field) => field.oneof !== undefined && field.kind === "message");
+  const selected = isOneof
     ? [random.pick(fields)]
     : fields.filter((field) => field.name === "key" || random.chance(field.repeated ? 0.8 : 0.15));
   if (random.chance(0.05) && fields.length > 0) selected.push(random.pick(fields));
-  const texts = selected.map((field) => fieldText(random, field, depth));
-  if (random.chance(0.1)) texts.splice(random.below(texts.length + 1), 0, random.pick(UNKNOWN));
-  return `{${random.pick(SPACES)}${texts.join(`,${random.pick(SPACES)}`)}}`;
+  const members = selected.map((field) => randomField(random, field, depth));
+  if (random.chance(0.1)) members.splice(random.below(members.length + 1), 0, random.pick(UNKNOWN_FIELDS));
+  return `{${random.pick(SPACES)}${members.join(`,${random.pick(SPACES)}`)}}`;
 }
 
 /** Inserts, removes or replaces a byte. */
 function corrupt(random: Random, body: Buffer): Buffer {
   const at = random.below(body.length);
-  const put = random.chance(0.1) ? Buffer.from([0xff]) : Buffer.from(random.pick(STRUCTURE));
+  const inserted = random.chance(0.1) ? Buffer.from([0xff]) : Buffer.from(random.pick(CORRUPTION_CHARS));
   const removed = random.below(2);
   return Buffer.concat([
     body.subarray(0, at),
-    removed && random.chance(0.5) ? Buffer.alloc(0) : put,
+    removed && random.chance(0.5) ? Buffer.alloc(0) : inserted,
     body.subarray(at + removed),
   ]);
 }
@@ -157,6 +157,6 @@ export function jsonCall(random: Random): JsonCall {
   const [path, type] = random.weighted(
     METHODS.map(([weight, at, one]) => [weight, [at, one as MessageType<unknown>]] as const),
   );
-  const text = Buffer.from(random.pick(SPACES) + messageText(random, type, 0));
+  const text = Buffer.from(random.pick(SPACES) + randomMessage(random, type, 0));
   return { path, body: random.chance(0.2) ? corrupt(random, text) : text };
 }

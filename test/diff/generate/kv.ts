@@ -1,4 +1,4 @@
-import { pathOf } from "../methods.ts";
+import { methodPath } from "../methods.ts";
 import type { CallStep, Request } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
@@ -10,11 +10,11 @@ import {
   revision,
   optionalFields,
   value,
-  yes,
+  alwaysTrue,
 } from "./parts.ts";
 
 export function call(name: string, request: Request): CallStep {
-  return { do: "call", path: pathOf(name), request };
+  return { do: "call", path: methodPath(name), request };
 }
 
 export function rangeRequest(random: Random): Fields {
@@ -27,9 +27,9 @@ export function rangeRequest(random: Random): Fields {
       revision: [0.35, () => revision(random)],
       sort_order: [0.3, () => random.pick([0, 1, 2, 1, 2, random.chance(0.1) ? 7 : 1])],
       sort_target: [0.35, () => random.pick([0, 1, 2, 3, 4, random.chance(0.2) ? -1 : 3])],
-      serializable: [0.3, yes],
-      keys_only: [0.2, yes],
-      count_only: [0.15, yes],
+      serializable: [0.3, alwaysTrue],
+      keys_only: [0.2, alwaysTrue],
+      count_only: [0.15, alwaysTrue],
       min_mod_revision: [0.1, () => revision(random)],
       max_mod_revision: [0.1, () => revision(random)],
       min_create_revision: [0.1, () => revision(random)],
@@ -49,15 +49,15 @@ export function putRequest(random: Random): Fields {
     ...(plain || random.chance(0.5) ? { value: value(random) } : {}),
     ...optionalFields(random, {
       lease: [0.2, () => leaseId(random)],
-      prev_kv: [0.3, yes],
-      ignore_value: [plain ? 0.02 : 0.7, yes],
-      ignore_lease: [plain ? 0.08 : 0.3, yes],
+      prev_kv: [0.3, alwaysTrue],
+      ignore_value: [plain ? 0.02 : 0.7, alwaysTrue],
+      ignore_lease: [plain ? 0.08 : 0.3, alwaysTrue],
     }),
   };
 }
 
 export function deleteRequest(random: Random): Fields {
-  return { ...keyRange(random), ...optionalFields(random, { prev_kv: [0.4, yes] }) };
+  return { ...keyRange(random), ...optionalFields(random, { prev_kv: [0.4, alwaysTrue] }) };
 }
 
 function streamedRange(random: Random): Fields {
@@ -83,13 +83,13 @@ function manyPuts(random: Random): Fields {
 }
 
 function compaction(random: Random): Fields {
-  const at = random.weighted<() => Value>([
+  const compactRevision = random.weighted<() => Value>([
     [5, () => ({ $rev: -random.below(6) })],
     [2, () => ({ $compacted: 1 + random.below(8) })],
     [1, () => ({ $compacted: -random.below(2) })],
     [1, () => revision(random)],
   ])();
-  return { revision: at, ...optionalFields(random, { physical: [0.5, yes] }) };
+  return { revision: compactRevision, ...optionalFields(random, { physical: [0.5, alwaysTrue] }) };
 }
 
 export function kvStep(random: Random): CallStep {

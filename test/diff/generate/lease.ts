@@ -1,4 +1,4 @@
-import { pathOf } from "../methods.ts";
+import { methodPath } from "../methods.ts";
 import type { CallStep, Step } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Value } from "../value.ts";
@@ -10,7 +10,7 @@ import { extreme, FIXED_LEASES } from "./parts.ts";
  * servers.
  */
 const TTLS: readonly number[] = [4_000, 20_000, 100_000, 3_000_000, 9_000_000_000];
-const KEEP_ALIVES = "k0";
+const KEEP_ALIVE_STREAM = "k0";
 
 function anyLease(random: Random): Value {
   return random.chance(0.25) ? { $lease: random.below(3) } : leaseId(random);
@@ -47,8 +47,8 @@ export function leaseStep(random: Random): Step {
         }),
     ],
     [3, () => call("LeaseLeases", {})],
-    [3, () => ({ do: "send", stream: KEEP_ALIVES, request: { ID: anyLease(random) } })],
-    [1.5, () => ({ do: "open", stream: KEEP_ALIVES, path: pathOf("LeaseKeepAlive") })],
-    [0.4, () => ({ do: "halfClose", stream: KEEP_ALIVES })],
+    [3, () => ({ do: "send", stream: KEEP_ALIVE_STREAM, request: { ID: anyLease(random) } })],
+    [1.5, () => ({ do: "open", stream: KEEP_ALIVE_STREAM, path: methodPath("LeaseKeepAlive") })],
+    [0.4, () => ({ do: "halfClose", stream: KEEP_ALIVE_STREAM })],
   ])();
 }

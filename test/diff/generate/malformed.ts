@@ -1,5 +1,5 @@
 /** Requests that no client library would send: corrupt bytes, unknown fields and oversized messages. */
-import { methodAt, pathOf } from "../methods.ts";
+import { findMethod, methodPath } from "../methods.ts";
 import type { CallStep } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Bindings, Fields } from "../value.ts";
@@ -11,19 +11,19 @@ import { txnRequest } from "./txn.ts";
 const DUMMY_BINDINGS: Bindings = { revision: 9, compacted: 3, memberId: 1n, leases: [], added: [] };
 
 function corrupt(random: Random, bytes: Buffer): Buffer {
-  const at = random.below(bytes.length + 1);
+  const offset = random.below(bytes.length + 1);
   const noise = Buffer.from(random.list(1 + random.below(4), () => random.below(256)));
   return random.weighted<() => Buffer>([
-    [3, () => bytes.subarray(0, at)],
+    [3, () => bytes.subarray(0, offset)],
     [
       5,
       () => {
         const copy = Buffer.from(bytes);
-        if (copy.length > 0) copy[at % copy.length] = random.below(256);
+        if (copy.length > 0) copy[offset % copy.length] = random.below(256);
         return copy;
       },
     ],
-    [3, () => Buffer.concat([bytes.subarray(0, at), noise, bytes.subarray(at)])],
+    [3, () => Buffer.concat([bytes.subarray(0, offset), noise, bytes.subarray(offset)])],
     [2, () => Buffer.concat([bytes, noise])],
     [2, () => Buffer.concat([bytes, bytes])],
   ])();
@@ -38,7 +38,7 @@ function corruptStep(random: Random): CallStep {
     () => ["LeaseTimeToLive", { ID: 7, keys: true }],
     () => ["LeaseRevoke", { ID: 7 }],
   ])();
-  const type = methodAt(pathOf(name))?.requestType;
+  const type = findMethod(methodPath(name))?.requestType;
   if (type === undefined) throw new Error(`no method ${name}`);
   const bytes = corrupt(random, encodeTree(type, request, DUMMY_BINDINGS));
   return call(name, { $bytes: bytes.toString("hex") });

@@ -104,4 +104,4 @@ export function optionalFields(
   return selected;
 }
 
-export const yes = (): true => true;
+export const alwaysTrue = (): true => true;

@@ -90,14 +90,14 @@ function manyWatchers(random: Random): Step[] {
 
 /** A history with gaps: keys are deleted and recreated around the compaction revision. */
 function compactedHistory(random: Random): Step[] {
-  const back = { $rev: -random.below(8) };
+  const compactRevision = { $rev: -random.below(8) };
   return [
     call("Put", { key: "h", value: "1" }),
     call("DeleteRange", { key: "h" }),
     call("Put", { key: "h", value: "2" }),
     call("Put", { key: "h", value: "3", prev_kv: true }),
     call("DeleteRange", { key: "h" }),
-    call("Compact", { revision: back, physical: true }),
+    call("Compact", { revision: compactRevision, physical: true }),
     call("HashKV", {}),
     call("HashKV", { revision: { $compacted: 0 } }),
     call("HashKV", { revision: { $compacted: 1 } }),

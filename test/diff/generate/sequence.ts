@@ -1,4 +1,4 @@
-import { pathOf } from "../methods.ts";
+import { methodPath } from "../methods.ts";
 import { callCount, type Sequence, type Step } from "../sequence.ts";
 import { Random } from "../random.ts";
 import { clusterStep, disarm } from "./cluster.ts";
@@ -21,8 +21,8 @@ const SCENARIO_CHANCE = 0.008;
 /** Opens streams and grants leases, without which most steps would have no effect. */
 function setupSteps(): Step[] {
   return [
-    ...["w0", "w1", "w2"].map((stream): Step => ({ do: "open", stream, path: pathOf("Watch") })),
-    { do: "open", stream: "k0", path: pathOf("LeaseKeepAlive") },
+    ...["w0", "w1", "w2"].map((stream): Step => ({ do: "open", stream, path: methodPath("Watch") })),
+    { do: "open", stream: "k0", path: methodPath("LeaseKeepAlive") },
     // Space the TTLs apart so that the expiry order is deterministic. A stalled server may grant two leases at the same
     // lease clock time.
     ...FIXED_LEASES.map((ID, i) => call("LeaseGrant", { ID, TTL: 30_000 + 10_000 * i })),
@@ -33,9 +33,9 @@ function setupSteps(): Step[] {
 /** Generates the sequence for a seed. It is deterministic for a given version of the generator. */
 export function generateSequence(seed: number, calls: number): Sequence {
   const random = new Random(seed);
-  const small = seed % SMALL_LIMITS_EVERY === 0;
-  const requestBytesMax = small ? SMALL_REQUEST_BYTES_MAX : DEFAULT_REQUEST_BYTES_MAX;
-  const flags: Record<string, string> = small
+  const hasSmallLimits = seed % SMALL_LIMITS_EVERY === 0;
+  const requestBytesMax = hasSmallLimits ? SMALL_REQUEST_BYTES_MAX : DEFAULT_REQUEST_BYTES_MAX;
+  const flags: Record<string, string> = hasSmallLimits
     ? { "max-request-bytes": String(requestBytesMax), "max-txn-ops": "16" }
     : {};
   const next = (): Step[] => {

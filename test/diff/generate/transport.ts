@@ -1,9 +1,9 @@
 /** Calls that violate the gRPC-over-HTTP/2 protocol rather than the etcd API. */
-import { pathOf } from "../methods.ts";
+import { methodPath } from "../methods.ts";
 import type { CallStep, Sequence, Request } from "../sequence.ts";
 import { frame } from "../raw-grpc.ts";
 
-const RANGE = pathOf("Range");
+const RANGE = methodPath("Range");
 const KEY_A = Buffer.of(10, 1, 97);
 
 function call(
@@ -19,13 +19,13 @@ const frames = (...parts: Uint8Array[]): Request => ({
 });
 
 const compressed = Buffer.from(frame(KEY_A)).fill(1, 0, 1);
-const good: Request = { key: "a" };
+const validRequest: Request = { key: "a" };
 
 const STEPS: readonly CallStep[] = [
-  call(good, {}, "/etcdserverpb.KV/Nothing"),
-  call(good, {}, "/etcdserverpb.Nothing/Range"),
-  call(good, {}, "/nothing"),
-  call(good, {}, "/"),
+  call(validRequest, {}, "/etcdserverpb.KV/Nothing"),
+  call(validRequest, {}, "/etcdserverpb.Nothing/Range"),
+  call(validRequest, {}, "/nothing"),
+  call(validRequest, {}, "/"),
   call(frames()),
   call(frames(frame(KEY_A), frame(KEY_A))),
   call(frames(frame(KEY_A).subarray(0, 6))),
@@ -36,26 +36,26 @@ const STEPS: readonly CallStep[] = [
   call(frames(frame(KEY_A)), { "grpc-encoding": "bogus" }),
   call(frames(Buffer.from(frame(KEY_A)).fill(7, 0, 1))),
   call(frames(Buffer.of(0, 0xff, 0xff, 0xff, 0xff, 10, 1, 97))),
-  call(good, { "content-type": "application/grpc+proto" }),
-  call(good, { "content-type": "application/grpc+json" }),
-  call(good, { "content-type": "application/grpc;x" }),
-  call(good, { "content-type": "application/grpcx" }),
-  call(good, { "content-type": "text/plain" }),
-  call(good, { ":method": "GET" }),
-  call(good, { ":method": "PUT" }),
-  call(good, { "grpc-timeout": "5S" }),
-  call(good, { "grpc-timeout": "0S" }),
-  call(good, { "grpc-timeout": "1n" }),
-  call(good, { "grpc-timeout": "S" }),
-  call(good, { "grpc-timeout": "5X" }),
-  call(good, { "grpc-timeout": "-5S" }),
-  call(good, { "grpc-timeout": "123456789S" }),
-  call(good, { "x-data-bin": "AAEC" }),
-  call(good, { "x-data-bin": "%%%" }),
-  call(good, { "client-api-version": "\xff\xfe" }),
-  call(good, { "grpc-accept-encoding": "gzip" }),
+  call(validRequest, { "content-type": "application/grpc+proto" }),
+  call(validRequest, { "content-type": "application/grpc+json" }),
+  call(validRequest, { "content-type": "application/grpc;x" }),
+  call(validRequest, { "content-type": "application/grpcx" }),
+  call(validRequest, { "content-type": "text/plain" }),
+  call(validRequest, { ":method": "GET" }),
+  call(validRequest, { ":method": "PUT" }),
+  call(validRequest, { "grpc-timeout": "5S" }),
+  call(validRequest, { "grpc-timeout": "0S" }),
+  call(validRequest, { "grpc-timeout": "1n" }),
+  call(validRequest, { "grpc-timeout": "S" }),
+  call(validRequest, { "grpc-timeout": "5X" }),
+  call(validRequest, { "grpc-timeout": "-5S" }),
+  call(validRequest, { "grpc-timeout": "123456789S" }),
+  call(validRequest, { "x-data-bin": "AAEC" }),
+  call(validRequest, { "x-data-bin": "%%%" }),
+  call(validRequest, { "client-api-version": "\xff\xfe" }),
+  call(validRequest, { "grpc-accept-encoding": "gzip" }),
   call({ key: { $repeat: "k", count: 2_200_000 } }),
-  call(good, { "x-large": "v".repeat(20_000) }),
+  call(validRequest, { "x-large": "v".repeat(20_000) }),
   call({ $bytes: "ffff" }),
 ];
 

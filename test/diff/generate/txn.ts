@@ -16,9 +16,9 @@ function compare(random: Random): Fields {
   const target = random.below(5);
   // Occasionally the oneof is missing or does not match the target, or the enum values are out of range.
   const oneof = random.chance(0.08) ? random.pick(ONEOFS) : ONEOFS[target];
-  const odd = random.chance(0.03);
+  const isInvalidResult = random.chance(0.03);
   return {
-    result: odd ? random.pick([4, 9, -1]) : random.below(4),
+    result: isInvalidResult ? random.pick([4, 9, -1]) : random.below(4),
     target: random.chance(0.03) ? random.pick([5, -1, 77]) : target,
     ...keyRange(random),
     ...(random.chance(0.05) ? {} : (oneof as (random: Random) => Fields)(random)),
@@ -62,12 +62,12 @@ function withoutEtcdCrash(request: Fields): Fields {
 
 /** Transactions at and above the operation limit, in each list that counts toward it. */
 function oversizedTxn(random: Random): Fields {
-  const many = random.pick([127, 128, 129, 200]);
-  const gets = random.list(many, () => ({ request_range: { key: "a" } }));
+  const opCount = random.pick([127, 128, 129, 200]);
+  const gets = random.list(opCount, () => ({ request_range: { key: "a" } }));
   return random.pick<Fields>([
     { success: gets },
     { failure: gets },
-    { compare: random.list(many, () => ({ target: 0, result: 3, key: "zz", version: 9 })) },
+    { compare: random.list(opCount, () => ({ target: 0, result: 3, key: "zz", version: 9 })) },
     { success: [{ request_txn: { success: gets } }] },
     { success: [{ request_put: { key: "a" } }, { request_txn: { failure: gets } }] },
   ]);

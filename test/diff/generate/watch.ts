@@ -1,8 +1,8 @@
-import { pathOf } from "../methods.ts";
+import { methodPath } from "../methods.ts";
 import type { SendStep, Step } from "../sequence.ts";
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
-import { extreme, keyRange, optionalFields, yes } from "./parts.ts";
+import { extreme, keyRange, optionalFields, alwaysTrue } from "./parts.ts";
 
 const STREAMS = ["w0", "w1", "w2"];
 
@@ -25,11 +25,11 @@ function create(random: Random): Fields {
     ...(random.chance(0.05) ? {} : keyRange(random)),
     ...optionalFields(random, {
       start_revision: [0.5, () => startRevision(random)],
-      progress_notify: [0.1, yes],
+      progress_notify: [0.1, alwaysTrue],
       filters: [0.2, () => random.pick<Value>([[0], [1], [0, 1], [1, 1], [5]])],
-      prev_kv: [0.4, yes],
+      prev_kv: [0.4, alwaysTrue],
       watch_id: [0.3, () => watchId(random)],
-      fragment: [0.3, yes],
+      fragment: [0.3, alwaysTrue],
     }),
   };
 }
@@ -55,7 +55,7 @@ function malformed(random: Random): SendStep {
 
 export function watchStep(random: Random): Step {
   return random.weighted<() => Step>([
-    [3, () => ({ do: "open", stream: random.pick(STREAMS), path: pathOf("Watch") })],
+    [3, () => ({ do: "open", stream: random.pick(STREAMS), path: methodPath("Watch") })],
     [12, () => send(random, { create_request: create(random) })],
     [4, () => send(random, { cancel_request: { watch_id: watchId(random) } })],
     [3, () => send(random, { progress_request: {} })],

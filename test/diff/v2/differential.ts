@@ -51,7 +51,7 @@ export class ServerPair {
     const end = sequence.steps.indexOf(difference.last) + 1;
     const truncated = { ...sequence, steps: sequence.steps.slice(0, end) };
     const shortest = await removeSteps(truncated, reproduces, { remaining: shrinkRunsMax });
-    return { known, difference: this.#describe(shortest, last) };
+    return { known, difference: this.#formatDifference(shortest, last) };
   }
 
   #run(sequence: Sequence) {
@@ -59,8 +59,8 @@ export class ServerPair {
     return runSequence(sequence, [left.member(0).endpoint, right.member(0).endpoint]);
   }
 
-  #describe({ seed, steps }: Sequence, { step, mismatches, left, right }: Difference): string {
-    const both = (one: unknown, other: unknown): string[] => [
+  #formatDifference({ seed, steps }: Sequence, { step, mismatches, left, right }: Difference): string {
+    const formatPair = (one: unknown, other: unknown): string[] => [
       `    ${this.#names[0]}: ${formatTree(one)}`,
       `    ${this.#names[1]}: ${formatTree(other)}`,
     ];
@@ -68,9 +68,9 @@ export class ServerPair {
       `seed ${seed}`,
       ...steps.map(formatStep),
       `the responses to step ${step.number} differ:`,
-      ...mismatches.slice(0, 10).flatMap((one) => [`  ${one.path}`, ...both(one.left, one.right)]),
+      ...mismatches.slice(0, 10).flatMap((one) => [`  ${one.path}`, ...formatPair(one.left, one.right)]),
       "  all",
-      ...both(left, right),
+      ...formatPair(left, right),
     ].join("\n");
   }
 }

@@ -21,7 +21,7 @@ export interface KnownDifference {
 type Fields = { readonly [name: string]: Tree | undefined };
 
 /** Returns the value at a path such as `body.node.nodes[0]`. */
-function at(tree: Tree, path: string): Fields {
+function getPath(tree: Tree, path: string): Fields {
   let found: Tree | undefined = tree;
   for (const part of path.match(/[^.[\]]+/g) ?? []) found = (found as Fields | undefined)?.[part];
   return (found ?? {}) as Fields;
@@ -30,13 +30,13 @@ function at(tree: Tree, path: string): Fields {
 /** Reports whether the mismatch is inside the event returned to a watch request. */
 function isInEvent({ step, path, responses }: MismatchContext): boolean {
   return (
-    step.do === "wait" && path.startsWith("body.") && at(responses.left, "body.node") !== undefined
+    step.do === "wait" && path.startsWith("body.") && getPath(responses.left, "body.node") !== undefined
   );
 }
 
 function isOnDirectory({ path, responses }: MismatchContext): boolean {
   const node = path.slice(0, path.lastIndexOf("."));
-  return at(responses.left, node)["dir"] === true && at(responses.right, node)["dir"] === true;
+  return getPath(responses.left, node)["dir"] === true && getPath(responses.right, node)["dir"] === true;
 }
 
 /** Reports whether the node is an ancestor directory of `path`. */
@@ -79,13 +79,13 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     reason: "etcd reports a hidden node only if the watch starts at a past index.",
     matches: ({ step, responses }) =>
       step.do === "wait" &&
-      /\/_/.test(JSON.stringify(at(responses.left, "body.node")["key"] ?? "")),
+      /\/_/.test(JSON.stringify(getPath(responses.left, "body.node")["key"] ?? "")),
   },
   {
     name: "deletion of a missing node's directory",
     reason: "A watcher on a nonexistent node is not notified when its parent directory is removed.",
     matches: ({ step, left, right }) => {
-      const node = at(left ?? "", "body.node");
+      const node = getPath(left ?? "", "body.node");
       return step.do === "wait" && right === "pending" && isAncestor(node, step.call.path);
     },
   },

@@ -1,13 +1,13 @@
 /** Sends a sequence's requests to two servers, and stops at the first responses that differ. */
 import { setTimeout as pause } from "node:timers/promises";
-import { type Mismatch, mismatches } from "../compare.ts";
+import { type Mismatch, findMismatches } from "../compare.ts";
 import type { Tree } from "../wire-tree.ts";
 import { findKnownDifference } from "./known-differences.ts";
 import type { Call, Sequence, Step } from "./sequence.ts";
-import { Side, type Wait } from "./side.ts";
+import { Side, type PendingWatch } from "./side.ts";
 
 /** How long both servers may take to send the same events. */
-const AGREEMENT_MS = 3_000;
+const CONVERGE_TIMEOUT_MS = 3_000;
 const EXPIRY_MS = 20_000;
 const POLL_MS = 5;
 
@@ -28,9 +28,9 @@ export interface Outcome {
 }
 
 /** The same watch request on both servers. */
-interface WaitPair {
+interface WatchPair {
   readonly step: Step;
-  readonly waits: readonly [Wait, Wait];
+  readonly waits: readonly [PendingWatch, PendingWatch];
 }
 
 type Pair = readonly [Tree, Tree];
@@ -39,7 +39,7 @@ type StepDifference = Omit<Difference, "last">;
 class Run {
   readonly #sides: readonly [Side, Side];
   readonly #known = new Map<string, number>();
-  #waits: WaitPair[] = [];
+  #waits: WatchPair[] = [];
 
   constructor(sides: readonly [Side, Side]) {
     this.#sides = sides;
@@ -47,7 +47,7 @@ class Run {
 
   async steps({ steps }: Sequence): Promise<Outcome> {
     for (const step of steps) {
-      const found = (await this.#step(step)) ?? (await this.#waitsAgree());
+      const found = (await this.#step(step)) ?? (await this.#compareWatches());
       if (found === undefined) continue;
       return { difference: { ...found, last: step }, known: this.#known };
     }
@@ -63,11 +63,11 @@ class Run {
     switch (step.do) {
       case "call":
         if (await this.#updatesDirectory(step.call)) return undefined;
-        return this.#compare(step, await this.#both((side) => side.call(step.call, step.number)));
+        return this.#compare(step, await this.#onBoth((side) => side.call(step.call, step.number)));
       case "expire":
         return this.#expire(step, step.path);
       case "wait": {
-        const waits = await this.#both((side) => side.wait(step.call));
+        const waits = await this.#onBoth((side) => side.wait(step.call));
         this.#waits.push({ step, waits });
         return undefined;
       }
@@ -94,10 +94,10 @@ class Run {
   async #expire(step: Step, path: string): Promise<StepDifference | undefined> {
     const put: Call = { method: "PUT", path, query: { value: "x", ttl: "1" } };
     const get: Call = { method: "GET", path, query: { quorum: "true" } };
-    const created = await this.#both((side) => side.call(put, step.number));
+    const created = await this.#onBoth((side) => side.call(put, step.number));
     const difference = this.#compare(step, created);
     if (difference !== undefined || statusOf(created[0]) >= 300) return difference;
-    const expired = await this.#both(async (side) => {
+    const expired = await this.#onBoth(async (side) => {
       const deadline = performance.now() + EXPIRY_MS;
       for (;;) {
         const response = await side.call(get, step.number + 0.5);
@@ -108,15 +108,15 @@ class Run {
     return this.#compare(step, expired);
   }
 
-  async #both<T>(work: (side: Side) => Promise<T>): Promise<readonly [T, T]> {
+  async #onBoth<T>(work: (side: Side) => Promise<T>): Promise<readonly [T, T]> {
     const [left, right] = this.#sides;
     return Promise.all([work(left), work(right)]);
   }
 
   /** Checks that each pending watch gets a response from both servers or from neither. */
-  async #waitsAgree(): Promise<StepDifference | undefined> {
-    const deadline = performance.now() + AGREEMENT_MS;
-    const left: WaitPair[] = [];
+  async #compareWatches(): Promise<StepDifference | undefined> {
+    const deadline = performance.now() + CONVERGE_TIMEOUT_MS;
+    const left: WatchPair[] = [];
     for (const pair of this.#waits) {
       const responses = (): Pair => [pair.waits[0].result, pair.waits[1].result];
       while (responses().filter((one) => one === "pending").length === 1) {
@@ -133,7 +133,7 @@ class Run {
   }
 
   #compare(step: Step, [left, right]: Pair): StepDifference | undefined {
-    const found = mismatches(left, right).filter((mismatch) => {
+    const found = findMismatches(left, right).filter((mismatch) => {
       const name = findKnownDifference({ step, ...mismatch, responses: { left, right } });
       if (name !== undefined) this.#count(name);
       return name === undefined;

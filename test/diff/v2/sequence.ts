@@ -93,17 +93,17 @@ class Generator {
     const random = this.#random;
     const path = random.pick(PATHS);
     return random.weighted<() => Action>([
-      [10, () => this.#change("PUT", path, { value: random.pick(VALUES) })],
-      [5, () => this.#change("PUT", path, { value: random.pick(VALUES), ...this.#condition() })],
+      [10, () => this.#write("PUT", path, { value: random.pick(VALUES) })],
+      [5, () => this.#write("PUT", path, { value: random.pick(VALUES), ...this.#condition() })],
       [
         3,
         () =>
-          this.#change("PUT", path, { dir: "true", ...this.#existence(), ...this.#directoryTtl() }),
+          this.#write("PUT", path, { dir: "true", ...this.#prevExist(), ...this.#directoryTtl() }),
       ],
-      [3, () => this.#change("PUT", path, { value: random.pick(VALUES), ttl: random.pick(TTLS) })],
+      [3, () => this.#write("PUT", path, { value: random.pick(VALUES), ttl: random.pick(TTLS) })],
       [2, () => this.#refresh(path)],
-      [3, () => this.#change("POST", path, { value: random.pick(VALUES), ...this.#ttl() })],
-      [1, () => this.#change("POST", path, { dir: "true" })],
+      [3, () => this.#write("POST", path, { value: random.pick(VALUES), ...this.#ttl() })],
+      [1, () => this.#write("POST", path, { dir: "true" })],
       [3, () => this.#call("DELETE", path, {})],
       [2, () => this.#call("DELETE", path, { dir: "true" })],
       [2, () => this.#call("DELETE", path, { recursive: "true" })],
@@ -120,7 +120,7 @@ class Generator {
   }
 
   /** Client libraries send write parameters as a form, while curl users often put them in the URL. */
-  #change(method: string, path: string, parameters: Parameters): Action {
+  #write(method: string, path: string, parameters: Parameters): Action {
     if (this.#random.chance(0.3)) return this.#call(method, path, parameters);
     return { do: "call", call: { method, path, query: {}, form: parameters } };
   }
@@ -138,7 +138,7 @@ class Generator {
   #refresh(path: string): Action {
     const ttl = String(REFRESH_SECONDS + this.#steps * 100);
     const parameters = { refresh: "true", ttl, prevExist: "true" };
-    return this.#change("PUT", path, parameters);
+    return this.#write("PUT", path, parameters);
   }
 
   #wait(path: string): Action {
@@ -150,13 +150,13 @@ class Generator {
   }
 
   #invalid(path: string): Action {
-    const wrong = this.#random.pick(INVALID);
+    const invalid = this.#random.pick(INVALID);
     if (this.#random.chance(0.1)) return this.#call("PATCH", path, {});
     // A GET with `wait` is valid and would block.
     return this.#call(
-      wrong["wait"] === undefined && this.#random.chance(0.4) ? "GET" : "PUT",
+      invalid["wait"] === undefined && this.#random.chance(0.4) ? "GET" : "PUT",
       path,
-      wrong,
+      invalid,
     );
   }
 
@@ -173,14 +173,14 @@ class Generator {
     return this.#random.chance(0.3) ? { ttl } : {};
   }
 
-  #existence(): Parameters {
+  #prevExist(): Parameters {
     return this.#random.chance(0.5) ? { prevExist: this.#random.pick(["true", "false"]) } : {};
   }
 
   #condition(): Parameters {
-    const brief: Parameters = this.#random.chance(0.1) ? { noValueOnSuccess: "true" } : {};
+    const noValue: Parameters = this.#random.chance(0.1) ? { noValueOnSuccess: "true" } : {};
     const isExistence = this.#random.chance(0.5);
-    return { ...brief, ...(isExistence ? this.#existence() : this.#comparison()) };
+    return { ...noValue, ...(isExistence ? this.#prevExist() : this.#comparison()) };
   }
 
   #comparison(): Parameters {
@@ -191,8 +191,8 @@ class Generator {
 
   /** Returns an index reference, usually a recent one so that it may match the node's current index. */
   #index(plus: number): IndexReference {
-    const back = this.#random.below(this.#random.chance(0.7) ? 5 : this.#steps);
-    return { $after: Math.max(0, this.#steps - 1 - back), plus };
+    const stepsBack = this.#random.below(this.#random.chance(0.7) ? 5 : this.#steps);
+    return { $after: Math.max(0, this.#steps - 1 - stepsBack), plus };
   }
 }
 

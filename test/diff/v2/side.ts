@@ -22,7 +22,7 @@ interface RawResponse {
 }
 
 /** A long-polling watch request. */
-export class Wait {
+export class PendingWatch {
   #response: RawResponse | undefined;
   readonly #side: Side;
   readonly #request: ClientRequest;
@@ -60,16 +60,16 @@ export class Side {
   }
 
   async call(call: Call, step: number): Promise<Tree> {
-    const { answer: result } = this.#send(call, this.#agent);
-    const whole = await result;
-    this.#recordIndex(step, whole);
-    return this.comparable(whole);
+    const { result } = this.#send(call, this.#agent);
+    const response = await result;
+    this.#recordIndex(step, response);
+    return this.comparable(response);
   }
 
   /** Resolves when the response headers arrive. From then on, the watch sees every change. */
-  async wait(call: Call): Promise<Wait> {
-    const { sent, begun: headersReceived, answer: result } = this.#send(call, new Agent());
-    const wait = new Wait(this, sent, result);
+  async wait(call: Call): Promise<PendingWatch> {
+    const { sent, headersReceived, result } = this.#send(call, new Agent());
+    const wait = new PendingWatch(this, sent, result);
     await headersReceived;
     return wait;
   }
@@ -79,8 +79,8 @@ export class Side {
   }
 
   #send({ method, path, query, form }: Call, agent: Agent) {
-    const below = `${this.#dir}${path === "/" ? "" : path}`;
-    const encoded = below.split("/").map(encodeURIComponent).join("/");
+    const keyPath = `${this.#dir}${path === "/" ? "" : path}`;
+    const encoded = keyPath.split("/").map(encodeURIComponent).join("/");
     const parameters = this.#encode(query);
     const body = form === undefined ? undefined : this.#encode(form);
     const isSorted = query["sorted"] === "true" || query["sorted"] === "1";
@@ -100,17 +100,17 @@ export class Side {
     sent.end(body);
     return {
       sent,
-      begun: headersReceived,
-      answer: headersReceived.then((response) => readBody(response, isSorted)),
+      headersReceived,
+      result: headersReceived.then((response) => readBody(response, isSorted)),
     };
   }
 
   #encode(parameters: Parameters): string {
-    const own = Object.entries(parameters).map(([name, value]): [string, string] => [
+    const entries = Object.entries(parameters).map(([name, value]): [string, string] => [
       name,
       typeof value === "string" ? value : String(this.#resolve(value)),
     ]);
-    return new URLSearchParams(own).toString();
+    return new URLSearchParams(entries).toString();
   }
 
   #resolve({ $after, plus }: IndexReference): number {
@@ -119,34 +119,34 @@ export class Side {
 
   #recordIndex(step: number, { headers, body }: RawResponse): void {
     const parsed = parse(body);
-    const failed =
+    const errorIndex =
       typeof parsed === "object" && "errorCode" in parsed ? parsed["index"] : undefined;
-    const index = Number(headers["x-etcd-index"] ?? failed ?? 0);
+    const index = Number(headers["x-etcd-index"] ?? errorIndex ?? 0);
     if (index > (this.#indexes.at(-1)?.index ?? 0)) this.#indexes.push({ step, index });
   }
 
   /** Returns a placeholder that names the step that produced the index. */
-  #nameOf(index: number): string {
+  #indexPlaceholder(index: number): string {
     if (index === 0) return "none";
     const last = this.#indexes.findLast((one) => one.index <= index);
     if (last === undefined) return "before the run";
-    const more = index - last.index;
-    return `step ${last.step}${more === 0 ? "" : ` + ${more}`}`;
+    const offset = index - last.index;
+    return `step ${last.step}${offset === 0 ? "" : ` + ${offset}`}`;
   }
 
   /** Returns the response with server-specific values masked. */
   comparable({ isSorted, status, headers, body }: RawResponse): Tree {
     const comparable = this.#normalize(parse(body));
-    const has = (name: string): string => (headers[name] === undefined ? "missing" : "there");
+    const presence = (name: string): string => (headers[name] === undefined ? "missing" : "there");
     const index = headers["x-etcd-index"];
     return {
       status,
       type: headers["content-type"] ?? "none",
       allow: headers["allow"] ?? "",
-      "x-etcd-index": index === undefined ? "missing" : this.#nameOf(Number(index)),
-      "x-raft-index": has("x-raft-index"),
-      "x-raft-term": has("x-raft-term"),
-      "x-etcd-cluster-id": has("x-etcd-cluster-id"),
+      "x-etcd-index": index === undefined ? "missing" : this.#indexPlaceholder(Number(index)),
+      "x-raft-index": presence("x-raft-index"),
+      "x-raft-term": presence("x-raft-term"),
+      "x-etcd-cluster-id": presence("x-etcd-cluster-id"),
       body: isSorted ? comparable : sortNodes(comparable),
     };
   }
@@ -159,20 +159,20 @@ export class Side {
       );
     }
     if (typeof tree === "number") {
-      if (INDEX_FIELDS.has(name)) return this.#nameOf(tree);
+      if (INDEX_FIELDS.has(name)) return this.#indexPlaceholder(tree);
       return name === "ttl" ? Math.ceil(tree / TTL_SECONDS) * TTL_SECONDS : tree;
     }
     if (name === "expiration") {
       return expiresOnTime(String(tree), parent) ? "<after the ttl>" : tree;
     }
     if (name !== "key" && name !== "cause") return tree;
-    const below = String(tree).replaceAll(this.#dir, "").replaceAll(IN_ORDER, this.#inOrder);
-    return name === "cause" ? below.replaceAll(/(?<=\[|!= )\d+(?=\]| !=)/g, this.#inCause) : below;
+    const keyPath = String(tree).replaceAll(this.#dir, "").replaceAll(IN_ORDER, this.#maskInOrderKey);
+    return name === "cause" ? keyPath.replaceAll(/(?<=\[|!= )\d+(?=\]| !=)/g, this.#maskCauseIndex) : keyPath;
   }
 
-  readonly #inOrder = (digits: string): string => `<${this.#nameOf(Number(digits))}>`;
+  readonly #maskInOrderKey = (digits: string): string => `<${this.#indexPlaceholder(Number(digits))}>`;
 
-  readonly #inCause = (digits: string): string => this.#nameOf(Number(digits));
+  readonly #maskCauseIndex = (digits: string): string => this.#indexPlaceholder(Number(digits));
 }
 
 async function readBody(response: IncomingMessage, isSorted: boolean): Promise<RawResponse> {
@@ -206,6 +206,6 @@ function parse(body: string): Tree {
 /** Reports whether the expiration time matches the node's TTL. A historical event may be some seconds old. */
 function expiresOnTime(expiration: string, node: Tree): boolean {
   const { ttl = 0 } = node as { readonly ttl?: number };
-  const early = Date.now() + ttl * 1000 - Date.parse(expiration);
-  return early > -CLOCK_SLACK_MS && early < RUN_MS;
+  const skewMs = Date.now() + ttl * 1000 - Date.parse(expiration);
+  return skewMs > -CLOCK_SLACK_MS && skewMs < RUN_MS;
 }

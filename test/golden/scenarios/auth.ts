@@ -1,9 +1,9 @@
 import type { Scenario, Step } from "../scenario.ts";
-import { STATUS } from "./cluster.ts";
+import { STATUS_MASKS } from "./cluster.ts";
 
 const ROOT = "--user=root:r";
 const FORMATS = ["simple", "json", "fields", "protobuf", "table"];
-const inEach = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
+const inAllFormats = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
 
 const permissions: readonly Step[] = [
   "role grant-permission reader read a",
@@ -15,7 +15,7 @@ const permissions: readonly Step[] = [
   "role grant-permission reader read b a",
   "role grant-permission reader read a b --prefix",
   "role grant-permission missing read a",
-  ...inEach("role get reader"),
+  ...inAllFormats("role get reader"),
   "role get missing",
   "role revoke-permission reader a",
   "role revoke-permission reader a c",
@@ -29,7 +29,7 @@ export const auth: Scenario = {
   name: "auth",
   members: 1,
   steps: [
-    ...inEach("auth status"),
+    ...inAllFormats("auth status"),
     "auth disable",
     "user add root:r",
     "user add root:r",
@@ -39,17 +39,17 @@ export const auth: Scenario = {
     { run: "user add typed --interactive=false", input: "secret\n" },
     { run: "user passwd ann --interactive=false", input: "b\n" },
     { run: "user passwd nobody --interactive=false", input: "b\n" },
-    ...inEach("user list"),
+    ...inAllFormats("user list"),
     "role add reader",
     "role add reader",
     "role add root",
-    ...inEach("role list"),
+    ...inAllFormats("role list"),
     ...permissions,
     "role grant-permission reader readwrite a z",
     "user grant-role ann reader",
     "user grant-role ann missing",
     "user grant-role nobody reader",
-    ...inEach("user get ann"),
+    ...inAllFormats("user get ann"),
     "user get ann --detail",
     "user get nobody",
     "user revoke-role ann root",
@@ -58,7 +58,7 @@ export const auth: Scenario = {
     "user grant-role root root",
     "auth enable",
     `auth enable ${ROOT}`,
-    ...inEach("auth status"),
+    ...inAllFormats("auth status"),
     "put b 1",
     "put b 1 --user=ann:b",
     "put zz 1 --user=ann:b",
@@ -70,8 +70,8 @@ export const auth: Scenario = {
     "user get ann --user=ann:b",
     "member list --user=ann:b",
     "member list",
-    { run: "endpoint status", same: STATUS },
-    { run: "endpoint status --user=ann:b", same: STATUS },
+    { run: "endpoint status", masks: STATUS_MASKS },
+    { run: "endpoint status --user=ann:b", masks: STATUS_MASKS },
     "endpoint health --user=ann:b",
     "compaction 2 --user=ann:b",
     `user delete root ${ROOT}`,

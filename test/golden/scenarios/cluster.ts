@@ -1,11 +1,11 @@
 import type { Scenario } from "../scenario.ts";
 
 const FORMATS = ["simple", "json", "fields", "protobuf", "table"];
-const inEach = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
+const inAllFormats = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
 
 /** Matches a database size, which differs between servers. */
 const SIZE = String.raw`\d+(?:\.\d+)? [kM]?B`;
-export const STATUS = [
+export const STATUS_MASKS = [
   // Details that only Kvorum members report.
   [/,"Kvorum":\{(?:"[^"]*"|[^"}])*\}/g, ""],
   [/"Kvorum\w+" : [^\n]*\n/g, ""],
@@ -14,10 +14,10 @@ export const STATUS = [
   [new RegExp(`│ +${SIZE} │ +(${SIZE}|0 B) │ +\\d+% │`, "g"), "│ <size> │ <size> │ <n>% │"],
   [/│ +(\d+) │ +(\d+) │ +(\d+) │ {8}│/g, "│ <n> │ <n> │ <n> │ │"],
 ] as const;
-const SAVED = [[new RegExp(`"size":"${SIZE}"`, "g"), '"size":"<size>"']] as const;
-const TABLE = [
+const SNAPSHOT_MASKS = [[new RegExp(`"size":"${SIZE}"`, "g"), '"size":"<size>"']] as const;
+const TABLE_MASKS = [
   [/│ [\d.]+m?s │/g, "│ <duration> │"],
-  ...STATUS,
+  ...STATUS_MASKS,
   [/─+/g, "─"],
   [/ {2,}/g, " "],
 ] as const;
@@ -29,27 +29,27 @@ export const cluster: Scenario = {
   members: 1,
   steps: [
     "put foo bar",
-    ...inEach("member list"),
+    ...inAllFormats("member list"),
     "member list --hex -w json",
     "member list --hex -w fields",
     "member list --hex",
     "member list --consistency=s",
     "member list --consistency=s -w json",
     "member list extra",
-    ...inEach("endpoint health").map((run) => ({ run, same: TABLE })),
-    { run: "endpoint health --cluster", same: STATUS },
-    ...inEach("endpoint status").map((run) => ({ run, same: TABLE })),
-    { run: "endpoint status --cluster", same: STATUS },
-    { run: "endpoint status --cluster -w json", same: STATUS },
-    ...inEach("endpoint hashkv"),
+    ...inAllFormats("endpoint health").map((run) => ({ run, masks: TABLE_MASKS })),
+    { run: "endpoint health --cluster", masks: STATUS_MASKS },
+    ...inAllFormats("endpoint status").map((run) => ({ run, masks: TABLE_MASKS })),
+    { run: "endpoint status --cluster", masks: STATUS_MASKS },
+    { run: "endpoint status --cluster -w json", masks: STATUS_MASKS },
+    ...inAllFormats("endpoint hashkv"),
     "endpoint hashkv --cluster",
     "endpoint hashkv --rev=1",
     "endpoint hashkv --rev=2",
     "endpoint hashkv --rev=100",
     "endpoint hashkv --rev=-1",
     "endpoint hashkv --rev=2 -w json",
-    ...inEach("alarm list"),
-    ...inEach("alarm disarm"),
+    ...inAllFormats("alarm list"),
+    ...inAllFormats("alarm disarm"),
     "defrag",
     "defrag --cluster",
     "defrag -w json",
@@ -66,7 +66,7 @@ export const cluster: Scenario = {
     {
       run: "member add l1 --learner --peer-urls=http://127.0.0.1:1",
       newMember: "l1",
-      same: [LEARNER_LAST],
+      masks: [LEARNER_LAST],
     },
     { run: "member list", sorted: true },
     "member add l2 --learner --peer-urls=http://127.0.0.1:2",
@@ -91,56 +91,56 @@ export const cluster: Scenario = {
     "downgrade cancel extra",
     "auth status",
     "auth status -w json",
-    { run: "snapshot save {dir}/saved.db", same: SAVED },
-    { run: "snapshot save {dir}/nosuch/saved.db", same: SAVED },
-    { run: "snapshot save {dir}", same: SAVED },
-    { run: "snapshot save {dir}/again.db -w json", same: SAVED },
+    { run: "snapshot save {dir}/saved.db", masks: SNAPSHOT_MASKS },
+    { run: "snapshot save {dir}/nosuch/saved.db", masks: SNAPSHOT_MASKS },
+    { run: "snapshot save {dir}", masks: SNAPSHOT_MASKS },
+    { run: "snapshot save {dir}/again.db -w json", masks: SNAPSHOT_MASKS },
     { run: "member list", pty: true },
     { run: "member list -w table", pty: true },
     { run: "endpoint health", pty: true },
-    { run: "endpoint status", pty: true, same: STATUS },
+    { run: "endpoint status", pty: true, masks: STATUS_MASKS },
     { run: "endpoint hashkv", pty: true },
     { run: "alarm list", pty: true },
     { run: "defrag", pty: true },
     { run: "member remove 123", pty: true },
-    { run: "snapshot save {dir}/pty.db", pty: true, same: SAVED },
+    { run: "snapshot save {dir}/pty.db", pty: true, masks: SNAPSHOT_MASKS },
   ],
 };
 
-const ALL = "--endpoints={endpoint},{endpoint1},{endpoint2}";
+const ALL_ENDPOINTS = "--endpoints={endpoint},{endpoint1},{endpoint2}";
 
 export const threeMembers: Scenario = {
   name: "three-members",
   members: 3,
-  bare: true,
+  omitEndpoints: true,
   steps: [
-    `${ALL} put foo bar`,
-    `${ALL} get foo`,
+    `${ALL_ENDPOINTS} put foo bar`,
+    `${ALL_ENDPOINTS} get foo`,
     "--endpoints={endpoint1} get foo",
     "--endpoints={endpoint2} get foo --consistency=l",
-    { run: `${ALL} member list`, sorted: true },
-    { run: `${ALL} endpoint health`, sorted: true },
-    { run: `${ALL} endpoint status`, same: STATUS },
-    { run: "--endpoints={endpoint} endpoint status --cluster", same: STATUS, sorted: true },
-    `${ALL} endpoint hashkv`,
-    `${ALL} endpoint hashkv -w table`,
+    { run: `${ALL_ENDPOINTS} member list`, sorted: true },
+    { run: `${ALL_ENDPOINTS} endpoint health`, sorted: true },
+    { run: `${ALL_ENDPOINTS} endpoint status`, masks: STATUS_MASKS },
+    { run: "--endpoints={endpoint} endpoint status --cluster", masks: STATUS_MASKS, sorted: true },
+    `${ALL_ENDPOINTS} endpoint hashkv`,
+    `${ALL_ENDPOINTS} endpoint hashkv -w table`,
     { run: "--endpoints={endpoint1} endpoint hashkv --cluster", sorted: true },
-    `${ALL} defrag`,
+    `${ALL_ENDPOINTS} defrag`,
     { run: "--endpoints={endpoint} defrag --cluster", sorted: true },
-    { run: "--endpoints={endpoint1} snapshot save {dir}/three.db", same: SAVED },
-    `${ALL} snapshot save {dir}/three.db`,
-    `${ALL} alarm list`,
+    { run: "--endpoints={endpoint1} snapshot save {dir}/three.db", masks: SNAPSHOT_MASKS },
+    `${ALL_ENDPOINTS} snapshot save {dir}/three.db`,
+    `${ALL_ENDPOINTS} alarm list`,
     "--endpoints={endpoint1} move-leader {member2}",
-    `${ALL} move-leader 123`,
-    `${ALL} move-leader {member1}`,
-    `${ALL} move-leader {member} -w json`,
-    `${ALL} move-leader {member1} -w protobuf`,
-    `${ALL} move-leader {member} -w fields`,
-    `${ALL} put foo 2 --prev-kv`,
+    `${ALL_ENDPOINTS} move-leader 123`,
+    `${ALL_ENDPOINTS} move-leader {member1}`,
+    `${ALL_ENDPOINTS} move-leader {member} -w json`,
+    `${ALL_ENDPOINTS} move-leader {member1} -w protobuf`,
+    `${ALL_ENDPOINTS} move-leader {member} -w fields`,
+    `${ALL_ENDPOINTS} put foo 2 --prev-kv`,
   ],
 };
 
-const TO = "--name=new --peer-urls=http://127.0.0.1:1";
+const NEW_MEMBER = "--name=new --peer-urls=http://127.0.0.1:1";
 
 /** Referring to members by name, and planning a member replacement. */
 export const replacement: Scenario = {
@@ -154,19 +154,19 @@ export const replacement: Scenario = {
     "move-leader nosuch",
     "member replace",
     "member replace {name}",
-    `member replace {name} ${TO} --dry-run`,
-    `member replace {name} ${TO} --dry-run -w json`,
-    `member replace {name} ${TO} --dry-run -w table`,
-    `member replace {name} ${TO} --dry-run -w fields`,
-    `member replace nosuch ${TO}`,
+    `member replace {name} ${NEW_MEMBER} --dry-run`,
+    `member replace {name} ${NEW_MEMBER} --dry-run -w json`,
+    `member replace {name} ${NEW_MEMBER} --dry-run -w table`,
+    `member replace {name} ${NEW_MEMBER} --dry-run -w fields`,
+    `member replace nosuch ${NEW_MEMBER}`,
     "member replace {name} --peer-urls=http://127.0.0.1:1",
     "member replace {name} --peer-urls=nonsense",
     {
       run: "member add l1 --learner --peer-urls=http://127.0.0.1:2",
       newMember: "l1",
-      same: [LEARNER_LAST],
+      masks: [LEARNER_LAST],
     },
-    `member replace {name} ${TO}`,
+    `member replace {name} ${NEW_MEMBER}`,
     "member replace --help",
   ],
 };

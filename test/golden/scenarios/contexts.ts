@@ -1,13 +1,13 @@
 /** Contexts, which the CLI stores locally. */
 import type { Scenario } from "../scenario.ts";
 
-const inFile = (run: string): string => `KVORUMCTL_CONTEXTS={dir}/contexts.json ${run}`;
+const withContextsFile = (run: string): string => `KVORUMCTL_CONTEXTS={dir}/contexts.json ${run}`;
 
 export const contexts: Scenario = {
   name: "contexts",
   members: 1,
   kvorumctlOnly: true,
-  bare: true,
+  omitEndpoints: true,
   steps: [
     ...[
       "context list",
@@ -39,7 +39,7 @@ export const contexts: Scenario = {
       "context remove test",
       "context --help",
       "context add --help",
-    ].map(inFile),
+    ].map(withContextsFile),
     { file: "open.json", text: '{"contexts":{"a":{"password":"b"}}}' },
     "KVORUMCTL_CONTEXTS={dir}/open.json context list",
     { file: "broken.json", text: '{"contexts":{"a":{"endpoints":"b"}}}' },

@@ -67,13 +67,13 @@ const COMMANDS = [
 const GROUPS = ["lease", "member", "endpoint", "alarm", "downgrade", "auth", "user", "role"];
 
 /** Each CLI has its own version, and kvorumctl also prints the etcd release that it is compatible with. */
-const VERSION = [
+const VERSION_MASKS = [
   [/<ctl> version: \d+\.\d+\.\d+/g, "<ctl> version: <version>"],
   [/^etcd compatibility: 3\.7\.1\r?\n/gm, ""],
 ] as const;
 
 /** The completion scripts differ between the programs. */
-const SCRIPT = [[/[\s\S]+/g, "<script>"]] as const;
+const SCRIPT_MASKS = [[/[\s\S]+/g, "<script>"]] as const;
 
 export const help: Scenario = {
   name: "help",
@@ -97,20 +97,20 @@ export const help: Scenario = {
     "lease grant --help=false",
     "options",
     "options extra",
-    { run: "version", same: VERSION },
-    { run: "version extra", same: VERSION },
-    { run: "version -w json", same: VERSION },
+    { run: "version", masks: VERSION_MASKS },
+    { run: "version extra", masks: VERSION_MASKS },
+    { run: "version -w json", masks: VERSION_MASKS },
     "--version",
     "completion",
     "completion tcsh",
     "completion bash zsh",
     ...["bash", "zsh", "fish", "powershell"].map((shell) => ({
       run: `completion ${shell}`,
-      same: SCRIPT,
+      masks: SCRIPT_MASKS,
     })),
     { run: "help", pty: true },
     { run: "get --help", pty: true },
     { run: "options", pty: true },
-    { run: "version", pty: true, same: VERSION },
+    { run: "version", pty: true, masks: VERSION_MASKS },
   ],
 };

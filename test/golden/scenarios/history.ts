@@ -7,15 +7,15 @@ const SNAPSHOT = join(
   "../../../packages/server/src/backup/testdata/etcd-3.7.1.db.gz",
 );
 /** Masks the host's time zone. */
-const ZONE = [[/ [+-]\d\d:\d\d(?=")/g, " <zone>"]] as const;
+const TIME_ZONE_MASKS = [[/ [+-]\d\d:\d\d(?=")/g, " <zone>"]] as const;
 
 /** Masks timestamps and authors, which only Kvorum records. */
-const REVISION_META = [
+const REVISION_META_MASKS = [
   [/ {2}\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}/g, ""],
   [/ {2}\(127\.0\.0\.1\)/g, ""],
   [/"time":"[^"]*","address":"127\.0\.0\.1",/g, ""],
 ] as const;
-const history = (rest: string) => ({ run: `history ${rest}`, same: REVISION_META }) as const;
+const history = (rest: string) => ({ run: `history ${rest}`, masks: REVISION_META_MASKS }) as const;
 
 export const historyCommands: Scenario = {
   name: "history",
@@ -32,7 +32,7 @@ export const historyCommands: Scenario = {
     "get /app/port --at 99",
     "get /app/port --at 0",
     "get /app/port --at soon",
-    { run: "get /app/port --at 01/02/2026", same: ZONE },
+    { run: "get /app/port --at 01/02/2026", masks: TIME_ZONE_MASKS },
     "get /app/port --at 3 --rev=3",
     { run: "txn", input: "\nget /app/port --at 3\n\n\n" },
     history("/app/port"),

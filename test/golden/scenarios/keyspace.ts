@@ -187,7 +187,7 @@ export const additions: Scenario = {
     {
       run: "txn",
       input: "\ndel /app/name --dry-run\n\n\n",
-      same: [[/^!? ?(?! ?Error).*\n/gm, ""]],
+      masks: [[/^!? ?(?! ?Error).*\n/gm, ""]],
     },
     "count",
     "make-mirror --once --prefix=/app/ --dest-prefix=/copy/ {endpoint}",

@@ -1,7 +1,7 @@
 import type { Scenario } from "../scenario.ts";
 
 const FORMATS = ["simple", "json", "fields", "protobuf", "table"];
-const inEach = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
+const inAllFormats = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
 
 export const kv: Scenario = {
   name: "kv",
@@ -10,10 +10,10 @@ export const kv: Scenario = {
     "put foo bar",
     "get foo",
     "get missing",
-    ...inEach("put foo bar2"),
-    ...inEach("put foo bar3 --prev-kv"),
-    ...inEach("get foo"),
-    ...inEach("get missing"),
+    ...inAllFormats("put foo bar2"),
+    ...inAllFormats("put foo bar3 --prev-kv"),
+    ...inAllFormats("get foo"),
+    ...inAllFormats("get missing"),
     "put foo/a 1",
     "put foo/b 2",
     "put foo/c 3",
@@ -91,7 +91,7 @@ export const kv: Scenario = {
     "put foo hexed --prev-kv --hex -w fields",
     "del missing",
     "del foo/a",
-    ...inEach("del missing"),
+    ...inAllFormats("del missing"),
     "del foo/b --prev-kv",
     "put foo/b again",
     "del foo/b --prev-kv -w json",

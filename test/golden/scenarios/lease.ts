@@ -1,8 +1,8 @@
 import type { Scenario } from "../scenario.ts";
 
 const FORMATS = ["simple", "json", "fields", "protobuf", "table"];
-const inEach = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
-const REMAINING = [
+const inAllFormats = (run: string): string[] => FORMATS.map((format) => `${run} -w ${format}`);
+const TTL_MASKS = [
   [/remaining\(\d+s\)/g, "remaining(<n>s)"],
   [/"ttl":\d+/g, '"ttl":<n>'],
   [/"TTL" : \d+/g, '"TTL" : <n>'],
@@ -13,7 +13,7 @@ export const leases: Scenario = {
   members: 1,
   steps: [
     "lease list",
-    ...inEach("lease list"),
+    ...inAllFormats("lease list"),
     { run: "lease grant 100", lease: "first" },
     { run: "lease grant 200 -w json", lease: "second" },
     { run: "lease grant 300 -w fields", lease: "third" },
@@ -30,22 +30,22 @@ export const leases: Scenario = {
     "get leased -w fields",
     "get leased -w fields --hex",
     "put leased 4 --lease={first} --prev-kv -w fields",
-    ...inEach("lease timetolive {first}").map((run) => ({ run, same: REMAINING })),
-    ...inEach("lease timetolive {first} --keys").map((run) => ({ run, same: REMAINING })),
-    { run: "lease timetolive {first} --keys --hex -w fields", same: REMAINING },
+    ...inAllFormats("lease timetolive {first}").map((run) => ({ run, masks: TTL_MASKS })),
+    ...inAllFormats("lease timetolive {first} --keys").map((run) => ({ run, masks: TTL_MASKS })),
+    { run: "lease timetolive {first} --keys --hex -w fields", masks: TTL_MASKS },
     "lease timetolive 123",
     "lease timetolive 123 -w json",
     "lease timetolive 123 -w fields",
     "lease timetolive 123 --keys",
     "lease timetolive",
     "lease keep-alive --once {first}",
-    ...inEach("lease keep-alive --once {first}"),
+    ...inAllFormats("lease keep-alive --once {first}"),
     "lease keep-alive --once {first} --hex -w fields",
     "lease keep-alive --once 123",
     "lease keep-alive 123",
     "lease keep-alive 123 -w json",
     { begin: "beats", run: "lease keep-alive {second}" },
-    { until: "beats", shows: /keepalived/ },
+    { until: "beats", matches: /keepalived/ },
     "lease revoke {second}",
     "lease revoke {second}",
     { end: "beats", signal: "SIGINT" },
@@ -59,11 +59,11 @@ export const leases: Scenario = {
     { run: "lease grant 100", lease: "fourth" },
     "lease revoke {fourth} -w fields",
     { run: "lease grant 100", lease: "fifth" },
-    { run: "lease revoke {fifth} -w protobuf", same: [[/0x[0-9a-f]+/g, "<address>"]] },
+    { run: "lease revoke {fifth} -w protobuf", masks: [[/0x[0-9a-f]+/g, "<address>"]] },
     { run: "lease grant 100", lease: "sixth" },
     "lease revoke {sixth} -w table",
     { run: "lease grant 100", pty: true, lease: "seventh" },
-    { run: "lease timetolive {seventh}", pty: true, same: REMAINING },
+    { run: "lease timetolive {seventh}", pty: true, masks: TTL_MASKS },
     { run: "lease keep-alive --once {seventh}", pty: true },
     { run: "lease revoke {seventh}", pty: true },
     { run: "lease revoke {seventh}", pty: true },

@@ -2,10 +2,10 @@
 import type { Scenario } from "../scenario.ts";
 
 const FORMATS = ["json", "yaml", "table"];
-const KEYS = "get --prefix /app/";
+const GET_KEYS = "get --prefix /app/";
 /** Only Kvorum records the time and client address of a change. */
-const REVISION_META = [[/"time":"[^"]*","address":"[^"]*",/g, ""]] as const;
-const TOOK = [[/took: \S+/g, "took: <duration>"]] as const;
+const REVISION_META_MASKS = [[/"time":"[^"]*","address":"[^"]*",/g, ""]] as const;
+const DURATION_MASKS = [[/took: \S+/g, "took: <duration>"]] as const;
 
 export const output: Scenario = {
   name: "output",
@@ -17,13 +17,13 @@ export const output: Scenario = {
     "put /app/port 5432",
     "put /app/text 'one\ntwo\n'",
     { run: "put /app/wrong", input: "{not json" },
-    ...FORMATS.map((format) => `${KEYS} -o ${format}`),
+    ...FORMATS.map((format) => `${GET_KEYS} -o ${format}`),
     "get /app/name -o raw",
-    `${KEYS} -o raw`,
-    `${KEYS} -o template={{.key}}={{.value}}`,
+    `${GET_KEYS} -o raw`,
+    `${GET_KEYS} -o template={{.key}}={{.value}}`,
     "get /app/conf -o 'template={{ .value.size }}\\t{{.value.hosts}}\\n{{.value.nosuch}}'",
-    `${KEYS} --keys-only -o json`,
-    `${KEYS} --count-only -o json`,
+    `${GET_KEYS} --keys-only -o json`,
+    `${GET_KEYS} --count-only -o json`,
     "get nosuch -o json",
     "get nosuch -o raw",
     "put /app/name bar --prev-kv -o yaml",
@@ -35,10 +35,10 @@ export const output: Scenario = {
     { run: "lease grant 600", lease: "first" },
     "put held x --lease={first}",
     "get held -o json",
-    { run: "lease timetolive {first} --keys -o yaml", same: [[/^ttl: \d+/gm, "ttl: <n>"]] },
+    { run: "lease timetolive {first} --keys -o yaml", masks: [[/^ttl: \d+/gm, "ttl: <n>"]] },
     "lease list -o template={{.id}}",
     ...FORMATS.map((format) => `member list -o ${format}`),
-    { run: "endpoint health -o yaml", same: TOOK },
+    { run: "endpoint health -o yaml", masks: DURATION_MASKS },
     "endpoint status -o template={{.endpoint}},{{.isLeader}},{{.errors}}",
     "alarm list -o json",
     "user list -o json",
@@ -47,7 +47,7 @@ export const output: Scenario = {
     "role get reader -o json",
     "ls /app/ -o yaml",
     "ls /app/ -o template={{.key}}",
-    { run: "history /app/conf -o json", same: REVISION_META },
+    { run: "history /app/conf -o json", masks: REVISION_META_MASKS },
     "compaction 3 -o json",
     "get /app/name -o template={{.nosuch}}",
     "get /app/name -o 'template={{range .}}'",

@@ -2,7 +2,7 @@
 import type { Scenario } from "../scenario.ts";
 
 /** Masks the lease ID at the end of lock keys, which cannot be captured beforehand. */
-const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
+const LEASE_MASKS = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
 
 export const queueBarrierRwlock: Scenario = {
   name: "queue-barrier-rwlock",
@@ -45,8 +45,8 @@ export const queueBarrierRwlock: Scenario = {
     "barrier enter meet",
     "barrier enter meet 0",
     "barrier enter meet two",
-    { begin: "reader", run: "rwlock read config", same: LEASE },
-    { until: "reader", shows: /config\/read\/\w+\n\n/ },
+    { begin: "reader", run: "rwlock read config", masks: LEASE_MASKS },
+    { until: "reader", matches: /config\/read\/\w+\n\n/ },
     { run: "rwlock read config -- echo 'reads too'", process: true },
     { begin: "writer", run: "rwlock write config -- echo writes" },
     { end: "reader", signal: "SIGINT" },

@@ -11,7 +11,7 @@ const NAMES = ["m1", "m2", "m3", "m4", "m5"];
 const url = (name: string): string => `http://127.0.0.1:${NAMES.indexOf(name) + 1}`;
 const CLUSTER = NAMES.map((name) => `${name}=${url(name)}`).join(",");
 
-const TIME = [[/ at \d{4}-\d\d-\d\dT[\d:]+Z/g, " at <time>"]] as const;
+const TIME_MASKS = [[/ at \d{4}-\d\d-\d\dT[\d:]+Z/g, " at <time>"]] as const;
 
 const restore = (name: string) =>
   `snapshot restore {dir}/etcd.db --name ${name} --data-dir {dir}/${name} ` +
@@ -41,6 +41,6 @@ export const rescue: Scenario = {
     "cluster rescue {dir}/m1 {dir}/m2 --dry-run -o yaml",
     "cluster rescue {dir}/m1 {dir}/m2 --yes -w json",
     "cluster rescue {dir}/m1 {dir}/m2 --yes",
-    { run: "cluster rescue {dir}/m2 --dry-run", same: TIME },
+    { run: "cluster rescue {dir}/m2 --dry-run", masks: TIME_MASKS },
   ],
 };

@@ -1,7 +1,7 @@
 /** kvorumctl-only coordination commands: semaphore, group and lead. */
 import type { Scenario } from "../scenario.ts";
 
-const LEASE = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
+const LEASE_MASKS = [[/\/[0-9a-f]{10,16}\b/g, "/<lease>"]] as const;
 
 export const semaphoreGroupLead: Scenario = {
   name: "semaphore-group-lead",
@@ -11,26 +11,26 @@ export const semaphoreGroupLead: Scenario = {
     {
       run: "semaphore slots 2 -- sh -c 'env | grep ^ETCD_LOCK_KEY; exit 7'",
       process: true,
-      same: LEASE,
+      masks: LEASE_MASKS,
     },
-    { begin: "first", run: "semaphore slots 1", same: LEASE },
-    { until: "first", shows: /slots\/\w+\n\n/ },
+    { begin: "first", run: "semaphore slots 1", masks: LEASE_MASKS },
+    { until: "first", matches: /slots\/\w+\n\n/ },
     { run: "semaphore slots 2 -- echo second", process: true },
     { end: "first", signal: "SIGINT" },
     "semaphore slots",
     "semaphore slots 0",
     "semaphore slots two",
     { begin: "host", run: "group join web/host-a 10.0.0.1:80" },
-    { until: "host", shows: /10\.0\.0\.1:80\n/ },
+    { until: "host", matches: /10\.0\.0\.1:80\n/ },
     { begin: "worker", run: "group join --sequential web/worker" },
-    { until: "worker", shows: /worker-0000000001\n/ },
+    { until: "worker", matches: /worker-0000000001\n/ },
     "group members web",
     "group members web -w table",
-    { run: "group members web -w json", same: [[/"joinedAt":\d+/g, '"joinedAt":<revision>']] },
+    { run: "group members web -w json", masks: [[/"joinedAt":\d+/g, '"joinedAt":<revision>']] },
     { begin: "watch", run: "group members --watch web" },
-    { until: "watch", shows: /worker/ },
+    { until: "watch", matches: /worker/ },
     { end: "host", signal: "SIGTERM" },
-    { until: "watch", shows: /left/ },
+    { until: "watch", matches: /left/ },
     { end: "watch", signal: "SIGINT" },
     { end: "worker", signal: "SIGINT" },
     "group members web",
@@ -42,7 +42,7 @@ export const semaphoreGroupLead: Scenario = {
     {
       run: "lead job --value me -- sh -c 'echo $ETCD_LEADER_KEY; exit 7'",
       process: true,
-      same: LEASE,
+      masks: LEASE_MASKS,
     },
     "lead job",
     "lead job --ttl=0 -- true",

@@ -1,7 +1,7 @@
 import type { Scenario } from "../scenario.ts";
 
 /** Masks values that differ between members and servers: sizes, uptimes, releases and timestamps. */
-const STATE = [
+const STATUS_MASKS = [
   [/\b(?:kvorum|etcd) \d+\.\d+\.\d+/g, "<release>"],
   [/\b\d+(?:\.\d+)? (?:[kM]?B)\b/g, "<size>"],
   [/(<release> +)\S+$/gm, "$1<age>"],
@@ -17,9 +17,9 @@ export const state: Scenario = {
   members: 1,
   kvorumctlOnly: true,
   steps: [
-    { run: "status", same: STATE },
-    { run: "status -w json", same: STATE },
-    { run: "status -w table", same: STATE },
+    { run: "status", masks: STATUS_MASKS },
+    { run: "status -w json", masks: STATUS_MASKS },
+    { run: "status -w table", masks: STATUS_MASKS },
     "status m0",
     "status --help",
   ],

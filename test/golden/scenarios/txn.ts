@@ -2,7 +2,7 @@ import type { Invocation, Scenario } from "../scenario.ts";
 
 const txn = (input: string, flags = ""): Invocation => ({ run: `txn ${flags}`.trim(), input });
 const condition = (text: string): Invocation => txn(`${text}\n\nget yes\n\nget no\n\n`);
-const FULL = 'val("foo") = "bar"\n\nput a "b c"\nget a\ndel a --prev-kv\nget zz\n\n\n';
+const ALL_OPS_TXN = 'val("foo") = "bar"\n\nput a "b c"\nget a\ndel a --prev-kv\nget zz\n\n\n';
 
 export const transactions: Scenario = {
   name: "txn",
@@ -12,9 +12,9 @@ export const transactions: Scenario = {
     "put no n",
     txn('mod("foo") > "0"\n\nput a b\n\nput foo bar\nget foo\n\n'),
     txn('mod("foo") > "0"\n\nput a b --prev-kv\nget a\ndel a --prev-kv\nget --prefix f\n\n\n'),
-    ...["simple", "json", "fields", "protobuf", "table"].map((name) => txn(FULL, `-w ${name}`)),
-    txn(FULL, "--hex"),
-    txn(FULL, "--hex -w fields"),
+    ...["simple", "json", "fields", "protobuf", "table"].map((name) => txn(ALL_OPS_TXN, `-w ${name}`)),
+    txn(ALL_OPS_TXN, "--hex"),
+    txn(ALL_OPS_TXN, "--hex -w fields"),
     txn("\n\n\n"),
     txn("\n\n\n", "-i"),
     txn("\n\n\n", "-w json"),
@@ -36,7 +36,7 @@ export const transactions: Scenario = {
     condition("mod(foo) > 0"),
     condition('mod("foo") > 0'),
     condition('mod("foo") > "x"'),
-    { ...condition('mod("foo") >= "1"'), same: [[/^goroutine [\s\S]*/gm, "<stack>\n"]] },
+    { ...condition('mod("foo") >= "1"'), masks: [[/^goroutine [\s\S]*/gm, "<stack>\n"]] },
     condition('size("foo") > "1"'),
     condition("nothing"),
     condition('val("\\q") = "b"'),
@@ -62,7 +62,7 @@ export const transactions: Scenario = {
     txn(""),
     txn("", "-i"),
     txn("\n\n", "-i"),
-    txn(FULL, "-w yaml"),
-    txn(FULL, "--bad"),
+    txn(ALL_OPS_TXN, "-w yaml"),
+    txn(ALL_OPS_TXN, "--bad"),
   ],
 };

@@ -7,7 +7,7 @@ const BOTH = "--endpoints=127.0.0.1:1,{endpoint}";
 export const unreachable: Scenario = {
   name: "unreachable",
   members: 1,
-  bare: true,
+  omitEndpoints: true,
   steps: [
     `${UNREACHABLE} get a`,
     `${UNREACHABLE} put a b`,

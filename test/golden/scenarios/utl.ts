@@ -8,17 +8,17 @@ const SNAPSHOT = join(
 const FORMATS = ["simple", "json", "fields", "table", "protobuf", "yaml"];
 
 /** Masks two differences in etcdutl's usage text: its extra global flags, and the error repeated at the end. */
-const GLOBAL = [
+const USAGE_MASKS = [
   [/Global Flags:\n(?: .*\n)+\n/g, ""],
   [/\n\nError: .*\n$/g, "\n\n"],
 ] as const;
-const usage = (run: string) => ({ run, same: GLOBAL }) as const;
+const usage = (run: string) => ({ run, masks: USAGE_MASKS }) as const;
 
 /** etcdutl's offline commands. */
 export const utl: Scenario = {
   name: "utl",
   members: 0,
-  utl: true,
+  usesEtcdutl: true,
   steps: [
     { file: "snap.db", from: SNAPSHOT },
     { file: "broken.db", text: "no database at all" },

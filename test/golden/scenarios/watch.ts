@@ -1,13 +1,13 @@
 import type { Scenario } from "../scenario.ts";
 
 /** Stops the watch after its first event, and prints the environment variables that the command received. */
-const ONCE = "-- sh -c 'env | grep ^ETCD_WATCH | sort; exit 3'";
-const exec = (run: string) => ({ run: `${run} ${ONCE}`, process: true }) as const;
+const EXIT_AFTER_FIRST_EVENT = "-- sh -c 'env | grep ^ETCD_WATCH | sort; exit 3'";
+const exec = (run: string) => ({ run: `${run} ${EXIT_AFTER_FIRST_EVENT}`, process: true }) as const;
 /** Watches past events, and interrupts the watch once the expected output appears. */
-const watchUntil = (run: string, shows: RegExp, pty = false) =>
+const watchUntil = (run: string, matches: RegExp, pty = false) =>
   [
     { begin: "watch", run, ...(pty ? ({ pty: true } as const) : {}) },
-    { until: "watch", shows },
+    { until: "watch", matches },
     { end: "watch", signal: "SIGINT" },
   ] as const;
 
@@ -44,26 +44,26 @@ export const watch: Scenario = {
     "watch --from-key fo --rev=2",
     { begin: "typed", run: "watch -i" },
     { type: "typed", text: "watch foo --rev=4\n" },
-    { until: "typed", shows: /DELETE/ },
+    { until: "typed", matches: /DELETE/ },
     { type: "typed", text: "watch foo/a --rev=2\n" },
-    { until: "typed", shows: /foo\/a/ },
+    { until: "typed", matches: /foo\/a/ },
     { type: "typed", text: "nonsense\n" },
-    { until: "typed", shows: /nonsense/ },
+    { until: "typed", matches: /nonsense/ },
     { end: "typed" },
     { begin: "terminal", run: "watch -i", pty: true },
     { type: "terminal", text: "watch foo --rev=4\n" },
-    { until: "terminal", shows: /DELETE/ },
+    { until: "terminal", matches: /DELETE/ },
     { type: "terminal", text: "progress\n" },
-    { until: "terminal", shows: /progress notify: 5/ },
+    { until: "terminal", matches: /progress notify: 5/ },
     { type: "terminal", text: "quit\n" },
-    { until: "terminal", shows: /Invalid/ },
+    { until: "terminal", matches: /Invalid/ },
     { end: "terminal", signal: "SIGTERM" },
     { begin: "new", run: "watch foo --rev=5" },
     "put foo/x 1",
     "put foo 5",
-    { until: "new", shows: /foo\n5\n/ },
+    { until: "new", matches: /foo\n5\n/ },
     "del foo",
-    { until: "new", shows: /DELETE/ },
+    { until: "new", matches: /DELETE/ },
     { end: "new", signal: "SIGTERM" },
     "watch",
     "watch foo fop --prefix",

@@ -10,7 +10,7 @@ import { Election } from "./leader/election.ts";
 import { LeaderLatch } from "./leader/leader-latch.ts";
 import { Mutex } from "./mutex.ts";
 
-const lost: EtcdStatus = { code: 14, message: "connection lost" };
+const connectionLost: EtcdStatus = { code: 14, message: "connection lost" };
 const header = (revision: number): rpc.ResponseHeader => rpc.ResponseHeader.create({ revision });
 
 /** A server that grants leases and handles transactions with `txn`. */
@@ -32,7 +32,7 @@ async function serve(
   return client;
 }
 
-function found(...kvs: Partial<KeyValue>[]): rpc.ResponseOp {
+function rangeOp(...kvs: Partial<KeyValue>[]): rpc.ResponseOp {
   const all = kvs.map((kv) => KeyValue.create(kv));
   return rpc.ResponseOp.create({ responseRange: rpc.RangeResponse.create({ kvs: all }) });
 }
@@ -42,10 +42,10 @@ describe("a lock", () => {
     const requests: rpc.TxnRequest[] = [];
     const client = await serve(t, (request) => {
       requests.push(request);
-      if (requests.length % 2 === 1) throw toStatus(lost);
-      const own = found({ createRevision: 7 });
-      const isEntry = request.success[0]?.requestPut !== undefined;
-      return rpc.TxnResponse.create({ header: header(9), responses: isEntry ? [own, own] : [] });
+      if (requests.length % 2 === 1) throw toStatus(connectionLost);
+      const ownKey = rangeOp({ createRevision: 7 });
+      const isEnqueue = request.success[0]?.requestPut !== undefined;
+      return rpc.TxnResponse.create({ header: header(9), responses: isEnqueue ? [ownKey, ownKey] : [] });
     });
     const mutex = new Mutex(await client.session(), "lock");
     await mutex.lock();
@@ -83,8 +83,8 @@ describe("a group", () => {
     const keys: string[] = [];
     const client = await serve(t, ({ success }) => {
       keys.push(toText(success[1]?.requestPut?.key));
-      if (keys.length === 1) throw toStatus(lost);
-      const responses = [found({ version: 1 }), found({ lease: 0xabn })];
+      if (keys.length === 1) throw toStatus(connectionLost);
+      const responses = [rangeOp({ version: 1 }), rangeOp({ lease: 0xabn })];
       return rpc.TxnResponse.create({ header: header(9), responses });
     });
     const member = await new Group(client, "jobs").join("worker", { sequential: true });
@@ -101,9 +101,9 @@ describe("a leader latch", () => {
       throw toStatus(++calls < 3 ? transient : EtcdErrors.permissionDenied);
     });
     const latch = new LeaderLatch(client, "office");
-    const isRefusal = (error: EtcdError): boolean => error.is(EtcdErrors.permissionDenied);
-    await assert.rejects(latch.lead(), isRefusal);
-    assert.equal(isRefusal((await latch.done) as EtcdError), true);
+    const isPermissionDenied = (error: EtcdError): boolean => error.is(EtcdErrors.permissionDenied);
+    await assert.rejects(latch.lead(), isPermissionDenied);
+    assert.equal(isPermissionDenied((await latch.done) as EtcdError), true);
     assert.deepEqual([calls, latch.isLeader], [3, false]);
   });
 });
@@ -116,7 +116,7 @@ describe("an STM transaction", () => {
       if (compare.length === 0) {
         read.push([ranges.map(({ key }) => toText(key)), ranges.map(({ revision }) => revision)]);
       }
-      const responses = ranges.map(() => found());
+      const responses = ranges.map(() => rangeOp());
       return rpc.TxnResponse.create({ succeeded: true, header: header(5), responses });
     });
     await client.stm(async (transaction) => {
@@ -139,13 +139,13 @@ describe("an STM transaction", () => {
     let commits = 0;
     const client = await serve(t, () => {
       commits++;
-      throw toStatus(lost);
+      throw toStatus(connectionLost);
     });
     const put = client.stm((transaction) => {
       transaction.put("a", "1");
       return Promise.resolve();
     });
-    await assert.rejects(put, (error: EtcdError) => error.message === lost.message);
+    await assert.rejects(put, (error: EtcdError) => error.message === connectionLost.message);
     assert.equal(commits, 1);
   });
 
@@ -153,7 +153,7 @@ describe("an STM transaction", () => {
     const commits: rpc.TxnRequest[] = [];
     const client = await serve(t, (request) => {
       if (request.success[0]?.requestPut !== undefined) commits.push(request);
-      const responses = request.success.map(() => found({ modRevision: 3 }));
+      const responses = request.success.map(() => rangeOp({ modRevision: 3 }));
       return rpc.TxnResponse.create({ succeeded: true, header: header(5), responses });
     });
     for (const isolation of ["serializableSnapshot", "serializable", "readCommitted"] as const) {

@@ -1,7 +1,7 @@
 import { leaveQueue, type TxnResponse } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
-import { repeatable, retryTransient } from "./retry.ts";
+import { repeatableOptions, retryTransient } from "./retry.ts";
 import type { Session } from "./session.ts";
 import { waitForChange } from "./wait.ts";
 
@@ -31,7 +31,7 @@ export class KeyCleaner {
     this.#key = key;
   }
 
-  static of(session: Session, key: Uint8Array): KeyCleaner {
+  static forKey(session: Session, key: Uint8Array): KeyCleaner {
     const byKey = cleaners.get(session) ?? new Map<string, KeyCleaner>();
     cleaners.set(session, byKey);
     const id = keyToString(key);
@@ -46,7 +46,7 @@ export class KeyCleaner {
   }
 
   /** Finishes any pending cleanup, so that the cleanup cannot delete the key that the session is about to put. */
-  async settle(scope: CallScope): Promise<void> {
+  async finishCleanup(scope: CallScope): Promise<void> {
     this.#stop.abort();
     await this.#cleaning;
     if (this.#mayExist) await this.#remove(scope);
@@ -58,7 +58,7 @@ export class KeyCleaner {
     this.#mayExist = true;
     const response = await this.#delete(createRevision, scope);
     this.#mayExist = false;
-    if (this.#expectsLatePut) this.clean();
+    if (this.#expectsLatePut) this.cleanInBackground();
     this.#evictIfIdle();
     return response;
   }
@@ -67,7 +67,7 @@ export class KeyCleaner {
    * Deletes the key in the background. If a delayed put may arrive, keeps watching and deletes the key again, until the
    * session requeues or expires.
    */
-  clean(): void {
+  cleanInBackground(): void {
     this.#stop.abort();
     this.#stop = new AbortController();
     this.#mayExist = true;
@@ -106,7 +106,7 @@ export class KeyCleaner {
   }
 
   #delete(createRevision: number, scope: CallScope): Promise<TxnResponse> {
-    return this.#session.client.kv.txn(leaveQueue(this.#key, createRevision), repeatable(scope));
+    return this.#session.client.kv.txn(leaveQueue(this.#key, createRevision), repeatableOptions(scope));
   }
 
   #evictIfIdle(): void {

@@ -2,7 +2,7 @@ import { compare, getOp, putOp, type TxnResponse } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import { LocalMutex } from "./local-mutex.ts";
-import { repeatable } from "./retry.ts";
+import { repeatableOptions } from "./retry.ts";
 
 /**
  * Updates the value of a session's key, such as a leader's address.
@@ -24,7 +24,7 @@ export class KeyUpdater {
   }
 
   /** Resolves to undefined when the key is no longer the one put at `createRevision`. */
-  change(
+  update(
     value: Uint8Array,
     createRevision: number,
     scope: CallScope,
@@ -33,7 +33,7 @@ export class KeyUpdater {
       this.#modRevision = Math.max(this.#modRevision, createRevision);
       for (;;) {
         scope.throwIfDone();
-        const response = await this.#replace(value, createRevision, scope);
+        const response = await this.#compareAndSwap(value, createRevision, scope);
         if (response.succeeded) {
           this.#modRevision = response.header?.revision ?? 0;
           return response;
@@ -46,7 +46,7 @@ export class KeyUpdater {
   }
 
   /** Compare-and-swap. On a mismatch, the response contains the current key. */
-  #replace(value: Uint8Array, createRevision: number, scope: CallScope): Promise<TxnResponse> {
+  #compareAndSwap(value: Uint8Array, createRevision: number, scope: CallScope): Promise<TxnResponse> {
     const request = {
       compare: [
         compare(this.#key, "createRevision", "=", createRevision),
@@ -55,6 +55,6 @@ export class KeyUpdater {
       success: [putOp(this.#key, value, { lease: this.#lease })],
       failure: [getOp(this.#key)],
     };
-    return this.#client.kv.txn(request, repeatable(scope));
+    return this.#client.kv.txn(request, repeatableOptions(scope));
   }
 }

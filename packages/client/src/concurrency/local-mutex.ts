@@ -9,7 +9,7 @@ export class LocalMutex {
   async run<Result>(scope: CallScope, work: () => Promise<Result>): Promise<Result> {
     const previous = this.#tail;
     const done = new AbortController();
-    this.#tail = Promise.all([previous, aborted(done.signal)]).then(() => undefined);
+    this.#tail = Promise.all([previous, waitForAbort(done.signal)]).then(() => undefined);
     try {
       await waitWithinScope(previous, scope);
       scope.throwIfDone();
@@ -20,7 +20,7 @@ export class LocalMutex {
   }
 }
 
-function aborted(signal: AbortSignal): Promise<void> {
+function waitForAbort(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     signal.addEventListener("abort", () => resolve(), { once: true });
   });

@@ -28,7 +28,7 @@ export type HeldWork<Result, Args extends unknown[]> = (
 /** Acquires a resource, subject to the timeout and signal in `options`, and runs `work` while holding it. */
 export type Acquire<Result, Args extends unknown[]> = (
   work: HeldWork<Result, Args>,
-  limits: WaitOptions,
+  options: WaitOptions,
 ) => Promise<Result>;
 
 /**
@@ -44,7 +44,7 @@ export async function reacquireLoop<Result, Args extends unknown[]>(
   let scope = new CallScope(timeoutMs, signal);
   for (;;) {
     const state = { hasStarted: false, isLost: false };
-    const observed: HeldWork<Result, Args> = async (held, ...args) => {
+    const trackedWork: HeldWork<Result, Args> = async (held, ...args) => {
       state.hasStarted = true;
       try {
         return await work(held, ...args);
@@ -53,7 +53,7 @@ export async function reacquireLoop<Result, Args extends unknown[]>(
       }
     };
     try {
-      const result = await acquire(observed, scope.callOptions());
+      const result = await acquire(trackedWork, scope.callOptions());
       if (!state.isLost) return result;
     } catch (thrown) {
       const canRetry = !scope.isAborted && !scope.isExpired && isTransient(toEtcdError(thrown));
@@ -120,12 +120,12 @@ export class Ownership {
 
   /** Resolves when ownership is lost or `close` is called. */
   async #holdUntilLost(held: AbortSignal): Promise<void> {
-    const both = AbortSignal.any([held, this.#closed.signal]);
-    if (both.aborted) return;
-    this.#held = both;
+    const combinedSignal = AbortSignal.any([held, this.#closed.signal]);
+    if (combinedSignal.aborted) return;
+    this.#held = combinedSignal;
     this.#notify(true);
     await new Promise<void>((resolve) => {
-      both.addEventListener("abort", () => resolve(), { once: true });
+      combinedSignal.addEventListener("abort", () => resolve(), { once: true });
     });
     this.#notify(false);
   }

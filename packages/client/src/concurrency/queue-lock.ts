@@ -4,7 +4,7 @@ import type { Session } from "./session.ts";
 import type { WaitOptions } from "./wait.ts";
 
 /** The create revision while the lock is not held. No key has it, so the `isOwner()` condition is false. */
-const NONE = -1;
+const NOT_HELD = -1;
 
 /**
  * A lock that a session acquires when its key reaches the head of a wait queue. Subclasses and RwLock define
@@ -13,7 +13,7 @@ const NONE = -1;
 export class QueueLock {
   readonly #session: Session;
   readonly #waiter: QueueWaiter;
-  #createRevision = NONE;
+  #createRevision = NOT_HELD;
   #header: ResponseHeader | undefined;
 
   constructor(session: Session, waiter: QueueWaiter) {
@@ -28,7 +28,7 @@ export class QueueLock {
 
   /** True after a successful `lock` or `tryLock`, until the lock is released or the session expires. */
   get isLocked(): boolean {
-    return this.#createRevision !== NONE && this.#session.isAlive;
+    return this.#createRevision !== NOT_HELD && this.#session.isAlive;
   }
 
   /** The header of the response that granted the lock. */
@@ -43,7 +43,7 @@ export class QueueLock {
    */
   lock(options: WaitOptions = {}): Promise<void> {
     return this.#waiter.attempt(options, async (scope) => {
-      this.#createRevision = NONE;
+      this.#createRevision = NOT_HELD;
       const entry = await this.#waiter.enter(new Uint8Array(), scope);
       this.#header = await this.#waiter.waitForHead(entry, scope);
       this.#createRevision = entry.createRevision;
@@ -53,7 +53,7 @@ export class QueueLock {
   /** Acquires the lock if it is free. Resolves to true when the session then holds it. Throws like `lock`. */
   tryLock(options: WaitOptions = {}): Promise<boolean> {
     return this.#waiter.attempt(options, async (scope) => {
-      this.#createRevision = NONE;
+      this.#createRevision = NOT_HELD;
       const entry = await this.#waiter.enter(new Uint8Array(), scope);
       if (!entry.isHead) {
         await this.#waiter.leave(entry.createRevision, scope);
@@ -70,11 +70,11 @@ export class QueueLock {
    * held, and `unlock` may be called again. If the session has expired, the lock is already released.
    */
   async unlock(options: WaitOptions = {}): Promise<void> {
-    if (this.#createRevision === NONE) throw EtcdError.from(EtcdErrors.lockReleased);
+    if (this.#createRevision === NOT_HELD) throw EtcdError.from(EtcdErrors.lockReleased);
     if (this.#session.isAlive) {
       await this.#waiter.leave(this.#createRevision, this.#waiter.scope(options));
     }
-    this.#createRevision = NONE;
+    this.#createRevision = NOT_HELD;
   }
 
   /** Returns a transaction condition that is true as long as the lock is held. Use it for fencing. */

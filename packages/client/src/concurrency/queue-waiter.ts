@@ -24,7 +24,7 @@ import {
 import { CallScope } from "../transport/call-scope.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { KeyCleaner } from "./key-cleaner.ts";
-import { repeatable } from "./retry.ts";
+import { repeatableOptions } from "./retry.ts";
 import type { Session } from "./session.ts";
 import { waitForDeletes, waitForPermit, type WaitOptions } from "./wait.ts";
 
@@ -74,11 +74,11 @@ export class QueueWaiter {
     const scope = this.scope(options);
     try {
       scope.throwIfDone();
-      await this.#cleaner.settle(scope);
+      await this.#cleaner.finishCleanup(scope);
       return await work(scope);
     } catch (error) {
       if (!this.#session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
-      this.#cleaner.clean();
+      this.#cleaner.cleanInBackground();
       throw error;
     }
   }
@@ -132,11 +132,11 @@ export class QueueWaiter {
       if (AMBIGUOUS_CODES.has(code)) this.#cleaner.expectLatePut();
       if (code !== GrpcCode.Unavailable) throw thrown;
     }
-    return kv.txn(request, repeatable(scope));
+    return kv.txn(request, repeatableOptions(scope));
   }
 
   /** Looked up on each use, because idle cleaners are evicted. */
   get #cleaner(): KeyCleaner {
-    return KeyCleaner.of(this.#session, this.key);
+    return KeyCleaner.forKey(this.#session, this.key);
   }
 }

@@ -15,7 +15,7 @@ export async function retryTransient<Result>(
 ): Promise<Result> {
   for (;;) {
     try {
-      return await call(repeatable(scope));
+      return await call(repeatableOptions(scope));
     } catch (error) {
       if (scope.isAborted || scope.isExpired || !isTransient(error)) throw error;
     }
@@ -40,6 +40,6 @@ export function throwUnlessTransient(thrown: unknown): void {
 }
 
 /** Options for an idempotent write within `scope`. */
-export function repeatable(scope: CallScope): WriteOptions {
+export function repeatableOptions(scope: CallScope): WriteOptions {
   return { ...scope.callOptions(), retry: "repeatable" };
 }

@@ -4,7 +4,7 @@ import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 
-const TTL_SECONDS = 60;
+const DEFAULT_TTL_SECONDS = 60;
 
 export interface SessionOptions extends CallOptions {
   /** The lease TTL. Default: 60. Servers raise it to their minimum. */
@@ -94,16 +94,16 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   /** Orphans the session and revokes the lease. Its keys are deleted when this resolves. */
   async close(options?: CallOptions): Promise<void> {
     await this.orphan();
-    const limits = { timeoutMs: this.ttlSeconds * 1000, ...options };
+    const callOptions = { timeoutMs: this.ttlSeconds * 1000, ...options };
     try {
-      await this.client.lease.revoke(this.leaseId, limits);
+      await this.client.lease.revoke(this.leaseId, callOptions);
     } catch (error) {
       if (!toEtcdError(error).is(EtcdErrors.leaseNotFound)) throw error;
     }
   }
 
-  async #keepAlive({ id, validUntil, graceMs }: GrantedLease): Promise<EtcdError | undefined> {
-    const firstResponseTimeoutMs = validUntil - performance.now();
+  async #keepAlive({ id, validUntilMs, graceMs }: GrantedLease): Promise<EtcdError | undefined> {
+    const firstResponseTimeoutMs = validUntilMs - performance.now();
     const options = { signal: this.#stop.signal, firstResponseTimeoutMs, graceMs };
     try {
       for await (const response of this.client.lease.keepAlive(id, options)) {
@@ -121,17 +121,17 @@ interface GrantedLease {
   readonly id: bigint;
   readonly ttlSeconds: number;
   /** The monotonic time until which the session is valid. The lease is valid for `graceMs` longer. */
-  readonly validUntil: number;
+  readonly validUntilMs: number;
   readonly graceMs: number;
 }
 
 async function obtainLease(client: KeyspaceClient, options: SessionOptions): Promise<GrantedLease> {
-  const { ttlSeconds = TTL_SECONDS, graceSeconds = 0, leaseId, ...call } = options;
+  const { ttlSeconds = DEFAULT_TTL_SECONDS, graceSeconds = 0, leaseId, ...callOptions } = options;
   const sentAt = performance.now();
   const { ID, TTL } =
     leaseId === undefined
-      ? await client.lease.grant({ TTL: ttlSeconds + graceSeconds }, call)
-      : await client.lease.keepAliveOnce(leaseId, call);
+      ? await client.lease.grant({ TTL: ttlSeconds + graceSeconds }, callOptions)
+      : await client.lease.keepAliveOnce(leaseId, callOptions);
   const graceMs = 1000 * (leaseId === undefined ? graceSeconds : Math.min(graceSeconds, TTL / 2));
-  return { id: ID, ttlSeconds: TTL, validUntil: sentAt + TTL * 1000 - graceMs, graceMs };
+  return { id: ID, ttlSeconds: TTL, validUntilMs: sentAt + TTL * 1000 - graceMs, graceMs };
 }

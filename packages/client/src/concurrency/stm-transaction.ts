@@ -18,7 +18,7 @@ import {
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
-import { repeatable } from "./retry.ts";
+import { repeatableOptions } from "./retry.ts";
 
 /**
  * The isolation levels of STM transactions, as in clientv3/concurrency:
@@ -36,7 +36,7 @@ export type Isolation =
   | "repeatableReads"
   | "readCommitted";
 
-function isPinned(isolation: Isolation): boolean {
+function readsAtFixedRevision(isolation: Isolation): boolean {
   return isolation === "serializable" || isolation === "serializableSnapshot";
 }
 
@@ -68,7 +68,7 @@ export class StmTransaction {
   readonly #writes = new Map<string, Write>();
   readonly #prefetched: StmSnapshot | undefined;
   /** The revision of all reads at the two serializable levels. The first read determines it. */
-  #base: Promise<number> | undefined;
+  #readRevision: Promise<number> | undefined;
   #isStale = false;
 
   /**
@@ -78,7 +78,7 @@ export class StmTransaction {
   constructor(context: StmContext, prefetched?: StmSnapshot) {
     this.#context = context;
     this.#prefetched = prefetched;
-    if (prefetched !== undefined) this.#base = Promise.resolve(prefetched.revision);
+    if (prefetched !== undefined) this.#readRevision = Promise.resolve(prefetched.revision);
   }
 
   /** True if the read revision has been compacted. A retry can succeed. */
@@ -99,7 +99,7 @@ export class StmTransaction {
   async getAll(keys: readonly Bytes[]): Promise<(Buffer | undefined)[]> {
     const unwritten = keys.filter((key) => !this.#writes.has(keyToString(key)));
     await this.#read(unwritten);
-    return Promise.all(keys.map((key) => this.#valueOf(keyToString(key))));
+    return Promise.all(keys.map((key) => this.#getValue(keyToString(key))));
   }
 
   /**
@@ -131,33 +131,33 @@ export class StmTransaction {
     const { client, scope, isolation } = this.#context;
     const names = [...this.#reads.keys()];
     const request: TxnRequest = {
-      compare: await this.#conflicts(),
+      compare: await this.#conflictGuards(),
       success: [...this.#writes.values()].map(({ op }) => op),
-      failure: isPinned(isolation) ? names.map((name) => getOp(keyOf(name))) : [],
+      failure: readsAtFixedRevision(isolation) ? names.map((name) => getOp(toKeyBytes(name))) : [],
     };
     const response = await client.kv.txn(request, scope.callOptions());
     if (response.succeeded) return response;
-    return isPinned(isolation) ? toSnapshot(names, response) : undefined;
+    return readsAtFixedRevision(isolation) ? toSnapshot(names, response) : undefined;
   }
 
-  async #valueOf(name: string): Promise<Buffer | undefined> {
+  async #getValue(name: string): Promise<Buffer | undefined> {
     const write = this.#writes.get(name);
     if (write !== undefined) return write.value;
     const kv = await this.#reads.get(name);
     return kv && toBuffer(kv.value);
   }
 
-  async #conflicts(): Promise<Compare[]> {
+  async #conflictGuards(): Promise<Compare[]> {
     const { isolation } = this.#context;
     if (isolation === "readCommitted") return [];
     const compares: Compare[] = [];
     for (const [name, read] of this.#reads) {
-      compares.push(compare(keyOf(name), "modRevision", "=", (await read)?.modRevision ?? 0));
+      compares.push(compare(toKeyBytes(name), "modRevision", "=", (await read)?.modRevision ?? 0));
     }
-    const base = await this.#base;
-    if (isolation === "serializableSnapshot" && base !== undefined) {
+    const readRevision = await this.#readRevision;
+    if (isolation === "serializableSnapshot" && readRevision !== undefined) {
       for (const { key } of this.#writes.values()) {
-        compares.push(compare(key, "modRevision", "<", base + 1));
+        compares.push(compare(key, "modRevision", "<", readRevision + 1));
       }
     }
     return compares;
@@ -179,18 +179,18 @@ export class StmTransaction {
         );
       }
     }
-    await Promise.all(names.map((name) => this.#valueOf(name)));
+    await Promise.all(names.map((name) => this.#getValue(name)));
   }
 
   #fetch(names: readonly string[]): Promise<StmSnapshot> {
-    if (!isPinned(this.#context.isolation)) return this.#fetchAt(0, names);
-    if (this.#base !== undefined) {
-      return this.#base.then((revision) => this.#fetchAt(revision, names));
+    if (!readsAtFixedRevision(this.#context.isolation)) return this.#fetchAt(0, names);
+    if (this.#readRevision !== undefined) {
+      return this.#readRevision.then((revision) => this.#fetchAt(revision, names));
     }
     const first = this.#fetchAt(0, names);
-    this.#base = first.then(({ revision }) => revision);
+    this.#readRevision = first.then(({ revision }) => revision);
     // Avoid an unhandled rejection. The individual reads report the failure.
-    this.#base.catch(() => undefined);
+    this.#readRevision.catch(() => undefined);
     return first;
   }
 
@@ -199,10 +199,10 @@ export class StmTransaction {
   async #fetchAt(revision: number, names: readonly string[]): Promise<StmSnapshot> {
     const { client, scope, isolation, attempt } = this.#context;
     const allowsStale = isolation === "readCommitted" || attempt === 0;
-    const serializable = !isPinned(isolation) && allowsStale;
-    const success = names.map((name) => getOp(keyOf(name), { revision, serializable }));
+    const serializable = !readsAtFixedRevision(isolation) && allowsStale;
+    const success = names.map((name) => getOp(toKeyBytes(name), { revision, serializable }));
     try {
-      return toSnapshot(names, await client.kv.txn({ success }, repeatable(scope)));
+      return toSnapshot(names, await client.kv.txn({ success }, repeatableOptions(scope)));
     } catch (error) {
       this.#isStale = error instanceof EtcdError && error.is(EtcdErrors.compacted);
       throw error;
@@ -215,6 +215,6 @@ function toSnapshot(names: readonly string[], { header, responses }: TxnResponse
   return { revision: header?.revision ?? 0, kvs };
 }
 
-function keyOf(name: string): Buffer {
+function toKeyBytes(name: string): Buffer {
   return Buffer.from(name, "latin1");
 }

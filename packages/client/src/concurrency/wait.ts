@@ -37,9 +37,9 @@ export async function waitForDeletes(
   for (;;) {
     scope.throwIfDone();
     const { kvs, header } = await client.kv.range(newest, scope.callOptions());
-    const [before] = kvs;
-    if (before === undefined) return;
-    await waitForDelete(client, before, header?.revision ?? 0, scope);
+    const [predecessor] = kvs;
+    if (predecessor === undefined) return;
+    await waitForDelete(client, predecessor, header?.revision ?? 0, scope);
   }
 }
 

@@ -24,7 +24,7 @@ export interface ScopedSessionOptions extends WaitOptions {
 export async function withSession<Result>(
   client: KeyspaceClient,
   { ttlSeconds, graceSeconds, timeoutMs, signal }: ScopedSessionOptions,
-  work: (session: Session, limits: WaitOptions) => Promise<Result>,
+  work: (session: Session, waitOptions: WaitOptions) => Promise<Result>,
 ): Promise<Result> {
   const started = performance.now();
   const session = await Session.create(client, { ttlSeconds, graceSeconds, timeoutMs, signal });
@@ -54,12 +54,12 @@ export type LockOptions = ScopedSessionOptions;
  */
 export function withLock<Result>(
   client: KeyspaceClient,
-  lockOf: (session: Session) => QueueLock,
+  createLock: (session: Session) => QueueLock,
   work: (signal: AbortSignal) => Promise<Result>,
   options: LockOptions = {},
 ): Promise<Result> {
-  return withSession(client, options, async (session, limits) => {
-    await lockOf(session).lock(limits);
+  return withSession(client, options, async (session, waitOptions) => {
+    await createLock(session).lock(waitOptions);
     return work(session.signal);
   });
 }

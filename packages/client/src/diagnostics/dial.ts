@@ -1,8 +1,8 @@
 /** Connects to an endpoint the way gRPC does, and reports the reason if that fails. */
 import { connect, isIP, type NetConnectOpts, type Socket } from "node:net";
-import { addressOf, type Endpoint, PORT_DEFAULT } from "../net/endpoint.ts";
+import { parseAddress, type Endpoint, DEFAULT_PORT } from "../net/endpoint.ts";
 import { type Proxy, proxyFor } from "../net/proxy.ts";
-import { type Finding, NO_RESPONSE } from "./errors.ts";
+import { type FailureCause, NO_RESPONSE } from "./errors.ts";
 
 /** The timeout for each step of a probe. */
 export const PROBE_TIMEOUT_MS = 1000;
@@ -12,7 +12,7 @@ const HTTP_SERVER_ERROR = 500;
 
 const CONNECTION_REFUSED = { reason: "connectionRefused", isTransient: true } as const;
 
-const FINDINGS: Readonly<Record<string, Finding>> = {
+const FAILURES_BY_CODE: Readonly<Record<string, FailureCause>> = {
   EACCES: { reason: "other", text: "permission denied" },
   EAI_AGAIN: { reason: "hostUnknown", text: "DNS server did not respond", isTransient: true },
   ECONNREFUSED: { ...CONNECTION_REFUSED, text: "connection refused" },
@@ -23,15 +23,15 @@ const FINDINGS: Readonly<Record<string, Finding>> = {
 };
 
 /** Resolves to a connection, or to the reason why there is none. The caller destroys the socket. */
-function openSocket(options: NetConnectOpts): Promise<Socket | Finding> {
+function openSocket(options: NetConnectOpts): Promise<Socket | FailureCause> {
   return new Promise((resolve) => {
     const socket = connect(options);
-    const fail = (finding: Finding): void => {
+    const fail = (finding: FailureCause): void => {
       socket.destroy();
       resolve(finding);
     };
     const onError = ({ code = "", message }: NodeJS.ErrnoException): void =>
-      fail(FINDINGS[code] ?? { reason: "other", text: message || code, isTransient: true });
+      fail(FAILURES_BY_CODE[code] ?? { reason: "other", text: message || code, isTransient: true });
     const onTimeout = (): void => fail(NO_RESPONSE);
     socket.once("error", onError);
     socket.setTimeout(PROBE_TIMEOUT_MS, onTimeout);
@@ -44,23 +44,23 @@ function openSocket(options: NetConnectOpts): Promise<Socket | Finding> {
 }
 
 /** The caller destroys the socket. */
-export async function dial(endpoint: Endpoint): Promise<Socket | Finding> {
-  const address = addressOf(endpoint);
+export async function dial(endpoint: Endpoint): Promise<Socket | FailureCause> {
+  const address = parseAddress(endpoint);
   if (address === undefined) return { reason: "addressInvalid", text: "not of the form host:port" };
   if ("path" in address) return openSocket(address);
   const { host, port, hasPort } = address;
   const proxy = proxyFor(host, port);
-  if (proxy !== undefined) return dialThrough(proxy, host, port);
+  if (proxy !== undefined) return dialViaProxy(proxy, host, port);
   const socket = await openSocket({ host, port });
   if (hasPort || !("reason" in socket)) return socket;
-  return { ...socket, text: `${socket.text}; no port was specified, so ${PORT_DEFAULT} was tried` };
+  return { ...socket, text: `${socket.text}; no port was specified, so ${DEFAULT_PORT} was tried` };
 }
 
 /** Opens an HTTP CONNECT tunnel through the proxy. The caller destroys the socket. */
-async function dialThrough(proxy: Proxy, host: string, port: number): Promise<Socket | Finding> {
+async function dialViaProxy(proxy: Proxy, host: string, port: number): Promise<Socket | FailureCause> {
   const { request } = await import("node:http");
   const name = `proxy ${proxy.host}:${proxy.port}`;
-  const fail = (text: string, isTransient: boolean): Finding => ({
+  const fail = (text: string, isTransient: boolean): FailureCause => ({
     reason: "proxyFailed",
     text: `${name}: ${text}`,
     isTransient,

@@ -33,18 +33,18 @@ export interface EndpointFailure {
 }
 
 /** The reason why an endpoint cannot be used. */
-export interface Finding {
+export interface FailureCause {
   readonly reason: UnreachableReason;
   readonly text: string;
   /** True if the failure may clear without intervention, so that waiting can help. Default: false. */
   readonly isTransient?: boolean;
 }
 
-export const NO_RESPONSE: Finding = { reason: "noAnswer", text: "no response", isTransient: true };
+export const NO_RESPONSE: FailureCause = { reason: "noAnswer", text: "no response", isTransient: true };
 
 export function toFailure(
   endpoint: Endpoint,
-  { reason, text, isTransient = false }: Finding,
+  { reason, text, isTransient = false }: FailureCause,
 ): EndpointFailure {
   const address = shortAddress(endpoint);
   return { endpoint: endpoint.text, address, reason, text, isTransient, mayPass: isTransient };

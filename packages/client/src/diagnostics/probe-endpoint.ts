@@ -9,10 +9,10 @@ import {
   type PeerCertificate,
   type TLSSocket,
 } from "node:tls";
-import { addressOf, type Endpoint } from "../net/endpoint.ts";
+import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { type TlsOptions, verifyHost } from "../net/tls.ts";
 import { dial, PROBE_TIMEOUT_MS } from "./dial.ts";
-import { type EndpointFailure, type Finding, NO_RESPONSE, toFailure } from "./errors.ts";
+import { type EndpointFailure, type FailureCause, NO_RESPONSE, toFailure } from "./errors.ts";
 
 /** The first bytes of an HTTP/2 client: the preface and an empty SETTINGS frame. */
 const CLIENT_PREFACE = Buffer.concat([
@@ -23,7 +23,7 @@ const FRAME_TYPE_OFFSET = 3;
 const SETTINGS_FRAME = 4;
 const TLS_ALERT = 0x15;
 
-const CERTIFICATE_REQUIRED: Finding = {
+const CERTIFICATE_REQUIRED: FailureCause = {
   reason: "clientCertificateRequired",
   text: "the server requires a client certificate",
 };
@@ -56,7 +56,7 @@ function speaksHttp2({ bytes }: Reply): boolean {
 }
 
 /** Explains a reply that is not from a gRPC server. */
-function unexpectedReply({ bytes, isClosed }: Reply): Finding {
+function explainUnexpectedReply({ bytes, isClosed }: Reply): FailureCause {
   if (bytes.length > 0) {
     return { reason: "notGrpc", text: "not a gRPC server; check that this is the client port" };
   }
@@ -105,7 +105,7 @@ class Probe {
   }
 
   #host(): string {
-    const address = addressOf(this.#endpoint);
+    const address = parseAddress(this.#endpoint);
     return address !== undefined && "host" in address ? address.host : "";
   }
 
@@ -122,49 +122,49 @@ class Probe {
     return error === undefined || isAlert(error.code);
   }
 
-  #urlWith(isSecure: boolean): string {
+  #formatUrl(isSecure: boolean): string {
     const { target } = this.#endpoint;
     const s = isSecure ? "s" : "";
     const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
     return path === undefined ? `http${s}://${target.slice("dns:".length)}` : `unix${s}://${path}`;
   }
 
-  async plain(): Promise<Finding | undefined> {
+  async probePlaintext(): Promise<FailureCause | undefined> {
     const socket = await dial(this.#endpoint);
     if ("reason" in socket) return socket;
     const reply = await sendPreface(socket);
     if (speaksHttp2(reply)) return undefined;
     if (reply.bytes[0] === TLS_ALERT || (await this.#speaksTls())) {
-      const text = `the server requires TLS; use ${this.#urlWith(true)}`;
+      const text = `the server requires TLS; use ${this.#formatUrl(true)}`;
       return { reason: "serverSpeaksTls", text };
     }
-    return unexpectedReply(reply);
+    return explainUnexpectedReply(reply);
   }
 
-  async secure(): Promise<Finding | undefined> {
+  async probeTls(): Promise<FailureCause | undefined> {
     const raw = await dial(this.#endpoint);
     if ("reason" in raw) return raw;
     const host = this.#tls.serverName ?? this.#endpoint.serverName ?? this.#host();
     const { socket, error } = await handshake(raw, host, this.#tls);
     try {
-      if (error !== undefined) return await this.#failedHandshake(error);
+      if (error !== undefined) return await this.#explainHandshakeError(error);
       const verifyError = socket.authorizationError as Error | string | null;
       if (verifyError !== null && this.#tls.insecureSkipVerify !== true) {
-        return certificateFinding(String(verifyError), socket.getPeerCertificate(true), host);
+        return explainCertificateError(String(verifyError), socket.getPeerCertificate(true), host);
       }
-      return this.#afterHandshake(await sendPreface(socket));
+      return this.#explainReply(await sendPreface(socket));
     } finally {
       socket.destroy();
     }
   }
 
-  async #failedHandshake({ code = "", message }: NodeJS.ErrnoException): Promise<Finding> {
+  async #explainHandshakeError({ code = "", message }: NodeJS.ErrnoException): Promise<FailureCause> {
     if (await this.#speaksPlainText()) {
-      const text = `the server does not use TLS; use ${this.#urlWith(false)}`;
+      const text = `the server does not use TLS; use ${this.#formatUrl(false)}`;
       return { reason: "serverSpeaksPlainText", text };
     }
     return (
-      this.#alert(code) ?? {
+      this.#explainAlert(code) ?? {
         reason: "other",
         text: `TLS handshake failed: ${message}`,
         isTransient: true,
@@ -173,18 +173,18 @@ class Probe {
   }
 
   /** In TLS 1.3 a server checks the client's certificate after the client has finished its handshake. */
-  #afterHandshake(reply: Reply): Finding | undefined {
+  #explainReply(reply: Reply): FailureCause | undefined {
     if (speaksHttp2(reply)) return undefined;
-    const alert = this.#alert(reply.errorCode);
+    const alert = this.#explainAlert(reply.errorCode);
     if (alert !== undefined || !reply.isClosed || this.#tls.cert === undefined) {
-      return alert ?? unexpectedReply(reply);
+      return alert ?? explainUnexpectedReply(reply);
     }
     // Some servers, Node's among them, close the connection without an alert.
     const text = "the server closed the connection after receiving the client certificate";
     return { reason: "clientCertificateRefused", text };
   }
 
-  #alert(code: string): Finding | undefined {
+  #explainAlert(code: string): FailureCause | undefined {
     if (!isAlert(code)) return undefined;
     if (this.#tls.cert === undefined) return CERTIFICATE_REQUIRED;
     const description = code
@@ -206,11 +206,11 @@ export async function probeEndpoint(
   tls: TlsOptions = {},
 ): Promise<EndpointFailure | undefined> {
   const probe = new Probe(endpoint, tls);
-  const probing = endpoint.isSecure ? probe.secure() : probe.plain();
-  const finding = await probing.catch(
-    (error: unknown): Finding => ({ reason: "other", text: String(error), isTransient: true }),
+  const probing = endpoint.isSecure ? probe.probeTls() : probe.probePlaintext();
+  const cause = await probing.catch(
+    (error: unknown): FailureCause => ({ reason: "other", text: String(error), isTransient: true }),
   );
-  return finding && toFailure(endpoint, finding);
+  return cause && toFailure(endpoint, cause);
 }
 
 const UNKNOWN_CA_CODES: ReadonlySet<string> = new Set([
@@ -224,12 +224,12 @@ const UNKNOWN_CA_CODES: ReadonlySet<string> = new Set([
 
 const DATE_LENGTH = "2026-12-01".length;
 
-function dateOf(time: number): string {
+function formatDate(time: number): string {
   return new Date(time).toISOString().slice(0, DATE_LENGTH);
 }
 
 /** Returns the certificate chain, leaf first. */
-function chainOf(first: DetailedPeerCertificate): readonly DetailedPeerCertificate[] {
+function getChain(first: DetailedPeerCertificate): readonly DetailedPeerCertificate[] {
   const chain = new Set<DetailedPeerCertificate>();
   for (let next = first; next !== undefined && !chain.has(next); next = next.issuerCertificate) {
     chain.add(next);
@@ -237,24 +237,24 @@ function chainOf(first: DetailedPeerCertificate): readonly DetailedPeerCertifica
   return [...chain];
 }
 
-function commonNameOf({ CN }: PeerCertificate["subject"]): string {
+function getCommonName({ CN }: PeerCertificate["subject"]): string {
   return String(CN ?? "unnamed");
 }
 
-function expired(chain: readonly DetailedPeerCertificate[]): Finding {
+function explainExpired(chain: readonly DetailedPeerCertificate[]): FailureCause {
   const index = chain.findIndex(({ valid_to: end }) => Date.parse(end) < Date.now());
   const { valid_to: end, subject } = chain[Math.max(0, index)] as DetailedPeerCertificate;
-  const which = index > 0 ? `CA certificate "${commonNameOf(subject)}"` : "certificate";
-  return { reason: "certificateExpired", text: `${which} expired on ${dateOf(Date.parse(end))}` };
+  const subjectLabel = index > 0 ? `CA certificate "${getCommonName(subject)}"` : "certificate";
+  return { reason: "certificateExpired", text: `${subjectLabel} expired on ${formatDate(Date.parse(end))}` };
 }
 
-function notYetValid(chain: readonly DetailedPeerCertificate[]): Finding {
+function explainNotYetValid(chain: readonly DetailedPeerCertificate[]): FailureCause {
   const start = Math.max(...chain.map(({ valid_from: from }) => Date.parse(from)));
-  const text = `certificate is not valid before ${dateOf(start)}; the local date is ${dateOf(Date.now())}`;
+  const text = `certificate is not valid before ${formatDate(start)}; the local date is ${formatDate(Date.now())}`;
   return { reason: "certificateNotYetValid", text };
 }
 
-function hostMismatch({ subjectaltname = "" }: PeerCertificate, host: string): Finding {
+function explainHostMismatch({ subjectaltname = "" }: PeerCertificate, host: string): FailureCause {
   const names = subjectaltname.replaceAll(/(?:DNS|IP Address):/g, "");
   const detail = names === "" ? "it has no subject alternative names" : `it is valid for ${names}`;
   return {
@@ -264,16 +264,16 @@ function hostMismatch({ subjectaltname = "" }: PeerCertificate, host: string): F
 }
 
 /** Explains the OpenSSL or Node error `code` from verifying `certificate` for `host`. */
-function certificateFinding(
+function explainCertificateError(
   code: string,
   certificate: DetailedPeerCertificate,
   host: string,
-): Finding {
-  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return hostMismatch(certificate, host);
-  if (code === "CERT_HAS_EXPIRED") return expired(chainOf(certificate));
-  if (code === "CERT_NOT_YET_VALID") return notYetValid(chainOf(certificate));
+): FailureCause {
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return explainHostMismatch(certificate, host);
+  if (code === "CERT_HAS_EXPIRED") return explainExpired(getChain(certificate));
+  if (code === "CERT_NOT_YET_VALID") return explainNotYetValid(getChain(certificate));
   if (UNKNOWN_CA_CODES.has(code)) {
-    const issuer = commonNameOf(certificate.issuer);
+    const issuer = getCommonName(certificate.issuer);
     const text = `certificate is signed by untrusted CA "${issuer}"`;
     return { reason: "authorityUnknown", text };
   }

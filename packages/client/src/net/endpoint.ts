@@ -1,7 +1,7 @@
 /** Parses user-supplied endpoints into gRPC targets. */
 
 /** gRPC's default for endpoints without a port. */
-export const PORT_DEFAULT = 443;
+export const DEFAULT_PORT = 443;
 const PORT_MAX = 65_535;
 
 export interface Endpoint {
@@ -23,12 +23,12 @@ export function parseEndpoint(text: string, hasTls: boolean): Endpoint {
     const serverName = path.slice(path.lastIndexOf("/") + 1).replace(/:\d+$/, "");
     return { text, target, isSecure: unix[1] === "s" || hasTls, serverName };
   }
-  const web = /^http(s?):\/\/([^/?#]+)/.exec(text);
-  if (web !== null) {
+  const httpMatch = /^http(s?):\/\/([^/?#]+)/.exec(text);
+  if (httpMatch !== null) {
     return {
       text,
-      target: tcpTarget(web[2] as string),
-      isSecure: web[1] === "s",
+      target: tcpTarget(httpMatch[2] as string),
+      isSecure: httpMatch[1] === "s",
       serverName: undefined,
     };
   }
@@ -53,12 +53,12 @@ export type EndpointAddress =
   | { readonly host: string; readonly port: number; readonly hasPort: boolean };
 
 /** Returns undefined for an invalid address. */
-export function addressOf({ target }: Endpoint): EndpointAddress | undefined {
+export function parseAddress({ target }: Endpoint): EndpointAddress | undefined {
   const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
   if (path !== undefined) return { path };
   const parts = /^dns:(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(target);
   const host = parts?.[1] ?? parts?.[2];
-  const port = Number(parts?.[3] ?? PORT_DEFAULT);
+  const port = Number(parts?.[3] ?? DEFAULT_PORT);
   if (host === undefined || port > PORT_MAX) return undefined;
   return { host, port, hasPort: parts?.[3] !== undefined };
 }

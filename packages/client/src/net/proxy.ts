@@ -13,11 +13,11 @@ export interface Proxy {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
+const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
 const IPV4_BITS = 32;
 const IPV6_BITS = 128;
 
-function variable(env: Environment, name: string): string {
+function getEnv(env: Environment, name: string): string {
   return env[name] || env[name.toLowerCase()] || "";
 }
 
@@ -28,14 +28,14 @@ function parseProxy(text: string): Proxy | undefined {
   const { hostname, port, protocol, username, password, href } = new URL(url);
   return {
     host: hostname.replace(/^\[(.*)\]$/, "$1"),
-    port: Number(port) || (PORTS[protocol] ?? 80),
+    port: Number(port) || (DEFAULT_PORTS[protocol] ?? 80),
     credentials: username === "" ? "" : decodeURIComponent(`${username}:${password}`),
     url: href,
   };
 }
 
 /** Reports whether the host is an IP address in `range`, which is a CIDR block or a single address. */
-function isWithin(host: string, range: string): boolean {
+function isInIpRange(host: string, range: string): boolean {
   const [address = "", bits] = range.split("/");
   const family = isIP(address);
   if (family === 0 || isIP(host) !== family) return false;
@@ -59,15 +59,15 @@ function isInDomain(host: string, pattern: string): boolean {
  * an optional port.
  */
 function matchesNoProxy(entry: string, host: string, port: number): boolean {
-  if (entry === "*" || isWithin(host, entry)) return true;
+  if (entry === "*" || isInIpRange(host, entry)) return true;
   const parts = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(entry);
   const name = parts?.[1] ?? parts?.[2];
   if (name === undefined || Number(parts?.[3] ?? port) !== port) return false;
-  return isIP(host) === 0 ? isInDomain(host, name) : isWithin(host, name);
+  return isIP(host) === 0 ? isInDomain(host, name) : isInIpRange(host, name);
 }
 
 function isLoopback(host: string): boolean {
-  return host === "localhost" || isWithin(host, "127.0.0.0/8") || isWithin(host, "::1");
+  return host === "localhost" || isInIpRange(host, "127.0.0.0/8") || isInIpRange(host, "::1");
 }
 
 /** Returns undefined for a direct connection. Loopback addresses are always direct. */
@@ -76,10 +76,10 @@ export function proxyFor(
   port: number,
   env: Environment = process.env,
 ): Proxy | undefined {
-  const proxy = parseProxy(variable(env, "HTTPS_PROXY"));
+  const proxy = parseProxy(getEnv(env, "HTTPS_PROXY"));
   const name = host.toLowerCase().replace(/^::ffff:(?=\d+\.)/, "");
   if (proxy === undefined || isLoopback(name)) return undefined;
-  const exceptions = variable(env, "NO_PROXY").toLowerCase().split(",");
+  const exceptions = getEnv(env, "NO_PROXY").toLowerCase().split(",");
   const isDirect = exceptions.some((entry) => matchesNoProxy(entry.trim(), name, port));
   return isDirect ? undefined : proxy;
 }

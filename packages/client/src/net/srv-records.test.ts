@@ -15,7 +15,7 @@ function encodeName(name: string): Buffer {
 }
 
 /** Builds a response to `query` (RFC 1035) that lists the targets in order of preference. */
-function reply(query: Buffer, targets: readonly string[]): Buffer {
+function buildResponse(query: Buffer, targets: readonly string[]): Buffer {
   const questionEnd = query.indexOf(0, HEADER_BYTES) + 5;
   const header = Buffer.from(query.subarray(0, HEADER_BYTES));
   header.writeUInt16BE(0x8180, 2);
@@ -25,18 +25,18 @@ function reply(query: Buffer, targets: readonly string[]): Buffer {
     const name = encodeName(target);
     const fields = [0xc00c, 33, 1, 0, 60, 6 + name.length, priority, 0, PORT];
     const head = Buffer.alloc(2 * fields.length);
-    for (const [at, field] of fields.entries()) head.writeUInt16BE(field, 2 * at);
+    for (const [i, field] of fields.entries()) head.writeUInt16BE(field, 2 * i);
     return Buffer.concat([head, name]);
   });
   return Buffer.concat([header, query.subarray(HEADER_BYTES, questionEnd), ...records]);
 }
 
 /** Returns a resolver that queries a local DNS server private to this test. */
-async function resolverFor(t: TestContext, targets: readonly string[]): Promise<Resolver> {
+async function startResolver(t: TestContext, targets: readonly string[]): Promise<Resolver> {
   const server = createSocket("udp4");
   t.after(() => server.close());
   server.on("message", (query, { port }) => {
-    server.send(reply(query, targets), port, "127.0.0.1");
+    server.send(buildResponse(query, targets), port, "127.0.0.1");
   });
   server.bind(0, "127.0.0.1");
   await once(server, "listening");
@@ -46,7 +46,7 @@ async function resolverFor(t: TestContext, targets: readonly string[]): Promise<
 }
 
 test('SRV records are sorted by priority, and the target "." is skipped', async (t) => {
-  const resolver = await resolverFor(t, ["a.example", ".", "b.example"]);
+  const resolver = await startResolver(t, ["a.example", ".", "b.example"]);
   const found = await lookUpService("etcd-server", "example", resolver);
   assert.deepEqual(found, [
     { host: "a.example", port: PORT },
@@ -55,7 +55,7 @@ test('SRV records are sorted by priority, and the target "." is skipped', async 
 });
 
 test('a lookup fails if the only target is "."', async (t) => {
-  const resolver = await resolverFor(t, ["."]);
+  const resolver = await startResolver(t, ["."]);
   await assert.rejects(lookUpService("etcd-server", "example", resolver), {
     message: "lookup _etcd-server._tcp.example: the domain does not offer this service",
   });

@@ -16,7 +16,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 type SrvResolver = Pick<Resolver, "resolveSrv">;
 
-async function recordsOf(name: string, resolver?: SrvResolver): Promise<SrvRecord[]> {
+async function resolveRecords(name: string, resolver?: SrvResolver): Promise<SrvRecord[]> {
   const { resolveSrv } = resolver ?? (await import("node:dns/promises"));
   try {
     return await resolveSrv.call(resolver, name);
@@ -36,7 +36,7 @@ export async function lookUpService(
   resolver?: SrvResolver,
 ): Promise<ServiceAddress[]> {
   const name = `_${service}._tcp.${domain}`;
-  const records = await recordsOf(name, resolver);
+  const records = await resolveRecords(name, resolver);
   // A record whose target is the root, `.`, means that the domain does not have the service (RFC 2782).
   // Node leaves out the dot.
   const available = records.filter((record) => record.name !== "" && record.name !== ".");

@@ -38,13 +38,13 @@ export class ClusterClient {
   }
 
   /** Returns the IDs of the cluster and of the responding member. Needs no credentials and sends no token. */
-  identify(given: CallOptions = {}): Promise<Identity> {
+  identify(callOptions: CallOptions = {}): Promise<Identity> {
     // With authentication enabled, every unary RPC needs a user. A watch response has a header even if the
     // watch is denied, so it needs neither credentials nor a leader.
-    const options = { ...given, withoutToken: true };
+    const options = { ...callOptions, withoutToken: true };
     const scope = this.#invoker.scope(options, this.#invoker.commandTimeoutMs);
     const { path } = Watch.watch;
-    return this.#invoker.attempts(
+    return this.#invoker.withRetries(
       path,
       "repeatable",
       scope,

@@ -8,17 +8,17 @@ import {
   type PurgeResponse,
   RangeAtRequest,
   RangeAtResponse,
-  rangeOf,
+  toRangeFields,
   type RevisionAtRequest,
   type RevisionAtResponse,
-  type WithText,
+  type WithStringBytes,
 } from "@kvorum/proto";
 import type { Invoker } from "../transport/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
 
-export type ChangesInput = WithText<ChangesRequest>;
-export type RangeAtInput = WithText<RangeAtRequest>;
+export type ChangesInput = WithStringBytes<ChangesRequest>;
+export type RangeAtInput = WithStringBytes<RangeAtRequest>;
 
 /**
  * Key history, including compacted revisions. etcd returns Unimplemented. Every result has `reach`, the oldest
@@ -38,7 +38,7 @@ export class HistoryClient {
     input: ChangesInput,
     options?: CallOptions,
   ): AsyncGenerator<ChangesResponse, void, void> {
-    const request = this.#prefix.add(ChangesRequest.create({ ...input, ...rangeOf(input) }));
+    const request = this.#prefix.add(ChangesRequest.create({ ...input, ...toRangeFields(input) }));
     for await (const chunk of this.#invoker.serverStream(History.changes, request, options)) {
       this.#prefix.stripEvents(chunk.changes.flatMap(({ event }) => event ?? []));
       yield chunk;
@@ -70,7 +70,7 @@ export class HistoryClient {
     input: RangeAtInput,
     options?: CallOptions,
   ): AsyncGenerator<RangeAtResponse, void, void> {
-    const request = this.#prefix.add(RangeAtRequest.create({ ...input, ...rangeOf(input) }));
+    const request = this.#prefix.add(RangeAtRequest.create({ ...input, ...toRangeFields(input) }));
     for await (const chunk of this.#invoker.serverStream(History.rangeAt, request, options)) {
       this.#prefix.stripKeys(chunk.kvs);
       chunk.unknown = chunk.unknown.map((range) => this.#prefix.stripInterval(range));
@@ -93,7 +93,7 @@ export class HistoryClient {
   ): Promise<PurgeResponse> {
     return this.#invoker.unary(
       History.purge,
-      this.#prefix.add(rangeOf(range)),
+      this.#prefix.add(toRangeFields(range)),
       "repeatable",
       options,
     );

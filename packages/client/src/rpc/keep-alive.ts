@@ -60,7 +60,7 @@ export class KeepAliveLoop {
   }
 
   /** Starts renewing immediately. Stops when the generator is closed or `signal` aborts. */
-  keep(
+  keepAlive(
     ID: bigint,
     {
       signal,
@@ -179,19 +179,19 @@ export class KeepAliveLoop {
   }
 
   async #runStream(scope: CallScope): Promise<void> {
-    const open = await this.#invoker.bidiStream(Lease.leaseKeepAlive, scope, {});
-    this.#stream = open.stream;
+    const opened = await this.#invoker.bidiStream(Lease.leaseKeepAlive, scope, {});
+    this.#stream = opened.stream;
     this.#sendAll();
     try {
-      for await (const response of open.responses) {
+      for await (const response of opened.responses) {
         this.#onResponse(response);
       }
-      open.avoid();
+      opened.avoidEndpoint();
     } catch (error) {
-      if (!scope.isAborted) open.avoid();
+      if (!scope.isAborted) opened.avoidEndpoint();
       throw error;
     } finally {
-      if (this.#stream === open.stream) this.#stream = undefined;
+      if (this.#stream === opened.stream) this.#stream = undefined;
     }
   }
 

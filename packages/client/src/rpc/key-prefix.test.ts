@@ -24,13 +24,13 @@ import {
   TxnRequest,
   TxnResponse,
 } from "@kvorum/proto";
-import { KeyPrefix, prefixInterval } from "./key-prefix.ts";
+import { KeyPrefix, addPrefixToRange } from "./key-prefix.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text, "latin1");
 const text = (value: Uint8Array | undefined): string =>
   value === undefined ? "none" : Buffer.from(value).toString("latin1");
 const kv = (key: string): KeyValue => KeyValue.create({ key: bytes(key) });
-const spaces = new KeyPrefix(bytes("pfx/"));
+const keyPrefix = new KeyPrefix(bytes("pfx/"));
 
 describe("prefixInterval", () => {
   const cases: [string, string, { key: Uint8Array; rangeEnd: Uint8Array }, string, string][] = [
@@ -44,15 +44,15 @@ describe("prefixInterval", () => {
   ];
   for (const [name, prefix, range, key, end] of cases) {
     test(name, () => {
-      const found = prefixInterval(bytes(prefix), range);
+      const found = addPrefixToRange(bytes(prefix), range);
       assert.deepEqual([text(found.key), text(found.rangeEnd)], [key, end]);
     });
   }
 
   test("an empty key throws emptyKey", () => {
     const isEmptyKey = (error: EtcdError): boolean => error.is(EtcdErrors.emptyKey);
-    assert.throws(() => prefixInterval(bytes("pfx/"), toKeyRange("")), isEmptyKey);
-    assert.throws(() => spaces.addToPut(PutRequest.create()), isEmptyKey);
+    assert.throws(() => addPrefixToRange(bytes("pfx/"), toKeyRange("")), isEmptyKey);
+    assert.throws(() => keyPrefix.addToPut(PutRequest.create()), isEmptyKey);
   });
 });
 
@@ -69,7 +69,7 @@ describe("KeyPrefix", () => {
       failure: [txnOp(inner)],
     });
     const before = TxnRequest.encode(request);
-    const sent = spaces.addToTxn(request);
+    const sent = keyPrefix.addToTxn(request);
     const nested = sent.failure[0]?.requestTxn;
     const range = sent.success[1]?.requestRange;
     const deletion = nested?.failure[0]?.requestDeleteRange;
@@ -102,7 +102,7 @@ describe("KeyPrefix", () => {
         }),
       ],
     });
-    const response = spaces.stripTxn(
+    const response = keyPrefix.stripTxn(
       TxnResponse.create({
         responses: [
           ResponseOp.create({ responseRange: RangeResponse.create({ kvs: [kv("pfx/a")] }) }),
@@ -123,18 +123,18 @@ describe("KeyPrefix", () => {
 
   test("is removed from events and from their previous versions", () => {
     const events = [Event.create({ kv: kv("pfx/a"), prevKv: kv("pfx/a") })];
-    spaces.stripEvents(events);
+    keyPrefix.stripEvents(events);
     assert.deepEqual([text(events[0]?.kv?.key), text(events[0]?.prevKv?.key)], ["a", "a"]);
   });
 
   test("limits a lease's keys to the namespace", () => {
     const keys = ["pfx/a", "pf", "other/b", "pfx/"].map(bytes);
-    assert.deepEqual(spaces.keysWithin(keys).map(text), ["a", ""]);
+    assert.deepEqual(keyPrefix.keysWithin(keys).map(text), ["a", ""]);
   });
 
   test("an empty prefix leaves the request unchanged", () => {
-    const none = new KeyPrefix(bytes(""));
+    const emptyPrefix = new KeyPrefix(bytes(""));
     const request = toKeyRange("");
-    assert.equal(none.add(request), request);
+    assert.equal(emptyPrefix.add(request), request);
   });
 });

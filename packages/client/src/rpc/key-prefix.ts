@@ -35,7 +35,7 @@ export class KeyPrefix {
   }
 
   add<Request extends KeyRange>(request: Request): Request {
-    return this.isEmpty ? request : { ...request, ...prefixInterval(this.bytes, request) };
+    return this.isEmpty ? request : { ...request, ...addPrefixToRange(this.bytes, request) };
   }
 
   addToPut(request: PutRequest): PutRequest {
@@ -135,21 +135,21 @@ export class KeyPrefix {
  * Converts a range within a namespace to a range of stored keys, like clientv3/namespace. An open-ended range stops at
  * the end of the namespace. An empty key would address the prefix itself, so it throws `emptyKey`, as the server would.
  */
-export function prefixInterval(prefix: Uint8Array, { key, rangeEnd }: KeyRange): KeyRange {
+export function addPrefixToRange(prefix: Uint8Array, { key, rangeEnd }: KeyRange): KeyRange {
   if (key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
-  return { key: Buffer.concat([prefix, key]), rangeEnd: endWithin(prefix, rangeEnd) };
+  return { key: Buffer.concat([prefix, key]), rangeEnd: prefixRangeEnd(prefix, rangeEnd) };
 }
 
-/** The inverse of `prefixInterval`, for a range of stored keys that lies within the namespace. */
+/** The inverse of `addPrefixToRange`, for a range of stored keys that lies within the namespace. */
 function stripInterval(prefix: Uint8Array, { key, rangeEnd }: KeyRange): KeyRange {
   const { length } = prefix;
   const isWithin = Buffer.compare(rangeEnd.subarray(0, length), prefix) === 0;
-  const isOpen = rangeEnd.length > 0 && (!isWithin || rangeEnd.length === length);
-  return { key: key.subarray(length), rangeEnd: isOpen ? Buffer.of(0) : rangeEnd.subarray(length) };
+  const isOpenEnded = rangeEnd.length > 0 && (!isWithin || rangeEnd.length === length);
+  return { key: key.subarray(length), rangeEnd: isOpenEnded ? Buffer.of(0) : rangeEnd.subarray(length) };
 }
 
-function endWithin(prefix: Uint8Array, rangeEnd: Uint8Array): Uint8Array {
+function prefixRangeEnd(prefix: Uint8Array, rangeEnd: Uint8Array): Uint8Array {
   if (rangeEnd.length === 0) return rangeEnd;
-  const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
-  return isOpen ? prefixEnd(prefix) : Buffer.concat([prefix, rangeEnd]);
+  const isOpenEnded = rangeEnd.length === 1 && rangeEnd[0] === 0;
+  return isOpenEnded ? prefixEnd(prefix) : Buffer.concat([prefix, rangeEnd]);
 }

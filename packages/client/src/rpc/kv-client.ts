@@ -42,8 +42,8 @@ export class KvClient {
     key: Bytes,
     options?: CallOptions & Pick<RangeInput, "revision" | "serializable">,
   ): Promise<KeyValue | undefined> {
-    const { revision = 0, serializable = false, ...call } = options ?? {};
-    const { kvs } = await this.range({ key, revision, serializable }, call);
+    const { revision = 0, serializable = false, ...callOptions } = options ?? {};
+    const { kvs } = await this.range({ key, revision, serializable }, callOptions);
     return kvs[0];
   }
 
@@ -66,18 +66,18 @@ export class KvClient {
 
   async put(input: PutInput, options?: WriteOptions): Promise<PutResponse> {
     const request = this.#prefix.addToPut(toPutRequest(input));
-    return this.#prefix.stripPut(await this.#invoker.unary(KV.put, request, ...write(options)));
+    return this.#prefix.stripPut(await this.#invoker.unary(KV.put, request, ...writeCallArgs(options)));
   }
 
   async deleteRange(input: DeleteRangeInput, options?: WriteOptions): Promise<DeleteRangeResponse> {
     const request = this.#prefix.add(toDeleteRangeRequest(input));
-    const response = await this.#invoker.unary(KV.deleteRange, request, ...write(options));
+    const response = await this.#invoker.unary(KV.deleteRange, request, ...writeCallArgs(options));
     return this.#prefix.stripDeleteRange(response);
   }
 
   async txn(input: Partial<TxnRequest>, options?: WriteOptions): Promise<TxnResponse> {
     const request = this.#prefix.addToTxn(TxnRequest.create(input));
-    return this.#prefix.stripTxn(await this.#invoker.unary(KV.txn, request, ...write(options)));
+    return this.#prefix.stripTxn(await this.#invoker.unary(KV.txn, request, ...writeCallArgs(options)));
   }
 
   /** Compacts the whole store, even when called in a namespace. */
@@ -86,7 +86,7 @@ export class KvClient {
   }
 }
 
-function write(
+function writeCallArgs(
   options: WriteOptions | undefined,
 ): ["repeatable" | "nonRepeatable", CallOptions | undefined] {
   return [options?.retry ?? "nonRepeatable", options];

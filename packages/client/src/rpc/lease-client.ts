@@ -77,8 +77,8 @@ export class LeaseClient {
   async keepAliveOnce(ID: bigint, options: CallOptions = {}): Promise<LeaseKeepAliveResponse> {
     const scope = this.#invoker.scope(options, this.#invoker.commandTimeoutMs);
     const { path } = Lease.leaseKeepAlive;
-    const response = await this.#invoker.attempts(path, "repeatable", scope, options, (...on) =>
-      sendKeepAlive(ID, scope, ...on),
+    const response = await this.#invoker.withRetries(path, "repeatable", scope, options, (...transport) =>
+      sendKeepAlive(ID, scope, ...transport),
     );
     if (response.TTL <= 0) throw EtcdError.from(EtcdErrors.leaseNotFound);
     return response;
@@ -93,7 +93,7 @@ export class LeaseClient {
     ID: bigint,
     options: KeepAliveOptions = {},
   ): AsyncGenerator<LeaseKeepAliveResponse, void, void> {
-    return this.#keepAlives.keep(ID, options);
+    return this.#keepAlives.keepAlive(ID, options);
   }
 }
 

@@ -23,7 +23,7 @@ export interface StatusOptions extends CallOptions {
    * Called before the call resolves, with details that only Kvorum members report. Never called for an etcd
    * member.
    */
-  readonly onAbout?: ((about: MemberDetails) => void) | undefined;
+  readonly onAbout?: ((details: MemberDetails) => void) | undefined;
 }
 
 export interface SnapshotOptions extends CallOptions {
@@ -49,21 +49,21 @@ export class MaintenanceClient {
   }
 
   status(endpoint: string, { onAbout, ...options }: StatusOptions = {}): Promise<StatusResponse> {
-    const call = { ...options, endpoint };
+    const callOptions = { ...options, endpoint };
     if (onAbout === undefined) {
-      return this.#invoker.unary(Maintenance.status, {}, "repeatable", call);
+      return this.#invoker.unary(Maintenance.status, {}, "repeatable", callOptions);
     }
     const onResponse = (metadata: Metadata): void => {
-      const [about] = metadata.get(DETAILS_RESPONSE);
-      if (about !== undefined) onAbout(JSON.parse(about.toString()) as MemberDetails);
+      const [details] = metadata.get(DETAILS_RESPONSE);
+      if (details !== undefined) onAbout(JSON.parse(details.toString()) as MemberDetails);
     };
     const headers = { request: { [DETAILS_REQUEST]: "true" }, onResponse };
-    return this.#invoker.unary(Maintenance.status, {}, "repeatable", { ...call, headers });
+    return this.#invoker.unary(Maintenance.status, {}, "repeatable", { ...callOptions, headers });
   }
 
   defragment(endpoint: string, options?: CallOptions): Promise<DefragmentResponse> {
-    const call = { ...options, endpoint };
-    return this.#invoker.unary(Maintenance.defragment, {}, "nonRepeatable", call);
+    const callOptions = { ...options, endpoint };
+    return this.#invoker.unary(Maintenance.defragment, {}, "nonRepeatable", callOptions);
   }
 
   hash(endpoint: string, options?: CallOptions): Promise<HashResponse> {
@@ -72,8 +72,8 @@ export class MaintenanceClient {
 
   /** Hashes the key-value history up to `revision`, or all of it if `revision` is 0. */
   hashKV(endpoint: string, revision: number, options?: CallOptions): Promise<HashKVResponse> {
-    const call = { ...options, endpoint };
-    return this.#invoker.unary(Maintenance.hashKV, { revision }, "repeatable", call);
+    const callOptions = { ...options, endpoint };
+    return this.#invoker.unary(Maintenance.hashKV, { revision }, "repeatable", callOptions);
   }
 
   /** The endpoint must be the leader's. */
@@ -82,8 +82,8 @@ export class MaintenanceClient {
     targetID: bigint,
     options?: CallOptions,
   ): Promise<MoveLeaderResponse> {
-    const call = { ...options, endpoint };
-    return this.#invoker.unary(Maintenance.moveLeader, { targetID }, "repeatable", call);
+    const callOptions = { ...options, endpoint };
+    return this.#invoker.unary(Maintenance.moveLeader, { targetID }, "repeatable", callOptions);
   }
 
   downgrade(request: Partial<DowngradeRequest>, options?: CallOptions): Promise<DowngradeResponse> {
@@ -95,9 +95,9 @@ export class MaintenanceClient {
     endpoint: string,
     { onLeftOut, onSkipped = onLeftOut, ...options }: SnapshotOptions = {},
   ): AsyncGenerator<SnapshotResponse, void, void> {
-    const call = { ...options, endpoint };
-    if (onSkipped === undefined) return this.#invoker.serverStream(Maintenance.snapshot, {}, call);
-    return this.#invoker.serverStream(Maintenance.snapshot, {}, call, {
+    const callOptions = { ...options, endpoint };
+    if (onSkipped === undefined) return this.#invoker.serverStream(Maintenance.snapshot, {}, callOptions);
+    return this.#invoker.serverStream(Maintenance.snapshot, {}, callOptions, {
       request: { "kvorum-partial": "true" },
       onResponse: (headers) => {
         const [names] = headers.get("kvorum-left-out-bin");

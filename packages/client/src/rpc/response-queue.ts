@@ -2,7 +2,7 @@
 export class ResponseQueue<T> implements AsyncIterable<T> {
   readonly #max: number;
   readonly #items: T[] = [];
-  #isEnded = false;
+  #isClosed = false;
   #error: Error | undefined;
   #wake: (() => void) | undefined;
 
@@ -11,7 +11,7 @@ export class ResponseQueue<T> implements AsyncIterable<T> {
   }
 
   push(item: T): void {
-    if (this.#isEnded) return;
+    if (this.#isClosed) return;
     if (this.#items.length === this.#max) this.#items.shift();
     this.#items.push(item);
     this.#wake?.();
@@ -19,7 +19,7 @@ export class ResponseQueue<T> implements AsyncIterable<T> {
 
   /** Ends iteration after the queued items. */
   end(): void {
-    this.#isEnded = true;
+    this.#isClosed = true;
     this.#wake?.();
   }
 
@@ -36,7 +36,7 @@ export class ResponseQueue<T> implements AsyncIterable<T> {
         yield item;
       } else if (this.#error !== undefined) {
         throw this.#error;
-      } else if (this.#isEnded) {
+      } else if (this.#isClosed) {
         return;
       } else {
         await new Promise<void>((resolve) => {

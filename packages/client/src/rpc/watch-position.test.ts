@@ -12,7 +12,7 @@ function created(revision: number): WatchResponse {
   return WatchResponse.create({ created: true, header: ResponseHeader.create({ revision }) });
 }
 
-function names(events: readonly Event[]): string[] {
+function formatEvents(events: readonly Event[]): string[] {
   return events.map(
     (each) => `${Buffer.from(each.kv?.key ?? []).toString()}@${each.kv?.modRevision}`,
   );
@@ -24,14 +24,14 @@ function names(events: readonly Event[]): string[] {
 function serverResponses(
   history: readonly Event[],
   from: number,
-  shape: { revisionsEach: number; isFragmented: boolean },
+  shape: { revisionsPerResponse: number; isFragmented: boolean },
 ): WatchResponse[] {
   const events = history.filter((each) => (each.kv?.modRevision ?? 0) >= from);
   const revisions = [...new Set(events.map((each) => each.kv?.modRevision))];
   const responses: WatchResponse[] = [];
-  for (let i = 0; i < revisions.length; i += shape.revisionsEach) {
-    const wanted = new Set(revisions.slice(i, i + shape.revisionsEach));
-    const part = events.filter((each) => wanted.has(each.kv?.modRevision));
+  for (let i = 0; i < revisions.length; i += shape.revisionsPerResponse) {
+    const batchRevisions = new Set(revisions.slice(i, i + shape.revisionsPerResponse));
+    const part = events.filter((each) => batchRevisions.has(each.kv?.modRevision));
     if (!shape.isFragmented) {
       responses.push(WatchResponse.create({ events: part }));
       continue;
@@ -77,27 +77,27 @@ describe("WatchPosition", () => {
   });
 
   test("every event is delivered once, in order and in whole revisions, wherever streams break", () => {
-    const break_ = fc.record({
+    const brokenStream = fc.record({
       responses: fc.nat(6),
-      revisionsEach: fc.integer({ min: 1, max: 3 }),
+      revisionsPerResponse: fc.integer({ min: 1, max: 3 }),
       isFragmented: fc.boolean(),
     });
     const counts = fc.array(fc.integer({ min: 1, max: 3 }), { maxLength: 12 });
-    const property = fc.property(counts, fc.array(break_, { maxLength: 8 }), (sizes, breaks) => {
+    const property = fc.property(counts, fc.array(brokenStream, { maxLength: 8 }), (sizes, breaks) => {
       const history = sizes.flatMap((size, i) =>
         Array.from({ length: size }, (_, j) => event(10 + i, `k${j}`)),
       );
       const position = new WatchPosition(0);
       const seen: Event[] = [];
       position.accept(created(9));
-      const whole = { responses: Infinity, revisionsEach: 2, isFragmented: true };
-      for (const stream of [...breaks, whole]) {
+      const finalStream = { responses: Infinity, revisionsPerResponse: 2, isFragmented: true };
+      for (const stream of [...breaks, finalStream]) {
         const sent = serverResponses(history, position.resume(), stream);
         for (const response of sent.slice(0, stream.responses)) {
           seen.push(...(position.accept(response)?.events ?? []));
         }
       }
-      assert.deepEqual(names(seen), names(history));
+      assert.deepEqual(formatEvents(seen), formatEvents(history));
     });
     fc.assert(property, { numRuns: 300 });
   });

@@ -8,19 +8,19 @@
 import type { Event, WatchResponse } from "@kvorum/proto";
 
 export class WatchPosition {
-  #next: number;
+  #nextRevision: number;
   #isCreated = false;
   #fragments: Event[] = [];
 
   /** With `startRevision` 0, the watch starts after the revision at which it is created. */
   constructor(startRevision: number) {
-    this.#next = startRevision;
+    this.#nextRevision = startRevision;
   }
 
   /** Returns the `startRevision` for the next create request, and discards the fragments of the previous stream. */
   resume(): number {
     this.#fragments = [];
-    return this.#next;
+    return this.#nextRevision;
   }
 
   /** Returns the part of a response that is new to the consumer, if any. */
@@ -31,14 +31,14 @@ export class WatchPosition {
       return undefined;
     }
     if (response.events.length === 0 && this.#fragments.length === 0) {
-      this.#next = Math.max(this.#next, (response.header?.revision ?? 0) + 1);
+      this.#nextRevision = Math.max(this.#nextRevision, (response.header?.revision ?? 0) + 1);
       return response;
     }
     return this.#onEvents(response);
   }
 
   #onCreated(response: WatchResponse): WatchResponse | undefined {
-    if (this.#next <= 0) this.#next = (response.header?.revision ?? 0) + 1;
+    if (this.#nextRevision <= 0) this.#nextRevision = (response.header?.revision ?? 0) + 1;
     const isFirst = !this.#isCreated;
     this.#isCreated = true;
     return isFirst ? response : undefined;
@@ -47,10 +47,10 @@ export class WatchPosition {
   #onEvents(response: WatchResponse): WatchResponse | undefined {
     const all = [...this.#fragments, ...response.events];
     this.#fragments = [];
-    const events = all.filter((event) => (event.kv?.modRevision ?? 0) >= this.#next);
+    const events = all.filter((event) => (event.kv?.modRevision ?? 0) >= this.#nextRevision);
     const last = events.at(-1)?.kv?.modRevision;
     if (last === undefined) return undefined;
-    this.#next = last + 1;
+    this.#nextRevision = last + 1;
     return events.length === response.events.length ? response : { ...response, events };
   }
 }

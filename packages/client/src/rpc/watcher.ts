@@ -5,7 +5,7 @@ import {
   type Event,
   GrpcCode,
   type KeyRange,
-  rangeOf,
+  toRangeFields,
   Watch,
   WatchCreateRequest,
   type WatchInput,
@@ -71,7 +71,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     this.#invoker = invoker;
     this.#prefix = prefix;
     this.#options = options;
-    const { key, rangeEnd } = rangeOf(options);
+    const { key, rangeEnd } = toRangeFields(options);
     this.#range = prefix.add({ key: key.length === 0 ? FIRST_KEY : key, rangeEnd });
     this.#position = new WatchPosition(options.startRevision ?? 0);
     this.#scope = invoker.scope({ signal: anySignal(this.#canceled, options.signal) });
@@ -130,16 +130,16 @@ export class Watcher implements AsyncIterable<WatchResponse> {
 
   /** Opens one stream and yields its responses until it closes. */
   async *#runStream(): AsyncGenerator<WatchResponse, void, void> {
-    const open = await this.#invoker.bidiStream(Watch.watch, this.#scope, this.#options);
-    this.#sendCreate(open.stream);
+    const opened = await this.#invoker.bidiStream(Watch.watch, this.#scope, this.#options);
+    this.#sendCreate(opened.stream);
     try {
-      for await (const response of open.responses) {
-        const delivered = this.#accept(response, open.stream);
+      for await (const response of opened.responses) {
+        const delivered = this.#accept(response, opened.stream);
         if (delivered !== undefined) yield delivered;
       }
-      open.avoid();
+      opened.avoidEndpoint();
     } catch (error) {
-      if (!this.#scope.isAborted && !(error instanceof WatchCanceledError)) open.avoid();
+      if (!this.#scope.isAborted && !(error instanceof WatchCanceledError)) opened.avoidEndpoint();
       throw error;
     } finally {
       this.#stream = undefined;
@@ -175,16 +175,16 @@ export class Watcher implements AsyncIterable<WatchResponse> {
 
   #throwIfFatal(thrown: unknown): void {
     if (thrown instanceof WatchCanceledError) {
-      this.#throwUnlessStale(thrown.reason);
+      this.#handleStaleToken(thrown.reason);
       return;
     }
     const error = toEtcdError(thrown);
     const isDialTimeout = error.is(EtcdErrors.contextDeadlineExceeded) && this.#wasOpen;
     if (isDialTimeout || isBrokenStream(error)) return;
-    this.#throwUnlessStale(error);
+    this.#handleStaleToken(error);
   }
 
-  #throwUnlessStale(error: EtcdError): void {
+  #handleStaleToken(error: EtcdError): void {
     const isStale = isStaleToken(error) && this.#invoker.hasTokenSource;
     if (!isStale || ++this.#tokenRetries > TOKEN_RETRIES_MAX) throw error;
     this.#invoker.discardToken();
@@ -220,6 +220,6 @@ function isBrokenStream(error: EtcdError): boolean {
   );
 }
 
-function anySignal(own: AbortController, given: AbortSignal | undefined): AbortSignal {
-  return given === undefined ? own.signal : AbortSignal.any([own.signal, given]);
+function anySignal(controller: AbortController, callerSignal: AbortSignal | undefined): AbortSignal {
+  return callerSignal === undefined ? controller.signal : AbortSignal.any([controller.signal, callerSignal]);
 }

@@ -25,7 +25,7 @@ export class ScriptedServer {
     const handle: grpc.handleUnaryCall<Request, Response> = (call, callback) => {
       void respondWith(handler, call, callback);
     };
-    this.#server.addService(definition(method), { [method.name]: handle });
+    this.#server.addService(toServiceDefinition(method), { [method.name]: handle });
     return this;
   }
 
@@ -33,7 +33,7 @@ export class ScriptedServer {
     method: MethodDefinition<Request, Response>,
     handler: (stream: ServerDuplexStream<Request, Response>) => void,
   ): this {
-    this.#server.addService(definition(method), { [method.name]: handler });
+    this.#server.addService(toServiceDefinition(method), { [method.name]: handler });
     return this;
   }
 
@@ -65,7 +65,7 @@ async function respondWith<Request, Response>(
   }
 }
 
-function definition<Request, Response>(
+function toServiceDefinition<Request, Response>(
   method: MethodDefinition<Request, Response>,
 ): grpc.ServiceDefinition {
   const { path, name, requestType, responseType, requestStream, responseStream } = method;

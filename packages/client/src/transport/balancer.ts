@@ -10,26 +10,26 @@ const AVOID_DURATION_MS = 5000;
 export class Balancer {
   readonly #balancing: Balancing;
   readonly #avoidedUntil = new Map<string, number>();
-  #names: readonly string[];
+  #endpoints: readonly string[];
   #next: number;
 
   /**
    * `start` is the index of the first endpoint. It should be random, so that many clients spread over a
    * cluster.
    */
-  constructor(names: readonly string[], balancing: Balancing, start: number) {
-    this.#names = names;
+  constructor(endpoints: readonly string[], balancing: Balancing, start: number) {
+    this.#endpoints = endpoints;
     this.#balancing = balancing;
-    this.#next = start % names.length;
+    this.#next = start % endpoints.length;
   }
 
-  get names(): readonly string[] {
-    return this.#names;
+  get endpoints(): readonly string[] {
+    return this.#endpoints;
   }
 
   /** Returns the names in the order in which to try them. */
   order(now: number): string[] {
-    const all = [...this.#names.slice(this.#next), ...this.#names.slice(0, this.#next)];
+    const all = [...this.#endpoints.slice(this.#next), ...this.#endpoints.slice(0, this.#next)];
     if (this.#avoidedUntil.size === 0) return all;
     const isAvoided = (name: string): boolean => this.isAvoided(name, now);
     return [...all.filter((name) => !isAvoided(name)), ...all.filter(isAvoided)];
@@ -40,27 +40,27 @@ export class Balancer {
   }
 
   markUsed(name: string): void {
-    const index = this.#names.indexOf(name);
+    const index = this.#endpoints.indexOf(name);
     if (index >= 0) {
-      this.#next = this.#balancing === "pinned" ? index : (index + 1) % this.#names.length;
+      this.#next = this.#balancing === "pinned" ? index : (index + 1) % this.#endpoints.length;
     }
   }
 
   /** Puts this endpoint after all others for a while. */
   avoid(name: string, now: number): void {
-    const index = this.#names.indexOf(name);
+    const index = this.#endpoints.indexOf(name);
     if (index < 0) return;
     this.#avoidedUntil.set(name, now + AVOID_DURATION_MS);
-    if (index === this.#next) this.#next = (index + 1) % this.#names.length;
+    if (index === this.#next) this.#next = (index + 1) % this.#endpoints.length;
   }
 
   /** Replaces the names, of which there must be at least one. Names that stay keep their state. */
-  replace(names: readonly string[]): void {
-    const current = this.#names[this.#next] ?? "";
-    this.#names = names;
-    this.#next = Math.max(0, names.indexOf(current));
+  replace(endpoints: readonly string[]): void {
+    const current = this.#endpoints[this.#next] ?? "";
+    this.#endpoints = endpoints;
+    this.#next = Math.max(0, endpoints.indexOf(current));
     for (const name of this.#avoidedUntil.keys()) {
-      if (!names.includes(name)) this.#avoidedUntil.delete(name);
+      if (!endpoints.includes(name)) this.#avoidedUntil.delete(name);
     }
   }
 }

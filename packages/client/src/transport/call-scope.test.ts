@@ -18,8 +18,8 @@ describe("CallScope", () => {
     for (const now of [Date.UTC(2027, 0, 1), Date.UTC(2025, 0, 1)]) {
       t.mock.timers.setTime(now);
       assert.equal(scope.isExpired, false);
-      for (const left of [scope.deadline - now, scope.callOptions().timeoutMs ?? 0]) {
-        assert.ok(left > 0 && left <= 60_000);
+      for (const remainingMs of [scope.deadline - now, scope.callOptions().timeoutMs ?? 0]) {
+        assert.ok(remainingMs > 0 && remainingMs <= 60_000);
       }
     }
   });
@@ -27,11 +27,11 @@ describe("CallScope", () => {
   test("aborts once, on any of its signals", () => {
     const [one, other] = [new AbortController(), new AbortController()];
     const scope = new CallScope(60_000, one.signal, undefined, other.signal);
-    let ends = 0;
-    scope.onEnd(() => ends++);
+    let endCount = 0;
+    scope.onEnd(() => endCount++);
     other.abort();
     one.abort();
-    assert.equal(ends, 1);
+    assert.equal(endCount, 1);
     const isCanceled = (error: EtcdError): boolean => error.is(EtcdErrors.contextCanceled);
     assert.throws(() => scope.throwIfDone(), isCanceled);
   });
@@ -39,12 +39,12 @@ describe("CallScope", () => {
   test("notifies a late listener immediately, and never a removed one", () => {
     const stop = new AbortController();
     const scope = new CallScope(undefined, stop.signal);
-    let ends = 0;
-    scope.onEnd(() => ends++)();
+    let endCount = 0;
+    scope.onEnd(() => endCount++)();
     stop.abort();
-    assert.equal(ends, 0);
-    scope.onEnd(() => ends++);
-    assert.equal(ends, 1);
+    assert.equal(endCount, 0);
+    scope.onEnd(() => endCount++);
+    assert.equal(endCount, 1);
   });
 
   test("callOptions returns the remaining time and the combined signal", () => {

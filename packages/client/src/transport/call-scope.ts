@@ -42,7 +42,7 @@ export class CallScope {
   }
 
   /** Extends the deadline by the duration of `work`. Nothing else may wait on this scope meanwhile. */
-  async suspendedFor(work: () => Promise<void>): Promise<void> {
+  async pauseDeadlineDuring(work: () => Promise<void>): Promise<void> {
     const start = performance.now();
     await work();
     this.#expiresAt += performance.now() - start;

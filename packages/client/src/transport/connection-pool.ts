@@ -37,7 +37,7 @@ export class ConnectionPool {
   }
 
   get endpoints(): readonly string[] {
-    return this.#balancer.names;
+    return this.#balancer.endpoints;
   }
 
   async grpc(): Promise<GrpcJs> {
@@ -54,7 +54,7 @@ export class ConnectionPool {
     if (this.#isClosed) throw EtcdError.from(EtcdErrors.contextCanceled);
     const now = performance.now();
     const names = endpoint === undefined ? this.#balancer.order(now) : [endpoint];
-    const connections = names.map((name) => this.#connection(grpc, name));
+    const connections = names.map((name) => this.#getConnection(grpc, name));
     const ready =
       this.#pickReady(connections, now) ?? (await this.#waitForReady(connections, scope));
     if (endpoint === undefined) this.#balancer.markUsed(ready.endpoint.text);
@@ -72,8 +72,8 @@ export class ConnectionPool {
    */
   setEndpoints(endpoints: readonly string[]): void {
     checkEndpoints(endpoints);
-    const known = new Map(this.endpoints.map((text) => [this.#address(text), text]));
-    const names = [...new Set(endpoints.map((text) => known.get(this.#address(text)) ?? text))];
+    const known = new Map(this.endpoints.map((text) => [this.#normalizeAddress(text), text]));
+    const names = [...new Set(endpoints.map((text) => known.get(this.#normalizeAddress(text)) ?? text))];
     for (const removed of this.endpoints.filter((text) => !names.includes(text))) {
       this.#connections.get(removed)?.close();
       this.#connections.delete(removed);
@@ -88,12 +88,12 @@ export class ConnectionPool {
     }
   }
 
-  #address(text: string): string {
+  #normalizeAddress(text: string): string {
     const { target, isSecure } = parseEndpoint(text, this.#options.tls !== undefined);
     return `${isSecure ? "s" : ""}${target}`;
   }
 
-  #connection(grpc: GrpcJs, text: string): Connection {
+  #getConnection(grpc: GrpcJs, text: string): Connection {
     let connection = this.#connections.get(text);
     if (connection === undefined) {
       const endpoint = parseEndpoint(text, this.#options.tls !== undefined);
@@ -112,21 +112,21 @@ export class ConnectionPool {
       this.#balancer.isAvoided(endpoint.text, now);
     const ready = connections.find((connection) => connection.isReady);
     if (ready === undefined) return undefined;
-    const before = connections.slice(0, connections.indexOf(ready));
-    for (const connection of before) {
+    const preferred = connections.slice(0, connections.indexOf(ready));
+    for (const connection of preferred) {
       connection.connect();
     }
-    const hasAlternative = before.some((other) => !isAvoided(other) && !other.hasFailed);
+    const hasAlternative = preferred.some((other) => !isAvoided(other) && !other.hasFailed);
     return isAvoided(ready) && hasAlternative ? undefined : ready;
   }
 
   async #waitForReady(connections: readonly Connection[], scope: CallScope): Promise<Connection> {
-    const winner = await firstReady(connections, scope, this.#options);
+    const winner = await waitForFirstReady(connections, scope, this.#options);
     if (winner !== undefined) return winner;
     if (scope.isAborted || this.#isClosed) throw EtcdError.from(EtcdErrors.contextCanceled);
     const timeoutMs =
       this.#options.failFast === true ? FAIL_FAST_DIAGNOSIS_TIMEOUT_MS : DIAGNOSIS_TIMEOUT_MS;
-    const failures = await failuresOf(connections, timeoutMs);
+    const failures = await diagnoseFailures(connections, timeoutMs);
     const options = failures.length === 0 ? {} : { cause: new UnreachableError(failures) };
     throw EtcdError.from(EtcdErrors.contextDeadlineExceeded, options);
   }
@@ -140,7 +140,7 @@ function checkEndpoints(endpoints: unknown): void {
   if (endpoints.length === 0) throw new Error("no endpoints specified");
 }
 
-async function failuresOf(
+async function diagnoseFailures(
   connections: readonly Connection[],
   timeoutMs: number,
 ): Promise<EndpointFailure[]> {
@@ -150,15 +150,15 @@ async function failuresOf(
 }
 
 /** Returns why every endpoint is unreachable, or undefined if one is reachable or still connecting. */
-async function commonFailure(
+async function diagnoseAllFailed(
   connections: readonly Connection[],
 ): Promise<UnreachableError | undefined> {
   if (!connections.every((connection) => connection.hasFailed)) return undefined;
-  const failures = await failuresOf(connections, FAIL_FAST_DIAGNOSIS_TIMEOUT_MS);
+  const failures = await diagnoseFailures(connections, FAIL_FAST_DIAGNOSIS_TIMEOUT_MS);
   return failures.length < connections.length ? undefined : new UnreachableError(failures);
 }
 
-function firstReady(
+function waitForFirstReady(
   connections: readonly Connection[],
   scope: CallScope,
   { dialTimeoutMs = Infinity, failFast = false, onWait }: TransportOptions,
@@ -188,7 +188,7 @@ function firstReady(
       }
     };
     const diagnose = async (): Promise<void> => {
-      const cause = await commonFailure(connections);
+      const cause = await diagnoseAllFailed(connections);
       if (cause === undefined || isFinished) return;
       if (cause.failures.some(({ isTransient }) => isTransient)) {
         onWait?.(cause);

@@ -10,7 +10,7 @@ import type {
 } from "@grpc/grpc-js";
 import type { MethodDefinition } from "@kvorum/proto";
 import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
-import { addressOf, type Endpoint } from "../net/endpoint.ts";
+import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
 import { type TlsOptions, verifyHost } from "../net/tls.ts";
 import type { CallScope } from "./call-scope.ts";
@@ -51,7 +51,7 @@ export class Connection {
     const credentials = endpoint.isSecure
       ? tlsCredentials(grpc, options.tls ?? {})
       : grpc.credentials.createInsecure();
-    const route = routeTo(endpoint);
+    const route = resolveRoute(endpoint);
     const settings = { ...route.channelOptions, ...channelOptions(endpoint, options) };
     this.#client = new grpc.Client(route.target, credentials, settings);
     this.#watchState();
@@ -227,9 +227,9 @@ interface Route {
 }
 
 /** Routes grpc-js to the endpoint directly or through a proxy. */
-function routeTo(endpoint: Endpoint): Route {
+function resolveRoute(endpoint: Endpoint): Route {
   const { target } = endpoint;
-  const address = addressOf(endpoint);
+  const address = parseAddress(endpoint);
   const proxy =
     address === undefined || "path" in address ? undefined : proxyFor(address.host, address.port);
   if (proxy === undefined) return { target, channelOptions: {} };

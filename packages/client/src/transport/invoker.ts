@@ -115,7 +115,7 @@ export class Invoker {
     const { message, check } = this.#applyGuard(method, request);
     const scope = this.scope(options, this.commandTimeoutMs);
     const checked = { ...options, check };
-    return this.attempts(method.path, policy, scope, checked, (connection, metadata) => {
+    return this.withRetries(method.path, policy, scope, checked, (connection, metadata) => {
       for (const [name, value] of Object.entries(headers?.request ?? {})) metadata.set(name, value);
       return connection.unary(method, message, metadata, { scope, onHeaders: headers?.onResponse });
     });
@@ -134,14 +134,14 @@ export class Invoker {
   ): AsyncGenerator<Response, void, void> {
     const { message, check } = this.#applyGuard(method, request);
     const scope = this.scope(options);
-    const open = async (connection: Connection, metadata: Metadata): Promise<Opened<Response>> => {
+    const open = async (connection: Connection, metadata: Metadata): Promise<StartedStream<Response>> => {
       for (const [name, value] of Object.entries(headers?.request ?? {})) metadata.set(name, value);
       const stream = connection.serverStream(method, message, metadata, scope);
       if (headers !== undefined) stream.on("metadata", headers.onResponse);
       const iterator = readStream(stream, scope);
       return { iterator, first: await iterator.next() };
     };
-    const { iterator, first } = await this.attempts(
+    const { iterator, first } = await this.withRetries(
       method.path,
       "repeatable",
       scope,
@@ -170,11 +170,11 @@ export class Invoker {
     const metadata = await this.#metadata(options);
     const stream = connection.bidiStream(method, metadata, scope);
     const responses = readStream(stream, scope);
-    return { stream, responses, avoid: () => this.#pool.avoid(connection) };
+    return { stream, responses, avoidEndpoint: () => this.#pool.avoid(connection) };
   }
 
   /** Runs `attempt` until it succeeds, fails permanently, or the scope is done. @internal */
-  async attempts<Result>(
+  async withRetries<Result>(
     path: string,
     policy: RetryPolicy,
     scope: CallScope,
@@ -186,7 +186,7 @@ export class Invoker {
       const connection = await this.#pool.acquire(scope, options.endpoint);
       const { check } = options;
       if (check !== undefined) {
-        await scope.suspendedFor(() => check(connection.endpoint.text));
+        await scope.pauseDeadlineDuring(() => check(connection.endpoint.text));
         scope.throwIfDone();
       }
       const metadata = await this.#metadata(options);
@@ -264,7 +264,7 @@ export interface ExtraHeaders {
   readonly onResponse: (metadata: Metadata) => void;
 }
 
-interface Opened<Response> {
+interface StartedStream<Response> {
   readonly iterator: AsyncGenerator<Response, void, void>;
   readonly first: IteratorResult<Response, void>;
 }
@@ -274,5 +274,5 @@ export interface OpenStream<Request, Response> {
   readonly stream: ClientDuplexStream<Request, Response>;
   readonly responses: AsyncGenerator<Response, void, void>;
   /** Makes the next call or stream prefer another endpoint. */
-  avoid(): void;
+  avoidEndpoint(): void;
 }

@@ -40,7 +40,7 @@ export class LeaderCheck {
       return await call();
     } catch (error) {
       if (!(error instanceof EtcdError) || !suggestsNoLeader(error)) throw error;
-      const cause = await this.#findNoLeader();
+      const cause = await this.#diagnoseLeaderLoss();
       throw cause === undefined ? error : new EtcdError(error.code, error.message, { cause });
     } finally {
       stopReporting();
@@ -48,8 +48,8 @@ export class LeaderCheck {
   }
 
   /** Concurrent failures share one check. */
-  #findNoLeader(): Promise<NoLeaderError | undefined> {
-    this.#pending ??= findNoLeader(this.#endpoints(), this.#invoke).finally(() => {
+  #diagnoseLeaderLoss(): Promise<NoLeaderError | undefined> {
+    this.#pending ??= diagnoseLeaderLoss(this.#endpoints(), this.#invoke).finally(() => {
       this.#pending = undefined;
     });
     return this.#pending;
@@ -64,7 +64,7 @@ export class LeaderCheck {
     if (onWait === undefined) return () => undefined;
     let isDone = false;
     const check = async (): Promise<void> => {
-      const cause = await this.#findNoLeader();
+      const cause = await this.#diagnoseLeaderLoss();
       if (cause !== undefined && !isDone) onWait(cause);
     };
     const timer = setTimeout(() => void check(), SLOW_RESPONSE_MS).unref();
@@ -77,18 +77,18 @@ export class LeaderCheck {
 }
 
 /** Resolves to undefined if the member does not respond. */
-function statusAt(endpoint: string, invoke: Invoke): Promise<StatusResponse | undefined> {
+function fetchStatus(endpoint: string, invoke: Invoke): Promise<StatusResponse | undefined> {
   const status = invoke(Maintenance.status, {}, { endpoint, timeoutMs: STATUS_TIMEOUT_MS });
   return status.catch(() => undefined);
 }
 
-async function statusesAt(endpoints: readonly string[], invoke: Invoke): Promise<StatusResponse[]> {
-  const statuses = await Promise.all(endpoints.map((endpoint) => statusAt(endpoint, invoke)));
+async function fetchStatuses(endpoints: readonly string[], invoke: Invoke): Promise<StatusResponse[]> {
+  const statuses = await Promise.all(endpoints.map((endpoint) => fetchStatus(endpoint, invoke)));
   return statuses.filter((status) => status !== undefined);
 }
 
 /** Lists the voters with a serializable read, because a linearizable read needs a leader. */
-async function votersAt(endpoints: readonly string[], invoke: Invoke): Promise<readonly Member[]> {
+async function fetchVoters(endpoints: readonly string[], invoke: Invoke): Promise<readonly Member[]> {
   const lists = endpoints.map((endpoint) =>
     invoke(Cluster.memberList, { linearizable: false }, { endpoint, timeoutMs: STATUS_TIMEOUT_MS }),
   );
@@ -97,17 +97,17 @@ async function votersAt(endpoints: readonly string[], invoke: Invoke): Promise<r
 }
 
 /** Resolves to undefined if there is a leader or if no member responds. Never rejects. */
-async function findNoLeader(
+async function diagnoseLeaderLoss(
   endpoints: readonly string[],
   invoke: Invoke,
 ): Promise<NoLeaderError | undefined> {
-  const statuses = await statusesAt(endpoints, invoke);
+  const statuses = await fetchStatuses(endpoints, invoke);
   if (statuses.length === 0 || statuses.some(({ leader }) => leader !== 0n)) return undefined;
-  const voters = await votersAt(endpoints, invoke).catch(() => []);
+  const voters = await fetchVoters(endpoints, invoke).catch(() => []);
   if (voters.length === 0) return undefined;
   const responding = new Set(statuses.map(({ header }) => header?.memberId));
   const others = voters.filter(({ ID }) => !responding.has(ID));
-  const found = await Promise.all(others.map(({ clientURLs }) => statusesAt(clientURLs, invoke)));
+  const found = await Promise.all(others.map(({ clientURLs }) => fetchStatuses(clientURLs, invoke)));
   const missing = others.filter((_, index) => found[index]?.length === 0);
   const names = missing.map(({ name, clientURLs }) => name || clientURLs.join(" "));
   return new NoLeaderError(voters.length, names.toSorted());

@@ -12,10 +12,10 @@ export function readStream<Request, Response>(
 ): AsyncGenerator<Response, void, void> {
   // Avoid an unhandled error event when the stream fails before it is read, or when it is canceled afterward.
   stream.on("error", () => undefined);
-  return responsesOf(stream, scope);
+  return iterateResponses(stream, scope);
 }
 
-async function* responsesOf<Request, Response>(
+async function* iterateResponses<Request, Response>(
   stream: ClientReadableStream<Response> | ClientDuplexStream<Request, Response>,
   scope: CallScope,
 ): AsyncGenerator<Response, void, void> {

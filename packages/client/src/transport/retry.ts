@@ -1,5 +1,5 @@
 /** The retry policy. It follows clientv3, except where that could apply a write twice. */
-import { type EtcdError, EtcdErrors, GrpcCode, quorumOf } from "@kvorum/proto";
+import { type EtcdError, EtcdErrors, GrpcCode, quorumSize } from "@kvorum/proto";
 import { UnreachableError } from "../diagnostics/errors.ts";
 
 /** "repeatable" means that the call is idempotent. */
@@ -58,6 +58,6 @@ export function isStaleToken(error: EtcdError): boolean {
  * endpoints has been tried.
  */
 export function backoffMs(attempt: number, endpointCount: number): number {
-  if (attempt === 0 || attempt % quorumOf(endpointCount) !== 0) return 0;
+  if (attempt === 0 || attempt % quorumSize(endpointCount) !== 0) return 0;
   return BACKOFF_MS * (1 + BACKOFF_JITTER * (Math.random() * 2 - 1));
 }

@@ -11,10 +11,10 @@ describe("toEtcdError", () => {
   });
 
   test("grpc-js's deadline and cancellation messages are converted to Go's", () => {
-    const late = toEtcdError({ code: 4, details: "Deadline exceeded after 0.1s,LB pick: 0.0s" });
-    assert.ok(late.is(EtcdErrors.contextDeadlineExceeded));
-    const ended = toEtcdError({ code: 1, details: "Cancelled on client" });
-    assert.ok(ended.is(EtcdErrors.contextCanceled));
+    const deadlineError = toEtcdError({ code: 4, details: "Deadline exceeded after 0.1s,LB pick: 0.0s" });
+    assert.ok(deadlineError.is(EtcdErrors.contextDeadlineExceeded));
+    const canceledError = toEtcdError({ code: 1, details: "Cancelled on client" });
+    assert.ok(canceledError.is(EtcdErrors.contextCanceled));
   });
 
   test("an error without a status becomes Unknown and keeps its cause", () => {
@@ -63,8 +63,8 @@ describe("retry", () => {
   });
 
   test("backs off after each quorum of attempts", () => {
-    const pauses = [0, 1, 2, 3, 4].map((attempt) => backoffMs(attempt, 3) > 0);
-    assert.deepEqual(pauses, [false, false, true, false, true]);
+    const backsOff = [0, 1, 2, 3, 4].map((attempt) => backoffMs(attempt, 3) > 0);
+    assert.deepEqual(backsOff, [false, false, true, false, true]);
   });
 
   test("invalidAuthToken, authOldRevision and userEmpty indicate a stale token", () => {

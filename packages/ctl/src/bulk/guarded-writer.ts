@@ -38,7 +38,7 @@ export class ConcurrentModificationError extends CtlError {
   }
 }
 
-function operationSize({ requestPut, requestDeleteRange }: RequestOp): number {
+function estimateBytes({ requestPut, requestDeleteRange }: RequestOp): number {
   const { key = requestDeleteRange?.key, value } = requestPut ?? {};
   // The guard repeats the key.
   return 2 * (key?.length ?? 0) + (value?.length ?? 0);
@@ -54,11 +54,11 @@ export function buildTxnRequest(steps: readonly Step[]): TxnRequest {
 
 /** Reports whether the keys already reflect the operations. */
 function areApplied(operations: readonly RequestOp[], kvs: readonly KeyValue[]): boolean {
-  const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
-  const byName = new Map(kvs.map((kv) => [nameOf(kv.key), kv]));
+  const toMapKey = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
+  const byKey = new Map(kvs.map((kv) => [toMapKey(kv.key), kv]));
   return operations.every(({ requestPut: put, requestDeleteRange: deletion }) => {
-    if (put === undefined) return deletion !== undefined && !byName.has(nameOf(deletion.key));
-    const kv = byName.get(nameOf(put.key));
+    if (put === undefined) return deletion !== undefined && !byKey.has(toMapKey(deletion.key));
+    const kv = byKey.get(toMapKey(put.key));
     return kv?.lease === put.lease && Buffer.compare(kv.value, put.value) === 0;
   });
 }
@@ -83,7 +83,7 @@ export class GuardedWriter<S extends Step> {
 
   /** Adds a step, waiting while too many transactions are in flight. Throws if an earlier one failed. */
   async add(step: S): Promise<void> {
-    const bytes = step.operations.reduce((sum, operation) => sum + operationSize(operation), 0);
+    const bytes = step.operations.reduce((sum, operation) => sum + estimateBytes(operation), 0);
     const isFull =
       this.#size.guards + step.guards.length > OPERATIONS_MAX ||
       this.#size.operations + step.operations.length > OPERATIONS_MAX ||
@@ -128,9 +128,9 @@ export class GuardedWriter<S extends Step> {
     const { client, call } = this.#store;
     const request = buildTxnRequest(steps);
     let attempts = 0;
-    const response = await call((limits) => {
+    const response = await call((options) => {
       attempts++;
-      return client.kv.txn(request, limits);
+      return client.kv.txn(request, options);
     });
     if (!response.succeeded) {
       const guards = steps.flatMap((step) => step.guards);

@@ -21,14 +21,14 @@ const COLORS = { create: "good", change: "strong", delete: "bad" } as const;
 const ACTIONS = ["create", "change", "delete"] as const;
 
 const isVisible = (edit: Edit): edit is VisibleEdit => edit.action !== "keep";
-const beforeOf = ({ action, previous }: VisibleEdit) =>
+const valueBefore = ({ action, previous }: VisibleEdit) =>
   action === "create" ? undefined : previous;
-const afterOf = ({ action, value }: VisibleEdit) => (action === "delete" ? undefined : value);
+const valueAfter = ({ action, value }: VisibleEdit) => (action === "delete" ? undefined : value);
 
-function linesOf(edit: VisibleEdit, compare: ValueDiff | undefined, style: Style): string[] {
+function formatEdit(edit: VisibleEdit, diffValues: ValueDiff | undefined, style: Style): string[] {
   const { action, key } = edit;
-  const diff = compare?.(beforeOf(edit), afterOf(edit)) ?? [];
-  const isLeaseOnly = compare !== undefined && action === "change" && diff.length === 0;
+  const diff = diffValues?.(valueBefore(edit), valueAfter(edit)) ?? [];
+  const isLeaseOnly = diffValues !== undefined && action === "change" && diff.length === 0;
   return [
     style[COLORS[action]](`${SIGNS[action]} ${formatKey(key)}`),
     ...diff.map((line) => `    ${colorizeDiffLine(line, style)}`),
@@ -36,8 +36,8 @@ function linesOf(edit: VisibleEdit, compare: ValueDiff | undefined, style: Style
   ];
 }
 
-function fieldsOf(edit: VisibleEdit, hasValues: boolean): Fields {
-  const [before, after] = hasValues ? [beforeOf(edit), afterOf(edit)] : [];
+function toFields(edit: VisibleEdit, hasValues: boolean): Fields {
+  const [before, after] = hasValues ? [valueBefore(edit), valueAfter(edit)] : [];
   return {
     action: edit.action,
     ...textField("key", edit.key),
@@ -46,7 +46,7 @@ function fieldsOf(edit: VisibleEdit, hasValues: boolean): Fields {
   };
 }
 
-function rowOf({ action = "", key, keyBase64 = "" }: Fields): string[] {
+function toRow({ action = "", key, keyBase64 = "" }: Fields): string[] {
   return [
     action,
     formatKey(key === undefined ? Buffer.from(keyBase64, "base64") : Buffer.from(key)),
@@ -54,7 +54,7 @@ function rowOf({ action = "", key, keyBase64 = "" }: Fields): string[] {
 }
 
 /** "1 created, 2 deleted, 997 unchanged", or "1 to create, 2 to delete, 997 unchanged". */
-function summaryOf({ counts, unchanged }: Plan, isDryRun: boolean): string {
+function formatSummary({ counts, unchanged }: Plan, isDryRun: boolean): string {
   const parts = ACTIONS.filter((action) => counts[action] > 0).map(
     (action) => `${counts[action]} ${isDryRun ? `to ${action}` : `${action}d`}`,
   );
@@ -63,7 +63,7 @@ function summaryOf({ counts, unchanged }: Plan, isDryRun: boolean): string {
 }
 
 /** `revision` is the revision of the last change, 0 if there was none, or undefined in a dry run. */
-function totalsOf({ counts, unchanged }: Plan, revision: number | undefined) {
+function getTotals({ counts, unchanged }: Plan, revision: number | undefined) {
   return {
     ...(revision ? { revision } : {}),
     dryRun: revision === undefined,
@@ -81,13 +81,13 @@ export function planReport(
 ): Listing {
   return {
     kind: "listing",
-    lines: () => [summaryOf(plan, revision === undefined)],
-    table: () => ({ header: ["action", "key"], rows: changes.map(rowOf) }),
-    json: () => ({ ...totalsOf(plan, revision), changes }),
+    lines: () => [formatSummary(plan, revision === undefined)],
+    table: () => ({ header: ["action", "key"], rows: changes.map(toRow) }),
+    json: () => ({ ...getTotals(plan, revision), changes }),
   };
 }
 
-async function* editsOf(
+async function* visibleEditBatches(
   plan: Plan,
   applied: Uint8Array | undefined,
 ): AsyncGenerator<VisibleEdit[]> {
@@ -101,8 +101,8 @@ async function* editsOf(
 }
 
 async function* fieldBatches(plan: Plan): AsyncGenerator<Fields[]> {
-  for await (const edits of editsOf(plan, undefined)) {
-    yield edits.map((edit) => fieldsOf(edit, plan.keepsPrevious));
+  for await (const edits of visibleEditBatches(plan, undefined)) {
+    yield edits.map((edit) => toFields(edit, plan.keepsPrevious));
   }
 }
 
@@ -111,14 +111,14 @@ async function printDocument(
   plan: Plan,
   revision: number | undefined,
 ): Promise<void> {
-  const { flags, host, print, session } = context;
+  const { flags, io, print, session } = context;
   const output = flags.string("output");
   const format = output || (await session()).printer.format;
   // On a terminal, `--output json` is indented.
-  const isIndented = output === "json" && host.columns !== undefined;
+  const isIndented = output === "json" && io.columns !== undefined;
   if (format === "yaml" || (format === "json" && !isIndented)) {
-    const head = totalsOf(plan, revision);
-    return printStreamed(host, format, { head, name: "changes", batches: fieldBatches(plan) });
+    const head = getTotals(plan, revision);
+    return printStreamed(io, format, { head, name: "changes", batches: fieldBatches(plan) });
   }
   const batches: Fields[][] = [];
   for await (const batch of fieldBatches(plan)) batches.push(batch);
@@ -137,10 +137,10 @@ export async function printPlan(
     if (isComplete) await printDocument(context, plan, outcome?.revision);
     return;
   }
-  const compare = plan.keepsPrevious ? await loadValueDiff() : undefined;
-  for await (const edits of editsOf(plan, outcome?.applied)) {
+  const diffValues = plan.keepsPrevious ? await loadValueDiff() : undefined;
+  for await (const edits of visibleEditBatches(plan, outcome?.applied)) {
     const lines = (style: Style): string[] =>
-      edits.flatMap((edit) => linesOf(edit, compare, style));
+      edits.flatMap((edit) => formatEdit(edit, diffValues, style));
     await print({ kind: "listing", lines, json: () => undefined });
   }
   if (isComplete) await print(planReport(plan, outcome?.revision, []));

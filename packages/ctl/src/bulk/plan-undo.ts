@@ -2,13 +2,13 @@
 import type { KeyValue } from "@kvorum/proto";
 import type { ProgressBar } from "../host/progress.ts";
 import type { KeyRange } from "../input/key-range.ts";
-import { pagesOf, type Store } from "../keyspace/pages.ts";
-import { differences, hasSameValue } from "../history/range-diff.ts";
+import { readPages, type Store } from "../keyspace/pages.ts";
+import { diffRanges, hasSameValue } from "../history/range-diff.ts";
 import type { History } from "../history/history.ts";
 import { IncompleteRanges } from "../history/incomplete-ranges.ts";
 import { ConcurrentModificationError } from "./guarded-writer.ts";
 import { type Plan, putEdit } from "./plan.ts";
-import { keyCount, formatKey } from "../printers/key-text.ts";
+import { formatKeyCount, formatKey } from "../printers/key-text.ts";
 
 /** Counts keys and retains the first, to summarize any number of keys in a message. */
 class KeySample {
@@ -21,7 +21,7 @@ class KeySample {
 
   /** Returns "/app/a", or "/app/a and 2 keys more". */
   get text(): string {
-    return this.count > 1 ? `${this.#first} and ${keyCount(this.count - 1)} more` : this.#first;
+    return this.count > 1 ? `${this.#first} and ${formatKeyCount(this.count - 1)} more` : this.#first;
   }
 }
 
@@ -44,7 +44,7 @@ export interface SkippedKeys {
   /** Existing keys whose state at the target revision is unknown. */
   readonly noHistory: KeySample;
   /** The ranges that may have held keys that cannot be restored. */
-  readonly unknown: IncompleteRanges;
+  readonly incomplete: IncompleteRanges;
 }
 
 class LeaseCache {
@@ -58,14 +58,14 @@ class LeaseCache {
   async isAlive(ID: bigint): Promise<boolean> {
     const { client, call } = this.#store;
     if (!this.#alive.has(ID)) {
-      const { TTL } = await call((limits) => client.lease.timeToLive({ ID }, limits));
+      const { TTL } = await call((options) => client.lease.timeToLive({ ID }, options));
       this.#alive.set(ID, TTL > 0);
     }
     return this.#alive.get(ID) === true;
   }
 }
 
-const isSame = (a: KeyValue, b: KeyValue): boolean => hasSameValue(a, b) && a.lease === b.lease;
+const hasSameValueAndLease = (a: KeyValue, b: KeyValue): boolean => hasSameValue(a, b) && a.lease === b.lease;
 
 export async function planUndo(
   plan: Plan,
@@ -74,28 +74,28 @@ export async function planUndo(
   bar?: ProgressBar,
 ): Promise<SkippedKeys> {
   const leases = new LeaseCache(store);
-  const unknown = new IncompleteRanges(revision);
-  const skipped = { leaseExpired: new KeySample(), noHistory: new KeySample(), unknown };
+  const incomplete = new IncompleteRanges(revision);
+  const skipped = { leaseExpired: new KeySample(), noHistory: new KeySample(), incomplete };
   const [currentPages, historicalPages] = [
-    pagesOf(store, range),
-    unknown.track(history.pages(range, { revision })),
+    readPages(store, range),
+    incomplete.track(history.pages(range, { revision })),
   ];
-  for await (const difference of differences(currentPages, historicalPages, isSame)) {
-    const { key, before: present, after: target } = difference;
-    if (modRevision !== undefined && modRevision !== (present?.modRevision ?? 0)) {
+  for await (const difference of diffRanges(currentPages, historicalPages, hasSameValueAndLease)) {
+    const { key, before: current, after: target } = difference;
+    if (modRevision !== undefined && modRevision !== (current?.modRevision ?? 0)) {
       throw new ConcurrentModificationError([key]);
     }
-    if (onlyDeleted === true && present !== undefined) continue;
+    if (onlyDeleted === true && current !== undefined) continue;
     if (target === undefined) {
-      const { modRevision: guard, value: previous } = present!;
-      if (unknown.mayHaveExisted(present!)) skipped.noHistory.add(key);
+      const { modRevision: guard, value: previous } = current!;
+      if (incomplete.mayHaveExisted(current!)) skipped.noHistory.add(key);
       else await plan.add({ action: "delete", key, modRevision: guard, previous });
     } else if (await leases.isAlive(target.lease)) {
-      await plan.add(putEdit(target, present));
+      await plan.add(putEdit(target, current));
     } else if (!withoutLease) {
       skipped.leaseExpired.add(key);
-    } else if (present === undefined || !hasSameValue(present, target)) {
-      await plan.add(putEdit({ ...target, lease: 0n }, present));
+    } else if (current === undefined || !hasSameValue(current, target)) {
+      await plan.add(putEdit({ ...target, lease: 0n }, current));
     }
     if (plan.length % 256 === 0) bar?.advance(plan.length);
   }

@@ -50,19 +50,19 @@ export function overwriteError(key: Uint8Array): CtlError {
 }
 
 /** Header field offsets. A spooled edit consists of the header, the key, the value and the previous value. */
-const FIELD = { action: 0, modRevision: 1, lease: 9, key: 17, value: 21, previous: 25 } as const;
+const OFFSET = { action: 0, modRevision: 1, lease: 9, key: 17, value: 21, previous: 25 } as const;
 const HEADER_BYTES = 29;
 
 function encode(edit: Edit, keepsPrevious: boolean): Uint8Array[] {
   const { key, value = EMPTY_BYTES } = edit;
   const previous = (keepsPrevious ? edit.previous : undefined) ?? EMPTY_BYTES;
   const header = Buffer.allocUnsafe(HEADER_BYTES);
-  header[FIELD.action] = ACTIONS.indexOf(edit.action);
-  header.writeDoubleBE(edit.modRevision, FIELD.modRevision);
-  header.writeBigInt64BE(edit.lease ?? 0n, FIELD.lease);
-  header.writeUInt32BE(key.length, FIELD.key);
-  header.writeUInt32BE(value.length, FIELD.value);
-  header.writeUInt32BE(previous.length, FIELD.previous);
+  header[OFFSET.action] = ACTIONS.indexOf(edit.action);
+  header.writeDoubleBE(edit.modRevision, OFFSET.modRevision);
+  header.writeBigInt64BE(edit.lease ?? 0n, OFFSET.lease);
+  header.writeUInt32BE(key.length, OFFSET.key);
+  header.writeUInt32BE(value.length, OFFSET.value);
+  header.writeUInt32BE(previous.length, OFFSET.previous);
   return [header, key, value, previous];
 }
 
@@ -74,24 +74,24 @@ function decode(record: Buffer): Change {
     const next = (field: number): Buffer =>
       record.subarray(offset, (offset += record.readUInt32BE(start + field)));
     edits.push({
-      action: ACTIONS[record[start + FIELD.action]!]!,
-      modRevision: record.readDoubleBE(start + FIELD.modRevision),
-      lease: record.readBigInt64BE(start + FIELD.lease),
-      key: next(FIELD.key),
-      value: next(FIELD.value),
-      previous: next(FIELD.previous),
+      action: ACTIONS[record[start + OFFSET.action]!]!,
+      modRevision: record.readDoubleBE(start + OFFSET.modRevision),
+      lease: record.readBigInt64BE(start + OFFSET.lease),
+      key: next(OFFSET.key),
+      value: next(OFFSET.value),
+      previous: next(OFFSET.previous),
     });
   }
   return edits;
 }
 
-function operationsOf({ action, key, value = EMPTY_BYTES, lease = 0n }: Edit): RequestOp[] {
+function toOperations({ action, key, value = EMPTY_BYTES, lease = 0n }: Edit): RequestOp[] {
   if (action === "keep") return [];
   return [action === "delete" ? deleteOp(key) : putOp(key, value, { lease })];
 }
 
-export function stepOf(change: Change): Step {
-  return { guards: change, operations: change.flatMap(operationsOf) };
+export function toStep(change: Change): Step {
+  return { guards: change, operations: change.flatMap(toOperations) };
 }
 
 export class Plan {

@@ -11,16 +11,16 @@ import { formatKey } from "../printers/key-text.ts";
 import { nextKey, type Store } from "../keyspace/pages.ts";
 import { permissionDeniedError, isPermissionDenied } from "./permission-denied.ts";
 import { buildTxnRequest } from "./guarded-writer.ts";
-import { type Plan, stepOf } from "./plan.ts";
+import { type Plan, toStep } from "./plan.ts";
 import { sendWithSplitting, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";
 
 /** Requests smaller than this are not checked, because any usable server accepts them. */
-const UNCHECKED_BYTES = 512;
+const SIZE_CHECK_MIN_BYTES = 512;
 
 const alwaysFalse = (key: Uint8Array): Compare => compare(key, "modRevision", "=", -1);
 
 /** The delete sends the probe through Raft, where the size limit applies. A put would count against the quota. */
-function probeOfSize(key: Uint8Array, bytes: number): TxnRequest {
+function buildSizeProbe(key: Uint8Array, bytes: number): TxnRequest {
   const padded = (padding: number): TxnRequest =>
     TxnRequest.create({
       compare: [alwaysFalse(key), compare(key, "value", "=", Buffer.alloc(Math.max(0, padding)))],
@@ -31,11 +31,11 @@ function probeOfSize(key: Uint8Array, bytes: number): TxnRequest {
 
 /** Throws an error naming the key if the largest change does not fit in a request. */
 export async function checkSize({ client, call }: Store, { largest }: Plan): Promise<void> {
-  if (largest === undefined || largest.bytes < UNCHECKED_BYTES) return;
+  if (largest === undefined || largest.bytes < SIZE_CHECK_MIN_BYTES) return;
   const { key, value } = largest.change[0]!;
-  const bytes = TxnRequest.encode(buildTxnRequest([stepOf(largest.change)])).length;
+  const bytes = TxnRequest.encode(buildTxnRequest([toStep(largest.change)])).length;
   try {
-    await call((limits) => client.kv.txn(probeOfSize(key, bytes), limits));
+    await call((options) => client.kv.txn(buildSizeProbe(key, bytes), options));
   } catch (error) {
     // Ignore other errors: either the request passed the size check, or the real write will report the same error.
     if (!(error instanceof EtcdError)) throw error;
@@ -57,8 +57,8 @@ async function canDelete(
   success: readonly RequestOp[],
 ): Promise<boolean> {
   try {
-    await call((limits) =>
-      client.kv.txn({ compare: [alwaysFalse(key)], success: [...success] }, limits),
+    await call((options) =>
+      client.kv.txn({ compare: [alwaysFalse(key)], success: [...success] }, options),
     );
     return true;
   } catch (error) {
@@ -67,7 +67,7 @@ async function canDelete(
   }
 }
 
-async function checkKeys(store: Store, keys: readonly Uint8Array[]): Promise<void> {
+async function checkWritePermission(store: Store, keys: readonly Uint8Array[]): Promise<void> {
   const canWrite = (batch: readonly Uint8Array[]): Promise<boolean> =>
     canDelete(
       store,
@@ -92,7 +92,7 @@ export async function checkPermissions(store: Store, plan: Plan): Promise<void> 
   for await (const changes of plan.changes()) {
     const keys = changes.flat().flatMap(({ action, key }) => (action === "keep" ? [] : [key]));
     for (let start = 0; start < keys.length; start += OPERATIONS_MAX) {
-      await checkKeys(store, keys.slice(start, start + OPERATIONS_MAX));
+      await checkWritePermission(store, keys.slice(start, start + OPERATIONS_MAX));
     }
   }
 }

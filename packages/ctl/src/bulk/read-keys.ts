@@ -14,7 +14,7 @@ export async function readKeys(
   for (let start = 0; start < keys.length; start += OPERATIONS_MAX) {
     await sendWithSplitting(keys.slice(start, start + OPERATIONS_MAX), async (part) => {
       const success = part.map((key) => getOp(key));
-      const { responses } = await call((limits) => client.kv.txn({ success }, limits));
+      const { responses } = await call((options) => client.kv.txn({ success }, options));
       for (const { responseRange } of responses) found.push(responseRange?.kvs[0]);
     });
   }
@@ -22,7 +22,7 @@ export async function readKeys(
 }
 
 /** Like `readKeys`, for use before any write. A permission error names a key that the user cannot read. */
-export async function readKeysToPlan(
+export async function readKeysForPlan(
   store: Store,
   keys: readonly Uint8Array[],
 ): Promise<readonly (KeyValue | undefined)[]> {
@@ -32,13 +32,13 @@ export async function readKeysToPlan(
     if (!isPermissionDenied(error)) throw error;
     if (keys.length === 1) throw permissionDeniedError("read", keys[0]!);
     const half = Math.ceil(keys.length / 2);
-    const first = await readKeysToPlan(store, keys.slice(0, half));
-    return [...first, ...(await readKeysToPlan(store, keys.slice(half)))];
+    const first = await readKeysForPlan(store, keys.slice(0, half));
+    return [...first, ...(await readKeysForPlan(store, keys.slice(half)))];
   }
 }
 
 /** Returns true if the range is known to be empty, which lets callers skip reading each key. */
-export async function isEmpty(store: Store, range: KeyRange): Promise<boolean> {
+export async function isRangeEmpty(store: Store, range: KeyRange): Promise<boolean> {
   try {
     return (await new PinnedReader(store).count(range)) === 0;
   } catch (error) {

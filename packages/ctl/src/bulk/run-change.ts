@@ -5,12 +5,12 @@
  */
 import type { CommandContext } from "../command.ts";
 import { CtlError } from "../ctl-error.ts";
-import { errorText } from "../error-text.ts";
+import { formatError } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { type ProgressBar, withProgressBar } from "../host/progress.ts";
-import { onInterruption } from "../host/signals.ts";
+import { trapSignals } from "../host/signals.ts";
 import { confirmDeletion } from "../host/confirm.ts";
-import { keyCount } from "../printers/key-text.ts";
+import { formatKeyCount } from "../printers/key-text.ts";
 import { retryOnCompaction, type Store } from "../keyspace/pages.ts";
 import { Output } from "../printers/output.ts";
 import type { Report } from "../report.ts";
@@ -28,7 +28,7 @@ export interface BulkChange {
   /** True if the deleted values are preserved under other keys, so no confirmation is needed. */
   readonly isMove?: boolean;
   /** Returns advice on how to finish after an interruption. Default: run the command again. */
-  readonly remedy?: () => string;
+  readonly resumeHint?: () => string;
   /** Returns the report to print instead of the list of changes. Not used in a dry run. */
   readonly summary?: (totals: Totals) => Report;
 }
@@ -47,15 +47,15 @@ export function checkPreviewFlags({ flags }: CommandContext): void {
   }
 }
 
-export async function runChange(context: CommandContext, change: BulkChange): Promise<void> {
-  const { flags, host } = context;
+export async function runBulkChange(context: CommandContext, change: BulkChange): Promise<void> {
+  const { flags, io } = context;
   const session = await context.session();
   const store = withRetries(session);
   const isDryRun = flags.bool("dry-run");
   if (!isDryRun) await checkOutputFormat(context, change);
   let plan = new Plan();
   try {
-    await withProgressBar(host, { title: "Comparing", unit: "keys" }, (bar) =>
+    await withProgressBar(io, { title: "Comparing", unit: "keys" }, (bar) =>
       retryOnCompaction(async () => {
         await plan.close();
         plan = new Plan(flags.bool("diff"));
@@ -74,7 +74,7 @@ export async function runChange(context: CommandContext, change: BulkChange): Pr
     await checkSize(store, plan);
     await checkPermissions(store, plan);
     const isConfirmed = flags.bool("yes") || change.isMove === true;
-    if (!isConfirmed) await confirmDeletion(host, plan.counts.delete);
+    if (!isConfirmed) await confirmDeletion(io, plan.counts.delete);
     await write(context, change, { plan, store });
   } finally {
     await plan.close();
@@ -92,45 +92,45 @@ async function checkOutputFormat(context: CommandContext, { summary }: BulkChang
 
 async function write(
   context: CommandContext,
-  { summary, remedy = () => "run the command again" }: BulkChange,
+  { summary, resumeHint = () => "run the command again" }: BulkChange,
   { plan, store }: { readonly plan: Plan; readonly store: Store },
 ): Promise<void> {
-  const { host, print } = context;
-  host.ignoreClosedPipes?.();
-  const interruption = onInterruption();
+  const { io, print } = context;
+  io.ignoreClosedPipes?.();
+  const interruption = trapSignals();
   const { signal } = interruption;
   // A second signal terminates the process immediately.
   void interruption.interrupted.then(() => interruption.release());
-  const outcome = await withProgressBar(host, { title: "Writing", unit: "keys" }, (bar) =>
+  const outcome = await withProgressBar(io, { title: "Writing", unit: "keys" }, (bar) =>
     writePlan(store, plan, { signal, onProgress: (count) => bar.advance(count, plan.length) }),
   );
   interruption.release();
   const { count, revision, failure } = outcome;
   if (summary === undefined) await printPlan(context, plan, outcome);
   else if (!failure) await print(summary({ changes: count, unchanged: plan.unchanged, revision }));
-  const error = failure && partialError(failure.error, { count, total: plan.length, remedy });
+  const error = failure && partialWriteError(failure.error, { count, total: plan.length, resumeHint });
   if (signal.aborted) {
-    if (error !== undefined) host.err(`Error: ${errorText(error)}\n`);
-    await host.flush();
+    if (error !== undefined) io.err(`Error: ${formatError(error)}\n`);
+    await io.flush();
     // A shell aborts its script only if the command was terminated by the signal itself.
     process.kill(process.pid, signal.reason as NodeJS.Signals);
   }
   if (error !== undefined) throw error;
 }
 
-function partialError(
+function partialWriteError(
   error: unknown,
-  { count, total, remedy }: { count: number; total: number; remedy: () => string },
+  { count, total, resumeHint }: { count: number; total: number; resumeHint: () => string },
 ): CtlError {
   const isConflict = error instanceof ConcurrentModificationError;
   const isSignal = typeof error === "string";
-  const reason = isSignal ? "interrupted" : isConflict ? error.reason : errorText(error);
-  const done = `${count} of ${keyCount(total)} changed`;
+  const reason = isSignal ? "interrupted" : isConflict ? error.reason : formatError(error);
+  const done = `${count} of ${formatKeyCount(total)} changed`;
   const state = isTransient(error)
     ? `at least ${done}`
     : count === 0
       ? "nothing was changed"
       : done;
   const code = isSignal ? ExitCode.interrupted : ExitCode.error;
-  return new CtlError(code, `${reason}; ${state}; ${remedy()}`, { cause: error });
+  return new CtlError(code, `${reason}; ${state}; ${resumeHint()}`, { cause: error });
 }

@@ -1,6 +1,6 @@
 import type { Store } from "../keyspace/pages.ts";
 import { GuardedWriter, type Step } from "./guarded-writer.ts";
-import { type Plan, stepOf } from "./plan.ts";
+import { type Plan, toStep } from "./plan.ts";
 
 export interface WriteOutcome {
   /** Holds 1 at the index of each applied change. Transactions run concurrently, so a failure may leave gaps. */
@@ -36,7 +36,7 @@ export async function writePlan(
     for await (const changes of plan.changes()) {
       for (const change of changes) {
         signal?.throwIfAborted();
-        await writer.add({ ...stepOf(change), index: index++ });
+        await writer.add({ ...toStep(change), index: index++ });
       }
     }
     await writer.finish();

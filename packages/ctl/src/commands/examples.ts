@@ -2,7 +2,7 @@
  * Examples for the commands that etcdctl and etcdutl also have. They appear in help but not after a usage error, and
  * are loaded only for help. Other commands have their examples in their specs.
  */
-import { commandOf, type CommandPath } from "../grammar/command-spec.ts";
+import { leafCommand, type CommandPath } from "../grammar/command-spec.ts";
 
 /** Keyed by command path, without the binary name. */
 export const EXAMPLES: Readonly<Record<string, string>> = {
@@ -169,7 +169,7 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   help: `  kvorumctl help lease grant`,
 };
 
-export function examplesOf(path: CommandPath): string | undefined {
+export function getExamples(path: CommandPath): string | undefined {
   const [, ...names] = path.map(({ name }) => name);
-  return commandOf(path).example ?? EXAMPLES[names.join(" ")];
+  return leafCommand(path).example ?? EXAMPLES[names.join(" ")];
 }

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ROOT } from "../commands/root.ts";
-import { MemoryHost } from "../testing/memory-host.ts";
+import { MemoryIo } from "../testing/memory-host.ts";
 import { complete as completions } from "./complete.ts";
 
 const complete = (line: string, env: NodeJS.ProcessEnv = {}): Promise<readonly string[]> =>
-  completions(ROOT, line.split(" "), new MemoryHost([], "", env));
+  completions(ROOT, line.split(" "), new MemoryIo([], "", env));
 
 test("commands are completed", async () => {
   assert.deepEqual(await complete("me"), ["member"]);

@@ -5,7 +5,7 @@
 import { Readable } from "node:stream";
 import {
   allFlags,
-  commandOf,
+  leafCommand,
   type CommandPath,
   type CommandSpec,
   type FlagSpec,
@@ -13,49 +13,49 @@ import {
   type ResourceKind,
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
-import { scanArguments, scannedFlags } from "../grammar/flag-scan.ts";
-import type { Host } from "../host/host.ts";
+import { scanArguments, toFlagValues } from "../grammar/flag-scan.ts";
+import type { Io } from "../host/host.ts";
 import { openSession, type OpenSession } from "../session/session.ts";
 import { isPrintable } from "./shell-line.ts";
 
 const LOOKUP_TIMEOUT_MS = 1000;
 
 /** The word being completed: a flag value or an argument. */
-interface Target {
+interface CompletionTarget {
   readonly path: CommandPath;
-  readonly before: readonly string[];
+  readonly precedingArgs: readonly string[];
   readonly text: string;
   readonly resource: ResourceKind | undefined;
   /** True if the command tree may supply candidates: commands, flags or a flag's choices. */
   readonly usesGrammar: boolean;
 }
 
-function flagBefore(path: CommandPath, word: string | undefined): FlagSpec | undefined {
+function findValueFlag(path: CommandPath, word: string | undefined): FlagSpec | undefined {
   const flag = allFlags(path).find(({ name, shorthand }) =>
     [`--${name}`, `-${shorthand}`].includes(word ?? ""),
   );
   return flag?.kind === "bool" ? undefined : flag;
 }
 
-function targetOf(root: CommandSpec, words: readonly string[]): Target {
+function findTarget(root: CommandSpec, words: readonly string[]): CompletionTarget {
   const text = words.at(-1) ?? "";
-  const { path, args: before } = findCommand(root, words.slice(0, -1));
-  const flag = flagBefore(path, before.at(-1));
+  const { path, args: precedingArgs } = findCommand(root, words.slice(0, -1));
+  const flag = findValueFlag(path, precedingArgs.at(-1));
   if (flag !== undefined) {
     const usesGrammar = flag.choices !== undefined;
-    return { path, before: before.slice(0, -1), text, resource: flag.completes, usesGrammar };
+    return { path, precedingArgs: precedingArgs.slice(0, -1), text, resource: flag.completes, usesGrammar };
   }
-  const { completes = [], commands = [] } = commandOf(path);
-  const { args } = scanArguments(allFlags(path), before, isExtensionCommand(path));
+  const { completes = [], commands = [] } = leafCommand(path);
+  const { args } = scanArguments(allFlags(path), precedingArgs, isExtensionCommand(path));
   const isFlag = text.startsWith("-");
   const usesGrammar = isFlag || (commands.length > 0 && args.length === 0);
-  return { path, before, text, resource: isFlag ? undefined : completes[args.length], usesGrammar };
+  return { path, precedingArgs, text, resource: isFlag ? undefined : completes[args.length], usesGrammar };
 }
 
 /** Returns a host with empty stdin that discards all output. */
-const quietHost = (host: Host): Host => ({
-  args: host.args,
-  env: host.env,
+const quietIo = (io: Io): Io => ({
+  args: io.args,
+  env: io.env,
   stdin: Readable.from([]),
   stdinIsTerminal: false,
   stdoutIsTerminal: false,
@@ -63,33 +63,33 @@ const quietHost = (host: Host): Host => ({
   out: () => undefined,
   err: () => undefined,
   flush: () => Promise.resolve(),
-  styleOf: (output) => host.styleOf(output),
+  loadStyle: (output) => io.loadStyle(output),
 });
 
 /** Looks up names in a dedicated session. `close` may be called at any time. */
-function lookUp(host: Host, { path, before, text, resource }: Target) {
+function lookUp(io: Io, { path, precedingArgs, text, resource }: CompletionTarget) {
   let session: Promise<OpenSession> | undefined;
   const open = (): Promise<OpenSession> => {
     const flags = allFlags(path);
-    const given = scannedFlags(flags, scanArguments(flags, before, isExtensionCommand(path)));
-    session ??= openSession(path, given, quietHost(host));
+    const flagValues = toFlagValues(flags, scanArguments(flags, precedingArgs, isExtensionCommand(path)));
+    session ??= openSession(path, flagValues, quietIo(io));
     return session;
   };
   const names = async (): Promise<readonly string[]> => {
     if (resource === undefined) return [];
-    return (await import("./live-names.ts")).liveNames(resource, text, { host, open });
+    return (await import("./live-names.ts")).lookUpNames(resource, text, { io, open });
   };
   const close = (): void => void session?.then((opened) => opened.close()).catch(() => undefined);
   return { names: names(), close };
 }
 
 /** Returns no names if the lookup fails or times out. */
-async function lookUpWithTimeout(host: Host, target: Target): Promise<readonly string[]> {
+async function lookUpWithTimeout(io: Io, target: CompletionTarget): Promise<readonly string[]> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<readonly string[]>((resolve) => {
     timer = setTimeout(() => resolve([]), LOOKUP_TIMEOUT_MS);
   });
-  const { names, close } = lookUp(host, target);
+  const { names, close } = lookUp(io, target);
   try {
     return await Promise.race([names, timeout]);
   } catch {
@@ -104,18 +104,18 @@ async function lookUpWithTimeout(host: Host, target: Target): Promise<readonly s
 export async function complete(
   root: CommandSpec,
   words: readonly string[],
-  host: Host,
+  io: Io,
 ): Promise<readonly string[]> {
   const [, flag, value] = /^(--[\w-]+)=(.*)$/s.exec(words.at(-1) ?? "") ?? [];
   if (flag !== undefined && value !== undefined) {
-    const found = await complete(root, [...words.slice(0, -1), flag, value], host);
+    const found = await complete(root, [...words.slice(0, -1), flag, value], io);
     return found.map((candidate) => `${flag}=${candidate}`);
   }
-  const target = targetOf(root, words);
-  const known = target.usesGrammar
+  const target = findTarget(root, words);
+  const staticCandidates = target.usesGrammar
     ? await (await import("./grammar-completions.ts")).grammarCompletions(root, words)
     : [];
-  const names = await lookUpWithTimeout(host, target);
+  const names = await lookUpWithTimeout(io, target);
   const matching = names.filter((name) => name.startsWith(target.text) && isPrintable(name));
-  return [...known, ...matching.toSorted()];
+  return [...staticCandidates, ...matching.toSorted()];
 }

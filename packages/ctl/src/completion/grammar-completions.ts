@@ -5,7 +5,7 @@
 import type { Argv, Options } from "yargs";
 import {
   allFlags,
-  commandOf,
+  leafCommand,
   type CommandPath,
   type CommandSpec,
   type FlagSpec,
@@ -13,7 +13,7 @@ import {
 import { findCommand } from "../grammar/find-command.ts";
 
 /** Disables the yargs parsing features that etcdctl does not have. */
-const CONFIGURATION = {
+const PARSER_CONFIG = {
   "boolean-negation": false,
   "camel-case-expansion": false,
   "dot-notation": false,
@@ -23,10 +23,10 @@ const CONFIGURATION = {
   "short-option-groups": true,
 };
 
-async function newYargs(): Promise<Argv> {
+async function createYargs(): Promise<Argv> {
   const { default: yargs } = await import("yargs");
   return yargs([])
-    .parserConfiguration(CONFIGURATION)
+    .parserConfiguration(PARSER_CONFIG)
     .locale("en")
     .exitProcess(false)
     .help(false)
@@ -43,10 +43,10 @@ function completionOption(flag: FlagSpec): Options {
 }
 
 /** Declares a command's flags, and the commands directly below it, to yargs. */
-function declare(yargs: Argv, path: CommandPath): Argv {
+function declareCommand(yargs: Argv, path: CommandPath): Argv {
   const options = allFlags(path).map((flag) => [flag.name, completionOption(flag)] as const);
   yargs.options(Object.fromEntries(options));
-  for (const child of commandOf(path).commands ?? []) yargs.command(child.name, child.short);
+  for (const child of leafCommand(path).commands ?? []) yargs.command(child.name, child.short);
   return yargs;
 }
 
@@ -60,7 +60,7 @@ export async function grammarCompletions(
 ): Promise<readonly string[]> {
   const last = words.at(-1) ?? "";
   const { path, args } = findCommand(root, words.slice(0, -1));
-  const yargs = declare(await newYargs(), path);
+  const yargs = declareCommand(await createYargs(), path);
   const found = await yargs.getCompletion([...args, last]);
   // If $SHELL is zsh, yargs appends ":description", which the completion scripts would insert as part of the word.
   const candidates = found.map((candidate) => candidate.replace(/^([\w-]+):.*/s, "$1"));

@@ -3,8 +3,8 @@ import { Auth, CLUSTER_SETTINGS } from "@kvorum/proto";
 import { contextsPath, readContexts } from "../contexts/context-file.ts";
 import { fromBytes } from "../go/byte-string.ts";
 import type { ResourceKind } from "../grammar/command-spec.ts";
-import type { Host } from "../host/host.ts";
-import { type KeyRange, prefixEnd, withPrefix } from "../input/key-range.ts";
+import type { Io } from "../host/host.ts";
+import { type KeyRange, prefixEnd, prefixRange } from "../input/key-range.ts";
 import { DirectorySplitter } from "../keyspace/directories.ts";
 import { nextKey, PinnedReader } from "../keyspace/pages.ts";
 import { hexId, leaseId } from "../printers/rows.ts";
@@ -19,20 +19,20 @@ const NAMES_MAX = 100;
  * itself. Otherwise the shell would insert the common prefix of the listed names, which the omitted names may not
  * share.
  */
-async function keys(store: Session, text: string): Promise<readonly string[]> {
-  const folders = new DirectorySplitter(text.slice(0, text.lastIndexOf("/") + 1), "/");
+async function listKeys(store: Session, text: string): Promise<readonly string[]> {
+  const splitter = new DirectorySplitter(text.slice(0, text.lastIndexOf("/") + 1), "/");
   const reader = new PinnedReader(store);
   const found = new Set<string>();
-  let rest: KeyRange | undefined = withPrefix(text);
+  let rest: KeyRange | undefined = prefixRange(text);
   while (rest !== undefined) {
     const { kvs, more } = await reader.page(rest, true);
     for (const { key } of kvs) {
-      const name = fromBytes(key.subarray(0, folders.ends(key, 1)[0]));
+      const name = fromBytes(key.subarray(0, splitter.ends(key, 1)[0]));
       if (isPrintable(name)) found.add(name);
       if (found.size > NAMES_MAX) return [text, ...found];
     }
     const last = kvs.at(-1)?.key;
-    rest = more && last !== undefined ? rangeAfter(rest, last, folders) : undefined;
+    rest = more && last !== undefined ? rangeAfter(rest, last, splitter) : undefined;
   }
   return [...found];
 }
@@ -41,9 +41,9 @@ async function keys(store: Session, text: string): Promise<readonly string[]> {
 function rangeAfter(
   range: KeyRange,
   key: Uint8Array,
-  folders: DirectorySplitter,
+  splitter: DirectorySplitter,
 ): KeyRange | undefined {
-  const [end] = folders.ends(key, 1);
+  const [end] = splitter.ends(key, 1);
   if (end === undefined) return { ...range, key: nextKey(key) };
   const next = prefixEnd(key.subarray(0, end));
   const isLast = Buffer.compare(next, range.rangeEnd) === 0;
@@ -53,32 +53,32 @@ function rangeAfter(
 type Lookup = (store: Session, text: string) => Promise<readonly string[]>;
 
 const LOOKUPS: Readonly<Record<Exclude<ResourceKind, "context" | "setting">, Lookup>> = {
-  key: keys,
+  key: listKeys,
   member: async ({ client, call }) => {
-    const { members } = await call((limits) => client.cluster.memberList(limits));
+    const { members } = await call((options) => client.cluster.memberList(options));
     return members.map(({ ID, name }) => name || hexId(ID)); // A member that never started has no name.
   },
   lease: async ({ client, call }) => {
-    const { leases } = await call((limits) => client.lease.leases(limits));
+    const { leases } = await call((options) => client.lease.leases(options));
     return leases.map(({ ID }) => leaseId(ID));
   },
   user: async ({ client, call }) =>
-    (await call((limits) => client.call(Auth.userList, {}, limits))).users,
+    (await call((options) => client.call(Auth.userList, {}, options))).users,
   role: async ({ client, call }) =>
-    (await call((limits) => client.call(Auth.roleList, {}, limits))).roles,
+    (await call((options) => client.call(Auth.roleList, {}, options))).roles,
 };
 
-function contexts({ env }: Host): readonly string[] {
+function listContexts({ env }: Io): readonly string[] {
   const path = contextsPath(env);
   return path === undefined ? [] : [...(readContexts(path)?.all.keys() ?? [])];
 }
 
 /** Opens the session only for names that are stored in the cluster. */
-export async function liveNames(
+export async function lookUpNames(
   resource: ResourceKind,
   text: string,
-  { host, open }: { readonly host: Host; readonly open: () => Promise<Session> },
+  { io, open }: { readonly io: Io; readonly open: () => Promise<Session> },
 ): Promise<readonly string[]> {
   if (resource === "setting") return CLUSTER_SETTINGS;
-  return resource === "context" ? contexts(host) : LOOKUPS[resource](await open(), text);
+  return resource === "context" ? listContexts(io) : LOOKUPS[resource](await open(), text);
 }

@@ -13,7 +13,7 @@ export interface ShellLine {
    * The start of the last word, which bash does not replace. It ends at the open quote or, without one, at the last
    * word break.
    */
-  readonly kept: string;
+  readonly keptPrefix: string;
 }
 
 /** The escape sequences within each kind of quote. A trailing backslash is an incomplete escape. */
@@ -24,40 +24,40 @@ const ESCAPES: Readonly<Record<Quote, RegExp | undefined>> = {
   "'": undefined,
 };
 
-const OPENING = /^(?:\$?'|")/;
+const OPENING_QUOTE = /^(?:\$?'|")/;
 
 /** `breaks` are the characters of bash's COMP_WORDBREAKS. */
 export function splitLine(line: string, breaks = ""): ShellLine {
   const words: string[] = [];
   let [word, isInWord, quote] = ["", false, "" as Quote];
-  let [atBreak, atQuote] = [0, 0];
-  for (let at = 0; at < line.length; ) {
-    const rest = line.slice(at);
+  let [breakOffset, quoteOffset] = [0, 0];
+  for (let pos = 0; pos < line.length; ) {
+    const rest = line.slice(pos);
     const character = rest.charAt(0);
     const escape = ESCAPES[quote]?.exec(rest) ?? undefined;
-    const opening = quote === "" ? OPENING.exec(rest)?.[0] : undefined;
-    at += (escape?.[0] ?? opening ?? character).length;
+    const opening = quote === "" ? OPENING_QUOTE.exec(rest)?.[0] : undefined;
+    pos += (escape?.[0] ?? opening ?? character).length;
     if (escape?.[1] === "\n") continue;
     if (quote === "" && " \t\n".includes(character)) {
       if (isInWord) words.push(word);
-      [word, isInWord, atBreak] = ["", false, 0];
+      [word, isInWord, breakOffset] = ["", false, 0];
       continue;
     }
     isInWord = true;
     if (escape !== undefined) word += escape[1] ?? "";
-    else if (opening !== undefined) [quote, atQuote] = [opening as Quote, word.length];
+    else if (opening !== undefined) [quote, quoteOffset] = [opening as Quote, word.length];
     else if (character === quote.at(-1)) quote = "";
     else {
       word += character;
       // Readline keeps "$" and "@" in the text that it replaces, unlike other word breaks.
       const isBreak = quote === "" && breaks.includes(character);
-      if (isBreak) atBreak = word.length - ("$@".includes(character) ? 1 : 0);
+      if (isBreak) breakOffset = word.length - ("$@".includes(character) ? 1 : 0);
     }
   }
-  return { words: [...words, word], quote, kept: word.slice(0, quote === "" ? atBreak : atQuote) };
+  return { words: [...words, word], quote, keptPrefix: word.slice(0, quote === "" ? breakOffset : quoteOffset) };
 }
 
-function quotedWithin(text: string, quote: Quote): string {
+function escapeInQuote(text: string, quote: Quote): string {
   switch (quote) {
     case "":
       return text.replaceAll(/[^\w@%+=:,./\u0080-\uffff-]/g, "\\$&");
@@ -72,8 +72,8 @@ function quotedWithin(text: string, quote: Quote): string {
 }
 
 /** Returns the text that bash must insert so that the last word becomes `candidate`. */
-export function bashReply(candidate: string, { quote, kept }: ShellLine): string {
-  const reply = quotedWithin(candidate.slice(kept.length), quote);
+export function bashReply(candidate: string, { quote, keptPrefix }: ShellLine): string {
+  const reply = escapeInQuote(candidate.slice(keptPrefix.length), quote);
   const mark = quote.at(-1);
   if (mark === undefined) return reply;
   // Readline treats a leading quote in a reply as the opening quote, and a trailing one as the closing quote.

@@ -1,13 +1,13 @@
 /** Handles the hidden command that completion scripts call. Its first argument selects the input format. */
 import type { CommandSpec } from "../grammar/command-spec.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 import { complete } from "./complete.ts";
 import { bashReply, splitLine } from "./shell-line.ts";
 
 interface Request {
   /** The command line without the program name. */
   readonly words: readonly string[];
-  readonly reply?: (candidate: string) => string;
+  readonly formatReply?: (candidate: string) => string;
 }
 
 function parseRequest(args: readonly string[]): Request {
@@ -15,14 +15,14 @@ function parseRequest(args: readonly string[]): Request {
   switch (format) {
     case "--bash": {
       const line = splitLine(text, breaks);
-      return { words: line.words.slice(1), reply: (candidate) => bashReply(candidate, line) };
+      return { words: line.words.slice(1), formatReply: (candidate) => bashReply(candidate, line) };
     }
     case "--line":
       return { words: splitLine(text).words.slice(1) };
     case "--base64":
       return {
         words: Buffer.from(text, "base64").toString().split("\0").slice(1),
-        reply: (candidate) => Buffer.from(candidate).toString("base64"),
+        formatReply: (candidate) => Buffer.from(candidate).toString("base64"),
       };
     default:
       // fish and the scripts of earlier releases pass the words as separate arguments.
@@ -31,7 +31,7 @@ function parseRequest(args: readonly string[]): Request {
 }
 
 /** Prints one candidate per line. */
-export async function printCompletions(root: CommandSpec, host: Host): Promise<void> {
-  const { words, reply = String } = parseRequest(host.args.slice(1));
-  for (const candidate of await complete(root, words, host)) host.out(`${reply(candidate)}\n`);
+export async function printCompletions(root: CommandSpec, io: Io): Promise<void> {
+  const { words, formatReply = String } = parseRequest(io.args.slice(1));
+  for (const candidate of await complete(root, words, io)) io.out(`${formatReply(candidate)}\n`);
 }

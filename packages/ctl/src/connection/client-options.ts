@@ -3,7 +3,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 import { WaitNotice } from "./wait-notice.ts";
 
 /** Rejects empty file names. Runs before any other check. */
@@ -16,8 +16,8 @@ export function checkConnectionFlags(flags: FlagValues): void {
 }
 
 function isTlsEnabled(flags: FlagValues): boolean {
-  const files = ["cert", "key", "cacert"].some((name) => flags.string(name) !== "");
-  return files || !flags.bool("insecure-transport") || flags.bool("insecure-skip-tls-verify");
+  const hasFiles = ["cert", "key", "cacert"].some((name) => flags.string(name) !== "");
+  return hasFiles || !flags.bool("insecure-transport") || flags.bool("insecure-skip-tls-verify");
 }
 
 export async function tlsOptions(flags: FlagValues): Promise<TlsOptions | undefined> {
@@ -32,29 +32,29 @@ export async function tlsOptions(flags: FlagValues): Promise<TlsOptions | undefi
 /** Creates the auth token source. Prompts for the password if only a user is given. */
 export async function authTokenSource(
   flags: FlagValues,
-  host: Host,
+  io: Io,
   prompt = "Password: ",
 ): Promise<ClientOptions["authToken"]> {
   if (flags.string("user") === "" && flags.string("auth-jwt-token") === "") return undefined;
-  return (await import("./token-source.ts")).tokenSource(flags, host, prompt);
+  return (await import("./token-source.ts")).createTokenSource(flags, io, prompt);
 }
 
 /** Returns the client's RPC logger for `--debug`. */
-async function debugLog(flags: FlagValues, host: Host): Promise<ClientOptions["log"]> {
+async function createDebugLog(flags: FlagValues, io: Io): Promise<ClientOptions["log"]> {
   if (!flags.bool("debug")) return undefined;
   const { logLine } = await import("../host/log.ts");
   return (level, message, fields) => {
-    const texts = Object.entries(fields).map(([name, value]) => [name, String(value)]);
-    const stringFields = Object.fromEntries(texts) as Record<string, string>;
-    logLine(host, level === "warn" ? "warn" : "info", message, stringFields);
+    const entries = Object.entries(fields).map(([name, value]) => [name, String(value)]);
+    const stringFields = Object.fromEntries(entries) as Record<string, string>;
+    logLine(io, level === "warn" ? "warn" : "info", message, stringFields);
   };
 }
 
 /** Returns the endpoints discovered through `--discovery-srv`, falling back to `--endpoints`. */
-async function endpointsOf(flags: FlagValues, host: Host): Promise<readonly string[]> {
+async function resolveEndpoints(flags: FlagValues, io: Io): Promise<readonly string[]> {
   if (flags.string("discovery-srv") !== "") {
-    const { discoveredEndpoints } = await import("./discovery.ts");
-    const found = await discoveredEndpoints(flags, host);
+    const { discoverEndpoints } = await import("./discovery.ts");
+    const found = await discoverEndpoints(flags, io);
     if (found.length > 0) return found;
   }
   return flags.strings("endpoints").map((endpoint) => endpoint.trim());
@@ -62,11 +62,11 @@ async function endpointsOf(flags: FlagValues, host: Host): Promise<readonly stri
 
 export async function clientOptions(
   flags: FlagValues,
-  host: Host,
+  io: Io,
   authToken: ClientOptions["authToken"],
 ): Promise<ClientOptions> {
   return {
-    endpoints: await endpointsOf(flags, host),
+    endpoints: await resolveEndpoints(flags, io),
     tls: await tlsOptions(flags),
     keepaliveTimeMs: flags.number("keepalive-time") / MILLISECOND,
     keepaliveTimeoutMs: flags.number("keepalive-timeout") / MILLISECOND,
@@ -74,7 +74,7 @@ export async function clientOptions(
     maxRecvBytes: flags.number("max-recv-bytes") || undefined,
     authToken,
     failFast: true,
-    onWait: new WaitNotice(host, flags.number("command-timeout") / MILLISECOND).update,
-    log: await debugLog(flags, host),
+    onWait: new WaitNotice(io, flags.number("command-timeout") / MILLISECOND).update,
+    log: await createDebugLog(flags, io),
   };
 }

@@ -2,7 +2,7 @@
 import { lookUpService } from "@kvorum/client";
 import { quote } from "../go/quote.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 
 interface LookupResult {
   readonly endpoints: readonly string[];
@@ -24,9 +24,9 @@ async function lookUp(scheme: "https" | "http", flags: FlagValues): Promise<Look
  * Looks up the endpoints for `--discovery-srv`. Without --insecure-discovery, endpoints without TLS are skipped with a
  * warning. Throws if both lookups fail.
  */
-export async function discoveredEndpoints(
+export async function discoverEndpoints(
   flags: FlagValues,
-  host: Host,
+  io: Io,
 ): Promise<readonly string[]> {
   const [secure, plain] = [await lookUp("https", flags), await lookUp("http", flags)];
   if (secure.error !== undefined && plain.error !== undefined) {
@@ -34,7 +34,7 @@ export async function discoveredEndpoints(
   }
   if (flags.bool("insecure-discovery")) return [...secure.endpoints, ...plain.endpoints];
   for (const endpoint of plain.endpoints) {
-    host.err(`ignoring discovered insecure endpoint ${quote(endpoint)}\n`);
+    io.err(`ignoring discovered insecure endpoint ${quote(endpoint)}\n`);
   }
   return secure.endpoints;
 }

@@ -5,7 +5,7 @@ import type { TlsOptions } from "@kvorum/client";
 import { CtlError, Explanation } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import { openErrorText } from "../host/os-error.ts";
+import { formatOpenError } from "../host/os-error.ts";
 
 interface TlsFile {
   readonly path: string;
@@ -23,7 +23,7 @@ async function read(path: string): Promise<TlsFile | undefined> {
   try {
     return { path, content: await readFile(path) };
   } catch (error) {
-    throw badFile(openErrorText(error, path));
+    throw badFile(formatOpenError(error, path));
   }
 }
 

@@ -4,16 +4,16 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 import { promptPasswords } from "./password.ts";
 
 /**
  * Reads the credentials from the flags, and prompts for a missing password. Returns undefined if no user is
  * set.
  */
-async function credentialsOf(
+async function readCredentials(
   flags: FlagValues,
-  host: Host,
+  io: Io,
   prompt: string,
 ): Promise<Credentials | undefined> {
   const user = flags.string("user");
@@ -23,26 +23,26 @@ async function credentialsOf(
   const colon = user.indexOf(":");
   if (colon < 0) {
     // With an empty password, the command would run as the certificate's user or unauthenticated.
-    if (host.stdin.readableEnded) {
+    if (io.stdin.readableEnded) {
       const text =
         "cannot read the password from stdin, which was used for the input file; use --password or ETCDCTL_PASSWORD";
       throw new CtlError(ExitCode.badArgs, text);
     }
-    const [typed = ""] = await promptPasswords(host, [prompt]);
+    const [typed = ""] = await promptPasswords(io, [prompt]);
     return { name: user, password: typed };
   }
   return { name: user.slice(0, colon), password: user.slice(colon + 1) };
 }
 
 /** Returns undefined if requests need no token. `prompt` is shown if the password is missing. */
-export async function tokenSource(
+export async function createTokenSource(
   flags: FlagValues,
-  host: Host,
+  io: Io,
   prompt: string,
 ): Promise<ClientOptions["authToken"]> {
   const token = flags.string("auth-jwt-token");
   if (token !== "") return () => Promise.resolve(token);
-  const credentials = await credentialsOf(flags, host, prompt);
+  const credentials = await readCredentials(flags, io, prompt);
   if (credentials === undefined || credentials.password === "") return undefined;
   const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
   return (client) => passwordToken(client, credentials, timeoutMs);

@@ -3,22 +3,22 @@
  * after `--command-timeout` elapses.
  */
 import type { NoLeaderError, UnreachableError } from "@kvorum/client";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 
 type Cause = UnreachableError | NoLeaderError;
 
 const NOTICE_DELAY_MS = 1000;
 
 export class WaitNotice {
-  readonly #host: Host;
+  readonly #io: Io;
   readonly #delayMs: number;
   #timer: NodeJS.Timeout | undefined;
   #cause: Cause | undefined;
   #notified = false;
 
-  constructor(host: Host, commandTimeoutMs: number) {
-    this.#host = host;
-    this.#delayMs = NOTICE_DELAY_MS + (host.stderrIsTTY ? 0 : commandTimeoutMs);
+  constructor(io: Io, commandTimeoutMs: number) {
+    this.#io = io;
+    this.#delayMs = NOTICE_DELAY_MS + (io.stderrIsTTY ? 0 : commandTimeoutMs);
   }
 
   /** `cause` is undefined when the command resumes or has finished. */
@@ -35,8 +35,8 @@ export class WaitNotice {
   async #notify(): Promise<void> {
     const { message = "" } = this.#cause ?? {};
     this.#notified = true;
-    if (this.#host.stderrIsTTY) return this.#host.err(`${message}; retrying\n`);
+    if (this.#io.stderrIsTTY) return this.#io.err(`${message}; retrying\n`);
     const { logLine } = await import("../host/log.ts");
-    return logLine(this.#host, "warn", "waiting for the cluster", { error: message });
+    return logLine(this.#io, "warn", "waiting for the cluster", { error: message });
   }
 }

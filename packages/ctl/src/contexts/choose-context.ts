@@ -2,15 +2,15 @@
  * Selects a command's context: the one named by `--context` or $KVORUMCTL_CONTEXT, or else the current
  * context. Flags and environment variables override its settings, but cannot redirect it to another cluster.
  */
-import { defaultOf, type FlagValues } from "../grammar/flag-values.ts";
+import { defaultValue, type FlagValues } from "../grammar/flag-values.ts";
 import type { FlagSpec } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
-import { type Context, contextNamed, contextsPath, readContexts } from "./context-file.ts";
+import { type Context, getContext, contextsPath, readContexts } from "./context-file.ts";
 
 /**
  * Maps each context setting to the other flags that override it. For example, --key also discards the context's cert.
  */
-const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
+const OVERRIDDEN_BY: Readonly<Record<string, readonly string[]>> = {
   endpoints: ["discovery-srv"],
   "discovery-srv": ["endpoints"],
   "discovery-srv-name": ["endpoints", "discovery-srv"],
@@ -41,7 +41,7 @@ export interface ContextSelection {
 const withoutScheme = (endpoint: string): string => endpoint.trim().replace(/^\w+:\/\//, "");
 
 /** Returns an empty list if the context uses DNS discovery. */
-export function endpointsOf({ flags }: Context): readonly string[] {
+export function contextEndpoints({ flags }: Context): readonly string[] {
   return (flags.get("endpoints") ?? []) as readonly string[];
 }
 
@@ -60,7 +60,7 @@ export function targetsOtherCluster(flags: FlagValues, context: Context): boolea
     if (isDiscovered) return service !== (context.flags.get("discovery-srv-name") ?? "");
   }
   if (!flags.changed("endpoints")) return false;
-  const known = new Set(endpointsOf(context).map(withoutScheme));
+  const known = new Set(contextEndpoints(context).map(withoutScheme));
   return !flags.strings("endpoints").every((endpoint) => known.has(withoutScheme(endpoint)));
 }
 
@@ -72,7 +72,7 @@ export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): Conte
   const path = contextsPath(env);
   const contexts = path === undefined ? undefined : readContexts(path);
   const current = contexts?.all.get(contexts.current ?? "");
-  const named = name ? contextNamed(contexts, name) : undefined;
+  const named = name ? getContext(contexts, name) : undefined;
   const all = [...(contexts?.all.values() ?? [])];
   if (named !== undefined) return { all, named, current, applied: named };
   return {
@@ -88,13 +88,13 @@ function overrideFlags(
   specs: readonly FlagSpec[],
 ): FlagValues {
   const values = specs.map(
-    (flag) => [flag.name, context.flags.get(flag.name) ?? defaultOf(flag)] as const,
+    (flag) => [flag.name, context.flags.get(flag.name) ?? defaultValue(flag)] as const,
   );
   return flags.with(new Map(values));
 }
 
 /** Returns the flags with the endpoints, user and certificates taken exclusively from the context. */
-export function withContextOnly(flags: FlagValues, context: Context): FlagValues {
+export function withContextConnectionFlags(flags: FlagValues, context: Context): FlagValues {
   return overrideFlags(flags, context, CONTEXT_FLAGS);
 }
 
@@ -107,6 +107,6 @@ export function withContextEndpoints(flags: FlagValues, context: Context): FlagV
 /** Returns the flags with the context's settings filled in where no flag or environment variable is set. */
 export function withContextDefaults(flags: FlagValues, context: Context): FlagValues {
   const isUnset = (name: string): boolean =>
-    ![name, ...(REPLACED_BY[name] ?? [])].some((given) => flags.changed(given));
+    ![name, ...(OVERRIDDEN_BY[name] ?? [])].some((given) => flags.changed(given));
   return flags.with(new Map([...context.flags].filter(([name]) => isUnset(name))));
 }

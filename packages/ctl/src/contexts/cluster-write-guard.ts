@@ -7,7 +7,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 import { type ClusterMatch, ContextCluster, type Target } from "./context-cluster.ts";
 import type { Context } from "./context-file.ts";
 import { Probe } from "./probe.ts";
@@ -29,19 +29,19 @@ export class ClusterWriteGuard implements WriteGuard {
   readonly #readOnly: readonly ContextCluster[];
   readonly #permitted: ContextCluster | undefined;
   readonly #options: ClientOptions;
-  readonly #host: Host;
+  readonly #io: Io;
   readonly #timeoutMs: number;
   readonly #checks = new Map<string, Promise<void>>();
   #hasWarned = false;
 
   /** `options` are the options of the guarded client. */
-  constructor(contexts: ProtectedContexts, options: ClientOptions, flags: FlagValues, host: Host) {
-    const clusterOf = (context: Context): ContextCluster =>
-      new ContextCluster(context, flags, host);
-    this.#readOnly = contexts.readOnly.map(clusterOf);
-    this.#permitted = contexts.permitted && clusterOf(contexts.permitted);
+  constructor(contexts: ProtectedContexts, options: ClientOptions, flags: FlagValues, io: Io) {
+    const toCluster = (context: Context): ContextCluster =>
+      new ContextCluster(context, flags, io);
+    this.#readOnly = contexts.readOnly.map(toCluster);
+    this.#permitted = contexts.permitted && toCluster(contexts.permitted);
     this.#options = options;
-    this.#host = host;
+    this.#io = io;
     this.#timeoutMs = flags.number("command-timeout") / MILLISECOND;
   }
 
@@ -51,7 +51,7 @@ export class ClusterWriteGuard implements WriteGuard {
   async checkWritable(client: Client): Promise<void> {
     const { endpoints } = client;
     const listed = endpoints.find((endpoint) =>
-      this.#readOnly.some((cluster) => cluster.lists(endpoint)),
+      this.#readOnly.some((cluster) => cluster.hasEndpoint(endpoint)),
     );
     if (listed !== undefined) await this.#check(listed);
     const { endpoint } = await client.cluster.identify({ timeoutMs: this.#timeoutMs });
@@ -85,7 +85,7 @@ export class ClusterWriteGuard implements WriteGuard {
         if (match === "unknown") this.#warn(cluster.context, endpoint);
         if (match === "no" || match === "unknown") continue;
         if (await this.#isPermitted(target, match)) return;
-        if (cluster.lists(endpoint)) throw readOnlyError(cluster.context.name);
+        if (cluster.hasEndpoint(endpoint)) throw readOnlyError(cluster.context.name);
         throw sameClusterError(cluster.context, endpoint);
       }
     } finally {
@@ -109,9 +109,9 @@ export class ClusterWriteGuard implements WriteGuard {
   }
 
   #warn({ name }: Context, endpoint: string): void {
-    if (this.#hasWarned || !this.#host.stderrIsTTY) return;
+    if (this.#hasWarned || !this.#io.stderrIsTTY) return;
     this.#hasWarned = true;
-    this.#host.err(
+    this.#io.err(
       `read-only context ${name} has never responded; assuming that ${endpoint} belongs to another cluster\n`,
     );
   }

@@ -9,17 +9,17 @@
 import type { ClientOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
-import { errorText } from "../error-text.ts";
+import { formatError } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
-import { variableOf } from "../grammar/environment.ts";
+import { toEnvName } from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 import { clientOptions } from "../connection/client-options.ts";
 import { hasAddress, isLocal } from "./address.ts";
-import { withContextEndpoints, endpointsOf, ENDPOINT_FLAGS } from "./choose-context.ts";
+import { withContextEndpoints, contextEndpoints, ENDPOINT_FLAGS } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
-import { knownId } from "./known-ids.ts";
+import { readCachedId } from "./known-ids.ts";
 import { Probe } from "./probe.ts";
 
 export interface Conflict {
@@ -33,11 +33,11 @@ export interface Conflict {
 }
 
 /** Returns the context's endpoints and the client URLs of its cluster's members. */
-async function addressesOf(conflict: Conflict, host: Host): Promise<readonly string[]> {
+async function fetchClusterAddresses(conflict: Conflict, io: Io): Promise<readonly string[]> {
   const { context, flags, options } = conflict;
   const contextOptions = await clientOptions(
     withContextEndpoints(flags, context),
-    host,
+    io,
     options.authToken,
   );
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
@@ -55,17 +55,17 @@ async function addressesOf(conflict: Conflict, host: Host): Promise<readonly str
   }
 }
 
-function conflictError({ context, cliFlags }: Conflict, host: Host, reason: string): CtlError {
+function conflictError({ context, cliFlags }: Conflict, io: Io, reason: string): CtlError {
   const sources = ENDPOINT_FLAGS.flatMap((name) => {
     if (cliFlags.changed(name)) return [`--${name}`];
-    return host.env[variableOf(name)] ? [variableOf(name)] : [];
+    return io.env[toEnvName(name)] ? [toEnvName(name)] : [];
   }).join(" and ");
   const contextSource = cliFlags.changed("context") ? "--context" : "KVORUMCTL_CONTEXT";
   const text = `${sources} and ${contextSource}=${context.name} conflict: ${reason}; remove one of them`;
   return new CtlError(ExitCode.badArgs, text);
 }
 
-const noMemberAt = (endpoint: string): string =>
+const noMemberMessage = (endpoint: string): string =>
   `the context's cluster has no member at ${endpoint}`;
 
 function describeFailure(failure: unknown): string {
@@ -74,11 +74,11 @@ function describeFailure(failure: unknown): string {
     error instanceof EtcdError &&
     (error.is(EtcdErrors.contextCanceled) || error.is(EtcdErrors.contextDeadlineExceeded));
   const specific = errors.find((error) => !isTimeout(error));
-  return specific === undefined ? "no response" : errorText(specific);
+  return specific === undefined ? "no response" : formatError(specific);
 }
 
 /** Returns undefined if no endpoint responds. Sends no password. */
-async function clusterIdAt(options: ClientOptions, timeoutMs: number): Promise<bigint | undefined> {
+async function fetchClusterId(options: ClientOptions, timeoutMs: number): Promise<bigint | undefined> {
   const anonymous = { ...options, authToken: undefined };
   const probes = options.endpoints.map((endpoint) => new Probe(anonymous, endpoint));
   const identity = await Promise.any(probes.map((probe) => probe.identify(timeoutMs))).catch(
@@ -88,33 +88,33 @@ async function clusterIdAt(options: ClientOptions, timeoutMs: number): Promise<b
   return identity?.clusterId;
 }
 
-async function checkClusterId(conflict: Conflict, host: Host): Promise<void> {
+async function checkClusterId(conflict: Conflict, io: Io): Promise<void> {
   const { context, flags, options } = conflict;
-  const contextOptions = await clientOptions(withContextEndpoints(flags, context), host, undefined);
+  const contextOptions = await clientOptions(withContextEndpoints(flags, context), io, undefined);
   const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
-  const expected = (await clusterIdAt(contextOptions, timeoutMs)) ?? knownId(host.env, context);
+  const expected = (await fetchClusterId(contextOptions, timeoutMs)) ?? readCachedId(io.env, context);
   if (expected === undefined) return;
   const ids = await Promise.all(
     options.endpoints.map((address) =>
-      clusterIdAt({ ...options, endpoints: [address] }, timeoutMs),
+      fetchClusterId({ ...options, endpoints: [address] }, timeoutMs),
     ),
   );
   const mismatch = options.endpoints.find((_, i) => (ids[i] ?? expected) !== expected);
-  if (mismatch !== undefined) throw conflictError(conflict, host, noMemberAt(mismatch));
+  if (mismatch !== undefined) throw conflictError(conflict, io, noMemberMessage(mismatch));
 }
 
 /** Throws CtlError if the endpoints do not belong to the context's cluster. */
-export async function checkConflict(conflict: Conflict, host: Host): Promise<void> {
-  const outside = (known: readonly string[]): string | undefined =>
+export async function checkConflict(conflict: Conflict, io: Io): Promise<void> {
+  const findUnknown = (known: readonly string[]): string | undefined =>
     conflict.options.endpoints.find((endpoint) => !hasAddress(known, endpoint));
-  const unlisted = outside(endpointsOf(conflict.context));
+  const unlisted = findUnknown(contextEndpoints(conflict.context));
   if (unlisted === undefined) return;
-  if (conflict.cliFlags.changed("endpoints")) return checkClusterId(conflict, host);
-  const known = await addressesOf(conflict, host).catch((error: unknown) => {
+  if (conflict.cliFlags.changed("endpoints")) return checkClusterId(conflict, io);
+  const known = await fetchClusterAddresses(conflict, io).catch((error: unknown) => {
     const reason = `the context does not list ${unlisted}, and its cluster cannot confirm it`;
-    throw conflictError(conflict, host, `${reason} (${describeFailure(error)})`);
+    throw conflictError(conflict, io, `${reason} (${describeFailure(error)})`);
   });
-  const mismatch = outside(known);
+  const mismatch = findUnknown(known);
   if (mismatch === undefined) return;
-  throw conflictError(conflict, host, noMemberAt(mismatch));
+  throw conflictError(conflict, io, noMemberMessage(mismatch));
 }

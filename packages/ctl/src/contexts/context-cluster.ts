@@ -4,12 +4,12 @@
  */
 import type { Identity } from "@kvorum/client";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 import { clientOptions } from "../connection/client-options.ts";
 import { hasAddress } from "./address.ts";
-import { endpointsOf, withContextOnly } from "./choose-context.ts";
+import { contextEndpoints, withContextConnectionFlags } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
-import { knownId, saveKnownId } from "./known-ids.ts";
+import { readCachedId, cacheClusterId } from "./known-ids.ts";
 import { Probe } from "./probe.ts";
 
 /**
@@ -60,48 +60,48 @@ async function withTimeout<T>(milliseconds: number, promise: Promise<T>): Promis
  * one server, B's revision and term lie between A's two readings, and the names and URLs match. Rejects if a probe
  * fails.
  */
-async function areDifferentMembers(own: Probe, other: Probe, id: bigint): Promise<boolean> {
-  const before = await own.identify(PROBE_TIMEOUT_MS);
+async function areDifferentMembers(contextProbe: Probe, other: Probe, id: bigint): Promise<boolean> {
+  const before = await contextProbe.identify(PROBE_TIMEOUT_MS);
   const between = await other.identify(PROBE_TIMEOUT_MS);
-  const after = await own.identify(PROBE_TIMEOUT_MS);
+  const after = await contextProbe.identify(PROBE_TIMEOUT_MS);
   // A load balancer may have switched to another member.
   if ([before, between, after].some(({ memberId }) => memberId !== id)) return false;
   for (const field of ["revision", "raftTerm"] as const) {
     const [first, second, third] = [before[field], between[field], after[field]];
     if (first > 0 && second > 0 && third > 0 && (second < first || second > third)) return true;
   }
-  const [ownInfo, otherInfo] = await Promise.all(
-    [own, other].map(async (probe) => {
+  const [contextInfo, otherInfo] = await Promise.all(
+    [contextProbe, other].map(async (probe) => {
       const member = (await probe.members(PROBE_TIMEOUT_MS)).find(({ ID }) => ID === id);
       return member?.name ? [member.name, ...member.clientURLs].join(" ") : undefined;
     }),
   );
-  return ownInfo !== undefined && otherInfo !== undefined && ownInfo !== otherInfo;
+  return contextInfo !== undefined && otherInfo !== undefined && contextInfo !== otherInfo;
 }
 
 export class ContextCluster {
   readonly context: Context;
   readonly #flags: FlagValues;
-  readonly #host: Host;
+  readonly #io: Io;
   readonly #probes: Probe[] = [];
   #responses: readonly Promise<ProbeResult>[] = [];
   #id: Promise<bigint | undefined> | undefined;
   #isClosed = false;
 
   /** Takes only the timeouts and size limits from `flags`. The connection settings come from the context. */
-  constructor(context: Context, flags: FlagValues, host: Host) {
+  constructor(context: Context, flags: FlagValues, io: Io) {
     this.context = context;
-    this.#flags = withContextOnly(flags, context);
-    this.#host = host;
+    this.#flags = withContextConnectionFlags(flags, context);
+    this.#io = io;
   }
 
   /** Reports whether the context lists this endpoint. Makes no network request. */
-  lists(endpoint: string): boolean {
-    return hasAddress(endpointsOf(this.context), endpoint);
+  hasEndpoint(endpoint: string): boolean {
+    return hasAddress(contextEndpoints(this.context), endpoint);
   }
 
   /** Fetches the current cluster ID once and caches it. Resolves to undefined if no endpoint responds in time. */
-  liveId(timeoutMs: number): Promise<bigint | undefined> {
+  fetchLiveId(timeoutMs: number): Promise<bigint | undefined> {
     this.#id ??= withTimeout(timeoutMs, this.#fetchId(timeoutMs));
     return this.#id;
   }
@@ -111,18 +111,18 @@ export class ContextCluster {
    * identity.
    */
   async matches(target: Target): Promise<ClusterMatch> {
-    if (this.lists(target.probe.endpoint)) return "yes";
-    const known = knownId(this.#host.env, this.context);
+    if (this.hasEndpoint(target.probe.endpoint)) return "yes";
+    const cachedId = readCachedId(this.#io.env, this.context);
     const [identity, live] = await Promise.all([
       target.identity(),
-      this.liveId(known === undefined ? PROBE_TIMEOUT_MS : CACHED_ID_PROBE_TIMEOUT_MS),
+      this.fetchLiveId(cachedId === undefined ? PROBE_TIMEOUT_MS : CACHED_ID_PROBE_TIMEOUT_MS),
     ]);
     if (live !== undefined) {
       return live === identity.clusterId ? this.#compare(target.probe, identity) : "no";
     }
-    if (known === identity.clusterId) return "probably";
+    if (cachedId === identity.clusterId) return "probably";
     if (await this.#hasListedPeer(target.probe, identity)) return "probably";
-    return known === undefined ? "unknown" : "no";
+    return cachedId === undefined ? "unknown" : "no";
   }
 
   close(): void {
@@ -131,7 +131,7 @@ export class ContextCluster {
   }
 
   async #fetchId(timeoutMs: number): Promise<bigint | undefined> {
-    const options = await clientOptions(this.#flags, this.#host, undefined);
+    const options = await clientOptions(this.#flags, this.#io, undefined);
     if (this.#isClosed) return undefined;
     this.#probes.push(...options.endpoints.map((endpoint) => new Probe(options, endpoint)));
     this.#responses = this.#probes.map(async (probe) => {
@@ -140,7 +140,7 @@ export class ContextCluster {
       return { probe, identity };
     });
     const { clusterId } = (await Promise.any(this.#responses)).identity;
-    saveKnownId(this.#host.env, this.context, clusterId);
+    cacheClusterId(this.#io.env, this.context, clusterId);
     return clusterId;
   }
 
@@ -154,9 +154,9 @@ export class ContextCluster {
       if (identity.memberId !== memberId) throw new Error(`${probe.endpoint} is another member`);
       return probe;
     });
-    const own = await withTimeout(PROBE_TIMEOUT_MS, Promise.any(candidates));
-    if (own === undefined) return "probably";
-    return (await orUndefined(areDifferentMembers(own, target, memberId))) === true ? "no" : "yes";
+    const contextProbe = await withTimeout(PROBE_TIMEOUT_MS, Promise.any(candidates));
+    if (contextProbe === undefined) return "probably";
+    return (await orUndefined(areDifferentMembers(contextProbe, target, memberId))) === true ? "no" : "yes";
   }
 
   /**
@@ -166,6 +166,6 @@ export class ContextCluster {
   async #hasListedPeer(target: Probe, { memberId }: Identity): Promise<boolean> {
     const members = (await orUndefined(target.members(PROBE_TIMEOUT_MS))) ?? [];
     const others = members.filter(({ ID }) => ID !== memberId);
-    return others.some(({ clientURLs }) => clientURLs.some((url) => this.lists(url)));
+    return others.some(({ clientURLs }) => clientURLs.some((url) => this.hasEndpoint(url)));
   }
 }

@@ -9,7 +9,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagKind, FlagValue } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
-import { openErrorText, osErrorText } from "../host/os-error.ts";
+import { formatOpenError, formatOsError } from "../host/os-error.ts";
 
 export interface Context {
   readonly name: string;
@@ -29,7 +29,7 @@ export interface Contexts {
 export const CONTEXT_NAME: RegExp = /^\w[\w.@-]*$/;
 const READ_ONLY = "read-only";
 /** Settings that only the file's owner may read. */
-export const SECRETS: ReadonlySet<string> = new Set(["password", "auth-jwt-token"]);
+export const SECRET_FLAGS: ReadonlySet<string> = new Set(["password", "auth-jwt-token"]);
 const GROUP_OTHER_BITS = 0o077;
 const OWNER_ONLY = 0o700;
 /**
@@ -38,7 +38,7 @@ const OWNER_ONLY = 0o700;
  */
 const NO_FILE_ERRORS: ReadonlySet<unknown> = new Set(["ENOENT", "ENOTDIR", "EACCES"]);
 
-const KINDS: Partial<Record<FlagKind, string>> = {
+const KIND_DESCRIPTIONS: Partial<Record<FlagKind, string>> = {
   bool: "true or false",
   string: "a string",
   strings: "a list of strings",
@@ -72,11 +72,11 @@ class ContextsParser {
     const root = this.#parse(text);
     const { current, contexts = {} } = isObject(root) ? root : {};
     if (!isObject(root) || !isObject(contexts)) {
-      throw this.#invalid('expected a JSON object with a "contexts" object');
+      throw this.#invalidError('expected a JSON object with a "contexts" object');
     }
-    const all = Object.entries(contexts).map(([name, fields]) => this.#context(name, fields));
+    const all = Object.entries(contexts).map(([name, fields]) => this.#parseContext(name, fields));
     if (current !== undefined && !all.some(({ name }) => name === current)) {
-      throw this.#invalid(`"current" refers to the unknown context ${JSON.stringify(current)}`);
+      throw this.#invalidError(`"current" refers to the unknown context ${JSON.stringify(current)}`);
     }
     const byName = new Map(all.map((context) => [context.name, context]));
     return { current: current as string | undefined, all: byName };
@@ -86,30 +86,30 @@ class ContextsParser {
     try {
       return JSON.parse(text);
     } catch (error) {
-      throw this.#invalid((error as Error).message);
+      throw this.#invalidError((error as Error).message);
     }
   }
 
-  #context(name: string, fields: unknown): Context {
-    if (!isObject(fields)) throw this.#invalid(`context ${name} has no settings`);
+  #parseContext(name: string, fields: unknown): Context {
+    if (!isObject(fields)) throw this.#invalidError(`context ${name} has no settings`);
     const { [READ_ONLY]: isReadOnly = false, ...rest } = fields;
-    if (typeof isReadOnly !== "boolean") throw this.#wrongKind(name, READ_ONLY, "bool");
+    if (typeof isReadOnly !== "boolean") throw this.#wrongKindError(name, READ_ONLY, "bool");
     const flags = Object.entries(rest).map(([field, value]) => {
       const flag = CONTEXT_FLAGS.find((known) => known.name === field);
       if (flag === undefined) {
-        throw this.#invalid(`context ${name} has an unknown field "${field}"`);
+        throw this.#invalidError(`context ${name} has an unknown field "${field}"`);
       }
-      if (!hasKind(value, flag.kind)) throw this.#wrongKind(name, field, flag.kind);
+      if (!hasKind(value, flag.kind)) throw this.#wrongKindError(name, field, flag.kind);
       return [field, value] as const;
     });
     return { name, flags: new Map(flags), isReadOnly };
   }
 
-  #wrongKind(name: string, field: string, kind: FlagKind): CtlError {
-    return this.#invalid(`"${field}" of context ${name} must be ${KINDS[kind]}`);
+  #wrongKindError(name: string, field: string, kind: FlagKind): CtlError {
+    return this.#invalidError(`"${field}" of context ${name} must be ${KIND_DESCRIPTIONS[kind]}`);
   }
 
-  #invalid(text: string): CtlError {
+  #invalidError(text: string): CtlError {
     return new CtlError(ExitCode.badArgs, `${this.#path}: ${text}`);
   }
 }
@@ -117,7 +117,7 @@ class ContextsParser {
 function hasSecret({ flags }: Context): boolean {
   const user = flags.get("user");
   const isUserWithPassword = typeof user === "string" && user.includes(":");
-  return isUserWithPassword || [...SECRETS].some((name) => flags.has(name));
+  return isUserWithPassword || [...SECRET_FLAGS].some((name) => flags.has(name));
 }
 
 /**
@@ -130,7 +130,7 @@ export function readContexts(path: string): Contexts | undefined {
     text = readFileSync(path, "utf8");
   } catch (error) {
     if (NO_FILE_ERRORS.has((error as NodeJS.ErrnoException).code)) return undefined;
-    throw new CtlError(ExitCode.badArgs, openErrorText(error, path), { cause: error });
+    throw new CtlError(ExitCode.badArgs, formatOpenError(error, path), { cause: error });
   }
   const contexts = new ContextsParser(path).read(text);
   // Windows controls access with ACLs, and reports every file as readable by all.
@@ -145,7 +145,7 @@ export function readContexts(path: string): Contexts | undefined {
 }
 
 /** Throws CtlError if there is no such context. */
-export function contextNamed(contexts: Contexts | undefined, name: string): Context {
+export function getContext(contexts: Contexts | undefined, name: string): Context {
   const context = contexts?.all.get(name);
   if (context !== undefined) return context;
   throw new CtlError(ExitCode.badArgs, `context ${name} does not exist; see "context list"`);
@@ -174,7 +174,7 @@ function resolveWritePath(path: string): string {
     try {
       mkdirSync(directory, { recursive: true, mode: OWNER_ONLY });
     } catch (error) {
-      throw new CtlError(ExitCode.io, osErrorText("mkdir", error, directory), { cause: error });
+      throw new CtlError(ExitCode.io, formatOsError("mkdir", error, directory), { cause: error });
     }
     return path;
   }

@@ -13,7 +13,7 @@ type Ids = Readonly<Record<string, unknown>>;
 
 const OWNER_ONLY = 0o600;
 
-function pathOf(env: NodeJS.ProcessEnv): string | undefined {
+function cachePath(env: NodeJS.ProcessEnv): string | undefined {
   const path = contextsPath(env);
   return path === undefined ? undefined : `${path}.ids`;
 }
@@ -22,7 +22,7 @@ function pathOf(env: NodeJS.ProcessEnv): string | undefined {
  * The cache is keyed by endpoints rather than by name, so a context that is pointed at another cluster loses
  * its ID.
  */
-function keyOf({ flags }: Context): string {
+function cacheKey({ flags }: Context): string {
   return ENDPOINT_FLAGS.map((name) => String(flags.get(name) ?? ""))
     .join(" ")
     .trimEnd();
@@ -37,35 +37,35 @@ function read(path: string | undefined): Ids {
 }
 
 function write(path: string, ids: Ids): void {
-  const part = `${path}.${process.pid}.part`;
+  const tempPath = `${path}.${process.pid}.part`;
   try {
     try {
-      writeFileSync(part, `${JSON.stringify(ids, undefined, 2)}\n`, { mode: OWNER_ONLY });
-      renameSync(part, path);
+      writeFileSync(tempPath, `${JSON.stringify(ids, undefined, 2)}\n`, { mode: OWNER_ONLY });
+      renameSync(tempPath, path);
     } finally {
-      rmSync(part, { force: true });
+      rmSync(tempPath, { force: true });
     }
   } catch {
     // Without the file, the ID is fetched whenever it is needed.
   }
 }
 
-export function knownId(env: NodeJS.ProcessEnv, context: Context): bigint | undefined {
-  const id = read(pathOf(env))[keyOf(context)];
+export function readCachedId(env: NodeJS.ProcessEnv, context: Context): bigint | undefined {
+  const id = read(cachePath(env))[cacheKey(context)];
   return typeof id === "string" && /^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : undefined;
 }
 
-export function saveKnownId(env: NodeJS.ProcessEnv, context: Context, id: bigint): void {
-  const path = pathOf(env);
-  if (path === undefined || id === 0n || knownId(env, context) === id) return;
-  write(path, { ...read(path), [keyOf(context)]: id.toString(16) });
+export function cacheClusterId(env: NodeJS.ProcessEnv, context: Context, id: bigint): void {
+  const path = cachePath(env);
+  if (path === undefined || id === 0n || readCachedId(env, context) === id) return;
+  write(path, { ...read(path), [cacheKey(context)]: id.toString(16) });
 }
 
 /** Evicts the IDs of all contexts except the given ones. */
-export function pruneKnownIds(env: NodeJS.ProcessEnv, contexts: Iterable<Context>): void {
-  const path = pathOf(env);
-  const retainedKeys = new Set([...contexts].map(keyOf));
+export function pruneCachedIds(env: NodeJS.ProcessEnv, contexts: Iterable<Context>): void {
+  const path = cachePath(env);
+  const retainedKeys = new Set([...contexts].map(cacheKey));
   const all = Object.entries(read(path));
-  const kept = all.filter(([key]) => retainedKeys.has(key));
-  if (path !== undefined && kept.length < all.length) write(path, Object.fromEntries(kept));
+  const retained = all.filter(([key]) => retainedKeys.has(key));
+  if (path !== undefined && retained.length < all.length) write(path, Object.fromEntries(retained));
 }

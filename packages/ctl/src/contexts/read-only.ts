@@ -49,13 +49,13 @@ const READ_METHODS: ReadonlySet<string> = new Set(
   ].map(({ path }) => path),
 );
 
-function writes({ requestPut, requestDeleteRange, requestTxn }: RequestOp): boolean {
+function isWriteOp({ requestPut, requestDeleteRange, requestTxn }: RequestOp): boolean {
   if (requestTxn !== undefined) return hasWrites(requestTxn);
   return requestPut !== undefined || requestDeleteRange !== undefined;
 }
 
 const hasWrites = ({ success, failure }: TxnRequest): boolean =>
-  success.some(writes) || failure.some(writes);
+  success.some(isWriteOp) || failure.some(isWriteOp);
 
 export function isMutation(method: string, request: object): boolean {
   switch (method) {

@@ -16,7 +16,7 @@ const AUTH_ERROR_CODES: ReadonlySet<number> = new Set([
 export async function observeCluster(
   prober: Prober,
 ): Promise<Pick<ClusterState, "isAuthEnabled" | "keys" | "leases">> {
-  const [hasUsers, keys, leases] = await Promise.all([
+  const [isAuthEnabled, keys, leases] = await Promise.all([
     probeAuthEnabled(prober),
     prober.probe(undefined, async (client, options) => {
       const request = { ...allKeys(), countOnly: true, serializable: true };
@@ -24,7 +24,7 @@ export async function observeCluster(
     }),
     prober.probe(undefined, sampleLeases),
   ]);
-  return { isAuthEnabled: hasUsers, keys, leases };
+  return { isAuthEnabled, keys, leases };
 }
 
 /** Detects whether auth is enabled by reading without credentials, which succeeds only if it is disabled. */

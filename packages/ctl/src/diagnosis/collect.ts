@@ -23,18 +23,18 @@ interface StatusProbe {
   readonly about: MemberDetails | undefined;
 }
 
-const addressOf = (endpoint: string): string => parseEndpoint(endpoint, false).target;
+const toAddress = (endpoint: string): string => parseEndpoint(endpoint, false).target;
 
 export class Collector {
   readonly #session: Session;
   readonly #prober: Prober;
-  readonly #pages: PageReader;
+  readonly #readPage: PageReader;
 
   constructor(session: Session, tls: TlsOptions | undefined) {
     this.#session = session;
     this.#prober = new Prober(session);
     const timeoutMs = session.flags.number("command-timeout") / MILLISECOND;
-    this.#pages = (endpoint, path) => readPage(endpoint, path, { tls, timeoutMs });
+    this.#readPage = (endpoint, path) => readPage(endpoint, path, { tls, timeoutMs });
   }
 
   async collect(): Promise<ClusterState> {
@@ -59,7 +59,7 @@ export class Collector {
       };
     }
     const sorted = known.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    const members = await Promise.all(sorted.map((member) => this.#member(member, configured)));
+    const members = await Promise.all(sorted.map((member) => this.#probeMember(member, configured)));
     return {
       now,
       members,
@@ -70,7 +70,7 @@ export class Collector {
 
   async collectDeep(): Promise<ClusterState> {
     const { collectDeepObservations } = await import("./deep-observations.ts");
-    return collectDeepObservations(await this.collect(), this.#prober, this.#pages);
+    return collectDeepObservations(await this.collect(), this.#prober, this.#readPage);
   }
 
   async #probeStatus(endpoint: string): Promise<StatusProbe> {
@@ -83,12 +83,12 @@ export class Collector {
   }
 
   /** A member that none of the configured endpoints reaches is probed at its advertised client URLs. */
-  async #member(member: Member, configured: readonly StatusProbe[]): Promise<MemberState> {
+  async #probeMember(member: Member, configured: readonly StatusProbe[]): Promise<MemberState> {
     const direct = configured.find(({ status }) => valueOf(status)?.header?.memberId === member.ID);
     if (direct !== undefined) return this.#observeMember(member, direct);
     const probes = await Promise.all(
       member.clientURLs.map((url) => {
-        const known = configured.find(({ endpoint }) => addressOf(endpoint) === addressOf(url));
+        const known = configured.find(({ endpoint }) => toAddress(endpoint) === toAddress(url));
         return known === undefined ? this.#probeStatus(url) : Promise.resolve(known);
       }),
     );
@@ -100,7 +100,7 @@ export class Collector {
     { ID, name, isLearner, clientURLs }: Member,
     { endpoint, status, about }: StatusProbe,
   ): Promise<MemberState> {
-    const page = "value" in status ? await this.#pages(endpoint, "/metrics") : status;
+    const page = "value" in status ? await this.#readPage(endpoint, "/metrics") : status;
     return {
       id: ID,
       name: name || endpoint || ID.toString(16),
@@ -112,12 +112,12 @@ export class Collector {
       about,
       metrics: parseMetrics(page),
       certificateExpiry: valueOf(page)?.certificateExpiry,
-      deep: { ...NO_DEEP_OBSERVATIONS, clock: clockOf(page) },
+      deep: { ...NO_DEEP_OBSERVATIONS, clock: readClock(page) },
     };
   }
 }
 
-function clockOf(page: Observation<Page>): Observation<ClockReading> {
+function readClock(page: Observation<Page>): Observation<ClockReading> {
   if ("missing" in page) return page;
   const { clock, sentAt, receivedAt } = page.value;
   if (clock === undefined) return { missing: "its responses have no Date header" };
@@ -145,10 +145,10 @@ function findUnknownEndpoints(
   members: readonly Member[],
 ): ClusterState["unknownEndpoints"] {
   const ids = new Set(members.map(({ ID }) => ID));
-  const addresses = new Set(members.flatMap(({ clientURLs }) => clientURLs.map(addressOf)));
+  const addresses = new Set(members.flatMap(({ clientURLs }) => clientURLs.map(toAddress)));
   return configured.flatMap(({ endpoint, status }) => {
     if ("missing" in status) {
-      return addresses.has(addressOf(endpoint)) ? [] : [{ endpoint, problem: status.missing }];
+      return addresses.has(toAddress(endpoint)) ? [] : [{ endpoint, problem: status.missing }];
     }
     const isMember = ids.has(status.value.header?.memberId ?? 0n);
     return isMember ? [] : [{ endpoint, problem: "belongs to another cluster" }];

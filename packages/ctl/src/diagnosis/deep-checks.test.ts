@@ -5,24 +5,24 @@ import { ResponseHeader } from "@kvorum/proto";
 import type { ClusterState, DeepObservations, Observation, MemberState } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 import { CHECKS, diagnose } from "./run-checks.ts";
-import { cluster, deep, member, metrics, NOW, statusOf } from "./testing/observations.ts";
+import { cluster, deepObservations, member, metrics, NOW, memberStatus } from "./testing/observations.ts";
 
 const DAY_MS = 86_400_000;
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
 
 /** Formats each finding as "where, check: problem". */
-function findingsOf(state: ClusterState): readonly string[] {
+function listFindings(state: ClusterState): readonly string[] {
   const { findings } = diagnose(state, CHECKS);
   return findings.map(({ where, check, problem }) => `${where}, ${check}: ${problem}`);
 }
 
 /** Diagnoses three members, the last of which has the given overrides. */
 function findingsWith(overrides: Partial<MemberState>): readonly string[] {
-  return findingsOf(cluster([member(1), member(2), member(3, overrides)]));
+  return listFindings(cluster([member(1), member(2), member(3, overrides)]));
 }
 
 const withDeep = (overrides: Partial<DeepObservations>): readonly string[] =>
-  findingsWith({ deep: deep(overrides) });
+  findingsWith({ deep: deepObservations(overrides) });
 
 const withMetrics = (overrides: Parameters<typeof metrics>[0]): readonly string[] =>
   findingsWith({ metrics: metrics(overrides) });
@@ -34,9 +34,9 @@ const settings = (
 });
 
 test("reports a hash mismatch, but not for a member that was compacted concurrently", () => {
-  const odd = { hash: 8, compactRevision: 900 };
-  assert.match(withDeep({ hash: { value: odd } }).join(), /^m3, hashes: its data differs/);
-  const newer = member(3, { deep: deep({ hash: { value: { hash: 8, compactRevision: 950 } } }) });
+  const mismatched = { hash: 8, compactRevision: 900 };
+  assert.match(withDeep({ hash: { value: mismatched } }).join(), /^m3, hashes: its data differs/);
+  const newer = member(3, { deep: deepObservations({ hash: { value: { hash: 8, compactRevision: 950 } } }) });
   const { findings, gaps } = diagnose(cluster([member(1), member(2), newer]), CHECKS);
   assert.deepEqual(findings, []);
   assert.deepEqual(
@@ -46,8 +46,8 @@ test("reports a hash mismatch, but not for a member that was compacted concurren
 });
 
 test("reports corrupt records that only a full read reveals", () => {
-  const afterHash = metrics({ kvorum_damaged_records: 2 });
-  assert.deepEqual(withDeep({ afterHash }), ["m3, damage: 2 records are corrupt on its disk"]);
+  const metricsAfterHash = metrics({ kvorum_damaged_records: 2 });
+  assert.deepEqual(withDeep({ metricsAfterHash }), ["m3, damage: 2 records are corrupt on its disk"]);
 });
 
 test("reports a growing database, unless it is months from full", () => {
@@ -57,7 +57,7 @@ test("reports a growing database, unless it is months from full", () => {
 });
 
 test("reports a quota that is mostly consumed by free space", () => {
-  const status = { value: statusOf(3, { dbSize: 1.4 * GIB, dbSizeInUse: GIB / 10 }) };
+  const status = { value: memberStatus(3, { dbSize: 1.4 * GIB, dbSizeInUse: GIB / 10 }) };
   assert.match(
     findingsWith({ status }).join(),
     /^m3, fragmentation: 1\.4 GB of its 1\.5 GB is free/,
@@ -65,44 +65,44 @@ test("reports a quota that is mostly consumed by free space", () => {
 });
 
 test("reports uncompacted history, unless a compaction may still happen", () => {
-  const busy = (retention: string | undefined, last: number, ageMs: number): readonly string[] => {
-    const own = retention === undefined ? {} : { "auto-compaction-retention": retention };
+  const findingsUnderLoad = (retention: string | undefined, compactRevision: number, ageMs: number): readonly string[] => {
+    const settingValues = retention === undefined ? {} : { "auto-compaction-retention": retention };
     const start = (NOW - ageMs) / 1000;
-    const one = member(1, {
-      status: { value: statusOf(1, { header: ResponseHeader.create({ revision: 20_000 }) }) },
+    const onlyMember = member(1, {
+      status: { value: memberStatus(1, { header: ResponseHeader.create({ revision: 20_000 }) }) },
       metrics: metrics({ process_start_time_seconds: start }),
-      deep: deep({
-        hash: { value: { hash: 7, compactRevision: last } },
-        settings: settings({ name: "m1", ...own }),
+      deep: deepObservations({
+        hash: { value: { hash: 7, compactRevision } },
+        settings: settings({ name: "m1", ...settingValues }),
       }),
     });
-    return findingsOf(cluster([one]));
+    return listFindings(cluster([onlyMember]));
   };
   const problem = /^cluster, compaction: .* not being compacted: 20,000 revisions of 100 keys/;
-  assert.match(busy("0", -1, 0).join(), problem);
-  assert.deepEqual(busy("1h", -1, 2 * DAY_MS), []);
+  assert.match(findingsUnderLoad("0", -1, 0).join(), problem);
+  assert.deepEqual(findingsUnderLoad("1h", -1, 2 * DAY_MS), []);
   assert.deepEqual(
-    busy(undefined, -1, 0),
+    findingsUnderLoad(undefined, -1, 0),
     [],
     "an environment variable may enable auto-compaction",
   );
-  assert.match(busy(undefined, -1, 2 * DAY_MS).join(), problem);
-  assert.deepEqual(busy("0", 5, DAY_MS / 2), []);
-  assert.match(busy("0", 5, 2 * DAY_MS).join(), /19,995 revisions/);
+  assert.match(findingsUnderLoad(undefined, -1, 2 * DAY_MS).join(), problem);
+  assert.deepEqual(findingsUnderLoad("0", 5, DAY_MS / 2), []);
+  assert.match(findingsUnderLoad("0", 5, 2 * DAY_MS).join(), /19,995 revisions/);
 });
 
 test("reports a week without a backup, unless a member may have served one", () => {
-  const old = (overrides: Parameters<typeof metrics>[0] = {}): MemberState =>
+  const longRunning = (overrides: Parameters<typeof metrics>[0] = {}): MemberState =>
     member(1, { metrics: metrics({ process_start_time_seconds: 0, ...overrides }) });
-  assert.match(findingsOf(cluster([old()])).join(), /^cluster, backups: no snapshot/);
+  assert.match(listFindings(cluster([longRunning()])).join(), /^cluster, backups: no snapshot/);
   const yesterday = (NOW - DAY_MS) / 1000;
-  assert.deepEqual(findingsOf(cluster([old({ kvorum_last_backup_time_seconds: yesterday })])), []);
+  assert.deepEqual(listFindings(cluster([longRunning({ kvorum_last_backup_time_seconds: yesterday })])), []);
   assert.deepEqual(
-    findingsOf(cluster([old(), member(2), member(3)])),
+    listFindings(cluster([longRunning(), member(2), member(3)])),
     [],
     "m2 started recently and may have served a backup before that",
   );
-  const etcd = old({ etcd_disk_backend_snapshot_duration_seconds_count: 1 });
+  const etcd = longRunning({ etcd_disk_backend_snapshot_duration_seconds_count: 1 });
   const { findings, gaps } = diagnose(cluster([etcd]), CHECKS);
   assert.deepEqual([findings, gaps.map(({ check }) => check)], [[], ["backups"]]);
 });
@@ -125,17 +125,17 @@ test("reports slow disks and peers from their histogram buckets", () => {
       `${name}_bucket{${label}le="+Inf"} ${200 + slow}`,
       `${name}_count${label === "" ? "" : `{${label.slice(0, -1)}}`} ${200 + slow}`,
     ].join("\n");
-  const sync = "etcd_disk_wal_fsync_duration_seconds";
-  const trip = "etcd_network_peer_round_trip_time_seconds";
-  const withText = (text: string): readonly string[] =>
+  const fsyncMetric = "etcd_disk_wal_fsync_duration_seconds";
+  const roundTripMetric = "etcd_network_peer_round_trip_time_seconds";
+  const findingsForMetrics = (text: string): readonly string[] =>
     findingsWith({ metrics: { value: new Metrics(text) } });
   assert.match(
-    withText(series(sync, "", 10)).join(),
+    findingsForMetrics(series(fsyncMetric, "", 10)).join(),
     /^m3, disk: its disk is slow: 10 of 210 WAL fsyncs took over 0\.512 s$/,
   );
-  assert.deepEqual(withText(series(sync, "", 9)), []);
-  assert.match(withText(series(trip, 'To="2",', 20)).join(), /^m3, peers: 20 of 220 .* to m2 took/);
-  assert.deepEqual(withText(series(trip, 'To="99",', 20)), [], "removed members are ignored");
+  assert.deepEqual(findingsForMetrics(series(fsyncMetric, "", 9)), []);
+  assert.match(findingsForMetrics(series(roundTripMetric, 'To="2",', 20)).join(), /^m3, peers: 20 of 220 .* to m2 took/);
+  assert.deepEqual(findingsForMetrics(series(roundTripMetric, 'To="99",', 20)), [], "removed members are ignored");
 });
 
 test("reports clock skew that exceeds the round-trip time", () => {
@@ -159,13 +159,13 @@ test("reports mismatched settings and releases", () => {
     [],
     "the other members' values are unknown and may be equal",
   );
-  const kept = (bytes: string) => deep({ settings: settings({ "history-max-bytes": bytes }) });
-  const two = cluster([member(1, { deep: kept("5") }), member(2, { deep: kept("6") })]);
+  const withHistoryLimit = (bytes: string) => deepObservations({ settings: settings({ "history-max-bytes": bytes }) });
+  const twoMembers = cluster([member(1, { deep: withHistoryLimit("5") }), member(2, { deep: withHistoryLimit("6") })]);
   assert.match(
-    findingsOf(two).join(),
+    listFindings(twoMembers).join(),
     /--history-max-bytes differs between members: 5 \(m1\), 6 \(m2\)/,
   );
-  const status = { value: statusOf(3, { dbSizeQuota: 4 * GIB }) };
+  const status = { value: memberStatus(3, { dbSizeQuota: 4 * GIB }) };
   assert.match(
     findingsWith({ status }).join(),
     /--quota-backend-bytes differs .* 4294967296 \(m3\)/,
@@ -179,7 +179,7 @@ test("reports mismatched settings and releases", () => {
 test("suggests one command that sets all Kvorum members to the majority's value", () => {
   const quota = (id: number, overrides: Partial<MemberState> = {}): MemberState =>
     member(id, {
-      status: { value: statusOf(id, { dbSizeQuota: id === 1 ? GIB : 4 * GIB }) },
+      status: { value: memberStatus(id, { dbSizeQuota: id === 1 ? GIB : 4 * GIB }) },
       ...overrides,
     });
   const next = (...members: MemberState[]) =>
@@ -194,20 +194,20 @@ test("reports learners and an even number of voters", () => {
   const learner = member(4, { isLearner: true });
   const { findings } = diagnose(cluster([member(1), member(2), member(3), learner]), CHECKS);
   assert.deepEqual(findings[0]?.next, ["kvorumctl member promote 4"]);
-  const two = cluster([member(1), member(2)]);
-  assert.deepEqual(findingsOf(two), [
+  const twoMembers = cluster([member(1), member(2)]);
+  assert.deepEqual(listFindings(twoMembers), [
     "cluster, voters: 2 voters survive no loss; 3 survive the loss of 1",
   ]);
-  assert.match(diagnose(two, CHECKS).findings[0]?.next.join() ?? "", /kvorumctl member invite$/);
+  assert.match(diagnose(twoMembers, CHECKS).findings[0]?.next.join() ?? "", /kvorumctl member invite$/);
 });
 
 test("reports unused leases, and a lease that holds nearly all keys", () => {
   const leases = (keys: readonly number[]): readonly string[] => {
     const value = {
       count: keys.length,
-      keys: keys.map((own, i) => ({ id: BigInt(i), keys: own })),
+      keys: keys.map((settingValues, i) => ({ id: BigInt(i), keys: settingValues })),
     };
-    return findingsOf(cluster(undefined, { leases: { value } }));
+    return listFindings(cluster(undefined, { leases: { value } }));
   };
   const unused = Array.from({ length: 1000 }, () => 0);
   assert.match(leases(unused).join(), /1000 of 1000 .* have no keys \(1,000 leases in total\)$/);
@@ -221,14 +221,14 @@ test("reports watchers that lag for several seconds", () => {
 });
 
 test("reports ports exposed to all networks without TLS or without authentication", () => {
-  const at = (url: string, overrides = {}, hasUsers = false): readonly string[] => {
-    const own = settings({
+  const findingsForUrl = (url: string, overrides = {}, isAuthEnabled = false): readonly string[] => {
+    const settingValues = settings({
       "auto-compaction-retention": "0",
       "listen-client-urls": url,
       ...overrides,
     });
-    const one = member(1, { deep: deep({ settings: own }) });
-    return findingsOf(cluster([one], { isAuthEnabled: { value: hasUsers } }));
+    const onlyMember = member(1, { deep: deepObservations({ settings: settingValues }) });
+    return listFindings(cluster([onlyMember], { isAuthEnabled: { value: isAuthEnabled } }));
   };
   for (const open of [
     "http://0.0.0.0:2379",
@@ -236,17 +236,17 @@ test("reports ports exposed to all networks without TLS or without authenticatio
     "http://:1",
     "http://203.0.113.7:1",
   ]) {
-    assert.match(at(open).join(), /^m1, access: .* no TLS and no authentication: anyone/, open);
+    assert.match(findingsForUrl(open).join(), /^m1, access: .* no TLS and no authentication: anyone/, open);
   }
   for (const closed of ["http://10.0.0.1:2379", "http://[::1]:1", "http://name:1", "unix:/a"]) {
-    assert.deepEqual(at(closed), [], closed);
+    assert.deepEqual(findingsForUrl(closed), [], closed);
   }
   assert.match(
-    at("http://0.0.0.0:1", {}, true).join(),
+    findingsForUrl("http://0.0.0.0:1", {}, true).join(),
     /with no TLS: anyone on the network path can read/,
   );
-  const anybody = { "client-cert-auth": "false" };
-  assert.match(at("https://0.0.0.0:1", anybody).join(), /with no authentication: anyone/);
-  assert.deepEqual(at("https://0.0.0.0:1", { "client-cert-auth": "true" }), []);
-  assert.deepEqual(at("https://0.0.0.0:1", anybody, true), []);
+  const noClientAuth = { "client-cert-auth": "false" };
+  assert.match(findingsForUrl("https://0.0.0.0:1", noClientAuth).join(), /with no authentication: anyone/);
+  assert.deepEqual(findingsForUrl("https://0.0.0.0:1", { "client-cert-auth": "true" }), []);
+  assert.deepEqual(findingsForUrl("https://0.0.0.0:1", noClientAuth, true), []);
 });

@@ -27,7 +27,7 @@ export type PageReader = (endpoint: string, path: string) => Promise<Observation
 export async function collectDeepObservations(
   state: ClusterState,
   prober: Prober,
-  pages: PageReader,
+  fetchPage: PageReader,
 ): Promise<ClusterState> {
   const all = responsiveMembers(state);
   if (all.length === 0) return { ...state, ...UNREACHABLE };
@@ -35,24 +35,24 @@ export async function collectDeepObservations(
   const examine = async (member: MemberState): Promise<MemberState> =>
     "missing" in member.status
       ? member
-      : { ...member, deep: await observeMember(member, revision, prober, pages) };
-  const [members, common] = await Promise.all([
+      : { ...member, deep: await observeMember(member, revision, prober, fetchPage) };
+  const [members, clusterObservations] = await Promise.all([
     Promise.all(state.members.map(examine)),
     observeCluster(prober),
   ]);
-  return { ...state, members, ...common };
+  return { ...state, members, ...clusterObservations };
 }
 
 async function observeMember(
   member: MemberState,
   revision: number,
   prober: Prober,
-  pages: PageReader,
+  fetchPage: PageReader,
 ): Promise<DeepObservations> {
   const { endpoint, deep } = member;
   const [vars, lagging, hash] = await Promise.all([
-    pages(endpoint, "/debug/vars"),
-    laggingWatchers(member, pages),
+    fetchPage(endpoint, "/debug/vars"),
+    laggingWatchers(member, fetchPage),
     prober.probe(endpoint, async (client, options): Promise<HistoryHash> => {
       const { hash: sum, compactRevision } = await client.maintenance.hashKV(
         endpoint,
@@ -67,22 +67,22 @@ async function observeMember(
     settings: "value" in vars ? parseSettings(vars.value.text) : vars,
     lagging,
     hash,
-    afterHash: parseMetrics(await pages(endpoint, "/metrics")),
+    metricsAfterHash: parseMetrics(await fetchPage(endpoint, "/metrics")),
   };
 }
 
 async function laggingWatchers(
   { endpoint, metrics }: MemberState,
-  pages: PageReader,
+  fetchPage: PageReader,
 ): Promise<Observation<number>> {
-  const countIn = (latest: Observation<Metrics>): number =>
+  const slowWatcherCount = (latest: Observation<Metrics>): number =>
     valueOf(latest)?.value("etcd_debugging_mvcc_slow_watcher_total") ?? 0;
   let latest = metrics;
-  let minimum = countIn(latest);
+  let minimum = slowWatcherCount(latest);
   for (let samples = 1; samples < SAMPLES_MAX && minimum > 0; samples++) {
     await pause(SAMPLE_INTERVAL_MS);
-    latest = parseMetrics(await pages(endpoint, "/metrics"));
-    minimum = Math.min(minimum, countIn(latest));
+    latest = parseMetrics(await fetchPage(endpoint, "/metrics"));
+    minimum = Math.min(minimum, slowWatcherCount(latest));
   }
   return "missing" in latest ? latest : { value: minimum };
 }

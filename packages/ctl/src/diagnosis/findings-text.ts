@@ -1,7 +1,7 @@
 /** Formats findings as text, at most 80 columns wide, and as JSON. */
 import type { Style } from "../host/style.ts";
 import { formatKey } from "../printers/key-text.ts";
-import { timeText } from "../printers/wall-time.ts";
+import { formatTime } from "../printers/wall-time.ts";
 import { displayWidth } from "../printers/display-width.ts";
 import { groupBy } from "./group-by.ts";
 import type { Diagnosis } from "./run-checks.ts";
@@ -17,10 +17,10 @@ function wrapText(text: string, indent: string, first = ""): string[] {
   const lines: string[] = [];
   let line = first;
   for (const word of text.split(" ")) {
-    const longer = line.trim() === "" ? line + word : `${line} ${word}`;
-    const fits = displayWidth(longer) <= COLUMNS || line.trim() === "";
+    const extended = line.trim() === "" ? line + word : `${line} ${word}`;
+    const fits = displayWidth(extended) <= COLUMNS || line.trim() === "";
     if (!fits) lines.push(line);
-    line = fits ? longer : indent + word;
+    line = fits ? extended : indent + word;
   }
   return [...lines, line];
 }
@@ -30,7 +30,7 @@ function findingLines(
   { bad, strong }: Style,
 ): readonly string[] {
   const name = sanitize(where);
-  const time = since === undefined ? "" : ` (since ${timeText(since)})`;
+  const time = since === undefined ? "" : ` (since ${formatTime(since)})`;
   const [first = "", ...rest] = wrapText(`${name}: ${sanitize(problem)}${time}`, "  ");
   const highlight = severity === "critical" ? bad : strong;
   const steps = next.flatMap((step) => wrapText(sanitize(step), STEP_INDENT, STEP_INDENT));
@@ -47,9 +47,9 @@ function gapLines({ gaps }: Diagnosis, { dim }: Style): readonly string[] {
     const names = group.map(({ check }) => check).join(", ");
     return `(${groupKey.split("\n")[1]}): ${names}`;
   });
-  return [...merged].flatMap(([what, all]) => {
+  return [...merged].flatMap(([suffix, all]) => {
     const names = all.map(([groupKey]) => groupKey.split("\n")[0]).join(", ");
-    return wrapText(`Not checked on ${names} ${what}`, "  ").map(dim);
+    return wrapText(`Not checked on ${names} ${suffix}`, "  ").map(dim);
   });
 }
 

@@ -20,28 +20,28 @@ export interface Page {
 }
 
 /** An IP address is verified like a host name, but must not be sent as the server name (RFC 6066). */
-function expectName(name: string): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
+function serverNameOptions(name: string): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
   if (isIP(name) === 0) return { servername: name };
   return { servername: "", checkServerIdentity: (_host, cert) => verifyHost(name, cert) };
 }
 
-function optionsFor(
+function buildRequestOptions(
   endpoint: string,
   tls: TlsOptions | undefined,
 ): RequestOptions & { isSecure: boolean } {
   const { target, isSecure, serverName } = parseEndpoint(endpoint, tls !== undefined);
   const { cert, key, ca, insecureSkipVerify = false, serverName: name = serverName } = tls ?? {};
-  const trust = {
+  const tlsOptions = {
     cert,
     key,
     ca,
     rejectUnauthorized: !insecureSkipVerify,
-    ...(name === undefined ? { checkServerIdentity: verifyHost } : expectName(name)),
+    ...(name === undefined ? { checkServerIdentity: verifyHost } : serverNameOptions(name)),
   };
   const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
-  if (path !== undefined) return { socketPath: path, isSecure, ...trust };
+  if (path !== undefined) return { socketPath: path, isSecure, ...tlsOptions };
   const { hostname, port } = new URL(`http://${target.replace(/^dns:/, "")}`);
-  return { host: hostname.replaceAll(/[[\]]/g, ""), port: port || 443, isSecure, ...trust };
+  return { host: hostname.replaceAll(/[[\]]/g, ""), port: port || 443, isSecure, ...tlsOptions };
 }
 
 function certificateExpiry({ socket }: IncomingMessage): number | undefined {
@@ -55,7 +55,7 @@ export async function readPage(
   path: string,
   { tls, timeoutMs }: { readonly tls: TlsOptions | undefined; readonly timeoutMs: number },
 ): Promise<Observation<Page>> {
-  const { isSecure, ...options } = optionsFor(endpoint, tls);
+  const { isSecure, ...options } = buildRequestOptions(endpoint, tls);
   const request = isSecure ? requestSecure : requestPlain;
   const sentAt = Date.now();
   try {
@@ -72,8 +72,8 @@ export async function readPage(
         response.on("end", () => {
           const { statusCode } = response;
           if (statusCode !== 200) resolve({ missing: `${path} returned HTTP ${statusCode}` });
-          const known = Number.isNaN(clock) ? undefined : clock;
-          resolve({ value: { text, clock: known, sentAt, receivedAt, certificateExpiry: expiry } });
+          const clockMs = Number.isNaN(clock) ? undefined : clock;
+          resolve({ value: { text, clock: clockMs, sentAt, receivedAt, certificateExpiry: expiry } });
         });
       });
       call.on("error", reject);

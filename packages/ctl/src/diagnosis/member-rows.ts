@@ -1,11 +1,11 @@
 /** Formats the members of a cluster as a table, at most 80 columns wide. */
 import { humanizeBytes } from "../go/humanize.ts";
 import type { Style } from "../host/style.ts";
-import { alignedCells, GAP, widthsOf } from "../printers/columns.ts";
+import { alignCells, COLUMN_GAP, measureColumns } from "../printers/columns.ts";
 import { truncate } from "../printers/display-width.ts";
-import { ageText } from "../printers/age-text.ts";
+import { formatAge } from "../printers/age-text.ts";
 import { applyLagByMember } from "./checks/apply-lag.ts";
-import { type ClusterState, type MemberState, releaseOf, valueOf } from "./observations.ts";
+import { type ClusterState, type MemberState, formatRelease, valueOf } from "./observations.ts";
 import { sanitize } from "./findings-text.ts";
 import { processStartTime } from "./metrics.ts";
 import type { Diagnosis } from "./run-checks.ts";
@@ -37,21 +37,21 @@ export function memberRows(state: ClusterState, { findings }: Diagnosis): readon
   const withFindings = new Set(findings.map(({ where }) => where));
   return state.members.map((member) => ({
     member,
-    role: roleOf(member),
-    health: healthOf(member, withFindings.has(member.name)),
+    role: getRole(member),
+    health: getHealth(member, withFindings.has(member.name)),
     behind: behind.get(member.id),
-    release: releaseOf(member),
+    release: formatRelease(member),
     upSince: processStartTime(valueOf(member.metrics)),
   }));
 }
 
-function roleOf({ id, isLearner, status }: MemberState): MemberRow["role"] {
+function getRole({ id, isLearner, status }: MemberState): MemberRow["role"] {
   if (isLearner) return "learner";
   if ("missing" in status) return undefined;
   return status.value.leader === id ? "leader" : "follower";
 }
 
-function healthOf({ status }: MemberState, hasFinding: boolean): MemberRow["health"] {
+function getHealth({ status }: MemberState, hasFinding: boolean): MemberRow["health"] {
   if ("missing" in status) return status.advice === undefined ? "down" : "unknown";
   if (status.value.leader === 0n) return "no leader";
   return hasFinding ? "attention" : "ok";
@@ -67,7 +67,7 @@ export function rowCells(row: MemberRow, now: number): readonly string[] {
     behind?.toLocaleString("en") ?? "-",
     status === undefined ? "-" : humanizeBytes(status.dbSize),
     sanitize(release),
-    upSince === undefined ? "-" : ageText(upSince, now),
+    upSince === undefined ? "-" : formatAge(upSince, now),
   ];
 }
 
@@ -83,15 +83,15 @@ export function memberLines(
     HEADER.map((name) => name.toUpperCase()),
     ...rows.map((row) => rowCells(row, now)),
   ];
-  const [, ...others] = widthsOf(cells);
-  const nameWidth = others.reduce((left, width) => left - width - GAP.length, COLUMNS);
+  const [, ...others] = measureColumns(cells);
+  const nameWidth = others.reduce((left, width) => left - width - COLUMN_GAP.length, COLUMNS);
   const fitted = cells.map(([name = "", ...more]) => [truncate(name, nameWidth), ...more]);
   const styles = [strong, ...rows.map(({ health }) => (health === "ok" ? good : bad))];
-  return alignedCells(fitted, (column) => NUMERIC_COLUMNS.has(HEADER[column] ?? "")).map(
+  return alignCells(fitted, (column) => NUMERIC_COLUMNS.has(HEADER[column] ?? "")).map(
     (row, i) => {
       const applyStyle = (text: string, column: number): string =>
         i === 0 || HEADER[column] === "health" ? (styles[i]?.(text) ?? text) : text;
-      return row.map(applyStyle).join(GAP);
+      return row.map(applyStyle).join(COLUMN_GAP);
     },
   );
 }

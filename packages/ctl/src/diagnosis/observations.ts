@@ -41,7 +41,7 @@ export interface DeepObservations {
   readonly settings: Observation<ReadonlyMap<string, string>>;
   readonly hash: Observation<HistoryHash>;
   /** The metrics after hashing, which reads every record and therefore detects corrupt ones. */
-  readonly afterHash: Observation<Metrics>;
+  readonly metricsAfterHash: Observation<Metrics>;
   /** The number of watchers that lagged for several seconds. */
   readonly lagging: Observation<number>;
   readonly clock: Observation<ClockReading>;
@@ -83,7 +83,7 @@ const NOT_COLLECTED: Missing = { missing: "not collected" };
 export const NO_DEEP_OBSERVATIONS: DeepObservations = {
   settings: NOT_COLLECTED,
   hash: NOT_COLLECTED,
-  afterHash: NOT_COLLECTED,
+  metricsAfterHash: NOT_COLLECTED,
   lagging: NOT_COLLECTED,
   clock: NOT_COLLECTED,
 };
@@ -102,7 +102,7 @@ export function responsiveMembers({
 }
 
 /** Returns "kvorum 0.2.0" or "etcd 3.5.9", for example, or undefined for an unresponsive member. */
-export function releaseOf({ about, status }: MemberState): string | undefined {
+export function formatRelease({ about, status }: MemberState): string | undefined {
   if ("missing" in status) return undefined;
   return about === undefined ? `etcd ${status.value.version}` : `kvorum ${about.version}`;
 }

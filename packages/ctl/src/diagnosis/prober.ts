@@ -12,7 +12,7 @@ import {
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { connectionAdvice } from "../session/causes.ts";
 import type { Session } from "../session/session.ts";
-import { errorSummary } from "../session/error-summary.ts";
+import { summarizeError } from "../session/error-summary.ts";
 import type { Observation, Missing } from "./observations.ts";
 
 interface PendingProbe {
@@ -43,8 +43,8 @@ export class Prober {
     this.#pending.add(call);
     try {
       const { signal } = call.abort;
-      const value = await this.#session.call((limits) =>
-        send(this.#client, { ...limits, signal, endpoint }),
+      const value = await this.#session.call((options) =>
+        send(this.#client, { ...options, signal, endpoint }),
       );
       return { value };
     } catch (error) {
@@ -79,13 +79,13 @@ function toMissing(error: unknown, endpoint: string | undefined): Missing {
   if (failure !== undefined && endpoint !== undefined) {
     return { missing: failure.text, advice: connectionAdvice(failure.reason) };
   }
-  if (!(error instanceof EtcdError)) return { missing: errorSummary(error) };
+  if (!(error instanceof EtcdError)) return { missing: summarizeError(error) };
   if (error.is(EtcdErrors.contextDeadlineExceeded)) return { missing: "no response" };
   const isDenied = [EtcdErrors.userEmpty, EtcdErrors.permissionDenied].some((status) =>
     error.is(status),
   );
   return {
-    missing: errorSummary(error),
+    missing: summarizeError(error),
     advice: isDenied ? "authenticate as a user with the root role: --user=root" : undefined,
   };
 }

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseDuration } from "@kvorum/proto";
-import { durationErrorText, formatDuration } from "./duration.ts";
+import { formatDurationError, formatDuration } from "./duration.ts";
 
-const printed: readonly (readonly [number, string])[] = [
+const formatCases: readonly (readonly [number, string])[] = [
   [0, "0s"],
   [1, "1ns"],
   [1500, "1.5µs"],
@@ -15,12 +15,12 @@ const printed: readonly (readonly [number, string])[] = [
   [-1500e6, "-1.5s"],
 ];
 
-for (const [nanoseconds, text] of printed) {
+for (const [nanoseconds, text] of formatCases) {
   test(`formats ${nanoseconds} ns as ${text}`, () =>
     assert.equal(formatDuration(nanoseconds), text));
 }
 
-const read: readonly (readonly [string, number])[] = [
+const parseCases: readonly (readonly [string, number])[] = [
   ["0", 0],
   ["5s", 5e9],
   ["1h30m", 5400e9],
@@ -31,13 +31,13 @@ const read: readonly (readonly [string, number])[] = [
   ["-2m", -120e9],
 ];
 
-for (const [text, nanoseconds] of read) {
+for (const [text, nanoseconds] of parseCases) {
   test(`parses ${text}`, () => assert.deepEqual(parseDuration(text), { nanoseconds }));
 }
 
-function errorOf(text: string): string | undefined {
+function parseError(text: string): string | undefined {
   const parsed = parseDuration(text);
-  return parsed.failure === undefined ? undefined : durationErrorText(text, parsed);
+  return parsed.failure === undefined ? undefined : formatDurationError(text, parsed);
 }
 
 const errors: readonly (readonly [string, string])[] = [
@@ -50,5 +50,5 @@ const errors: readonly (readonly [string, string])[] = [
 ];
 
 for (const [text, error] of errors) {
-  test(`rejects "${text}" with Go's error`, () => assert.equal(errorOf(text), error));
+  test(`rejects "${text}" with Go's error`, () => assert.equal(parseError(text), error));
 }

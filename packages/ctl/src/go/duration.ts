@@ -7,7 +7,7 @@ export const MILLISECOND = 1e6;
 export const SECOND = 1e9;
 
 /** Formats `value / unit` without trailing zeros: 1500 µs is "1.5" ms. */
-function inUnit(value: number, unit: number): string {
+function formatInUnit(value: number, unit: number): string {
   const digits = String(unit).length - 1;
   const whole = Math.floor(value / unit);
   const fraction = String(value % unit)
@@ -22,17 +22,17 @@ export function formatDuration(nanoseconds: number): string {
   const sign = nanoseconds < 0 ? "-" : "";
   if (value === 0) return "0s";
   if (value < MICROSECOND) return `${sign}${value}ns`;
-  if (value < MILLISECOND) return `${sign}${inUnit(value, MICROSECOND)}µs`;
-  if (value < SECOND) return `${sign}${inUnit(value, MILLISECOND)}ms`;
+  if (value < MILLISECOND) return `${sign}${formatInUnit(value, MICROSECOND)}µs`;
+  if (value < SECOND) return `${sign}${formatInUnit(value, MILLISECOND)}ms`;
   const minutes = Math.floor(value / (60 * SECOND));
-  const seconds = `${inUnit(value % (60 * SECOND), SECOND)}s`;
+  const seconds = `${formatInUnit(value % (60 * SECOND), SECOND)}s`;
   if (minutes === 0) return sign + seconds;
   if (minutes < 60) return `${sign}${minutes}m${seconds}`;
   return `${sign}${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`;
 }
 
 /** The error text of Go's time.ParseDuration for a text that `parseDuration` rejected. */
-export function durationErrorText(text: string, error: DurationError): string {
+export function formatDurationError(text: string, error: DurationError): string {
   switch (error.failure) {
     case "invalid":
       return `time: invalid duration ${quote(text)}`;

@@ -34,13 +34,13 @@ export function jsonArray(values: readonly string[]): string {
 }
 
 type Fields = readonly { readonly info: FieldInfo; readonly prefix: string }[];
-const fieldsOf = new WeakMap<object, Fields>();
+const fieldCache = new WeakMap<object, Fields>();
 
 function fieldsWithNames(type: MessageType<unknown>): Fields {
-  let fields = fieldsOf.get(type);
+  let fields = fieldCache.get(type);
   if (fields === undefined) {
     fields = type.fields().map((info) => ({ info, prefix: `${jsonString(info.name)}:` }));
-    fieldsOf.set(type, fields);
+    fieldCache.set(type, fields);
   }
   return fields;
 }

@@ -40,7 +40,7 @@ test("arbitrary bytes round-trip through quoting", () => {
   );
 });
 
-const readable: readonly (readonly [string, string | undefined])[] = [
+const unquoteCases: readonly (readonly [string, string | undefined])[] = [
   [String.raw`"\x41é\U0001F600\101"`, "Aé😀A"],
   ["`raw \\n text`", "raw \\n text"],
   ['"no end', undefined],
@@ -52,6 +52,6 @@ const readable: readonly (readonly [string, string | undefined])[] = [
   ["bare", undefined],
 ];
 
-for (const [text, value] of readable) {
+for (const [text, value] of unquoteCases) {
   test(`unquotePrefix reads ${text}`, () => assert.equal(unquotePrefix(text)?.value, value));
 }

@@ -37,17 +37,17 @@ function quotedAscii(): readonly string[] {
 }
 
 /** Matches text that needs no escaping. */
-const PLAIN = /^[ !#-[\]-~]*$/;
+const NO_ESCAPES_NEEDED = /^[ !#-[\]-~]*$/;
 
 /** Quotes bytes or text like Go's `%q`. */
 export function quote(value: Uint8Array | string): string {
-  if (typeof value === "string" && PLAIN.test(value)) return `"${value}"`;
+  if (typeof value === "string" && NO_ESCAPES_NEEDED.test(value)) return `"${value}"`;
   const bytes =
     typeof value === "string"
       ? toBytes(value)
       : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   const ascii = bytes.toString("latin1");
-  if (PLAIN.test(ascii)) return `"${ascii}"`;
+  if (NO_ESCAPES_NEEDED.test(ascii)) return `"${ascii}"`;
   const table = quotedAscii();
   let quoted = "";
   for (let i = 0; i < bytes.length; ) {
@@ -68,7 +68,7 @@ export function quoteRune(character: string): string {
   return `'${quoteCharacter(character)}'`;
 }
 
-const SIMPLE: Readonly<Record<string, number>> = {
+const UNESCAPED_BYTES: Readonly<Record<string, number>> = {
   a: 7,
   b: 8,
   f: 12,
@@ -89,7 +89,7 @@ function unescape(rest: string): { bytes: Buffer; length: number } | undefined {
   const [all, byte, short, long, octal, simple] = found;
   const length = all.length;
   if (byte !== undefined) return { bytes: Buffer.of(Number.parseInt(byte, 16)), length };
-  if (simple !== undefined) return { bytes: Buffer.of(SIMPLE[simple] ?? 0), length };
+  if (simple !== undefined) return { bytes: Buffer.of(UNESCAPED_BYTES[simple] ?? 0), length };
   if (octal !== undefined) {
     const value = Number.parseInt(octal, 8);
     return value > 255 ? undefined : { bytes: Buffer.of(value), length };

@@ -2,30 +2,30 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseBool, parseInt64, parseUint64, toSafeNumber } from "./strconv.ts";
 
-const syntax = (name: string, text: string): string =>
+const syntaxError = (name: string, text: string): string =>
   `strconv.${name}: parsing "${text}": invalid syntax`;
 
 test("parseInt64 accepts only signed decimal digits in base 10", () => {
   assert.deepEqual(parseInt64("-12", 10), { value: -12n });
   assert.deepEqual(parseInt64("+12", 10), { value: 12n });
   assert.deepEqual(parseInt64("9223372036854775807", 10), { value: 2n ** 63n - 1n });
-  assert.deepEqual(parseInt64("0x10", 10), { error: syntax("ParseInt", "0x10") });
-  assert.deepEqual(parseInt64("1_0", 10), { error: syntax("ParseInt", "1_0") });
-  assert.deepEqual(parseInt64("", 10), { error: syntax("ParseInt", "") });
-  assert.deepEqual(parseInt64("--1", 10), { error: syntax("ParseInt", "--1") });
+  assert.deepEqual(parseInt64("0x10", 10), { error: syntaxError("ParseInt", "0x10") });
+  assert.deepEqual(parseInt64("1_0", 10), { error: syntaxError("ParseInt", "1_0") });
+  assert.deepEqual(parseInt64("", 10), { error: syntaxError("ParseInt", "") });
+  assert.deepEqual(parseInt64("--1", 10), { error: syntaxError("ParseInt", "--1") });
 });
 
 test("hexadecimal IDs are parsed and range-checked", () => {
   assert.deepEqual(parseInt64("694d", 16), { value: 0x694dn });
   assert.deepEqual(parseUint64("ffffffffffffffff", 16), { value: 2n ** 64n - 1n });
-  assert.deepEqual(parseUint64("-1", 16), { error: syntax("ParseUint", "-1") });
+  assert.deepEqual(parseUint64("-1", 16), { error: syntaxError("ParseUint", "-1") });
   assert.deepEqual(parseInt64("ffffffffffffffff", 16), {
     error: 'strconv.ParseInt: parsing "ffffffffffffffff": value out of range',
   });
 });
 
 test("base 0 infers the base from the prefix", () => {
-  const read: readonly (readonly [string, bigint])[] = [
+  const cases: readonly (readonly [string, bigint])[] = [
     ["0x1F", 31n],
     ["0b101", 5n],
     ["0o17", 15n],
@@ -35,16 +35,16 @@ test("base 0 infers the base from the prefix", () => {
     ["0x_1f", 31n],
     ["-0x10", -16n],
   ];
-  for (const [text, value] of read) assert.deepEqual(parseInt64(text, 0), { value }, text);
+  for (const [text, value] of cases) assert.deepEqual(parseInt64(text, 0), { value }, text);
   for (const text of ["_1", "1_", "0x", "089", "abc"]) {
-    assert.deepEqual(parseInt64(text, 0), { error: syntax("ParseInt", text) }, text);
+    assert.deepEqual(parseInt64(text, 0), { error: syntaxError("ParseInt", text) }, text);
   }
 });
 
 test("parseBool accepts only Go's spellings", () => {
   assert.deepEqual(parseBool("T"), { value: true });
   assert.deepEqual(parseBool("False"), { value: false });
-  assert.deepEqual(parseBool("yes"), { error: syntax("ParseBool", "yes") });
+  assert.deepEqual(parseBool("yes"), { error: syntaxError("ParseBool", "yes") });
 });
 
 test("numbers beyond the safe integer range are clamped", () => {

@@ -15,12 +15,12 @@ const DIGITS: Readonly<Record<number, RegExp>> = {
 };
 const PREFIXES: Readonly<Record<number, string>> = { 2: "0b", 8: "0o", 10: "", 16: "0x" };
 
-function failure(name: string, text: string, why: string): { error: string } {
-  return { error: `strconv.${name}: parsing ${quote(text)}: ${why}` };
+function parseError(name: string, text: string, reason: string): { error: string } {
+  return { error: `strconv.${name}: parsing ${quote(text)}: ${reason}` };
 }
 
 /** Reads the base from the number's prefix. Underscores may separate the digits. */
-function withPrefix(text: string): { base: number; digits: string } {
+function splitBasePrefix(text: string): { base: number; digits: string } {
   const found = /^0([bBoOxX])(.*)$/s.exec(text);
   const base = { b: 2, o: 8, x: 16 }[found?.[1]?.toLowerCase() ?? ""];
   if (base !== undefined) return { base, digits: (found?.[2] ?? "").replaceAll(/_(?=.)/g, "") };
@@ -30,8 +30,8 @@ function withPrefix(text: string): { base: number; digits: string } {
     : { base: 10, digits };
 }
 
-function magnitude(text: string, base: number): bigint | undefined {
-  const plain = base === 0 ? withPrefix(text) : { base, digits: text };
+function parseMagnitude(text: string, base: number): bigint | undefined {
+  const plain = base === 0 ? splitBasePrefix(text) : { base, digits: text };
   if (!DIGITS[plain.base]?.test(plain.digits)) return undefined;
   return BigInt(`${PREFIXES[plain.base] ?? ""}${plain.digits}`);
 }
@@ -39,25 +39,25 @@ function magnitude(text: string, base: number): bigint | undefined {
 /** strconv.ParseInt(text, base, 64); base 0 reads the base from the text's prefix. */
 export function parseInt64(text: string, base: 0 | 10 | 16): Parsed<bigint> {
   const negative = text.startsWith("-");
-  const value = magnitude(text.replace(/^[+-]/, ""), base);
-  if (value === undefined) return failure("ParseInt", text, "invalid syntax");
+  const value = parseMagnitude(text.replace(/^[+-]/, ""), base);
+  if (value === undefined) return parseError("ParseInt", text, "invalid syntax");
   const signed = negative ? -value : value;
-  if (BigInt.asIntN(64, signed) !== signed) return failure("ParseInt", text, "value out of range");
+  if (BigInt.asIntN(64, signed) !== signed) return parseError("ParseInt", text, "value out of range");
   return { value: signed };
 }
 
 /** strconv.ParseUint(text, base, 64). */
 export function parseUint64(text: string, base: 0 | 10 | 16): Parsed<bigint> {
-  const value = magnitude(text, base);
-  if (value === undefined) return failure("ParseUint", text, "invalid syntax");
-  if (BigInt.asUintN(64, value) !== value) return failure("ParseUint", text, "value out of range");
+  const value = parseMagnitude(text, base);
+  if (value === undefined) return parseError("ParseUint", text, "invalid syntax");
+  if (BigInt.asUintN(64, value) !== value) return parseError("ParseUint", text, "value out of range");
   return { value };
 }
 
 export function parseBool(text: string): Parsed<boolean> {
   if (TRUE.has(text)) return { value: true };
   if (FALSE.has(text)) return { value: false };
-  return failure("ParseBool", text, "invalid syntax");
+  return parseError("ParseBool", text, "invalid syntax");
 }
 
 /** Converts to a `number`. A value beyond the safe integers becomes the nearest safe integer. */

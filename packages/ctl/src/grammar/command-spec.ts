@@ -63,12 +63,12 @@ export interface CommandSpec {
 /** A command and its ancestors, root first. */
 export type CommandPath = readonly [CommandSpec, ...CommandSpec[]];
 
-export function commandOf(path: CommandPath): CommandSpec {
+export function leafCommand(path: CommandPath): CommandSpec {
   return path[path.length - 1] as CommandSpec;
 }
 
 /** Returns the full command name, such as "kvorumctl lease grant". */
-export function pathName(path: CommandPath): string {
+export function fullCommandName(path: CommandPath): string {
   return path.map((command) => command.name).join(" ");
 }
 
@@ -88,7 +88,7 @@ function helpFlag(path: CommandPath): FlagSpec {
 
 /** The command's own flags, including those that its subcommands inherit. */
 export function localFlags(path: CommandPath): FlagSpec[] {
-  const command = commandOf(path);
+  const command = leafCommand(path);
   return [...(command.flags ?? []), ...(command.persistentFlags ?? []), helpFlag(path)];
 }
 

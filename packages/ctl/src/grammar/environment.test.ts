@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { flagsFromEnvironment } from "./environment.ts";
-import { scanArguments, scannedFlags } from "./flag-scan.ts";
+import { scanArguments, toFlagValues } from "./flag-scan.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
 
 const read = (args: string[], env: NodeJS.ProcessEnv) => {
-  const given = scannedFlags(GLOBAL_FLAGS, scanArguments(GLOBAL_FLAGS, args));
+  const given = toFlagValues(GLOBAL_FLAGS, scanArguments(GLOBAL_FLAGS, args));
   return flagsFromEnvironment(GLOBAL_FLAGS, given, env);
 };
 

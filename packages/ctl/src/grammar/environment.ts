@@ -15,23 +15,23 @@ export interface EnvironmentFlags {
   readonly unrecognized: readonly string[];
 }
 
-export function variableOf(flag: string): string {
+export function toEnvName(flag: string): string {
   return PREFIX + flag.toUpperCase().replaceAll("-", "_");
 }
 
 /** Reads the variables of `flags`. Ignores a value that cannot be parsed, as etcdctl does. */
 export function flagsFromEnvironment(
   flags: readonly FlagSpec[],
-  given: FlagValues,
+  cliFlags: FlagValues,
   env: NodeJS.ProcessEnv,
 ): EnvironmentFlags {
   const values = new Map<string, FlagValue>();
   const used = new Set<string>();
   const shadowed = new Set<string>();
   for (const flag of flags) {
-    const variable = variableOf(flag.name);
+    const variable = toEnvName(flag.name);
     const text = env[variable];
-    if (given.changed(flag.name)) {
+    if (cliFlags.changed(flag.name)) {
       shadowed.add(variable);
     } else if (text !== undefined && text !== "") {
       used.add(variable);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ROOT } from "../commands/root.ts";
-import { pathName } from "./command-spec.ts";
+import { fullCommandName } from "./command-spec.ts";
 import { findCommand } from "./find-command.ts";
 
-const found: readonly (readonly [string, string, string])[] = [
+const cases: readonly (readonly [string, string, string])[] = [
   ["get a", "kvorumctl get", "a"],
   ["--endpoints x get a", "kvorumctl get", "--endpoints x a"],
   ["--endpoints=x get a", "kvorumctl get", "--endpoints=x a"],
@@ -22,14 +22,14 @@ const found: readonly (readonly [string, string, string])[] = [
   ["", "kvorumctl", ""],
 ];
 
-for (const [line, path, args] of found) {
+for (const [line, path, args] of cases) {
   test(`"${line}" resolves to ${path}`, () => {
     const result = findCommand(
       ROOT,
       line.split(" ").filter((word) => word !== ""),
     );
     assert.equal(result.error, undefined);
-    assert.equal(pathName(result.path), path);
+    assert.equal(fullCommandName(result.path), path);
     assert.equal(result.args.join(" "), args);
   });
 }
@@ -44,14 +44,14 @@ test("abbreviations resolve to the same commands as in etcdctl", () => {
       const isUnambiguous =
         short === name || known.filter((one) => one.startsWith(short)).length === 1;
       if (isUnambiguous) {
-        assert.equal(pathName(findCommand(ROOT, [short]).path), `kvorumctl ${name}`);
+        assert.equal(fullCommandName(findCommand(ROOT, [short]).path), `kvorumctl ${name}`);
       }
     }
   }
-  assert.equal(pathName(findCommand(ROOT, ["snapshot", "s"]).path), "kvorumctl snapshot save");
-  assert.equal(pathName(findCommand(ROOT, ["snapshot", "st"]).path), "kvorumctl snapshot status");
-  assert.equal(pathName(findCommand(ROOT, ["t"]).path), "kvorumctl txn");
-  assert.equal(pathName(findCommand(ROOT, ["el"]).path), "kvorumctl elect");
+  assert.equal(fullCommandName(findCommand(ROOT, ["snapshot", "s"]).path), "kvorumctl snapshot save");
+  assert.equal(fullCommandName(findCommand(ROOT, ["snapshot", "st"]).path), "kvorumctl snapshot status");
+  assert.equal(fullCommandName(findCommand(ROOT, ["t"]).path), "kvorumctl txn");
+  assert.equal(fullCommandName(findCommand(ROOT, ["el"]).path), "kvorumctl elect");
   // These prefixes are ambiguous in etcdctl, so they are ambiguous here too.
   for (const name of ["e", "co", "a", "m", "l", "d"]) assert.ok(findCommand(ROOT, [name]).error);
 });

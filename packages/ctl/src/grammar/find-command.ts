@@ -6,11 +6,11 @@ import { distance } from "fastest-levenshtein";
 import { quote } from "../go/quote.ts";
 import {
   allFlags,
-  commandOf,
+  leafCommand,
   type CommandPath,
   type CommandSpec,
   isRunnable,
-  pathName,
+  fullCommandName,
 } from "./command-spec.ts";
 
 const SUGGESTION_DISTANCE_MAX = 2;
@@ -23,7 +23,7 @@ export interface FoundCommand {
 }
 
 /** Reports whether `argument` consumes the next one. As in Cobra, an unknown flag does. */
-function takesNext(path: CommandPath, argument: string): boolean {
+function consumesNextArg(path: CommandPath, argument: string): boolean {
   if (argument.includes("=") || !argument.startsWith("-")) return false;
   const flags = allFlags(path);
   if (argument.startsWith("--")) {
@@ -38,7 +38,7 @@ function firstPositional(path: CommandPath, args: readonly string[]): number {
   for (let i = 0; i < args.length; i++) {
     const argument = args[i] as string;
     if (argument === "--") return -1;
-    if (takesNext(path, argument)) {
+    if (consumesNextArg(path, argument)) {
       i++;
     } else if (argument !== "" && !argument.startsWith("-")) {
       return i;
@@ -65,7 +65,7 @@ function matchCommand(parent: CommandSpec, name: string): CommandSpec | undefine
 function suggestions(root: CommandSpec, name: string): string[] {
   const typed = name.toLowerCase();
   const commands = (root.commands ?? []).filter((command) => command.name !== "help");
-  const [own, etcdctl] = [true, false].map((isExtension) =>
+  const [extensions, etcdctl] = [true, false].map((isExtension) =>
     commands
       .filter((command) => (command.extension === true) === isExtension)
       .map((command) => command.name),
@@ -75,13 +75,13 @@ function suggestions(root: CommandSpec, name: string): string[] {
   );
   if (similar !== undefined && similar.length > 0) return similar;
   // The limit scales with the length, because any typo is within two edits of a name such as `ls`.
-  return (own ?? []).filter((known) => distance(typed, known) <= known.length / 3);
+  return (extensions ?? []).filter((known) => distance(typed, known) <= known.length / 3);
 }
 
 function unknownCommand(path: CommandPath, name: string): string {
-  const known = suggestions(commandOf(path), name);
+  const known = suggestions(leafCommand(path), name);
   const hint = known.map((suggestion) => `\t${suggestion}\n`).join("");
-  const text = `unknown command ${quote(name)} for ${quote(pathName(path))}`;
+  const text = `unknown command ${quote(name)} for ${quote(fullCommandName(path))}`;
   return hint === "" ? text : `${text}\n\nDid you mean this?\n${hint}`;
 }
 
@@ -89,10 +89,10 @@ export function findCommand(root: CommandSpec, args: readonly string[]): FoundCo
   let path: CommandPath = [root];
   let rest = args;
   for (;;) {
-    const at = firstPositional(path, rest);
-    const name = rest[at];
+    const index = firstPositional(path, rest);
+    const name = rest[index];
     if (name === undefined) return { path, args: rest };
-    const next = matchCommand(commandOf(path), name);
+    const next = matchCommand(leafCommand(path), name);
     if (next === undefined) {
       const isRoot = path.length === 1;
       return isRoot
@@ -100,6 +100,6 @@ export function findCommand(root: CommandSpec, args: readonly string[]): FoundCo
         : { path, args: rest };
     }
     path = [...path, next];
-    rest = rest.toSpliced(at, 1);
+    rest = rest.toSpliced(index, 1);
   }
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FlagSpec } from "./command-spec.ts";
-import { scanArguments, scannedFlags } from "./flag-scan.ts";
+import { scanArguments, toFlagValues } from "./flag-scan.ts";
 
 const FLAGS: readonly FlagSpec[] = [
   { name: "all", shorthand: "a", kind: "bool", usage: "" },
@@ -12,15 +12,15 @@ const FLAGS: readonly FlagSpec[] = [
   { name: "list", kind: "strings", default: ["x"], usage: "" },
 ];
 
-const given = (...args: string[]): unknown[] =>
+const parseFlags = (...args: string[]): unknown[] =>
   scanArguments(FLAGS, args).given.map(({ flag, value }) => [flag.name, value]);
 
 test("a value may follow its flag or an equals sign", () => {
-  assert.deepEqual(given("--limit", "5", "--limit=0x10"), [
+  assert.deepEqual(parseFlags("--limit", "5", "--limit=0x10"), [
     ["limit", 5],
     ["limit", 16],
   ]);
-  assert.deepEqual(given("-f", "x", "-fy", "-f=z", "-f="), [
+  assert.deepEqual(parseFlags("-f", "x", "-fy", "-f=z", "-f="), [
     ["format", "x"],
     ["format", "y"],
     ["format", "z"],
@@ -29,21 +29,21 @@ test("a value may follow its flag or an equals sign", () => {
 });
 
 test("a flag takes the next argument, even one that looks like a flag", () => {
-  assert.deepEqual(given("--format", "--all"), [["format", "--all"]]);
-  assert.deepEqual(given("--format", "--"), [["format", "--"]]);
+  assert.deepEqual(parseFlags("--format", "--all"), [["format", "--all"]]);
+  assert.deepEqual(parseFlags("--format", "--"), [["format", "--"]]);
 });
 
 test("a boolean never takes the next argument", () => {
   const scanned = scanArguments(FLAGS, ["--all", "true", "--bare=false"]);
   assert.deepEqual(scanned.args, ["true"]);
-  assert.deepEqual(given("--all", "--bare=false"), [
+  assert.deepEqual(parseFlags("--all", "--bare=false"), [
     ["all", true],
     ["bare", false],
   ]);
 });
 
 test("boolean shorthands can be grouped", () => {
-  assert.deepEqual(given("-abfx"), [
+  assert.deepEqual(parseFlags("-abfx"), [
     ["all", true],
     ["bare", true],
     ["format", "x"],
@@ -53,7 +53,7 @@ test("boolean shorthands can be grouped", () => {
 test("a single dash and everything after -- are positional arguments", () => {
   const scanned = scanArguments(FLAGS, ["k", "-", "--", "--all", "--"]);
   assert.deepEqual(scanned.args, ["k", "-", "--all", "--"]);
-  assert.equal(scanned.dashAt, 2);
+  assert.equal(scanned.dashIndex, 2);
 });
 
 const usageErrors: readonly (readonly [readonly string[], string])[] = [
@@ -92,13 +92,13 @@ for (const [args, error] of usageErrors) {
 
 test("a list flag replaces its default, and appends when repeated", () => {
   const scanned = scanArguments(FLAGS, ["--list=a,b", '--list="c,d"']);
-  assert.deepEqual(scannedFlags(FLAGS, scanned).strings("list"), ["a", "b", "c,d"]);
-  assert.deepEqual(scannedFlags(FLAGS, scanArguments(FLAGS, [])).strings("list"), ["x"]);
+  assert.deepEqual(toFlagValues(FLAGS, scanned).strings("list"), ["a", "b", "c,d"]);
+  assert.deepEqual(toFlagValues(FLAGS, scanArguments(FLAGS, [])).strings("list"), ["x"]);
 });
 
 test("the last value of a flag wins, lists append, and absent flags have their defaults", () => {
   const args = ["-f", "x", "-f", "y", "--list=a,b", "--list=c", "--bare=false"];
-  const flags = scannedFlags(FLAGS, scanArguments(FLAGS, args));
+  const flags = toFlagValues(FLAGS, scanArguments(FLAGS, args));
   assert.equal(flags.string("format"), "y");
   assert.deepEqual(flags.strings("list"), ["a", "b", "c"]);
   assert.deepEqual(
@@ -112,7 +112,7 @@ test("the last value of a flag wins, lists append, and absent flags have their d
       ["list", "[a,b,c]", true],
     ],
   );
-  assert.deepEqual(scannedFlags(FLAGS, scanArguments(FLAGS, [])).strings("list"), ["x"]);
+  assert.deepEqual(toFlagValues(FLAGS, scanArguments(FLAGS, [])).strings("list"), ["x"]);
 });
 
 const VERBATIM = [
@@ -124,7 +124,7 @@ test("positionals and values are not converted, unquoted or trimmed", () => {
   for (const text of VERBATIM) {
     assert.deepEqual(scanArguments(FLAGS, ["--all", text, "--", text]).args, [text, text]);
     for (const args of [["--format", text], [`--format=${text}`], ["-f", text]]) {
-      assert.deepEqual(given(...args), [["format", text]], JSON.stringify(args));
+      assert.deepEqual(parseFlags(...args), [["format", text]], JSON.stringify(args));
     }
   }
 });
@@ -145,27 +145,27 @@ test("an argument that looks like a flag is preserved as a flag value and after 
   for (const text of texts) {
     const scanned = scanArguments(FLAGS, ["--format", text, "--all", "--", text]);
     assert.deepEqual(scanned.args, [text]);
-    assert.equal(scannedFlags(FLAGS, scanned).string("format"), text);
-    assert.deepEqual(given(`--format=${text}`), [["format", text]]);
+    assert.equal(toFlagValues(FLAGS, scanned).string("format"), text);
+    assert.deepEqual(parseFlags(`--format=${text}`), [["format", text]]);
   }
 });
 
 test("a group of shorthands may end in a flag with a value", () => {
   for (const args of [["-af", "5"], ["-af5"], ["-af=5"]]) {
-    assert.deepEqual(given(...args), [
+    assert.deepEqual(parseFlags(...args), [
       ["all", true],
       ["format", "5"],
     ]);
   }
-  assert.deepEqual(given("-f.x=1"), [["format", ".x=1"]]);
-  assert.deepEqual(given("-ab=F"), [
+  assert.deepEqual(parseFlags("-f.x=1"), [["format", ".x=1"]]);
+  assert.deepEqual(parseFlags("-ab=F"), [
     ["all", true],
     ["bare", false],
   ]);
 });
 
 test("a repeated flag keeps its order across spellings", () => {
-  const values = given("-f", "1", "--format=2", "-f3", "--format", "4");
+  const values = parseFlags("-f", "1", "--format=2", "-f3", "--format", "4");
   assert.deepEqual(
     values,
     ["1", "2", "3", "4"].map((value) => ["format", value]),
@@ -173,8 +173,8 @@ test("a repeated flag keeps its order across spellings", () => {
 });
 
 test("a trailing -- is recorded unless it is a flag's value", () => {
-  assert.equal(scanArguments(FLAGS, ["k", "--"]).dashAt, 1);
-  assert.equal(scanArguments(FLAGS, ["k", "--format", "--"]).dashAt, undefined);
+  assert.equal(scanArguments(FLAGS, ["k", "--"]).dashIndex, 1);
+  assert.equal(scanArguments(FLAGS, ["k", "--format", "--"]).dashIndex, undefined);
 });
 
 test("parsing stops at the leftmost error", () => {
@@ -182,5 +182,5 @@ test("parsing stops at the leftmost error", () => {
   const scanned = scanArguments(FLAGS, args);
   assert.match(scanned.error ?? "", /^invalid argument "x" for "--wait"/);
   assert.deepEqual(scanned.args, ["a"]);
-  assert.equal(scannedFlags(FLAGS, scanned).string("format"), "x");
+  assert.equal(toFlagValues(FLAGS, scanned).string("format"), "x");
 });

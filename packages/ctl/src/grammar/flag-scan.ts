@@ -11,22 +11,22 @@ import yargsParser from "yargs-parser";
 import { quote, quoteRune } from "../go/quote.ts";
 import type { FlagSpec, FlagValue } from "./command-spec.ts";
 import { unitHint } from "./flag-units.ts";
-import { defaultOf, FlagValues, parseFlagValue } from "./flag-values.ts";
+import { defaultValue, FlagValues, parseFlagValue } from "./flag-values.ts";
 import { END, type Grammar, inlineValue, tokenize } from "./pflag-tokens.ts";
 
 /** One occurrence of a flag on the command line. */
-export interface GivenFlag {
+export interface FlagOccurrence {
   readonly flag: FlagSpec;
   readonly value: FlagValue;
 }
 
 export interface ScannedArguments {
   /** The occurrences of a repeated flag are in command-line order. */
-  readonly given: readonly GivenFlag[];
+  readonly given: readonly FlagOccurrence[];
   /** The positional arguments, in order, without the `--`. */
   readonly args: readonly string[];
   /** The number of `args` before `--`, or undefined if there is no `--`. */
-  readonly dashAt?: number;
+  readonly dashIndex?: number;
   /** The leftmost error. If it is set, the other fields cover only the arguments before it. */
   readonly error?: string;
 }
@@ -37,7 +37,7 @@ interface ParseResult extends ScannedArguments {
 }
 
 /** Disables the conversions that pflag does not have, and lets a value start with a dash. */
-const CONFIGURATION = {
+const PARSER_CONFIG = {
   "boolean-negation": false,
   "camel-case-expansion": false,
   "dot-notation": false,
@@ -81,14 +81,14 @@ function parse(grammar: Grammar, words: readonly string[]): ParseResult {
   const { flags } = grammar;
   const shorthands = flags.flatMap(({ name, shorthand }) => (shorthand ? [[shorthand, name]] : []));
   const argv = yargsParser(tokens, {
-    configuration: CONFIGURATION,
+    configuration: PARSER_CONFIG,
     narg: Object.fromEntries(flags.map(({ name }) => [name, 1])),
     alias: Object.fromEntries(shorthands.toReversed()) as Record<string, string>,
   });
   const positionals = argv._.map(String).filter((token) => token !== END);
   const afterDash = argv["--"]?.map(String).slice(0, -1);
 
-  const given: GivenFlag[] = [];
+  const given: FlagOccurrence[] = [];
   let error = positionals.map((token) => errors.get(token)).find(Boolean);
   let incomplete: FlagSpec | undefined;
   for (const [name, values] of Object.entries(argv)) {
@@ -111,7 +111,7 @@ function parse(grammar: Grammar, words: readonly string[]): ParseResult {
   return {
     given,
     args: [...positionals, ...(afterDash ?? [])].map(original),
-    ...(afterDash && { dashAt: positionals.length }),
+    ...(afterDash && { dashIndex: positionals.length }),
     ...(error && { error }),
     ...(incomplete && { incomplete }),
   };
@@ -124,7 +124,7 @@ export function scanArguments(
 ): ScannedArguments {
   const grammar = { flags, isExtensionCommand };
   const { incomplete, ...scanned } = parse(grammar, words);
-  if (scanned.error !== undefined) return upToFirstError(grammar, words, scanned.error);
+  if (scanned.error !== undefined) return scanUpToFirstError(grammar, words, scanned.error);
   if (incomplete === undefined) return scanned;
   const { name, shorthand = "" } = incomplete;
   const isLong = words.at(-1) === `--${name}`;
@@ -136,7 +136,7 @@ export function scanArguments(
  * pflag stops at the leftmost error, but yargs-parser does not report positions. A binary search finds the shortest
  * prefix of the arguments that fails.
  */
-function upToFirstError(
+function scanUpToFirstError(
   grammar: Grammar,
   words: readonly string[],
   anyError: string,
@@ -153,8 +153,8 @@ function upToFirstError(
 }
 
 /** Returns the values of the given flags and the defaults of all others. */
-export function scannedFlags(flags: readonly FlagSpec[], scanned: ScannedArguments): FlagValues {
-  const values = new Map(flags.map((flag) => [flag.name, defaultOf(flag)]));
+export function toFlagValues(flags: readonly FlagSpec[], scanned: ScannedArguments): FlagValues {
+  const values = new Map(flags.map((flag) => [flag.name, defaultValue(flag)]));
   const changed = new Set<string>();
   for (const { flag, value } of scanned.given) {
     // A repeated list flag appends to its earlier values. Its first use replaces the default.

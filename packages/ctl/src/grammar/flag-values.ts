@@ -1,6 +1,6 @@
 /** Parses flag values and provides typed access to them by flag name. */
 import { parseDuration } from "@kvorum/proto";
-import { durationErrorText, formatDuration } from "../go/duration.ts";
+import { formatDurationError, formatDuration } from "../go/duration.ts";
 import { type Parsed, parseBool, parseInt64, parseUint64, toSafeNumber } from "../go/strconv.ts";
 import type { FlagKind, FlagSpec, FlagValue } from "./command-spec.ts";
 import { normalizeUnit } from "./flag-units.ts";
@@ -14,12 +14,12 @@ const ZERO: Readonly<Record<FlagKind, FlagValue>> = {
   duration: 0,
 };
 
-export function defaultOf(flag: FlagSpec): FlagValue {
+export function defaultValue(flag: FlagSpec): FlagValue {
   return flag.default ?? ZERO[flag.kind];
 }
 
 export function isDefaultZero(flag: FlagSpec): boolean {
-  const value = defaultOf(flag);
+  const value = defaultValue(flag);
   return Array.isArray(value) ? value.length === 0 : value === ZERO[flag.kind];
 }
 
@@ -42,8 +42,8 @@ function parseList(text: string): Parsed<readonly string[]> {
 }
 
 /** Parses a flag's value. The error messages match Go's. */
-export function parseFlagValue(flag: FlagSpec, given: string): Parsed<FlagValue> {
-  const text = normalizeUnit(flag, given);
+export function parseFlagValue(flag: FlagSpec, rawText: string): Parsed<FlagValue> {
+  const text = normalizeUnit(flag, rawText);
   switch (flag.kind) {
     case "bool":
       return parseBool(text);
@@ -59,14 +59,14 @@ export function parseFlagValue(flag: FlagSpec, given: string): Parsed<FlagValue>
       return parseUint64(text, 0);
     case "duration": {
       const parsed = parseDuration(text);
-      if (parsed.failure !== undefined) return { error: durationErrorText(text, parsed) };
+      if (parsed.failure !== undefined) return { error: formatDurationError(text, parsed) };
       return { value: parsed.nanoseconds };
     }
   }
 }
 
 /** Formats a value as Go does. */
-export function valueText(kind: FlagKind, value: FlagValue): string {
+export function formatFlagValue(kind: FlagKind, value: FlagValue): string {
   if (kind === "duration") return formatDuration(Number(value));
   return Array.isArray(value) ? `[${value.join(",")}]` : String(value);
 }
@@ -113,7 +113,7 @@ export class FlagValues {
 
   /** Formats the value as Go does. */
   text({ name, kind }: FlagSpec): string {
-    return valueText(kind, this.#get(name));
+    return formatFlagValue(kind, this.#get(name));
   }
 
   /** Returns a copy with the given flags set. */

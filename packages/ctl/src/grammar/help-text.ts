@@ -1,19 +1,19 @@
 /** Renders help and usage text in Cobra's format. */
 import { quote } from "../go/quote.ts";
 import {
-  commandOf,
+  leafCommand,
   type CommandPath,
   type CommandSpec,
   type FlagSpec,
   inheritedFlags,
   isRunnable,
   localFlags,
-  pathName,
+  fullCommandName,
 } from "./command-spec.ts";
-import { defaultOf, isDefaultZero, valueText } from "./flag-values.ts";
+import { defaultValue, isDefaultZero, formatFlagValue } from "./flag-values.ts";
 
 const NAME_WIDTH_MIN = 11;
-export const OWN_FLAGS = "Flags that etcdctl does not have:";
+export const EXTENSION_FLAGS_HEADING = "Flags that etcdctl does not have:";
 
 /** Highlights section headings on a terminal. */
 export type Emphasis = (text: string) => string;
@@ -22,9 +22,9 @@ const plain: Emphasis = (text) => text;
 const byName = (a: { name: string }, b: { name: string }): number =>
   a.name < b.name ? -1 : Number(a.name > b.name);
 
-function defaultText(flag: FlagSpec): string {
-  const value = defaultOf(flag);
-  return flag.kind === "string" ? quote(String(value)) : valueText(flag.kind, value);
+function formatDefault(flag: FlagSpec): string {
+  const value = defaultValue(flag);
+  return flag.kind === "string" ? quote(String(value)) : formatFlagValue(flag.kind, value);
 }
 
 /** Formats one line per flag, with aligned descriptions. */
@@ -36,7 +36,7 @@ export function flagUsages(flags: readonly FlagSpec[]): string {
   });
   const width = Math.max(0, ...heads.map((head) => head.length)) + 3;
   const lines = visible.map((flag, i) => {
-    const defaultNote = isDefaultZero(flag) ? "" : ` (default ${defaultText(flag)})`;
+    const defaultNote = isDefaultZero(flag) ? "" : ` (default ${formatDefault(flag)})`;
     return `${(heads[i] ?? "").padEnd(width)}${flag.usage}${defaultNote}\n`;
   });
   return lines.join("");
@@ -71,7 +71,7 @@ const GROUPS = [
 ] as const;
 
 function useLine(path: CommandPath): string {
-  const command = commandOf(path);
+  const command = leafCommand(path);
   const parents = path.slice(0, -1).map(({ name }) => name);
   return [...parents, command.use].join(" ") + (command.plainUseLine === true ? "" : " [flags]");
 }
@@ -82,16 +82,16 @@ function flagSection(title: string, flags: readonly FlagSpec[]): string {
 }
 
 /** Returns the usage text that is printed after a usage error. It ends with a newline. */
-export function usageText(
+export function formatUsage(
   path: CommandPath,
   strong: Emphasis = plain,
-  example: string | undefined = commandOf(path).example,
+  example: string | undefined = leafCommand(path).example,
 ): string {
-  const command = commandOf(path);
+  const command = leafCommand(path);
   const hasCommands = (command.commands ?? []).length > 0;
   const parts = [strong("Usage:")];
   if (isRunnable(command)) parts.push(`\n  ${useLine(path)}`);
-  if (hasCommands) parts.push(`\n  ${pathName(path)} [command]`);
+  if (hasCommands) parts.push(`\n  ${fullCommandName(path)} [command]`);
   if (example !== undefined) parts.push(`\n\n${strong("Examples:")}\n${example}`);
   if (hasCommands) parts.push(commandSection(command, strong));
   const flags = localFlags(path);
@@ -102,21 +102,21 @@ export function usageText(
       flags.filter((flag) => !isExtension(flag)),
     ),
   );
-  parts.push(flagSection(strong(OWN_FLAGS), flags.filter(isExtension)));
+  parts.push(flagSection(strong(EXTENSION_FLAGS_HEADING), flags.filter(isExtension)));
   parts.push(flagSection(strong("Global Flags:"), inheritedFlags(path)));
   if (hasCommands) {
-    parts.push(`\n\nRun "${pathName(path)} [command] --help" to see a command's usage and flags.`);
+    parts.push(`\n\nRun "${fullCommandName(path)} [command] --help" to see a command's usage and flags.`);
   }
   return `${parts.join("")}\n`;
 }
 
 /** Returns a command's help page. */
-export function helpText(path: CommandPath, strong: Emphasis = plain, example?: string): string {
-  const command = commandOf(path);
+export function formatHelp(path: CommandPath, strong: Emphasis = plain, example?: string): string {
+  const command = leafCommand(path);
   const description = (command.long ?? command.short).trimEnd();
   const root = path[0].name;
   return (
-    `${description}\n\n${usageText(path, strong, example)}` +
+    `${description}\n\n${formatUsage(path, strong, example)}` +
     `Run "${root} options" to list the flags that every command accepts.\n`
   );
 }

@@ -48,7 +48,7 @@ export function inlineValue(token: string): string | undefined {
 /** A flag argument: `head` is the part up to the attached value. */
 type FlagWord = { flag: FlagSpec; head: string; value: string | undefined } | { error: string };
 
-function longFlag({ flags }: Grammar, word: string): FlagWord {
+function parseLongFlag({ flags }: Grammar, word: string): FlagWord {
   if (/^--[-=]/.test(word)) return { error: `bad flag syntax: ${word}` };
   const [head = ""] = word.split("=", 1);
   const flag = flags.find(({ name }) => head === `--${name}`);
@@ -57,14 +57,14 @@ function longFlag({ flags }: Grammar, word: string): FlagWord {
 }
 
 /** Finds the last flag in a group of shorthands. All flags before it are booleans. */
-function shortFlag({ flags }: Grammar, word: string): FlagWord {
-  for (let at = 1; ; at++) {
-    const [letter = ""] = word.slice(at);
+function parseShortFlag({ flags }: Grammar, word: string): FlagWord {
+  for (let pos = 1; ; pos++) {
+    const [letter = ""] = word.slice(pos);
     const flag = flags.find(({ shorthand }) => shorthand === letter);
     if (flag === undefined) {
-      return { error: `unknown shorthand flag: ${quoteRune(letter)} in -${word.slice(at)}` };
+      return { error: `unknown shorthand flag: ${quoteRune(letter)} in -${word.slice(pos)}` };
     }
-    const [head, rest] = [word.slice(0, at + 1), word.slice(at + 1)];
+    const [head, rest] = [word.slice(0, pos + 1), word.slice(pos + 1)];
     if (/^=./s.test(rest)) return { flag, head, value: rest.slice(1) };
     if (flag.kind !== "bool" || rest === "") return { flag, head, value: rest || undefined };
   }
@@ -73,7 +73,7 @@ function shortFlag({ flags }: Grammar, word: string): FlagWord {
 export function tokenize(grammar: Grammar, words: readonly string[]): Tokens {
   const originals = new Map<string, string>();
   const errors = new Map<string, string>();
-  const standIn = (token: string, word: string): string => {
+  const substitute = (token: string, word: string): string => {
     originals.set(token, word);
     return token;
   };
@@ -83,9 +83,9 @@ export function tokenize(grammar: Grammar, words: readonly string[]): Tokens {
     const tag = `${MARK}${index}`;
     const reject = (error: string): string => {
       errors.set(tag, error);
-      return standIn(tag, word);
+      return substitute(tag, word);
     };
-    const found = word.startsWith("--") ? longFlag(grammar, word) : shortFlag(grammar, word);
+    const found = word.startsWith("--") ? parseLongFlag(grammar, word) : parseShortFlag(grammar, word);
     if ("error" in found) return reject(found.error);
     const { flag, head, value = flag.kind === "bool" ? "true" : undefined } = found;
     if (value === undefined) return word;
@@ -94,13 +94,13 @@ export function tokenize(grammar: Grammar, words: readonly string[]): Tokens {
     const isPrefixSwitch =
       grammar.isExtensionCommand && head === "--prefix" && flag.kind === "bool";
     if (!isPrefixSwitch || parseBool(value).error === undefined || (dash >= 0 && index > dash)) {
-      return standIn(`${head}=${tag}=${value}`, word);
+      return substitute(`${head}=${tag}=${value}`, word);
     }
     // An unset variable must not select all keys.
     if (value === "") {
       return reject("--prefix= is empty; give a prefix, or --prefix '' for all keys");
     }
-    return [standIn(`${head}=${tag}=true`, word), standIn(tag, value)];
+    return [substitute(`${head}=${tag}=true`, word), substitute(tag, value)];
   });
   return { tokens: [...tokens, END], original: (token) => originals.get(token) ?? token, errors };
 }

@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { ROOT } from "../commands/root.ts";
 import {
   allFlags,
-  commandOf,
+  leafCommand,
   type CommandPath,
   isExtensionCommand,
-  pathName,
+  fullCommandName,
 } from "./command-spec.ts";
 import { findCommand } from "./find-command.ts";
 import type { ScannedArguments } from "./flag-scan.ts";
@@ -17,21 +17,21 @@ function scan(line: string): ScannedArguments {
   return scanCommand(path, args);
 }
 
-function valuesOf(line: string): Readonly<Record<string, unknown>> {
+function parseFlags(line: string): Readonly<Record<string, unknown>> {
   const { given, error } = scan(line);
   assert.equal(error, undefined, line);
   return Object.fromEntries(given.map(({ flag, value }) => [flag.name, value]));
 }
 
-function pathsBelow(path: CommandPath): CommandPath[] {
-  const children = commandOf(path).commands ?? [];
-  return [path, ...children.flatMap((child) => pathsBelow([...path, child]))];
+function listCommandPaths(path: CommandPath): CommandPath[] {
+  const children = leafCommand(path).commands ?? [];
+  return [path, ...children.flatMap((child) => listCommandPaths([...path, child]))];
 }
 
-const SWALLOWED = /^flag needs an argument: --[\w-]+ is followed by /;
+const FOLLOWED_BY_FLAG_ERROR = /^flag needs an argument: --[\w-]+ is followed by /;
 
 test("no flag consumes another flag as its value if either is Kvorum-specific", () => {
-  for (const path of pathsBelow([ROOT])) {
+  for (const path of listCommandPaths([ROOT])) {
     for (const flag of allFlags(path).filter(({ kind }) => kind !== "bool")) {
       const isExtension = isExtensionCommand(path) || flag.extension === true;
       const others = isExtension ? ["--dry-rnu", "--hex", "-h", "-prune", "--", "—force"] : [];
@@ -39,7 +39,7 @@ test("no flag consumes another flag as its value if either is Kvorum-specific", 
       for (const next of ["--dry-run", "--dry-run=true", "--context=test", ...others]) {
         for (const spelling of spellings) {
           const { error = "" } = scanCommand(path, [spelling, next]);
-          assert.match(error, SWALLOWED, `${pathName(path)} ${spelling} ${next}`);
+          assert.match(error, FOLLOWED_BY_FLAG_ERROR, `${fullCommandName(path)} ${spelling} ${next}`);
         }
       }
     }
@@ -53,7 +53,7 @@ test("a flag before the command name does not consume --dry-run", () => {
     "--user --dry-run del a",
     "member --name --dry-run replace m1",
   ]) {
-    assert.match(scan(line).error ?? "", SWALLOWED, line);
+    assert.match(scan(line).error ?? "", FOLLOWED_BY_FLAG_ERROR, line);
   }
 });
 
@@ -62,20 +62,20 @@ test("the error omits an argument that may be a password", () => {
 });
 
 test("flag values may start with a dash", () => {
-  assert.deepEqual(valuesOf("ls --separator=--x"), { separator: "--x" });
-  assert.deepEqual(valuesOf("ls --separator -"), { separator: "-" });
-  assert.deepEqual(valuesOf("ls --separator ->"), { separator: "->" });
-  assert.deepEqual(valuesOf("queue add q --priority -5"), { priority: -5 });
-  assert.deepEqual(valuesOf("get a --context="), { context: "" });
-  assert.deepEqual(valuesOf("del a --password --prefix"), { password: "--prefix" });
-  assert.deepEqual(valuesOf("del a --password -one"), { password: "-one" });
+  assert.deepEqual(parseFlags("ls --separator=--x"), { separator: "--x" });
+  assert.deepEqual(parseFlags("ls --separator -"), { separator: "-" });
+  assert.deepEqual(parseFlags("ls --separator ->"), { separator: "->" });
+  assert.deepEqual(parseFlags("queue add q --priority -5"), { priority: -5 });
+  assert.deepEqual(parseFlags("get a --context="), { context: "" });
+  assert.deepEqual(parseFlags("del a --password --prefix"), { password: "--prefix" });
+  assert.deepEqual(parseFlags("del a --password -one"), { password: "-one" });
 });
 
 test("a boolean --prefix of an extension command accepts --prefix=VALUE", () => {
   for (const command of ["history", "undo", "cp", "mv", "diff"]) {
     assert.deepEqual(scan(`${command} --prefix=/a/ /b/`), scan(`${command} --prefix /a/ /b/`));
   }
-  assert.deepEqual(valuesOf("undo a --prefix=false"), { prefix: false });
+  assert.deepEqual(parseFlags("undo a --prefix=false"), { prefix: false });
   assert.deepEqual(scan("undo a --prefix=true").args, ["a"]);
   assert.deepEqual(scan("cp /a/ --prefix=-b -- --prefix=/c/").args, ["/a/", "-b", "--prefix=/c/"]);
   assert.match(scan("undo --prefix= --to 5").error ?? "", /^--prefix= is empty/);
@@ -83,11 +83,11 @@ test("a boolean --prefix of an extension command accepts --prefix=VALUE", () => 
 });
 
 test("sizes and durations take units", () => {
-  assert.deepEqual(valuesOf("lead x --ttl 2m --grace 5"), { ttl: 120, grace: 5 });
-  assert.deepEqual(valuesOf("lock x --ttl 1d"), { ttl: 86_400 });
-  assert.deepEqual(valuesOf("member invite --ttl 1w"), { ttl: 604_800e9 });
-  assert.deepEqual(valuesOf("member invite --ttl 90"), { ttl: 90e9 });
-  assert.deepEqual(valuesOf("get a --max-recv-bytes 4MiB --max-request-bytes 010"), {
+  assert.deepEqual(parseFlags("lead x --ttl 2m --grace 5"), { ttl: 120, grace: 5 });
+  assert.deepEqual(parseFlags("lock x --ttl 1d"), { ttl: 86_400 });
+  assert.deepEqual(parseFlags("member invite --ttl 1w"), { ttl: 604_800e9 });
+  assert.deepEqual(parseFlags("member invite --ttl 90"), { ttl: 90e9 });
+  assert.deepEqual(parseFlags("get a --max-recv-bytes 4MiB --max-request-bytes 010"), {
     "max-recv-bytes": 4 * 1024 ** 2,
     "max-request-bytes": 8,
   });

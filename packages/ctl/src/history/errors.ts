@@ -1,13 +1,13 @@
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { HistoryPoint } from "./history.ts";
-import { zonedTimeText } from "../printers/wall-time.ts";
+import { formatZonedTime } from "../printers/wall-time.ts";
 
 /** Formats a revision with its time, e.g. `revision 120 of 2026-12-21 14:00:03 +01:00`. */
 export function formatHistoryPoint({ revision, time }: HistoryPoint): string {
   return time === undefined
     ? `revision ${revision}`
-    : `revision ${revision} of ${zonedTimeText(time)}`;
+    : `revision ${revision} of ${formatZonedTime(time)}`;
 }
 
 export class HistoryUnavailableError extends CtlError {

@@ -5,12 +5,12 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { Spool } from "../input/spool.ts";
-import { type Page, type PageOptions, pagesOf, type Store } from "../keyspace/pages.ts";
+import { type Page, type PageOptions, readPages, type Store } from "../keyspace/pages.ts";
 import { HistoryUnavailableError } from "./errors.ts";
 import { eventsBetween } from "./events-between.ts";
 import {
   type Change,
-  changeOf,
+  eventToChange,
   type ChangeQuery,
   type HistoryPoint,
   type History,
@@ -25,7 +25,7 @@ export class EtcdHistory implements History {
   readonly survivesCompaction = false;
   readonly #store: Store;
   /** The revision of the last compaction, 0 if there was none; undefined until it is known. */
-  #compacted: number | undefined;
+  #compactRevision: number | undefined;
 
   constructor(store: Store) {
     this.#store = store;
@@ -39,12 +39,12 @@ export class EtcdHistory implements History {
   async oldest(range: KeyRange): Promise<HistoryPoint> {
     try {
       // Receiving the first event, or reaching the end without one, proves that there was no compaction.
-      if (this.#compacted === undefined) await this.#eventsFrom(range, 1, 1).next();
-      this.#compacted ??= 0;
+      if (this.#compactRevision === undefined) await this.#eventsFrom(range, 1, 1).next();
+      this.#compactRevision ??= 0;
     } catch (error) {
       if (!(error instanceof WatchCompactedError)) throw error;
     }
-    return { revision: this.#compacted ?? 0 };
+    return { revision: this.#compactRevision ?? 0 };
   }
 
   async *changes(range: KeyRange, query: ChangeQuery = {}): AsyncGenerator<Change, void, void> {
@@ -59,7 +59,7 @@ export class EtcdHistory implements History {
       for await (const records of spool.readBackward()) {
         for (const record of records) {
           if (remaining-- === 0) return;
-          yield changeOf(Event.decode(record));
+          yield eventToChange(Event.decode(record));
         }
       }
     } finally {
@@ -81,7 +81,7 @@ export class EtcdHistory implements History {
     };
     try {
       await addEvents(from ?? 1);
-      if (from === undefined) this.#compacted = 0;
+      if (from === undefined) this.#compactRevision = 0;
     } catch (error) {
       // If the watch was compacted after it delivered events, resuming would leave a gap.
       if (!(error instanceof WatchCompactedError) || hasAny) throw error;
@@ -98,7 +98,7 @@ export class EtcdHistory implements History {
     options: PageOptions & { readonly revision: number },
   ): AsyncGenerator<Page, void, void> {
     try {
-      yield* pagesOf(this.#store, range, options);
+      yield* readPages(this.#store, range, options);
     } catch (error) {
       const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
       if (!isCompacted) throw error;
@@ -112,7 +112,7 @@ export class EtcdHistory implements History {
 
   async #newestRevision({ key }: KeyRange): Promise<number> {
     const { client, call } = this.#store;
-    const { header } = await call((limits) => client.kv.range({ key, keysOnly: true }, limits));
+    const { header } = await call((options) => client.kv.range({ key, keysOnly: true }, options));
     return header?.revision ?? 0;
   }
 
@@ -120,7 +120,7 @@ export class EtcdHistory implements History {
     try {
       yield* eventsBetween(this.#store, range, [from, to]);
     } catch (error) {
-      if (error instanceof WatchCompactedError) this.#compacted = error.compactRevision;
+      if (error instanceof WatchCompactedError) this.#compactRevision = error.compactRevision;
       throw error;
     }
   }

@@ -15,7 +15,7 @@ export interface HistorySource {
 const PROBE_TIMEOUT_MS = 2000;
 
 /** Probes with `key`, because the user may not have permission to read any other key. */
-export async function longestHistory(
+export async function findLongestHistory(
   { client, call }: Store,
   key: Uint8Array,
 ): Promise<HistorySource> {
@@ -24,8 +24,8 @@ export async function longestHistory(
     signal?: AbortSignal,
   ): Promise<HistorySource> => {
     const target = { ...(endpoint !== undefined && { endpoint }), ...(signal && { signal }) };
-    const { reach } = await call((limits) =>
-      client.history.rangeAt({ key, keysOnly: true }, { ...limits, ...target }),
+    const { reach } = await call((options) =>
+      client.history.rangeAt({ key, keysOnly: true }, { ...options, ...target }),
     );
     return { reach: reach ?? { revision: 0, time: 0 }, endpoint };
   };

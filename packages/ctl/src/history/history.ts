@@ -29,7 +29,7 @@ export interface Change {
   readonly origin?: Origin | undefined;
 }
 
-export function changeOf({ type, kv, prevKv }: Event): Change {
+export function eventToChange({ type, kv, prevKv }: Event): Change {
   return {
     revision: kv?.modRevision ?? 0,
     key: kv?.key ?? EMPTY_BYTES,

@@ -53,7 +53,7 @@ export class IncompleteRanges {
   }
 
   /** A warning without final punctuation, or undefined if the state is fully known. */
-  get text(): string | undefined {
+  get warning(): string | undefined {
     const [first, ...others] = this.#ranges;
     if (first === undefined) return undefined;
     const more = others.length === 0 ? "" : ` (and ${others.length} more)`;

@@ -8,27 +8,27 @@ import { HistoryUnavailableError, NoTimestampsError } from "./errors.ts";
 import type { HistorySource } from "./history-source.ts";
 import {
   type Change,
-  changeOf,
+  eventToChange,
   type ChangeQuery,
   type HistoryPoint,
   type History,
   type HistoryPage,
 } from "./history.ts";
 import type { TimeSpec } from "./time-spec.ts";
-import { zonedTimeText } from "../printers/wall-time.ts";
+import { formatZonedTime } from "../printers/wall-time.ts";
 
-const optionalTime = (time: number): number | undefined => (time === 0 ? undefined : time);
+const timeOrUndefined = (time: number): number | undefined => (time === 0 ? undefined : time);
 
 export class KvorumHistory implements History {
   readonly survivesCompaction = true;
   readonly #store: Store;
   readonly #oldest: HistoryPoint;
-  readonly #member: { readonly endpoint?: string };
+  readonly #callOptions: { readonly endpoint?: string };
 
   constructor(store: Store, { reach, endpoint }: HistorySource) {
     this.#store = store;
-    this.#oldest = { revision: reach.revision, time: optionalTime(reach.time) };
-    this.#member = endpoint === undefined ? {} : { endpoint };
+    this.#oldest = { revision: reach.revision, time: timeOrUndefined(reach.time) };
+    this.#callOptions = endpoint === undefined ? {} : { endpoint };
   }
 
   async resolve(when: TimeSpec): Promise<HistoryPoint> {
@@ -37,9 +37,9 @@ export class KvorumHistory implements History {
     try {
       const { revision = 0, time = 0 } = when;
       const found = await call((options) =>
-        client.history.revisionAt({ revision, time }, { ...options, ...this.#member }),
+        client.history.revisionAt({ revision, time }, { ...options, ...this.#callOptions }),
       );
-      return { revision: found.revision, time: optionalTime(found.time) };
+      return { revision: found.revision, time: timeOrUndefined(found.time) };
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       if (error.is(EtcdErrors.compacted)) throw this.#unavailableError(when);
@@ -57,7 +57,7 @@ export class KvorumHistory implements History {
     if (from !== 0 && from < this.#oldest.revision) {
       throw this.#unavailableError({ revision: from });
     }
-    const parts = this.#store.client.history.changes(
+    const responses = this.#store.client.history.changes(
       {
         ...range,
         fromRevision: from,
@@ -66,11 +66,11 @@ export class KvorumHistory implements History {
         newestFirst: true,
         prevKv: true,
       },
-      this.#member,
+      this.#callOptions,
     );
-    for await (const { changes } of parts) {
+    for await (const { changes } of responses) {
       for (const { event, origin } of changes) {
-        if (event !== undefined) yield { ...changeOf(event), origin };
+        if (event !== undefined) yield { ...eventToChange(event), origin };
       }
     }
   }
@@ -80,13 +80,13 @@ export class KvorumHistory implements History {
     { revision, keysOnly = false }: PageOptions & { readonly revision: number },
   ): AsyncGenerator<HistoryPage, void, void> {
     if (revision < this.#oldest.revision) throw this.#unavailableError({ revision });
-    const parts = this.#store.client.history.rangeAtStream(
+    const responses = this.#store.client.history.rangeAtStream(
       { ...range, revision, keysOnly },
-      this.#member,
+      this.#callOptions,
     );
     // Hold back one page, so that `more` tells the caller whether another follows.
     let last: HistoryPage = { revision, kvs: [], more: false };
-    for await (const { kvs, unknown } of parts) {
+    for await (const { kvs, unknown } of responses) {
       if (unknown.length > 0) last = { ...last, unknown };
       if (kvs.length === 0) continue;
       if (last.kvs.length > 0) yield { ...last, more: true };
@@ -105,7 +105,7 @@ export class KvorumHistory implements History {
     };
     for await (const { unknown } of this.#store.client.history.rangeAtStream(
       request,
-      this.#member,
+      this.#callOptions,
     )) {
       return unknown.length === 0;
     }
@@ -114,9 +114,9 @@ export class KvorumHistory implements History {
 
   #unavailableError({ revision, time }: TimeSpec): CtlError {
     if (revision === undefined && this.#oldest.time === undefined) {
-      return new NoTimestampsError(zonedTimeText(time));
+      return new NoTimestampsError(formatZonedTime(time));
     }
-    const requested = revision === undefined ? zonedTimeText(time) : `revision ${revision}`;
+    const requested = revision === undefined ? formatZonedTime(time) : `revision ${revision}`;
     return new HistoryUnavailableError(requested, this.#oldest);
   }
 }

@@ -14,14 +14,14 @@ export interface UndoTarget {
 }
 
 /** Returns the revision just before the last change of a key. */
-export async function beforeLastChange(
+export async function findUndoTarget(
   store: Store,
   history: History,
   range: KeyRange,
 ): Promise<UndoTarget> {
   const { key } = range;
-  const { kvs } = await store.call((limits) =>
-    store.client.kv.range({ key, keysOnly: true }, limits),
+  const { kvs } = await store.call((options) =>
+    store.client.kv.range({ key, keysOnly: true }, options),
   );
   const [current] = kvs;
   if (current !== undefined) {

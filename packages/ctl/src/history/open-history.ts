@@ -1,13 +1,13 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Store } from "../keyspace/pages.ts";
-import { longestHistory } from "./history-source.ts";
+import { findLongestHistory } from "./history-source.ts";
 import type { History } from "./history.ts";
 
 /** Detects the cluster's history support by probing with a key of the range. */
 export async function openHistory(store: Store, { key }: Pick<KeyRange, "key">): Promise<History> {
   try {
-    const source = await longestHistory(store, key);
+    const source = await findLongestHistory(store, key);
     const { KvorumHistory } = await import("./kvorum-history.ts");
     return new KvorumHistory(store, source);
   } catch (error) {

@@ -3,7 +3,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { EtcdError } from "@kvorum/proto";
 import { toBytes } from "../go/byte-string.ts";
-import { oneKey, withPrefix } from "../input/key-range.ts";
+import { singleKeyRange, prefixRange } from "../input/key-range.ts";
 import { formatKey } from "../printers/key-text.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
 import type { History } from "./history.ts";
@@ -14,7 +14,7 @@ async function hasKeys(
   history: History | undefined,
   isPrefix: boolean,
 ): Promise<boolean> {
-  const range = (isPrefix ? withPrefix : oneKey)(name);
+  const range = (isPrefix ? prefixRange : singleKeyRange)(name);
   if ((await new PinnedReader(store).count(range)) > 0) return true;
   for await (const _ of history?.changes(range, { limit: 1 }) ?? []) return true;
   return false;
@@ -31,6 +31,6 @@ export async function rejectIfPrefix(store: Store, name: string, history?: Histo
       throw error;
     }));
   if (!isDirectory) return;
-  const text = `key ${formatKey(toBytes(name))} not found; to match keys with this prefix, add --prefix`;
-  throw new CtlError(ExitCode.error, text);
+  const message = `key ${formatKey(toBytes(name))} not found; to match keys with this prefix, add --prefix`;
+  throw new CtlError(ExitCode.error, message);
 }

@@ -8,7 +8,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { WatchCompactedError, type Watcher } from "@kvorum/client";
 import { type KeyValue, Maintenance } from "@kvorum/proto";
-import { fromKey, type KeyRange } from "../input/key-range.ts";
+import { fromKeyRange, type KeyRange } from "../input/key-range.ts";
 import type { Store } from "../keyspace/pages.ts";
 
 const ROUND_MS = 100;
@@ -18,7 +18,7 @@ const IDLE_ROUNDS = 5;
 const FIRST_FIXED_PATCH: Readonly<Record<string, number>> = { "3.4": 25, "3.5": 8 };
 
 export async function hasPrematureProgress({ client, call }: Store): Promise<boolean> {
-  const { version } = await call((limits) => client.call(Maintenance.status, {}, limits));
+  const { version } = await call((options) => client.call(Maintenance.status, {}, options));
   const [major, minor, patch] = version.split(".");
   return Number.parseInt(patch ?? "", 10) < (FIRST_FIXED_PATCH[`${major}.${minor}`] ?? 0);
 }
@@ -34,11 +34,11 @@ export interface BoundedWatch {
 }
 
 /** Returns an existing key, preferably from the range. A watch from its mod revision starts unsynced. */
-async function anyKey({ client, call }: Store, range: KeyRange): Promise<KeyValue | undefined> {
-  for (const keys of [range, fromKey("")]) {
+async function findAnyKey({ client, call }: Store, range: KeyRange): Promise<KeyValue | undefined> {
+  for (const keys of [range, fromKeyRange("")]) {
     try {
       const request = { ...keys, limit: 1, keysOnly: true };
-      const { kvs } = await call((limits) => client.kv.range(request, limits));
+      const { kvs } = await call((options) => client.kv.range(request, options));
       if (kvs[0] !== undefined) return kvs[0];
     } catch {
       // The user may lack permission to read outside the range.
@@ -49,9 +49,9 @@ async function anyKey({ client, call }: Store, range: KeyRange): Promise<KeyValu
 
 /** Resolves when the server has served its unsynced watchers. */
 async function waitForSyncRound(store: Store, range: KeyRange): Promise<void> {
-  const found = await anyKey(store, range);
-  if (found === undefined) return pause(ROUND_MS);
-  const watcher = store.client.watch({ key: found.key, startRevision: found.modRevision });
+  const kv = await findAnyKey(store, range);
+  if (kv === undefined) return pause(ROUND_MS);
+  const watcher = store.client.watch({ key: kv.key, startRevision: kv.modRevision });
   try {
     for await (const { events } of watcher) if (events.length > 0) return;
   } catch (error) {
@@ -62,10 +62,10 @@ async function waitForSyncRound(store: Store, range: KeyRange): Promise<void> {
 }
 
 /** True if a key of the range was written after the last event. */
-async function hasMore({ store, range, to, progress }: BoundedWatch): Promise<boolean> {
+async function hasPendingEvents({ store, range, to, progress }: BoundedWatch): Promise<boolean> {
   const bounds = { minModRevision: progress.revision + 1, maxModRevision: to };
   const request = { ...range, ...bounds, limit: 1, keysOnly: true };
-  const { kvs } = await store.call((limits) => store.client.kv.range(request, limits));
+  const { kvs } = await store.call((options) => store.client.kv.range(request, options));
   return kvs.length > 0;
 }
 
@@ -76,9 +76,9 @@ export async function cancelWhenIdle(watch: BoundedWatch): Promise<void> {
     for (let [idleRounds, last] = [0, 0]; !progress.isDone; last = progress.revision) {
       await waitForSyncRound(store, range);
       idleRounds = progress.revision === last ? idleRounds + 1 : 0;
-      const isEnd =
-        progress.revision >= to || (idleRounds >= IDLE_ROUNDS && !(await hasMore(watch)));
-      if (isEnd) return;
+      const isCaughtUp =
+        progress.revision >= to || (idleRounds >= IDLE_ROUNDS && !(await hasPendingEvents(watch)));
+      if (isCaughtUp) return;
     }
   } finally {
     watcher.cancel();

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { jsonLines } from "./pretty-json.ts";
+import { prettyJsonLines } from "./pretty-json.ts";
 
 test("puts each property on its own line and preserves number and string literals", () => {
   const text = '{"id":12345678901234567890,"a":[1.50,{}, []],"b":"{x, \\"y\\"}"}';
   assert.equal(
-    jsonLines(text)?.join("\n"),
+    prettyJsonLines(text)?.join("\n"),
     `{
   "id": 12345678901234567890,
   "a": [
@@ -22,7 +22,7 @@ test("puts each property on its own line and preserves number and string literal
 test("does not split text that is not an object or array", () => {
   const texts = ["", "12", '"{}"', "{x}", "[1,]", "null"];
   assert.deepEqual(
-    texts.map(jsonLines),
+    texts.map(prettyJsonLines),
     texts.map(() => undefined),
   );
 });
@@ -33,7 +33,7 @@ test("preserves the value and uses standard indentation", () => {
       fc.oneof(fc.object(), fc.array(fc.json().map((text) => JSON.parse(text)))),
       (value) => {
         const text = JSON.stringify(value);
-        assert.equal(jsonLines(text)?.join("\n"), JSON.stringify(JSON.parse(text), null, 2));
+        assert.equal(prettyJsonLines(text)?.join("\n"), JSON.stringify(JSON.parse(text), null, 2));
       },
     ),
     { seed: 7, numRuns: 300 },

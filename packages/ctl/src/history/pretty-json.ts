@@ -1,8 +1,8 @@
 /** Pretty-prints single-line JSON, so that a change to one property is a one-line diff. */
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
-const OPENED = /[{[]$/;
-const CLOSING: ReadonlySet<string> = new Set(["}", "]"]);
+const ENDS_WITH_OPEN_BRACKET = /[{[]$/;
+const CLOSE_BRACKETS: ReadonlySet<string> = new Set(["}", "]"]);
 
 function isJson(text: string): boolean {
   try {
@@ -17,7 +17,7 @@ function isJson(text: string): boolean {
  * Returns one line per property or element, preserving number and string literals. Returns undefined if
  * `text` is not an object or array.
  */
-export function jsonLines(text: string): readonly string[] | undefined {
+export function prettyJsonLines(text: string): readonly string[] | undefined {
   if (!/^\s*[{[]/.test(text) || !isJson(text)) return undefined;
   const lines: string[] = [];
   let depth = 0;
@@ -27,13 +27,13 @@ export function jsonLines(text: string): readonly string[] | undefined {
     line = "  ".repeat(depth);
   };
   for (const [token] of text.matchAll(TOKEN)) {
-    const isOpened = OPENED.test(line);
-    const isClosing = CLOSING.has(token);
+    const followsOpenBracket = ENDS_WITH_OPEN_BRACKET.test(line);
+    const isClosing = CLOSE_BRACKETS.has(token);
     if (isClosing) depth--;
     // An empty object or array stays on its line.
-    if (isOpened !== isClosing) endLine();
+    if (followsOpenBracket !== isClosing) endLine();
     line += token === ":" ? ": " : token;
-    if (OPENED.test(token)) depth++;
+    if (ENDS_WITH_OPEN_BRACKET.test(token)) depth++;
     if (token === ",") endLine();
   }
   return [...lines, line];

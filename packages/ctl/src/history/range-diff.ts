@@ -9,30 +9,30 @@ export interface Difference {
   readonly after: KeyValue | undefined;
 }
 
-type IsSame = (a: KeyValue, b: KeyValue) => boolean;
+type KeyValueEquals = (a: KeyValue, b: KeyValue) => boolean;
 
-export const hasSameValue: IsSame = (a, b) => Buffer.compare(a.value, b.value) === 0;
+export const hasSameValue: KeyValueEquals = (a, b) => Buffer.compare(a.value, b.value) === 0;
 
-async function* pairsOf(pages: AsyncIterable<Page>): AsyncGenerator<KeyValue, void, void> {
+async function* flattenPages(pages: AsyncIterable<Page>): AsyncGenerator<KeyValue, void, void> {
   for await (const { kvs } of pages) yield* kvs;
 }
 
 /** Yields the keys whose versions differ, in key order. Both inputs must be sorted by key. */
-export async function* differences(
+export async function* diffRanges(
   before: AsyncIterable<Page>,
   after: AsyncIterable<Page>,
-  isSame: IsSame = hasSameValue,
+  equals: KeyValueEquals = hasSameValue,
 ): AsyncGenerator<Difference, void, void> {
-  const [left, right] = [pairsOf(before), pairsOf(after)];
+  const [left, right] = [flattenPages(before), flattenPages(after)];
   try {
     let [a, b] = await Promise.all([left.next(), right.next()]);
     while (a.done !== true || b.done !== true) {
       const order =
         a.done === true ? 1 : b.done === true ? -1 : Buffer.compare(a.value.key, b.value.key);
-      const old = order <= 0 ? (a.value as KeyValue) : undefined;
-      const now = order >= 0 ? (b.value as KeyValue) : undefined;
-      if (old === undefined || now === undefined || !isSame(old, now)) {
-        yield { key: (old ?? now)!.key, before: old, after: now };
+      const oldKv = order <= 0 ? (a.value as KeyValue) : undefined;
+      const newKv = order >= 0 ? (b.value as KeyValue) : undefined;
+      if (oldKv === undefined || newKv === undefined || !equals(oldKv, newKv)) {
+        yield { key: (oldKv ?? newKv)!.key, before: oldKv, after: newKv };
       }
       if (order <= 0) a = await left.next();
       if (order >= 0) b = await right.next();

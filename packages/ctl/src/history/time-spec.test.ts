@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { timeText, wallTimeAt, type Zone, zonedTimeText } from "../printers/wall-time.ts";
+import { formatTime, wallTimeAt, type Zone, formatZonedTime } from "../printers/wall-time.ts";
 import { parseTimeSpec } from "./time-spec.ts";
 
 const utc: Zone = () => 0;
 /** UTC+1, with daylight saving time (UTC+2) from March 29 to October 25, 2026. */
-const SUMMER = [Date.UTC(2026, 2, 29, 1), Date.UTC(2026, 9, 25, 1)] as const;
-const centralEurope: Zone = (moment) => (moment >= SUMMER[0] && moment < SUMMER[1] ? 120 : 60);
+const DST_PERIOD = [Date.UTC(2026, 2, 29, 1), Date.UTC(2026, 9, 25, 1)] as const;
+const centralEurope: Zone = (timeMs) => (timeMs >= DST_PERIOD[0] && timeMs < DST_PERIOD[1] ? 120 : 60);
 const NOW = Date.UTC(2026, 11, 21, 13, 0, 3);
 
-function read(text: string, zone: Zone = centralEurope): string | number {
+function parse(text: string, zone: Zone = centralEurope): string | number {
   const { value, error } = parseTimeSpec(text, { now: NOW, zone });
   if (value === undefined) return `! ${error}`;
   return value.revision ?? new Date(value.time ?? 0).toISOString();
@@ -40,41 +40,41 @@ test("parses common time formats and revisions", () => {
     ["13/02/2026", "2026-02-12T23:00:00.000Z"],
     ["05.05.2026 12:00", "2026-05-05T10:00:00.000Z"],
   ];
-  for (const [text, meaning] of cases) assert.equal(read(text), meaning, text);
+  for (const [text, expected] of cases) assert.equal(parse(text), expected, text);
 });
 
 test("rejects ambiguous input and lists both interpretations", () => {
   assert.equal(
-    read("01/02/2026"),
+    parse("01/02/2026"),
     '! "01/02/2026" is ambiguous: specify "2026-01-02 00:00:00 +01:00" or "2026-02-01 00:00:00 +01:00"',
   );
   // Clocks were set back at 03:00.
   assert.equal(
-    read("2026-10-25 02:30"),
+    parse("2026-10-25 02:30"),
     '! "2026-10-25 02:30" is ambiguous: specify "2026-10-25 02:30:00 +02:00" or "2026-10-25 02:30:00 +01:00"',
   );
-  assert.equal(read("2026-10-25 02:30:00 +02:00"), "2026-10-25T00:30:00.000Z");
+  assert.equal(parse("2026-10-25 02:30:00 +02:00"), "2026-10-25T00:30:00.000Z");
 });
 
 test("rejects other input with a reason", () => {
   for (const text of ["", "soon", "5M", "5 parsecs", "-2h", "1e3", "monday"]) {
-    assert.match(String(read(text)), /^! ".*" is neither a revision/, text);
+    assert.match(String(parse(text)), /^! ".*" is neither a revision/, text);
   }
-  assert.match(String(read("0")), /is not a valid revision/);
+  assert.match(String(parse("0")), /is not a valid revision/);
   for (const text of ["2026-02-30", "2026-13-01", "25:00", "2026-03-29 02:30", "32/13/2026"]) {
-    assert.match(String(read(text)), /is not a valid date or time/, text);
+    assert.match(String(parse(text)), /is not a valid date or time/, text);
   }
   for (const text of ["2027-01-01", "15:00", "2026-12-21T14:01:03.001+01:00"]) {
     assert.match(
-      String(read(text)),
+      String(parse(text)),
       /is in the future: the current time is 2026-12-21 14:00:03 \+01:00/,
       text,
     );
   }
 });
 
-const SEED = { seed: 20_261_221, numRuns: 300 };
-const past = fc.integer({ min: Date.UTC(1970, 0, 3), max: NOW });
+const FC_OPTIONS = { seed: 20_261_221, numRuns: 300 };
+const pastTime = fc.integer({ min: Date.UTC(1970, 0, 3), max: NOW });
 
 test("a timestamp formatted with its offset round-trips", () => {
   const zones = fc.constantFrom(
@@ -84,24 +84,24 @@ test("a timestamp formatted with its offset round-trips", () => {
     () => 345,
   );
   fc.assert(
-    fc.property(past, zones, (moment, zone) => {
-      const second = Math.floor(moment / 1000) * 1000;
-      const read = parseTimeSpec(zonedTimeText(second, zone), { now: NOW, zone: utc });
-      assert.equal(read.value?.time, second);
+    fc.property(pastTime, zones, (timeMs, zone) => {
+      const second = Math.floor(timeMs / 1000) * 1000;
+      const parse = parseTimeSpec(formatZonedTime(second, zone), { now: NOW, zone: utc });
+      assert.equal(parse.value?.time, second);
     }),
-    SEED,
+    FC_OPTIONS,
   );
 });
 
 test("a local time parses to a matching timestamp, or is rejected as ambiguous", () => {
   fc.assert(
-    fc.property(past, (moment) => {
-      const formatted = timeText(moment, centralEurope);
+    fc.property(pastTime, (timeMs) => {
+      const formatted = formatTime(timeMs, centralEurope);
       const { value, error } = parseTimeSpec(formatted, { now: NOW, zone: centralEurope });
       if (value?.time === undefined) assert.match(error ?? "", /is ambiguous/);
-      else assert.equal(timeText(value.time, centralEurope), formatted);
+      else assert.equal(formatTime(value.time, centralEurope), formatted);
     }),
-    SEED,
+    FC_OPTIONS,
   );
 });
 
@@ -133,7 +133,7 @@ test("arbitrary input never throws or yields a future time", () => {
         assert.ok(value === undefined ? error !== "" : (value.time ?? 0) <= NOW);
       },
     ),
-    SEED,
+    FC_OPTIONS,
   );
 });
 

@@ -7,11 +7,11 @@ import { quote } from "../go/quote.ts";
 import type { Parsed } from "../go/strconv.ts";
 import {
   localZone,
-  timestampsOf,
+  toTimestamps,
   wallTimeAt,
   type WallTime,
   type Zone,
-  zonedTimeText,
+  formatZonedTime,
 } from "../printers/wall-time.ts";
 
 /** A revision, or a time in milliseconds since the Unix epoch. */
@@ -64,7 +64,7 @@ function parseDurationMs(text: string): number | undefined {
   return total;
 }
 
-function timeOfDay({
+function parseTimeOfDay({
   hour,
   minute,
   second,
@@ -80,34 +80,34 @@ function timeOfDay({
 
 function fixedZone(offset: string): Zone {
   const [, sign = "+", hours = 0, minutes = 0] = /^([+-])(\d\d):?(\d\d)?$/.exec(offset) ?? [];
-  const ahead = (Number(hours) * 60 + Number(minutes)) * (sign === "-" ? -1 : 1);
-  return () => ahead;
+  const offsetMinutes = (Number(hours) * 60 + Number(minutes)) * (sign === "-" ? -1 : 1);
+  return () => offsetMinutes;
 }
 
 /** Returns all timestamps that a date or time of day can mean, or undefined if the text is neither. */
-function interpretations(text: string, { now, zone }: Clock): readonly number[] | undefined {
+function candidateTimestamps(text: string, { now, zone }: Clock): readonly number[] | undefined {
   const day = (DAY.exec(text) ?? TIME_ONLY.exec(text))?.groups;
   if (day !== undefined) {
     const isYesterday = day["word"]?.toLowerCase() === "yesterday";
     const { year, month, day: date } = wallTimeAt(now, zone);
     const noon = Date.UTC(year, month - 1, date, 12) - (isYesterday ? DAY_MS : 0);
-    return timestampsOf({ ...wallTimeAt(noon, () => 0), ...timeOfDay(day) }, zone);
+    return toTimestamps({ ...wallTimeAt(noon, () => 0), ...parseTimeOfDay(day) }, zone);
   }
   const iso = ISO.exec(text)?.groups;
   if (iso !== undefined) {
     const [year, month, date] = [Number(iso["year"]), Number(iso["month"]), Number(iso["day"])];
-    const wall = { year, month, day: date, ...timeOfDay(iso) };
-    return timestampsOf(wall, iso["offset"] === undefined ? zone : fixedZone(iso["offset"]));
+    const wallTime = { year, month, day: date, ...parseTimeOfDay(iso) };
+    return toTimestamps(wallTime, iso["offset"] === undefined ? zone : fixedZone(iso["offset"]));
   }
   const numbers = NUMERIC_DATE.exec(text)?.groups;
   if (numbers === undefined) return undefined;
-  const [one, two] = [Number(numbers["one"]), Number(numbers["two"])];
-  const rest = { year: Number(numbers["year"]), ...timeOfDay(numbers) };
+  const [first, second] = [Number(numbers["one"]), Number(numbers["two"])];
+  const rest = { year: Number(numbers["year"]), ...parseTimeOfDay(numbers) };
   const dates = [
-    { ...rest, month: one, day: two },
-    { ...rest, month: two, day: one },
+    { ...rest, month: first, day: second },
+    { ...rest, month: second, day: first },
   ];
-  return [...new Set(dates.flatMap((wall) => timestampsOf(wall, zone)))];
+  return [...new Set(dates.flatMap((wallTime) => toTimestamps(wallTime, zone)))];
 }
 
 /** Parses a past time or a revision. Errors quote the input. */
@@ -116,7 +116,7 @@ export function parseTimeSpec(
   clock: Clock = { now: Date.now(), zone: localZone },
 ): Parsed<TimeSpec> {
   const text = input.trim().replaceAll(/\s+/g, " ");
-  const fail = (why: string): Parsed<TimeSpec> => ({ error: `${quote(input)} ${why}` });
+  const fail = (reason: string): Parsed<TimeSpec> => ({ error: `${quote(input)} ${reason}` });
   const [, digits] = /^(?:revision )?(\d+)$/.exec(text) ?? [];
   if (digits !== undefined) {
     const revision = Number(digits);
@@ -124,8 +124,8 @@ export function parseTimeSpec(
     return isRevision ? { value: { revision } } : fail("is not a valid revision");
   }
   if (/^now$/i.test(text)) return { value: { time: clock.now } };
-  const span = DURATION.test(text) ? parseDurationMs(text) : undefined;
-  const timestamps = span === undefined ? interpretations(text, clock) : [clock.now - span];
+  const durationMs = DURATION.test(text) ? parseDurationMs(text) : undefined;
+  const timestamps = durationMs === undefined ? candidateTimestamps(text, clock) : [clock.now - durationMs];
   if (timestamps === undefined) {
     return fail(
       "is neither a revision nor a time such as '10 min ago', 2h, 'yesterday 14:00' or 2026-12-31T14:00",
@@ -134,13 +134,13 @@ export function parseTimeSpec(
   const [time, ...others] = timestamps;
   if (time === undefined) return fail("is not a valid date or time");
   if (others.length > 0) {
-    const all = timestamps.map((timestamp) => quote(zonedTimeText(timestamp, clock.zone)));
-    return fail(`is ambiguous: specify ${all.join(" or ")}`);
+    const candidates = timestamps.map((timestamp) => quote(formatZonedTime(timestamp, clock.zone)));
+    return fail(`is ambiguous: specify ${candidates.join(" or ")}`);
   }
   // A timestamp copied from recent output comes from a member's clock, which may be ahead of the local one.
   const skewMs = /:\d\d\.\d/.test(text) ? MINUTE_MS : 0;
   if (time > clock.now + skewMs) {
-    return fail(`is in the future: the current time is ${zonedTimeText(clock.now, clock.zone)}`);
+    return fail(`is in the future: the current time is ${formatZonedTime(clock.now, clock.zone)}`);
   }
   return { value: { time } };
 }

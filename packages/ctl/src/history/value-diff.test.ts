@@ -38,16 +38,16 @@ test("removed and context lines form the old value; added and context lines form
   });
   fc.assert(
     fc.property(lines, lines, (before, after) => {
-      const found = diff(`${before.join("\n")}\nx`, `${after.join("\n")}\nx`).split("\n");
-      const side = (sign: string, all: readonly string[]): void => {
-        const own = found.filter(
+      const diffLines = diff(`${before.join("\n")}\nx`, `${after.join("\n")}\nx`).split("\n");
+      const assertSide = (sign: string, expected: readonly string[]): void => {
+        const sideLines = diffLines.filter(
           (line) => /^[-+ ]/.test(line) && (line[0] === sign || line[0] === " "),
         );
-        const text = own.map((line) => line.slice(1)).join("\n");
-        assert.ok(`${all.join("\n")}\nx`.includes(text));
+        const text = sideLines.map((line) => line.slice(1)).join("\n");
+        assert.ok(`${expected.join("\n")}\nx`.includes(text));
       };
-      side("-", before);
-      side("+", after);
+      assertSide("-", before);
+      assertSide("+", after);
     }),
     { seed: 11, numRuns: 200 },
   );

@@ -10,22 +10,22 @@
 import { randomBytes } from "node:crypto";
 import { type FileHandle, open, readdir, rename, rm, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { followLinks, isOpenAs, tryStat } from "./file-identity.ts";
-import { osErrorText, withOsError } from "./os-error.ts";
+import { followLinks, isSameFile, tryStat } from "./file-identity.ts";
+import { formatOsError, withOsError } from "./os-error.ts";
 import type { Destination } from "./output-stream.ts";
 import { removeOnExit } from "./remove-on-exit.ts";
 
 /** The file may contain secrets. */
 const OWNER_ONLY = 0o600;
-const COPY_BYTES = 1024 * 1024;
+const COPY_BUFFER_BYTES = 1024 * 1024;
 /** On Windows, an unlinked file can keep its name for as long as another process has it open. */
 const CREATE_ATTEMPTS = 100;
 const UNIQUE_SUFFIX = /^\.[0-9a-f]{16}\.part$/;
 /** Windows and some network file systems cannot sync a directory, and a write-only one cannot be opened. */
-const NO_DIRECTORY_SYNC = ["EPERM", "EINVAL", "ENOTSUP", "ENOSYS", "EISDIR", "EBADF", "EACCES"];
+const DIR_SYNC_UNSUPPORTED_CODES = ["EPERM", "EINVAL", "ENOTSUP", "ENOSYS", "EISDIR", "EBADF", "EACCES"];
 
 /** A rejection handler that swallows the errors with these codes. */
-function ignore(...codes: readonly string[]): (error: unknown) => undefined {
+function ignoreErrors(...codes: readonly string[]): (error: unknown) => undefined {
   return (error) => {
     if (!codes.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
   };
@@ -33,9 +33,9 @@ function ignore(...codes: readonly string[]): (error: unknown) => undefined {
 
 async function recreate(path: string): Promise<FileHandle> {
   for (let attempt = 1; attempt < CREATE_ATTEMPTS; attempt++) {
-    const file = await open(path, "wx+", OWNER_ONLY).catch(ignore("EEXIST"));
+    const file = await open(path, "wx+", OWNER_ONLY).catch(ignoreErrors("EEXIST"));
     if (file !== undefined) return file;
-    await unlink(path).catch(ignore("ENOENT"));
+    await unlink(path).catch(ignoreErrors("ENOENT"));
   }
   return open(path, "wx+", OWNER_ONLY);
 }
@@ -100,34 +100,34 @@ export class AtomicFile implements Destination {
 
   async commit(): Promise<void> {
     await withOsError("sync", this.partPath, () => this.#file.sync());
-    const isOwn =
-      (await this.#isAt(this.partPath)) &&
-      (await this.#move(this.partPath, this.#uniquePath)) &&
-      (await this.#isAt(this.#uniquePath));
+    const movedOwnFile =
+      (await this.#isSameFile(this.partPath)) &&
+      (await this.#tryRename(this.partPath, this.#uniquePath)) &&
+      (await this.#isSameFile(this.#uniquePath));
     const copy = () => withOsError("write", this.#uniquePath, () => this.#copy());
-    if (!isOwn) await copy();
-    while (!(await this.#move(this.#uniquePath, this.#path))) await copy();
+    if (!movedOwnFile) await copy();
+    while (!(await this.#tryRename(this.#uniquePath, this.#path))) await copy();
     const directory = dirname(this.#path);
     await withOsError("sync", directory, () =>
-      syncDirectory(directory).catch(ignore(...NO_DIRECTORY_SYNC)),
+      syncDirectory(directory).catch(ignoreErrors(...DIR_SYNC_UNSUPPORTED_CODES)),
     );
   }
 
   /** Discards the data unless it was committed. */
   async close(): Promise<void> {
     this.#cancelRemoval();
-    const hasPart = await this.#isAt(this.partPath);
+    const hasPart = await this.#isSameFile(this.partPath);
     await this.#file.close();
     if (hasPart) await rm(this.partPath, { force: true });
     await rm(this.#uniquePath, { force: true });
   }
 
-  async #isAt(path: string): Promise<boolean> {
-    return isOpenAs(this.#file.fd, await tryStat(path));
+  async #isSameFile(path: string): Promise<boolean> {
+    return isSameFile(this.#file.fd, await tryStat(path));
   }
 
   /** Returns false if another process has removed `from`. */
-  async #move(from: string, to: string): Promise<boolean> {
+  async #tryRename(from: string, to: string): Promise<boolean> {
     try {
       await rename(from, to);
       return true;
@@ -137,7 +137,7 @@ export class AtomicFile implements Destination {
       if (code === "ENOENT" && (to === this.#uniquePath || !(await tryStat(from)))) return false;
       // When a directory has that name, Linux reports EISDIR, but Go prints "file exists".
       const reported = code === "EISDIR" ? { code: "EEXIST" } : error;
-      const text = osErrorText("rename", reported, `${this.partPath} ${this.#path}`);
+      const text = formatOsError("rename", reported, `${this.partPath} ${this.#path}`);
       throw new Error(`could not rename ${this.partPath} to ${this.#path} (${text})`, {
         cause: error,
       });
@@ -147,9 +147,9 @@ export class AtomicFile implements Destination {
   async #copy(): Promise<void> {
     const copy = await recreate(this.#uniquePath);
     try {
-      const buffer = Buffer.allocUnsafe(COPY_BYTES);
+      const buffer = Buffer.allocUnsafe(COPY_BUFFER_BYTES);
       for (let offset = 0; ; ) {
-        const { bytesRead } = await this.#file.read(buffer, 0, COPY_BYTES, offset);
+        const { bytesRead } = await this.#file.read(buffer, 0, COPY_BUFFER_BYTES, offset);
         if (bytesRead === 0) break;
         await copy.writeFile(buffer.subarray(0, bytesRead));
         offset += bytesRead;

@@ -3,9 +3,9 @@ import { spawn } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Host } from "./host.ts";
+import type { Io } from "./host.ts";
 import { requireTerminal } from "./require-terminal.ts";
-import { onInterruption } from "./signals.ts";
+import { trapSignals } from "./signals.ts";
 
 const OWNER_ONLY = 0o600;
 const NAME_LENGTH_MAX = 100;
@@ -16,12 +16,12 @@ const DEFAULT_EDITOR = IS_WINDOWS ? "notepad" : "vi";
  * Returns the editor command, which may have arguments ("code --wait"). Throws CtlError if the default editor
  * is needed and there is no terminal.
  */
-export function editorCommand(host: Host): string {
-  const { VISUAL, EDITOR } = host.env;
+export function editorCommand(io: Io): string {
+  const { VISUAL, EDITOR } = io.env;
   const configured = VISUAL || EDITOR;
   if (configured) return configured;
   requireTerminal(
-    host,
+    io,
     `the editor ${DEFAULT_EDITOR}`,
     "set EDITOR to an editor that does not need one, or use put",
   );
@@ -29,7 +29,7 @@ export function editorCommand(host: Host): string {
 }
 
 /** A temporary file that only its owner can read. */
-export class Draft {
+export class DraftFile {
   readonly #directory: string;
   readonly path: string;
 
@@ -42,12 +42,12 @@ export class Draft {
    * The file is named after the last segment of `title`, so that the editor can detect the type of
    * "config.json".
    */
-  static async create(title: string, text: Uint8Array): Promise<Draft> {
+  static async create(title: string, text: Uint8Array): Promise<DraftFile> {
     const directory = await mkdtemp(join(tmpdir(), "kvorumctl-"));
     const name = title.replaceAll(/.*\/(?=.)|[^\w.-]/g, "").slice(-NAME_LENGTH_MAX);
     const path = join(directory, /^\.*$/.test(name) ? "value" : name);
     await writeFile(path, text, { mode: OWNER_ONLY, flag: "wx" });
-    return new Draft(directory, path);
+    return new DraftFile(directory, path);
   }
 
   read(): Promise<Buffer> {
@@ -62,7 +62,7 @@ export class Draft {
 /** Runs the editor and resolves to its exit status. */
 export async function openEditor(editor: string, path: string): Promise<number> {
   // Ignore Ctrl-C: it is meant for the editor, but the terminal also sends it to this process.
-  const interruption = onInterruption();
+  const interruption = trapSignals();
   try {
     return await new Promise((resolve, reject) => {
       const child = IS_WINDOWS

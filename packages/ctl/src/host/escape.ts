@@ -1,9 +1,9 @@
 /**
  * Prevents text from servers and files from controlling the terminal or forging output lines. Commands put such text
- * into messages unescaped. It is escaped on output, by `escapingHost`, `Output` or the full-screen renderer.
+ * into messages unescaped. It is escaped on output, by `escapingIo`, `Output` or the full-screen renderer.
  *
  * At that point, kvorumctl's own colors and line breaks would be indistinguishable from those in a key or name. They
- * are therefore represented as markers until `render` converts them.
+ * are therefore represented as markers until `renderMarkers` converts them.
  */
 
 /** Starts a marker. It differs in each process and is never printed, so no stored name can contain it. */
@@ -34,11 +34,11 @@ function escapeCharacter(character: string): string {
   return `\\u${hex(code, 4)}`;
 }
 
-export const isSafe = (text: string): boolean => text.search(UNSAFE) < 0;
+export const isPrintableLine = (text: string): boolean => text.search(UNSAFE) < 0;
 
 /** Escapes all unsafe characters, including newlines. Preserves markers and is idempotent. */
 export function escapeLine(text: string): string {
-  if (isSafe(text)) return text;
+  if (isPrintableLine(text)) return text;
   const lines = text.split(LINE_BREAK);
   return lines.map((line) => line.replace(UNSAFE, escapeCharacter)).join(LINE_BREAK);
 }
@@ -49,7 +49,7 @@ export function escapeCell(text: string): string {
 }
 
 /** Marks all newlines in the text as intentional. Any names in it must already be quoted or escaped. */
-export const multiline = (text: string): string =>
+export const markLineBreaks = (text: string): string =>
   text.split(LINE_BREAK).join("\n").replaceAll("\n", LINE_BREAK);
 
 /** The marker for an SGR parameter, such as 31 for red. */
@@ -58,7 +58,7 @@ export const styleMarker = (parameter: number): string => `${MARKER}${parameter}
 export const withoutStyles = (text: string): string => text.replace(STYLE_MARKERS, "");
 
 /** Turns markers into line breaks and SGR sequences. This is the last step: its result must not be escaped. */
-export function render(text: string): string {
+export function renderMarkers(text: string): string {
   if (!text.includes(MARKER)) return text;
   return text.replaceAll(LINE_BREAK, "\n").replaceAll(MARKER, "\u001b[");
 }

@@ -11,7 +11,7 @@ export function tryStat(path: string): Promise<BigIntStats | undefined> {
 }
 
 /** True if `fd` is open on the file with these stats. File systems without inode numbers report 0. */
-export function isOpenAs(fd: number, stats: BigIntStats | undefined): boolean {
+export function isSameFile(fd: number, stats: BigIntStats | undefined): boolean {
   if (stats === undefined || stats.ino === 0n) return false;
   const { dev, ino } = fstatSync(fd, { bigint: true });
   // Wine reports no device for a file that was renamed while open.

@@ -6,11 +6,11 @@ import { readFileSync, writeFileSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { ExitCode } from "../exit-codes.ts";
 import { fromBytes } from "../go/byte-string.ts";
-import { osErrorText } from "./os-error.ts";
+import { formatOsError } from "./os-error.ts";
 import { isStdoutFile, STDOUT } from "./stdout.ts";
-import { type Style, styleOf } from "./style.ts";
+import { type Style, detectStyle } from "./style.ts";
 
-export interface Host {
+export interface Io {
   /** Excludes the program name. */
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
@@ -21,7 +21,7 @@ export interface Host {
   /** True if stderr is a terminal that a user probably reads, rather than a pipe or another program. */
   readonly stderrIsTTY: boolean;
   readonly stdinIsTerminal: boolean;
-  /** A string is treated as one line, and `escapingHost` escapes its control characters. Bytes are written verbatim. */
+  /** A string is treated as one line, and `escapingIo` escapes its control characters. Bytes are written verbatim. */
   out(data: string | Uint8Array): void;
   err(text: string): void;
   /**
@@ -34,25 +34,25 @@ export interface Host {
    * dropped.
    */
   ignoreClosedPipes?(): void;
-  styleOf(output: "stdout" | "stderr"): Promise<Style>;
+  loadStyle(output: "stdout" | "stderr"): Promise<Style>;
 }
 
-const REPLACEMENT = "\ufffd";
+const REPLACEMENT_CHAR = "\ufffd";
 
 /**
  * The arguments of this process. Node decodes them as UTF-8 and loses invalid bytes, so they are read from
  * /proc/self/cmdline where that file exists.
  */
-function processArguments(): string[] {
+function readProcessArgs(): string[] {
   const args = process.argv.slice(2);
-  if (!args.some((argument) => argument.includes(REPLACEMENT))) return args;
+  if (!args.some((argument) => argument.includes(REPLACEMENT_CHAR))) return args;
   try {
-    const all = readFileSync("/proc/self/cmdline");
+    const cmdline = readFileSync("/proc/self/cmdline");
     const rawArgs: string[] = [];
-    for (let start = 0; start < all.length; ) {
-      const end = all.indexOf(0, start);
-      rawArgs.push(fromBytes(all.subarray(start, end < 0 ? all.length : end)));
-      start = end < 0 ? all.length : end + 1;
+    for (let start = 0; start < cmdline.length; ) {
+      const end = cmdline.indexOf(0, start);
+      rawArgs.push(fromBytes(cmdline.subarray(start, end < 0 ? cmdline.length : end)));
+      start = end < 0 ? cmdline.length : end + 1;
     }
     return args.length === 0 ? [] : rawArgs.slice(-args.length);
   } catch {
@@ -73,7 +73,7 @@ function exitOnClosedPipe(error: NodeJS.ErrnoException): void {
 function exitOnWriteError(error: NodeJS.ErrnoException): void {
   if (error.code === "EPIPE") return exitOnClosedPipe(error);
   process.stderr.write(
-    `Error: ${osErrorText("write", error, "stdout")}; the output is incomplete\n`,
+    `Error: ${formatOsError("write", error, "stdout")}; the output is incomplete\n`,
   );
   process.exit(ExitCode.io);
 }
@@ -86,7 +86,7 @@ function writeToFile(data: string | Uint8Array): void {
   }
 }
 
-function drained(stream: NodeJS.WriteStream): Promise<void> {
+function waitForDrain(stream: NodeJS.WriteStream): Promise<void> {
   if (stream.writableLength === 0) return Promise.resolve();
   return new Promise((resolve) => stream.write("", () => resolve()));
 }
@@ -99,11 +99,11 @@ function isTTY(stream: NodeJS.WriteStream): boolean {
   return stream.isTTY === true && stream.columns !== 0;
 }
 
-export function processHost(): Host {
+export function processIo(): Io {
   process.stdout.on("error", exitOnWriteError);
   process.stderr.on("error", exitOnClosedPipe);
   return {
-    args: processArguments(),
+    args: readProcessArgs(),
     env: { ...process.env },
     get stdin() {
       return process.stdin;
@@ -119,12 +119,12 @@ export function processHost(): Host {
     out: isStdoutFile() ? writeToFile : (data) => void process.stdout.write(data),
     err: (text) => void process.stderr.write(text),
     flush: async () => {
-      await drained(process.stdout);
-      await drained(process.stderr);
+      await waitForDrain(process.stdout);
+      await waitForDrain(process.stderr);
     },
     ignoreClosedPipes: () => void (exitsOnClosedPipe = false),
-    styleOf: (output) => {
-      return styleOf(output, isTTY(process[output]), process.env);
+    loadStyle: (output) => {
+      return detectStyle(output, isTTY(process[output]), process.env);
     },
   };
 }

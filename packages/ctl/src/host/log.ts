@@ -1,11 +1,11 @@
 /** Writes log lines to stderr in etcdctl's format, one JSON object per line. */
 import { jsonObject, jsonString } from "../go/json.ts";
-import type { Host } from "./host.ts";
+import type { Io } from "./host.ts";
 
 export type LogLevel = "info" | "warn" | "error" | "fatal";
 
 export function logLine(
-  host: Host,
+  io: Io,
   level: LogLevel,
   message: string,
   fields: Readonly<Record<string, string>> = {},
@@ -17,5 +17,5 @@ export function logLine(
     msg: jsonString(message),
     ...(Object.fromEntries(values) as Record<string, string>),
   });
-  host.err(`${line}\n`);
+  io.err(`${line}\n`);
 }

@@ -2,7 +2,7 @@
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 
-const TEXTS: Readonly<Record<string, string>> = {
+const ERRNO_MESSAGES: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
   EEXIST: "file exists",
   EISDIR: "is a directory",
@@ -17,13 +17,13 @@ const TEXTS: Readonly<Record<string, string>> = {
 };
 
 /** Formats an error such as "open /x: no such file or directory". */
-export function osErrorText(operation: string, error: unknown, path: string): string {
+export function formatOsError(operation: string, error: unknown, path: string): string {
   const { code, message } = error as NodeJS.ErrnoException;
-  return `${operation} ${path}: ${TEXTS[code ?? ""] ?? message}`;
+  return `${operation} ${path}: ${ERRNO_MESSAGES[code ?? ""] ?? message}`;
 }
 
-export function openErrorText(error: unknown, path: string): string {
-  return osErrorText("open", error, path);
+export function formatOpenError(error: unknown, path: string): string {
+  return formatOsError("open", error, path);
 }
 
 /** Runs a file operation and converts its failure to a CtlError. */
@@ -35,6 +35,6 @@ export async function withOsError<T>(
   try {
     return await work();
   } catch (error) {
-    throw new CtlError(ExitCode.io, osErrorText(operation, error, path), { cause: error });
+    throw new CtlError(ExitCode.io, formatOsError(operation, error, path), { cause: error });
   }
 }

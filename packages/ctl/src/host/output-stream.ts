@@ -2,7 +2,7 @@
 import { fstatSync, fsyncSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { isatty } from "node:tty";
-import { followLinks, isDescriptorPath, isOpenAs, tryStat } from "./file-identity.ts";
+import { followLinks, isDescriptorPath, isSameFile, tryStat } from "./file-identity.ts";
 import { withOsError } from "./os-error.ts";
 import { isStdoutFile, STDOUT } from "./stdout.ts";
 
@@ -28,23 +28,23 @@ export interface OutputStream extends Destination {
  */
 export async function openOutputStream(path: string): Promise<OutputStream | undefined> {
   const stats = await tryStat(path);
-  if (path === "-" || isOpenAs(STDOUT, stats)) {
-    return streamOn(STDOUT, "stdout", { append: writeStdout, close: () => Promise.resolve() });
+  if (path === "-" || isSameFile(STDOUT, stats)) {
+    return createOutputStream(STDOUT, "stdout", { append: writeStdout, close: () => Promise.resolve() });
   }
   if (stats === undefined || stats.isDirectory()) return undefined;
   if (stats.isFile() && !isDescriptorPath(await followLinks(path))) return undefined;
   const file = await withOsError("open", path, () => open(path, "w"));
-  return streamOn(file.fd, path, {
+  return createOutputStream(file.fd, path, {
     append: (data) => file.writeFile(data),
     close: () => file.close(),
   });
 }
 
-function streamOn(fd: number, name: string, file: Omit<Destination, "commit">): OutputStream {
+function createOutputStream(fd: number, name: string, file: Omit<Destination, "commit">): OutputStream {
   const stats = fstatSync(fd, { bigint: true });
   return {
     isStdout: fd === STDOUT,
-    isStderr: isOpenAs(STDERR, stats),
+    isStderr: isSameFile(STDERR, stats),
     isTerminal: isatty(fd),
     append: (data) => withOsError("write", name, () => file.append(data)),
     commit: async () => {

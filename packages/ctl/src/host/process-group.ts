@@ -12,14 +12,14 @@ export const HAS_PROCESS_GROUPS: boolean = process.platform !== "win32";
  * Sends SIGTERM to the group, then SIGKILL after the grace period. Resolves when the group has exited or
  * SIGKILL has been sent.
  */
-export async function terminateGroup(leader: number, graceMs: number): Promise<void> {
-  if (!HAS_PROCESS_GROUPS) return killTree(leader);
+export async function terminateGroup(pgid: number, graceMs: number): Promise<void> {
+  if (!HAS_PROCESS_GROUPS) return killTree(pgid);
   const deadline = performance.now() + graceMs;
-  signalGroup(leader, "SIGTERM");
-  while (signalGroup(leader, 0)) {
+  signalGroup(pgid, "SIGTERM");
+  while (signalGroup(pgid, 0)) {
     const remainingMs = deadline - performance.now();
     if (remainingMs <= 0) {
-      signalGroup(leader, "SIGKILL");
+      signalGroup(pgid, "SIGKILL");
       return;
     }
     await sleep(Math.min(POLL_MS, remainingMs));
@@ -37,9 +37,9 @@ async function killTree(pid: number): Promise<void> {
 }
 
 /** Returns false if the group has no processes left. */
-function signalGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
+function signalGroup(pgid: number, signal: NodeJS.Signals | 0): boolean {
   try {
-    return process.kill(HAS_PROCESS_GROUPS ? -leader : leader, signal);
+    return process.kill(HAS_PROCESS_GROUPS ? -pgid : pgid, signal);
   } catch {
     return false;
   }
@@ -52,11 +52,11 @@ const WATCHDOG_SCRIPT = 'read -r end; kill -s TERM -- "-$1"; sleep "$2"; kill -s
  * Starts a watchdog that terminates the group if this process is killed and cannot clean up. Returns a
  * function that stops the watchdog.
  */
-export function startWatchdog(leader: number, graceMs: number): () => void {
+export function startWatchdog(pgid: number, graceMs: number): () => void {
   // On Windows, libuv puts the child in a job object that is terminated with this process.
   if (!HAS_PROCESS_GROUPS) return () => undefined;
   const seconds = Math.ceil(graceMs / 1000);
-  const watchdog = spawn("sh", ["-c", WATCHDOG_SCRIPT, "guard", String(leader), String(seconds)], {
+  const watchdog = spawn("sh", ["-c", WATCHDOG_SCRIPT, "guard", String(pgid), String(seconds)], {
     stdio: ["pipe", "ignore", "ignore"],
     detached: true, // otherwise Ctrl-C in a terminal would also kill it
   });

@@ -4,7 +4,7 @@
  */
 import { humanizeBytes } from "../go/humanize.ts";
 import { escapeCell } from "./escape.ts";
-import type { Host } from "./host.ts";
+import type { Io } from "./host.ts";
 import { logLine } from "./log.ts";
 
 export interface Progress {
@@ -22,9 +22,9 @@ export interface Spinner {
 
 const MIN_SECONDS = 0.001;
 
-function logProgress(host: Host): Progress {
+function createLogProgress(io: Io): Progress {
   return {
-    log: (message, fields) => logLine(host, "info", message, fields),
+    log: (message, fields) => logLine(io, "info", message, fields),
     advance: () => undefined,
     end: () => undefined,
   };
@@ -32,10 +32,10 @@ function logProgress(host: Host): Progress {
 
 /** Loads ora only if stderr is a terminal. */
 export async function openSpinner(
-  host: Pick<Host, "stderrIsTTY">,
+  io: Pick<Io, "stderrIsTTY">,
   title: string,
 ): Promise<Spinner> {
-  if (!host.stderrIsTTY) return { show: () => undefined, end: () => undefined };
+  if (!io.stderrIsTTY) return { show: () => undefined, end: () => undefined };
   const { default: ora } = await import("ora");
   const spinner = ora({
     text: escapeCell(title),
@@ -49,8 +49,8 @@ export async function openSpinner(
 }
 
 /** Loads ora only if stderr is a terminal. */
-export async function openProgress(host: Host, title: string): Promise<Progress> {
-  if (!host.stderrIsTTY) return logProgress(host);
+export async function openProgress(io: Io, title: string): Promise<Progress> {
+  if (!io.stderrIsTTY) return createLogProgress(io);
   const { default: ora } = await import("ora");
   const spinner = ora({
     text: escapeCell(title),
@@ -78,7 +78,7 @@ const BAR_CELLS = 20;
 /** Operations that finish within this time show no bar. */
 const BAR_DELAY_MS = 300;
 
-function barText(done: number, total: number | undefined, format: (n: number) => string): string {
+function formatBar(done: number, total: number | undefined, format: (n: number) => string): string {
   if (total === undefined || total === 0) return format(done);
   const cells = Math.min(BAR_CELLS, Math.floor((BAR_CELLS * done) / total));
   return `[${"#".repeat(cells).padEnd(BAR_CELLS, "-")}] ${format(done)} of ${format(total)}`;
@@ -86,18 +86,18 @@ function barText(done: number, total: number | undefined, format: (n: number) =>
 
 /** Shows a bar on a terminal while `work` runs. `work` must print nothing. */
 export async function withProgressBar<T>(
-  host: Pick<Host, "stderrIsTTY">,
+  io: Pick<Io, "stderrIsTTY">,
   { title, unit }: { readonly title: string; readonly unit: "keys" | "bytes" },
   work: (bar: ProgressBar) => Promise<T>,
 ): Promise<T> {
-  if (!host.stderrIsTTY) return work({ advance: () => undefined });
+  if (!io.stderrIsTTY) return work({ advance: () => undefined });
   const format = unit === "bytes" ? humanizeBytes : String;
   const start = performance.now();
   let spinner: Promise<Spinner> | undefined;
   const advance = (done: number, total?: number): void => {
     if (performance.now() - start < BAR_DELAY_MS) return;
-    const text = `${barText(done, total, format)}${unit === "keys" ? " keys" : ""}`;
-    spinner ??= openSpinner(host, title);
+    const text = `${formatBar(done, total, format)}${unit === "keys" ? " keys" : ""}`;
+    spinner ??= openSpinner(io, title);
     void spinner.then((opened) => opened.show(text));
   };
   try {

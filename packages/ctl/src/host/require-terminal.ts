@@ -1,10 +1,10 @@
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import type { Host } from "./host.ts";
+import type { Io } from "./host.ts";
 
 /** Throws CtlError unless stdin and stdout are terminals. `alternative` is the advice for non-interactive use. */
 export function requireTerminal(
-  { stdinIsTerminal, stdoutIsTerminal }: Host,
+  { stdinIsTerminal, stdoutIsTerminal }: Io,
   feature: string,
   alternative: string,
 ): void {

@@ -7,14 +7,14 @@ import { quote } from "../go/quote.ts";
 
 /** Describes a child process failure, with Go's wording. */
 export interface ProgramFailure {
-  readonly text: string;
+  readonly message: string;
   /** The exit status: 1 if the process failed to start, 255 if it was killed by a signal. */
   readonly exitCode: number;
   readonly signal?: NodeJS.Signals;
 }
 
-const NOT_STARTED = 1;
-const SIGNALED = 255;
+const EXIT_NOT_STARTED = 1;
+const EXIT_SIGNALED = 255;
 const SIGNAL_NAMES: Readonly<Record<string, string>> = {
   SIGINT: "interrupt",
   SIGKILL: "killed",
@@ -57,13 +57,13 @@ export function waitForExit(
     child.once("error", (error: NodeJS.ErrnoException) => {
       const isMissing = error.code === "ENOENT";
       const reason = isMissing ? "executable file not found in $PATH" : error.message;
-      resolve({ text: `exec: ${quote(program)}: ${reason}`, exitCode: NOT_STARTED });
+      resolve({ message: `exec: ${quote(program)}: ${reason}`, exitCode: EXIT_NOT_STARTED });
     });
     child.once("close", (code, signal) => {
       if (code === 0) resolve(undefined);
-      else if (signal === null) resolve({ text: `exit status ${code}`, exitCode: code ?? 1 });
+      else if (signal === null) resolve({ message: `exit status ${code}`, exitCode: code ?? 1 });
       else
-        resolve({ text: `signal: ${SIGNAL_NAMES[signal] ?? signal}`, exitCode: SIGNALED, signal });
+        resolve({ message: `signal: ${SIGNAL_NAMES[signal] ?? signal}`, exitCode: EXIT_SIGNALED, signal });
     });
   });
 }

@@ -16,25 +16,25 @@ export interface TerminationOptions {
  * Like `runProgram`, but terminates the child and its descendants when the signal aborts or this process is
  * killed. Resolves when all of them have exited.
  */
-export async function runUntil(
+export async function runUntilAborted(
   { signal, graceMs }: TerminationOptions,
   program: readonly string[],
   options: StartOptions,
 ): Promise<ProgramFailure | undefined> {
   const child = startProgram(program, { ...options, detached: HAS_PROCESS_GROUPS });
-  const outcome = waitForExit(program, child);
+  const exited = waitForExit(program, child);
   const { pid } = child;
-  if (pid === undefined) return outcome;
-  const release = startWatchdog(pid, graceMs);
+  if (pid === undefined) return exited;
+  const stopWatchdog = startWatchdog(pid, graceMs);
   let termination: Promise<void> | undefined;
   const terminate = (): void => {
     termination = terminateGroup(pid, graceMs);
   };
   signal.addEventListener("abort", terminate, { once: true });
   if (signal.aborted) terminate();
-  const failure = await outcome;
+  const failure = await exited;
   signal.removeEventListener("abort", terminate);
   await termination;
-  release();
+  stopWatchdog();
   return failure;
 }

@@ -1,7 +1,7 @@
 /** Converts SIGINT and SIGTERM to an AbortSignal, for commands that must clean up before exiting. */
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
-export interface Interruption {
+export interface SignalTrap {
   /**
    * Aborts on the first SIGINT or SIGTERM, with the signal name as the reason. Neither terminates the process
    * until `release` is called.
@@ -13,7 +13,7 @@ export interface Interruption {
   release(): void;
 }
 
-export function onInterruption(): Interruption {
+export function trapSignals(): SignalTrap {
   const controller = new AbortController();
   const { signal } = controller;
   const interrupted = new Promise<void>((resolve) => {

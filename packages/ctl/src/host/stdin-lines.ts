@@ -28,7 +28,7 @@ export class StdinLines {
   }
 
   /** Returns the next line or, at EOF, the unterminated remainder, which may be empty. */
-  async nextOrRest(): Promise<string> {
+  async readLineOrRemainder(): Promise<string> {
     const line = await this.next();
     if (line !== undefined) return line;
     const rest = fromBytes(this.#buffered);

@@ -32,7 +32,7 @@ export const colored: Style = {
  * Returns the style for an output stream. chalk detects color support from TERM, NO_COLOR and FORCE_COLOR,
  * and is loaded only for terminals.
  */
-export async function styleOf(
+export async function detectStyle(
   output: "stdout" | "stderr",
   isTTY: boolean,
   env: NodeJS.ProcessEnv,

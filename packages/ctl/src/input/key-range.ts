@@ -6,22 +6,22 @@ export { type KeyRange, prefixEnd };
 const NO_END: Uint8Array = Buffer.alloc(0);
 const ZERO_BYTE: Uint8Array = Buffer.of(0);
 
-export function oneKey(key: string): KeyRange {
+export function singleKeyRange(key: string): KeyRange {
   return { key: toBytes(key), rangeEnd: NO_END };
 }
 
-export function rangeOf(key: string, end: string): KeyRange {
+export function rangeBetween(key: string, end: string): KeyRange {
   return { key: toBytes(key), rangeEnd: toBytes(end) };
 }
 
 /** Returns the range of all keys greater than or equal to `key`. An empty key selects all keys. */
-export function fromKey(key: string): KeyRange {
+export function fromKeyRange(key: string): KeyRange {
   return { key: key === "" ? ZERO_BYTE : toBytes(key), rangeEnd: ZERO_BYTE };
 }
 
 /** Returns the range of all keys with `prefix`. An empty prefix selects all keys. */
-export function withPrefix(prefix: string): KeyRange {
-  if (prefix === "") return fromKey("");
+export function prefixRange(prefix: string): KeyRange {
+  if (prefix === "") return fromKeyRange("");
   const key = toBytes(prefix);
   return { key, rangeEnd: prefixEnd(key) };
 }

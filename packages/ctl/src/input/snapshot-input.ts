@@ -9,13 +9,13 @@ import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { isOpenAs } from "../host/file-identity.ts";
-import type { Host } from "../host/host.ts";
-import { osErrorText } from "../host/os-error.ts";
+import { isSameFile } from "../host/file-identity.ts";
+import type { Io } from "../host/host.ts";
+import { formatOsError } from "../host/os-error.ts";
 import { createSpoolFile } from "./spool-file.ts";
 
 export interface SnapshotArgument {
-  readonly host: Host;
+  readonly io: Io;
   /** "-" means stdin. */
   readonly path: string;
   /** The verb that etcdutl prints when the file cannot be read. */
@@ -31,35 +31,35 @@ const REMEDY = 'specify a file written by "snapshot save"';
 interface Compression {
   readonly name: string;
   /** The format's magic bytes, in hexadecimal. */
-  readonly start: string;
+  readonly head: string;
   /** The command that decompresses the file in place. */
   readonly command: string;
 }
 
 const COMPRESSIONS: readonly Compression[] = [
-  { name: "gzip", start: "1f8b", command: "gunzip" },
-  { name: "zstd", start: "28b52ffd", command: "unzstd" },
-  { name: "xz", start: "fd377a585a00", command: "unxz" },
-  { name: "bzip2", start: "425a68", command: "bunzip2" },
-  { name: "lz4", start: "04224d18", command: "unlz4" },
-  { name: "zip", start: "504b0304", command: "unzip" },
+  { name: "gzip", head: "1f8b", command: "gunzip" },
+  { name: "zstd", head: "28b52ffd", command: "unzstd" },
+  { name: "xz", head: "fd377a585a00", command: "unxz" },
+  { name: "bzip2", head: "425a68", command: "bunzip2" },
+  { name: "lz4", head: "04224d18", command: "unlz4" },
+  { name: "zip", head: "504b0304", command: "unzip" },
 ];
 
 /** Magic number of the database's two meta pages, which are its first two pages. */
 const PAGE_MAGIC = Buffer.from("edda0ced", "hex");
 const PAGE_MAGIC_OFFSET = 16;
 const PAGE_SIZES = [4096, 8192, 16_384, 32_768, 65_536];
-const START_BYTES = Math.max(...PAGE_SIZES) + PAGE_MAGIC_OFFSET + PAGE_MAGIC.length;
+const HEAD_BYTES = Math.max(...PAGE_SIZES) + PAGE_MAGIC_OFFSET + PAGE_MAGIC.length;
 
-function hasMagic(start: Buffer): boolean {
+function hasMagic(head: Buffer): boolean {
   return [0, ...PAGE_SIZES].some((page) => {
-    const at = page + PAGE_MAGIC_OFFSET;
-    return start.subarray(at, at + PAGE_MAGIC.length).equals(PAGE_MAGIC);
+    const offset = page + PAGE_MAGIC_OFFSET;
+    return head.subarray(offset, offset + PAGE_MAGIC.length).equals(PAGE_MAGIC);
   });
 }
 
-function detectCompression(start: Buffer): Compression | undefined {
-  return COMPRESSIONS.find((one) => start.toString("hex", 0, one.start.length / 2) === one.start);
+function detectCompression(head: Buffer): Compression | undefined {
+  return COMPRESSIONS.find((one) => head.toString("hex", 0, one.head.length / 2) === one.head);
 }
 
 interface Source {
@@ -69,43 +69,43 @@ interface Source {
   readonly file: string | undefined;
 }
 
-function problemOf(start: Buffer, { file }: Source): string | undefined {
-  if (start.length === 0) {
+function describeInvalidInput(head: Buffer, { file }: Source): string | undefined {
+  if (head.length === 0) {
     return file === undefined
       ? "is empty; check the command that writes it"
       : "is empty: it was never written, or the disk was full; take another backup";
   }
-  const compression = detectCompression(start);
+  const compression = detectCompression(head);
   if (compression !== undefined) {
     return `is compressed with ${compression.name}; decompress it first: ${compression.command} ${file ?? "-c"}`;
   }
-  return hasMagic(start) ? undefined : `is not a snapshot; ${REMEDY}`;
+  return hasMagic(head) ? undefined : `is not a snapshot; ${REMEDY}`;
 }
 
-async function openSource({ host, path, operation }: SnapshotArgument): Promise<Source> {
+async function openSource({ io, path, operation }: SnapshotArgument): Promise<Source> {
   if (path !== "-") {
     const stats = await stat(path, { bigint: true }).catch((error: unknown) => {
-      throw new CtlError(ExitCode.error, osErrorText(operation, error, path), { cause: error });
+      throw new CtlError(ExitCode.error, formatOsError(operation, error, path), { cause: error });
     });
     if (stats.isDirectory()) {
-      const what = existsSync(join(path, "member"))
+      const description = existsSync(join(path, "member"))
         ? "the data directory of a member"
         : "a directory";
-      throw new CtlError(ExitCode.error, `${path} is ${what}; ${REMEDY}`);
+      throw new CtlError(ExitCode.error, `${path} is ${description}; ${REMEDY}`);
     }
     // /dev/stdin cannot be reopened when it is a socket, or another user's pipe.
-    if (stats.isFile() || !isOpenAs(STDIN, stats)) {
+    if (stats.isFile() || !isSameFile(STDIN, stats)) {
       const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES });
       return { name: path, stream, file: stats.isFile() ? path : undefined };
     }
   }
-  if (host.stdinIsTerminal) {
+  if (io.stdinIsTerminal) {
     throw new CtlError(ExitCode.badArgs, "stdin is a terminal; pipe a snapshot in or name a file");
   }
-  return { name: path === "-" ? "stdin" : path, stream: host.stdin, file: undefined };
+  return { name: path === "-" ? "stdin" : path, stream: io.stdin, file: undefined };
 }
 
-async function* chunksOf(stream: Readable, name: string): AsyncGenerator<Buffer, void> {
+async function* readChunks(stream: Readable, name: string): AsyncGenerator<Buffer, void> {
   try {
     yield* stream as AsyncIterable<Buffer>;
   } catch (error) {
@@ -113,31 +113,31 @@ async function* chunksOf(stream: Readable, name: string): AsyncGenerator<Buffer,
     const { code = "", message, syscall = "read" } = error as NodeJS.ErrnoException;
     const text = code.startsWith("Z_")
       ? `${name} is truncated or corrupt (gzip: ${message}); use another backup`
-      : osErrorText(syscall, error, name);
+      : formatOsError(syscall, error, name);
     throw new CtlError(ExitCode.error, text, { cause: error });
   }
 }
 
 interface Peeked {
   /** Enough bytes to recognize the format. */
-  readonly start: Buffer;
+  readonly head: Buffer;
   /** The whole stream, including `head`. */
   readonly chunks: AsyncIterable<Buffer>;
 }
 
 async function peek(stream: Readable, name: string): Promise<Peeked> {
-  const rest = chunksOf(stream, name);
-  let start = Buffer.alloc(0);
-  while (start.length < START_BYTES) {
+  const rest = readChunks(stream, name);
+  let head = Buffer.alloc(0);
+  while (head.length < HEAD_BYTES) {
     const next = await rest.next();
     if (next.done === true) break;
-    start = Buffer.concat([start, next.value]);
+    head = Buffer.concat([head, next.value]);
   }
-  async function* all(): AsyncGenerator<Buffer> {
-    yield start;
+  async function* replay(): AsyncGenerator<Buffer> {
+    yield head;
     yield* rest;
   }
-  return { start, chunks: all() };
+  return { head, chunks: replay() };
 }
 
 /** Errors from either stream propagate to the returned stream. */
@@ -157,9 +157,9 @@ export async function withSnapshotFile<T>(
   const { name, stream, file } = source;
   try {
     const raw = await peek(stream, name);
-    const isGzip = detectCompression(raw.start)?.name === "gzip";
-    const { start, chunks } = isGzip ? await peek(gunzip(raw.chunks), name) : raw;
-    const problem = problemOf(start, source);
+    const isGzip = detectCompression(raw.head)?.name === "gzip";
+    const { head, chunks } = isGzip ? await peek(gunzip(raw.chunks), name) : raw;
+    const problem = describeInvalidInput(head, source);
     if (problem !== undefined) throw new CtlError(ExitCode.error, `${name} ${problem}`);
     if (file !== undefined && !isGzip) return await work(file);
     const spool = await createSpoolFile(argument.spoolFallbacks ?? []);

@@ -3,8 +3,8 @@ import { randomBytes } from "node:crypto";
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isOpenAs, tryStat } from "../host/file-identity.ts";
-import { osErrorText } from "../host/os-error.ts";
+import { isSameFile, tryStat } from "../host/file-identity.ts";
+import { formatOsError } from "../host/os-error.ts";
 import { removeOnExit } from "../host/remove-on-exit.ts";
 
 export interface SpoolFile {
@@ -15,7 +15,7 @@ export interface SpoolFile {
 }
 
 function spoolError(error: unknown, directory: string): Error {
-  const text = osErrorText("write a temporary copy in", error, directory);
+  const text = formatOsError("write a temporary copy in", error, directory);
   return new Error(`cannot ${text}; set TMPDIR to a directory with enough free space`);
 }
 
@@ -25,16 +25,16 @@ export async function createSpoolFile(fallbacks: readonly string[]): Promise<Spo
   for (const directory of [tmpdir(), ...fallbacks]) {
     const path = join(directory, `kvorumctl-${randomBytes(8).toString("hex")}.tmp`);
     const file = await open(path, "wx", 0o600).catch((error: unknown) => void errors.push(error));
-    if (file !== undefined) return spoolOn(file, path, directory);
+    if (file !== undefined) return wrapSpoolFile(file, path, directory);
   }
   throw spoolError(errors[0], tmpdir());
 }
 
-async function spoolOn(file: FileHandle, path: string, directory: string): Promise<SpoolFile> {
+async function wrapSpoolFile(file: FileHandle, path: string, directory: string): Promise<SpoolFile> {
   const cancelRemoval = removeOnExit(path);
   // Linux can reopen an unlinked file, so not even SIGKILL leaves a copy of the data behind.
   const descriptorPath = `/proc/self/fd/${file.fd}`;
-  const canReopen = isOpenAs(file.fd, await tryStat(descriptorPath));
+  const canReopen = isSameFile(file.fd, await tryStat(descriptorPath));
   if (canReopen) {
     await rm(path);
     cancelRemoval();

@@ -10,7 +10,7 @@ const BLOCK_BYTES = MIB / 4;
 const MEMORY_BYTES_MAX = 16 * MIB;
 
 export class Spool {
-  readonly #memoryBytesMax: number;
+  readonly #maxMemoryBytes: number;
   /** The blocks that fit within the memory limit. Later blocks are spilled to the file. */
   readonly #blocks: Buffer[] = [];
   #memoryBytes = 0;
@@ -19,15 +19,15 @@ export class Spool {
   #block: Buffer = Buffer.alloc(0);
   #used = 0;
 
-  constructor(memoryBytesMax: number = MEMORY_BYTES_MAX) {
-    this.#memoryBytesMax = memoryBytesMax;
+  constructor(maxMemoryBytes: number = MEMORY_BYTES_MAX) {
+    this.#maxMemoryBytes = maxMemoryBytes;
   }
 
   /** Appends a copy of the concatenated parts as one record. Must not be called concurrently. */
   async add(...parts: readonly Uint8Array[]): Promise<void> {
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     if (this.#used + LENGTH_BYTES + length > this.#block.length) {
-      await this.#seal();
+      await this.#sealBlock();
       this.#block = Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES, LENGTH_BYTES + length));
     }
     this.#used = this.#block.writeUInt32BE(length, this.#used);
@@ -41,37 +41,37 @@ export class Spool {
    * Yields all records in order, one block at a time. Each record references its block, so copy any that you retain.
    */
   async *read(): AsyncGenerator<Buffer[], void, void> {
-    for (const block of this.#blocks) yield recordsOf(block);
+    for (const block of this.#blocks) yield splitRecords(block);
     if (this.#file !== undefined) {
       const file = await open(this.#file.path);
       try {
         let position = 0;
         for (const length of this.#spilledLengths) {
-          yield recordsOf(await readBlock(file, position, length));
+          yield splitRecords(await readBlock(file, position, length));
           position += length;
         }
       } finally {
         await file.close();
       }
     }
-    if (this.#used > 0) yield recordsOf(this.#block.subarray(0, this.#used));
+    if (this.#used > 0) yield splitRecords(this.#block.subarray(0, this.#used));
   }
 
   async *readBackward(): AsyncGenerator<Buffer[], void, void> {
-    yield recordsOf(this.#block.subarray(0, this.#used)).reverse();
+    yield splitRecords(this.#block.subarray(0, this.#used)).reverse();
     if (this.#file !== undefined) {
       const file = await open(this.#file.path);
       try {
         let position = this.#spilledLengths.reduce((sum, length) => sum + length, 0);
         for (const length of this.#spilledLengths.toReversed()) {
           position -= length;
-          yield recordsOf(await readBlock(file, position, length)).reverse();
+          yield splitRecords(await readBlock(file, position, length)).reverse();
         }
       } finally {
         await file.close();
       }
     }
-    for (const block of this.#blocks.toReversed()) yield recordsOf(block).reverse();
+    for (const block of this.#blocks.toReversed()) yield splitRecords(block).reverse();
   }
 
   async close(): Promise<void> {
@@ -79,12 +79,12 @@ export class Spool {
     this.#file = undefined;
   }
 
-  async #seal(): Promise<void> {
+  async #sealBlock(): Promise<void> {
     if (this.#used === 0) return;
     const block = this.#block.subarray(0, this.#used);
     this.#used = 0;
     this.#memoryBytes += this.#block.length;
-    if (this.#memoryBytes <= this.#memoryBytesMax) {
+    if (this.#memoryBytes <= this.#maxMemoryBytes) {
       this.#blocks.push(block);
       return;
     }
@@ -96,20 +96,20 @@ export class Spool {
 
 async function readBlock(file: FileHandle, position: number, length: number): Promise<Buffer> {
   const block = Buffer.allocUnsafeSlow(length);
-  for (let at = 0; at < length; ) {
-    const { bytesRead } = await file.read(block, at, length - at, position + at);
+  for (let offset = 0; offset < length; ) {
+    const { bytesRead } = await file.read(block, offset, length - offset, position + offset);
     if (bytesRead === 0) throw new Error("a temporary file was truncated; run the command again");
-    at += bytesRead;
+    offset += bytesRead;
   }
   return block;
 }
 
-function recordsOf(block: Buffer): Buffer[] {
+function splitRecords(block: Buffer): Buffer[] {
   const records: Buffer[] = [];
-  for (let at = 0; at < block.length; ) {
-    const start = at + LENGTH_BYTES;
-    at = start + block.readUInt32BE(at);
-    records.push(block.subarray(start, at));
+  for (let offset = 0; offset < block.length; ) {
+    const start = offset + LENGTH_BYTES;
+    offset = start + block.readUInt32BE(offset);
+    records.push(block.subarray(start, offset));
   }
   return records;
 }

@@ -3,7 +3,7 @@ import type { KeyValue } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { toBytes } from "../go/byte-string.ts";
-import { type KeyRange, prefixEnd, startsWith, withPrefix } from "../input/key-range.ts";
+import { type KeyRange, prefixEnd, startsWith, prefixRange } from "../input/key-range.ts";
 import { nextKey, PinnedReader, type Store } from "./pages.ts";
 
 export interface Entry {
@@ -26,33 +26,33 @@ export interface Entries {
 
 /** Finds the directory boundaries in keys that start with `prefix`. */
 export class DirectorySplitter {
-  readonly #start: number;
+  readonly #prefixLength: number;
   readonly #separator: Buffer;
 
   constructor(prefix: string, separator: string) {
     if (separator === "") throw new CtlError(ExitCode.badArgs, "--separator must not be empty");
-    this.#start = toBytes(prefix).length;
+    this.#prefixLength = toBytes(prefix).length;
     this.#separator = toBytes(separator);
   }
 
   /** Returns the end offset in `key` of each ancestor directory, outermost first, up to `maxDepth` directories. */
-  ends(key: Uint8Array, depthMax: number): number[] {
+  ends(key: Uint8Array, maxDepth: number): number[] {
     const bytes = Buffer.from(key.buffer, key.byteOffset, key.byteLength);
     const { length } = this.#separator;
     const ends: number[] = [];
-    let start = this.#start;
+    let start = this.#prefixLength;
     // A leading separator belongs to the first name: "/app/" is a directory, but "/" is not.
-    if (start === 0) while (this.#isAt(bytes, start)) start += length;
-    while (ends.length < depthMax) {
-      const found = bytes.indexOf(this.#separator, start);
-      if (found < 0) break;
-      start = found + length;
+    if (start === 0) while (this.#hasSeparatorAt(bytes, start)) start += length;
+    while (ends.length < maxDepth) {
+      const index = bytes.indexOf(this.#separator, start);
+      if (index < 0) break;
+      start = index + length;
       ends.push(start);
     }
     return ends;
   }
 
-  #isAt(bytes: Buffer, start: number): boolean {
+  #hasSeparatorAt(bytes: Buffer, start: number): boolean {
     return bytes.subarray(start, start + this.#separator.length).equals(this.#separator);
   }
 }
@@ -75,16 +75,16 @@ class EntryReader {
     this.#reader = new PinnedReader(store);
     this.#splitter = new DirectorySplitter(prefix, separator);
     this.#depth = depth;
-    this.#range = withPrefix(prefix);
+    this.#range = prefixRange(prefix);
   }
 
   async read(): Promise<Entries> {
-    let rest: KeyRange | undefined = this.#range;
-    while (rest !== undefined) {
-      const { kvs, more } = await this.#reader.page(rest, true);
+    let remaining: KeyRange | undefined = this.#range;
+    while (remaining !== undefined) {
+      const { kvs, more } = await this.#reader.page(remaining, true);
       for (const kv of kvs) this.#add(kv);
       const last = kvs.at(-1);
-      rest = more && last !== undefined ? await this.#afterKey(last.key) : undefined;
+      remaining = more && last !== undefined ? await this.#rangeAfter(last.key) : undefined;
     }
     return { revision: this.#reader.revision, entries: this.#entries };
   }
@@ -97,14 +97,14 @@ class EntryReader {
       const name = Buffer.from(key);
       // Adjacent keys usually have the same ancestors, and sharing the array saves memory with millions of
       // keys.
-      const parents = isSameList(current?.parents, ends) ? current.parents : ends;
+      const parents = arraysEqual(current?.parents, ends) ? current.parents : ends;
       this.#entries.push({ name, parents, isDirectory: false, keys: 1, modRevision, version });
     } else if (current?.isDirectory === true && startsWith(key, current.name)) {
       current.keys++;
     } else {
       const name = Buffer.from(key.subarray(0, end));
-      const none = { modRevision: 0, version: 0 };
-      this.#entries.push({ name, parents: ends.slice(0, -1), isDirectory: true, keys: 1, ...none });
+      const noRevision = { modRevision: 0, version: 0 };
+      this.#entries.push({ name, parents: ends.slice(0, -1), isDirectory: true, keys: 1, ...noRevision });
     }
   }
 
@@ -112,7 +112,7 @@ class EntryReader {
    * Returns the remaining range after `key`. If `key` is in an unexpanded directory, counts the directory's remaining
    * keys and skips them.
    */
-  async #afterKey(key: Uint8Array): Promise<KeyRange | undefined> {
+  async #rangeAfter(key: Uint8Array): Promise<KeyRange | undefined> {
     const current = this.#entries.at(-1);
     const { rangeEnd } = this.#range;
     if (current?.isDirectory !== true) return { key: nextKey(key), rangeEnd };
@@ -123,7 +123,7 @@ class EntryReader {
   }
 }
 
-function isSameList<T extends readonly number[]>(a: T | undefined, b: readonly number[]): a is T {
+function arraysEqual<T extends readonly number[]>(a: T | undefined, b: readonly number[]): a is T {
   return a?.length === b.length && a.every((value, i) => value === b[i]);
 }
 

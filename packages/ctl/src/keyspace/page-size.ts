@@ -6,14 +6,14 @@
 const INITIAL_KEYS = 1000;
 const KEYS_MAX = 50_000;
 const TARGET_BYTES = 4 * 1024 * 1024;
-const GROWTH = 4;
+const MAX_GROWTH_FACTOR = 4;
 const FAST_MS = 100;
 /** Half the default request timeout. */
 const SLOW_MS = 2500;
 /** The minimum throughput gain that justifies a larger page. */
 const GAIN_MIN = 1.3;
 
-export class PageSize {
+export class PageSizer {
   #keys = INITIAL_KEYS;
   /** The previous page's throughput, in keys per millisecond. */
   #rate = 0;
@@ -28,9 +28,9 @@ export class PageSize {
     const shouldGrow = elapsedMs < FAST_MS || rate > this.#rate * GAIN_MIN;
     this.#rate = rate;
     const headroom = SLOW_MS / Math.max(elapsedMs, 1);
-    const factor = headroom < 1 ? 1 / 2 : shouldGrow ? Math.min(GROWTH, headroom) : 1;
-    const bySize = (TARGET_BYTES * keys) / Math.max(bytes, 1);
-    this.#keys = Math.max(1, Math.floor(Math.min(bySize, this.#keys * factor, KEYS_MAX)));
+    const factor = headroom < 1 ? 1 / 2 : shouldGrow ? Math.min(MAX_GROWTH_FACTOR, headroom) : 1;
+    const maxKeysBySize = (TARGET_BYTES * keys) / Math.max(bytes, 1);
+    this.#keys = Math.max(1, Math.floor(Math.min(maxKeysBySize, this.#keys * factor, KEYS_MAX)));
   }
 
   /** Resets the page size after a timeout. Returns false if it was already at or below the initial size. */

@@ -1,23 +1,23 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPrefix } from "../input/key-range.ts";
-import { PageSize } from "./page-size.ts";
-import { CompactedDuringReadError, retryOnCompaction, pagesOf } from "./pages.ts";
+import { prefixRange } from "../input/key-range.ts";
+import { PageSizer } from "./page-size.ts";
+import { CompactedDuringReadError, retryOnCompaction, readPages } from "./pages.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 
-const numbered = (count: number): string[] =>
+const numberedKeys = (count: number): string[] =>
   Array.from({ length: count }, (_, i) => `/a/${String(i).padStart(6, "0")}`);
 
 async function readAll(store: MemoryStore): Promise<string[]> {
   const keys: string[] = [];
-  for await (const { kvs } of pagesOf(store.session, withPrefix("/a/"), { keysOnly: true })) {
+  for await (const { kvs } of readPages(store.session, prefixRange("/a/"), { keysOnly: true })) {
     keys.push(...kvs.map(({ key }) => Buffer.from(key).toString()));
   }
   return keys;
 }
 
 test("all pages use the first page's revision and stay within the range", async () => {
-  const keys = numbered(5000);
+  const keys = numberedKeys(5000);
   const store = new MemoryStore([...keys, "/b", "/"]);
   store.onResponse = () => void store.revision++;
   assert.deepEqual(await readAll(store), keys);
@@ -26,30 +26,30 @@ test("all pages use the first page's revision and stay within the range", async 
 });
 
 test("a read restarts at a newer revision after a compaction", async () => {
-  const store = new MemoryStore(numbered(3000));
+  const store = new MemoryStore(numberedKeys(3000));
   store.onResponse = (requests) => {
-    if (requests === 1) store.compacted = ++store.revision;
+    if (requests === 1) store.compactRevision = ++store.revision;
   };
   assert.equal((await retryOnCompaction(() => readAll(store))).length, 3000);
   assert.equal(store.requests.at(-1)?.revision, 11);
 });
 
 test("a read reports an error after repeated compactions", async () => {
-  const store = new MemoryStore(numbered(3000));
-  store.onResponse = () => void (store.compacted = ++store.revision);
+  const store = new MemoryStore(numberedKeys(3000));
+  store.onResponse = () => void (store.compactRevision = ++store.revision);
   const reading = retryOnCompaction(() => readAll(store));
   await assert.rejects(reading, CompactedDuringReadError);
 });
 
 test("a large page that times out is retried with smaller pages", async () => {
-  const keys = numbered(9000);
+  const keys = numberedKeys(9000);
   const store = new MemoryStore(keys);
-  store.limitMax = 3000;
+  store.maxLimit = 3000;
   assert.deepEqual(await readAll(store), keys);
 });
 
 test("pages grow while throughput improves, and shrink when they are large or slow", () => {
-  const size = new PageSize();
+  const size = new PageSizer();
   size.observe(1000, 50_000, 500);
   assert.equal(size.keys, 4000, "latency may be dominated by counting the remaining keys");
   size.observe(4000, 200_000, 1250);

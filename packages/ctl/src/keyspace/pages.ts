@@ -13,7 +13,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Session } from "../session/session.ts";
-import { PageSize } from "./page-size.ts";
+import { PageSizer } from "./page-size.ts";
 
 /** The subset of a session that is needed to read and write keys. */
 export type Store = Pick<Session, "client" | "call">;
@@ -35,8 +35,8 @@ export class CompactedDuringReadError extends CtlError {
   override readonly name = "CompactedDuringReadError";
 
   constructor(revision: number, cause: unknown) {
-    const text = `revision ${revision} was compacted while its keys were being read; run the command again`;
-    super(ExitCode.error, text, { cause });
+    const message = `revision ${revision} was compacted while its keys were being read; run the command again`;
+    super(ExitCode.error, message, { cause });
   }
 }
 
@@ -44,7 +44,7 @@ const ZERO_BYTE = Buffer.of(0);
 /** Returns the smallest key greater than `key`. */
 export const nextKey = (key: Uint8Array): Uint8Array => Buffer.concat([key, ZERO_BYTE]);
 
-const sizeOf = (kvs: readonly KeyValue[]): number =>
+const totalBytes = (kvs: readonly KeyValue[]): number =>
   kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
 
 type RangeResult = Pick<RangeResponse, "kvs" | "more" | "count">;
@@ -54,7 +54,7 @@ type RangeResult = Pick<RangeResponse, "kvs" | "more" | "count">;
  */
 export class PinnedReader {
   readonly #store: Store;
-  readonly #size = new PageSize();
+  readonly #pageSizer = new PageSizer();
   readonly #isPinnedByCaller: boolean;
   revision: number;
 
@@ -67,13 +67,13 @@ export class PinnedReader {
   async page(range: KeyRange, keysOnly: boolean): Promise<Page> {
     const start = performance.now();
     const request = (): Promise<RangeResult> =>
-      this.#range({ ...range, keysOnly, limit: this.#size.keys });
+      this.#range({ ...range, keysOnly, limit: this.#pageSizer.keys });
     const { kvs, more } = await request().catch((error: unknown) => {
       const isTimeout = error instanceof EtcdError && error.is(EtcdErrors.deadlineExceeded);
-      if (isTimeout && this.#size.shrink()) return request();
+      if (isTimeout && this.#pageSizer.shrink()) return request();
       throw error;
     });
-    this.#size.observe(kvs.length, sizeOf(kvs), performance.now() - start);
+    this.#pageSizer.observe(kvs.length, totalBytes(kvs), performance.now() - start);
     return { revision: this.revision, kvs, more: more && kvs.length > 0 };
   }
 
@@ -85,7 +85,7 @@ export class PinnedReader {
     const { client, call } = this.#store;
     const { revision } = this;
     try {
-      const response = await call((limits) => client.kv.range({ ...input, revision }, limits));
+      const response = await call((options) => client.kv.range({ ...input, revision }, options));
       if (revision === 0) this.revision = response.header?.revision ?? 0;
       return response;
     } catch (error) {
@@ -97,23 +97,23 @@ export class PinnedReader {
 }
 
 /** Yields the keys of a range in order, at a single revision. There is at least one page, which may be empty. */
-export async function* pagesOf(
+export async function* readPages(
   store: Store,
   range: KeyRange,
   { revision = 0, keysOnly = false }: PageOptions = {},
 ): AsyncGenerator<Page, void, void> {
   const reader = new PinnedReader(store, revision);
-  let rest = range;
+  let remaining = range;
   for (;;) {
-    const page = await reader.page(rest, keysOnly);
+    const page = await reader.page(remaining, keysOnly);
     yield page;
     const last = page.kvs.at(-1);
     if (!page.more || last === undefined) return;
-    rest = { ...range, key: nextKey(last.key) };
+    remaining = { ...range, key: nextKey(last.key) };
   }
 }
 
-const ATTEMPTS = 5;
+const MAX_ATTEMPTS = 5;
 
 /**
  * Restarts `read` at a newer revision if its revision is compacted. `read` must have no side effects until it
@@ -124,7 +124,7 @@ export async function retryOnCompaction<T>(read: () => Promise<T>): Promise<T> {
     try {
       return await read();
     } catch (error) {
-      if (!(error instanceof CompactedDuringReadError) || attempt === ATTEMPTS) throw error;
+      if (!(error instanceof CompactedDuringReadError) || attempt === MAX_ATTEMPTS) throw error;
     }
   }
 }

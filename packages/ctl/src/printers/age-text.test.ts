@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ageText } from "./age-text.ts";
+import { formatAge } from "./age-text.ts";
 
 test("an age is formatted in its largest unit", () => {
   const cases: readonly (readonly [number, string])[] = [
@@ -10,5 +10,5 @@ test("an age is formatted in its largest unit", () => {
     [-9_000_000, "2h"],
     [-200_000_000, "2d"],
   ];
-  for (const [at, text] of cases) assert.equal(ageText(at, 1_000_000), text);
+  for (const [sinceMs, text] of cases) assert.equal(formatAge(sinceMs, 1_000_000), text);
 });

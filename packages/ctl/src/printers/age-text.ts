@@ -1,5 +1,5 @@
 /** Formats the time between two millisecond timestamps in a single unit: "now", "12s", "3m", "5h", "2d". */
-export function ageText(since: number, now: number): string {
+export function formatAge(since: number, now: number): string {
   const seconds = Math.floor((now - since) / 1000);
   if (seconds < 1) return "now";
   if (seconds < 60) return `${seconds}s`;

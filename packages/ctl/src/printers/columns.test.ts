@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alignedLines } from "./columns.ts";
+import { alignLines } from "./columns.ts";
 
 test("numbers are right-aligned, text is left-aligned, and wide characters count as two columns", () => {
   const rows = [
@@ -9,7 +9,7 @@ test("numbers are right-aligned, text is left-aligned, and wide characters count
     ["m", "1000000", "/b"],
   ];
   assert.deepEqual(
-    alignedLines(rows, (column) => column === 1),
+    alignLines(rows, (column) => column === 1),
     ["name     keys  place", "日本       12  /a ", "m     1000000  /b"],
   );
 });

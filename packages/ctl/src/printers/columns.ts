@@ -2,11 +2,11 @@
 import { escapeCell } from "../host/escape.ts";
 import { alignLeft, alignRight, displayWidth } from "./display-width.ts";
 
-export const GAP = "  ";
+export const COLUMN_GAP = "  ";
 
 type Row = readonly string[];
 
-export function widthsOf(rows: readonly Row[]): readonly number[] {
+export function measureColumns(rows: readonly Row[]): readonly number[] {
   const widths: number[] = [];
   for (const row of rows) {
     for (const [i, cell] of row.entries()) {
@@ -17,13 +17,13 @@ export function widthsOf(rows: readonly Row[]): readonly number[] {
 }
 
 /** Pads cells to their column width. Numbers are right-aligned and text is left-aligned. */
-export function alignedCells(
+export function alignCells(
   rows: readonly Row[],
   isNumeric: (column: number) => boolean,
 ): readonly Row[] {
   // Escape before measuring, because escapes add width.
   const escaped = rows.map((row) => row.map(escapeCell));
-  const widths = widthsOf(escaped);
+  const widths = measureColumns(escaped);
   return escaped.map((row) =>
     row.map((cell, i) => {
       if (isNumeric(i)) return alignRight(cell, widths[i] ?? 0);
@@ -32,9 +32,9 @@ export function alignedCells(
   );
 }
 
-export function alignedLines(
+export function alignLines(
   rows: readonly Row[],
   isNumeric: (column: number) => boolean,
 ): readonly string[] {
-  return alignedCells(rows, isNumeric).map((row) => row.join(GAP));
+  return alignCells(rows, isNumeric).map((row) => row.join(COLUMN_GAP));
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { colored } from "../host/style.ts";
-import { codePointsWidth, displayWidth, graphemesOf, truncate } from "./display-width.ts";
+import { codePointsWidth, displayWidth, splitGraphemes, truncate } from "./display-width.ts";
 
 const FAMILY = "👨\u200d👩\u200d👧";
 
@@ -44,7 +44,7 @@ test("windowed segmentation never splits a grapheme", () => {
   const parts = [FAMILY, "🇩🇪", "🇫🇷", "x", `e${"\u0301".repeat(600)}`, "👍🏽"];
   const all = Array.from({ length: 900 }, (_, i) => parts[(i * i + (i >> 3)) % parts.length]);
   assert.deepEqual(
-    Array.from(graphemesOf(all.join("")), ({ text }) => text),
+    Array.from(splitGraphemes(all.join("")), ({ text }) => text),
     all,
   );
 });

@@ -6,7 +6,7 @@ import stringWidth from "string-width";
 import { withoutStyles } from "../host/escape.ts";
 
 /** True for printable ASCII, where every character is one column wide and no segmentation is needed. */
-export const isAscii = (text: string): boolean => /^[ -~]*$/.test(text);
+export const isPrintableAscii = (text: string): boolean => /^[ -~]*$/.test(text);
 
 const CACHE_SIZE_MAX = 20_000;
 const clusterWidths = new Map<string, number>();
@@ -29,7 +29,7 @@ const ETCDCTL_WIDE = /[\p{Regional_Indicator}\u115f\u3164]/u;
 
 /** Sums the widths of all code points, as etcdctl does. Each part of an emoji sequence counts. */
 export function codePointsWidth(text: string): number {
-  if (isAscii(text)) return text.length;
+  if (isPrintableAscii(text)) return text.length;
   let width = 0;
   for (const character of text) {
     if (ETCDCTL_ZERO_WIDTH.test(character)) continue;
@@ -47,18 +47,18 @@ export interface Grapheme {
 const WINDOW = 256;
 let segmenter: Intl.Segmenter | undefined;
 
-export function* graphemesOf(text: string): Generator<Grapheme, void, void> {
+export function* splitGraphemes(text: string): Generator<Grapheme, void, void> {
   // The locale is fixed because the default depends on LANG.
   segmenter ??= new Intl.Segmenter("en");
   for (let start = 0, size = WINDOW; start < text.length; ) {
     const isLast = start + size >= text.length;
-    const found = Array.from(
+    const clusters = Array.from(
       segmenter.segment(text.slice(start, start + size)),
       ({ segment }) => segment,
     );
     // Leave the last two clusters for the next window: this one may end inside a surrogate pair that extends the
     // preceding cluster.
-    const complete = isLast ? found : found.slice(0, -2);
+    const complete = isLast ? clusters : clusters.slice(0, -2);
     size = complete.length === 0 ? 2 * size : WINDOW;
     for (const cluster of complete) {
       start += cluster.length;
@@ -69,22 +69,22 @@ export function* graphemesOf(text: string): Generator<Grapheme, void, void> {
 
 /** Returns the width in terminal columns, ignoring style markers. */
 export function displayWidth(styled: string): number {
-  if (isAscii(styled)) return styled.length;
+  if (isPrintableAscii(styled)) return styled.length;
   let width = 0;
-  for (const grapheme of graphemesOf(withoutStyles(styled))) width += grapheme.width;
+  for (const grapheme of splitGraphemes(withoutStyles(styled))) width += grapheme.width;
   return width;
 }
 
 /** Truncates unstyled text to at most `width` columns. Truncated text ends with "…". */
 export function truncate(text: string, width: number): string {
-  if (isAscii(text)) {
+  if (isPrintableAscii(text)) {
     return text.length <= width ? text : `${text.slice(0, Math.max(0, width - 1))}…`;
   }
-  let [short, taken] = ["", 0];
-  for (const grapheme of graphemesOf(text)) {
-    taken += grapheme.width;
-    if (taken > width) return `${short}…`;
-    if (taken < width) short += grapheme.text;
+  let [truncated, usedWidth] = ["", 0];
+  for (const grapheme of splitGraphemes(text)) {
+    usedWidth += grapheme.width;
+    if (usedWidth > width) return `${truncated}…`;
+    if (usedWidth < width) truncated += grapheme.text;
   }
   return text;
 }

@@ -1,18 +1,18 @@
 /** Draws tables that fit the terminal. Redirected output always gets the full table, as with etcdctl. */
 import { escapeCell } from "../host/escape.ts";
 import { displayWidth, truncate } from "./display-width.ts";
-import { etcdctlTable } from "./etcdctl-table.ts";
+import { renderEtcdctlTable } from "./etcdctl-table.ts";
 import type { Output } from "./output.ts";
-import { columnWidths, type Grid, gridOf, renderGrid } from "./render-table.ts";
-import type { Rows } from "./rows.ts";
+import { columnWidths, type Grid, toGrid, renderGrid } from "./render-table.ts";
+import type { TableData } from "./rows.ts";
 
 /** If a column would have to be narrower than this, the table is printed vertically instead. */
 const TRUNCATED_WIDTH_MIN = 12;
 /** Two spaces and a border per column. */
-const FRAME = 3;
+const COLUMN_OVERHEAD = 3;
 
 const tableWidth = (widths: readonly number[]): number =>
-  widths.reduce((sum, width) => sum + width + FRAME, 1);
+  widths.reduce((sum, width) => sum + width + COLUMN_OVERHEAD, 1);
 
 /** Wraps titles where that makes their columns narrower. */
 function wrapTitles(grid: Grid): Grid {
@@ -25,8 +25,8 @@ function wrapTitles(grid: Grid): Grid {
     );
     const lines: string[] = [];
     for (const word of words) {
-      const longer = lines.length === 0 ? word : `${lines.at(-1)} ${word}`;
-      if (lines.length > 0 && displayWidth(longer) <= width) lines[lines.length - 1] = longer;
+      const candidate = lines.length === 0 ? word : `${lines.at(-1)} ${word}`;
+      if (lines.length > 0 && displayWidth(candidate) <= width) lines[lines.length - 1] = candidate;
       else lines.push(word);
     }
     return lines;
@@ -36,11 +36,11 @@ function wrapTitles(grid: Grid): Grid {
 
 function withoutColumn(grid: Grid, column: number): Grid {
   const { titles, cells } = grid;
-  const others = (_: unknown, i: number): boolean => i !== column;
+  const isOtherColumn = (_: unknown, i: number): boolean => i !== column;
   return {
     ...grid,
-    titles: titles.filter(others),
-    cells: cells.map((row) => row.filter(others)),
+    titles: titles.filter(isOtherColumn),
+    cells: cells.map((row) => row.filter(isOtherColumn)),
   };
 }
 
@@ -57,7 +57,7 @@ function truncateCells(grid: Grid, maxWidth: number): Grid | undefined {
 }
 
 /** Prints the table vertically: one line per cell, with a blank line between rows. */
-function verticalLayout({ header, rows }: Rows): string {
+function renderVertically({ header, rows }: TableData): string {
   const width = Math.max(...header.map(displayWidth));
   const block = (row: readonly string[]): string =>
     header
@@ -66,13 +66,13 @@ function verticalLayout({ header, rows }: Rows): string {
   return rows.map(block).join("\n");
 }
 
-interface Fitted {
+interface FittedTable {
   readonly text: string;
   readonly omitted: readonly string[];
 }
 
-export function fitTable(rows: Rows, maxWidth: number): Fitted {
-  let grid = gridOf(rows);
+export function fitTable(rows: TableData, maxWidth: number): FittedTable {
+  let grid = toGrid(rows);
   const fits = (): boolean => tableWidth(columnWidths(grid)) <= maxWidth;
   if (fits()) return { text: renderGrid(grid), omitted: [] };
   grid = wrapTitles(grid);
@@ -86,12 +86,12 @@ export function fitTable(rows: Rows, maxWidth: number): Fitted {
   }
   const fitted = fits() ? grid : truncateCells(grid, maxWidth);
   return fitted === undefined
-    ? { text: verticalLayout(rows), omitted: [] }
+    ? { text: renderVertically(rows), omitted: [] }
     : { text: renderGrid(fitted), omitted };
 }
 
-export function drawTable(rows: Rows, output: Output): void {
-  if (!output.isEscaped) return output.writeRaw(etcdctlTable(rows));
+export function drawTable(rows: TableData, output: Output): void {
+  if (!output.isEscaped) return output.writeRaw(renderEtcdctlTable(rows));
   const { columns = Infinity, style } = output;
   const { text, omitted } = fitTable(rows, columns);
   output.block(text);

@@ -3,8 +3,8 @@
  * content.
  */
 import { codePointsWidth } from "./display-width.ts";
-import { gridOf, renderGrid } from "./render-table.ts";
-import type { Rows } from "./rows.ts";
+import { toGrid, renderGrid } from "./render-table.ts";
+import type { TableData } from "./rows.ts";
 
 /**
  * tablewriter's default tab width. It may also infer other widths from the environment and the working
@@ -15,26 +15,26 @@ const TAB = " ".repeat(8);
 const OUTER_SPACE = /^\p{White_Space}+|\p{White_Space}+$/gu;
 /** The CSI and OSC sequences that tablewriter treats as zero-width. */
 // oxlint-disable-next-line no-control-regex -- finding them is the purpose
-const SEQUENCES = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\n]*?(?:\x1b\\|\x07)/g;
+const ANSI_SEQUENCES = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\n]*?(?:\x1b\\|\x07)/g;
 
-const trimmed = (text: string): string => text.replace(OUTER_SPACE, "");
+const trimSpace = (text: string): string => text.replace(OUTER_SPACE, "");
 
-function linesOf(cell: string): readonly string[] {
-  const lines = trimmed(cell).replaceAll("\t", TAB).split("\n");
-  return lines.filter((line) => trimmed(line) !== "");
+function splitCell(cell: string): readonly string[] {
+  const lines = trimSpace(cell).replaceAll("\t", TAB).split("\n");
+  return lines.filter((line) => trimSpace(line) !== "");
 }
 
 /** A row has as many lines as its tallest cell. */
-function lineRows(row: readonly string[]): readonly (readonly string[])[] {
-  const cells = row.map(linesOf);
+function splitMultilineRow(row: readonly string[]): readonly (readonly string[])[] {
+  const cells = row.map(splitCell);
   const length = Math.max(1, ...cells.map((lines) => lines.length));
   return Array.from({ length }, (_, i) => cells.map((lines) => lines[i] ?? ""));
 }
 
-export function etcdctlTable(table: Rows): string {
+export function renderEtcdctlTable(table: TableData): string {
   return renderGrid({
-    ...gridOf({ ...table, rows: [] }),
-    cells: table.rows.flatMap(lineRows),
-    measure: (cell) => codePointsWidth(cell.replace(SEQUENCES, "")),
+    ...toGrid({ ...table, rows: [] }),
+    cells: table.rows.flatMap(splitMultilineRow),
+    measure: (cell) => codePointsWidth(cell.replace(ANSI_SEQUENCES, "")),
   });
 }

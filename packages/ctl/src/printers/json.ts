@@ -32,7 +32,7 @@ import {
   type WatchResponse,
 } from "@kvorum/proto";
 import { jsonArray, jsonBytes, jsonMessage, jsonObject, jsonString } from "../go/json.ts";
-import { plainJson } from "../plain-json.ts";
+import { toSafeJson } from "../plain-json.ts";
 import type { EndpointHealth, FileHash, SnapshotStatus } from "../report.ts";
 import type { Output } from "./output.ts";
 import { valuesAsText } from "./plain/stored-value.ts";
@@ -40,10 +40,10 @@ import { createPrinter, type Formatters, type Printer } from "./printer.ts";
 import { hexId } from "./rows.ts";
 
 /** Returns undefined for 0 and false, which omits the field. */
-const unlessZero = (value: number | boolean): string | undefined =>
+const omitEmpty = (value: number | boolean): string | undefined =>
   value === 0 || value === false ? undefined : String(value);
 
-function message<T>(type: MessageType<T>) {
+function messageFormatter<T>(type: MessageType<T>) {
   return ({ response }: { readonly response: T }, output: Output): void =>
     output.line(jsonMessage(type, response));
 }
@@ -53,13 +53,13 @@ function header(value: ResponseHeader | undefined): string | undefined {
 }
 
 /** Returns one JSON object with the header's fields followed by `fields`. */
-function flattened(
+function withInlinedHeader(
   value: ResponseHeader | undefined,
-  more: Readonly<Record<string, string | undefined>>,
+  fields: Readonly<Record<string, string | undefined>>,
 ): string {
-  const own = jsonObject(more);
-  const above = header(value) ?? "{}";
-  return above === "{}" ? own : `${above.slice(0, -1)},${own.slice(1)}`;
+  const body = jsonObject(fields);
+  const headerJson = header(value) ?? "{}";
+  return headerJson === "{}" ? body : `${headerJson.slice(0, -1)},${body.slice(1)}`;
 }
 
 function txn(response: TxnResponse): string {
@@ -77,7 +77,7 @@ function txn(response: TxnResponse): string {
   });
   return jsonObject({
     header: header(response.header),
-    succeeded: unlessZero(response.succeeded),
+    succeeded: omitEmpty(response.succeeded),
     responses: responses.length === 0 ? undefined : jsonArray(responses),
   });
 }
@@ -94,9 +94,9 @@ function watch(response: WatchResponse): string {
   });
 }
 
-function timeToLive(response: LeaseTimeToLiveResponse): string {
+function formatTimeToLive(response: LeaseTimeToLiveResponse): string {
   const keys = response.keys.map(jsonBytes);
-  return flattened(response.header, {
+  return withInlinedHeader(response.header, {
     id: String(response.ID),
     ttl: String(response.TTL),
     "granted-ttl": String(response.grantedTTL),
@@ -114,10 +114,10 @@ function health(item: EndpointHealth): string {
 }
 
 /** Go encodes a nil slice as null. */
-const listOf = (items: readonly string[]): string =>
+const arrayOrNull = (items: readonly string[]): string =>
   items.length === 0 ? "null" : jsonArray(items);
 
-function snapshot(status: SnapshotStatus): string {
+function formatSnapshotStatus(status: SnapshotStatus): string {
   return jsonObject({
     hash: String(status.hash),
     revision: String(status.revision),
@@ -127,7 +127,7 @@ function snapshot(status: SnapshotStatus): string {
   });
 }
 
-function fileHash({ hash, hashRevision, compactRevision }: FileHash): string {
+function formatFileHash({ hash, hashRevision, compactRevision }: FileHash): string {
   return jsonObject({
     hash: String(hash),
     hashRevision: String(hashRevision),
@@ -135,24 +135,24 @@ function fileHash({ hash, hashRevision, compactRevision }: FileHash): string {
   });
 }
 
-function hexHeader(value: ResponseHeader | undefined): string {
+function formatHexHeader(value: ResponseHeader | undefined): string {
   if (value === undefined) return "null";
   return jsonObject({
     cluster_id: jsonString(hexId(value.clusterId)),
     member_id: jsonString(hexId(value.memberId)),
-    revision: unlessZero(value.revision),
-    raft_term: unlessZero(value.raftTerm),
+    revision: omitEmpty(value.revision),
+    raft_term: omitEmpty(value.raftTerm),
   });
 }
 
-function hexMember(value: Member): string {
+function formatHexMember(value: Member): string {
   const rest = jsonMessage(Member, { ...value, ID: 0n });
   const id = `{"ID":${jsonString(hexId(value.ID))}`;
   return rest === "{}" ? `${id}}` : `${id},${rest.slice(1)}`;
 }
 
 /** Prints member responses with IDs as hexadecimal strings. */
-function hexMembers(
+function printHexMembers(
   report: {
     readonly response: {
       header: ResponseHeader | undefined;
@@ -165,9 +165,9 @@ function hexMembers(
   const { header: head, member, members } = report.response;
   output.line(
     jsonObject({
-      header: hexHeader(head),
-      member: member && hexMember(member),
-      members: jsonArray(members.map(hexMember)),
+      header: formatHexHeader(head),
+      member: member && formatHexMember(member),
+      members: jsonArray(members.map(formatHexMember)),
     }),
   );
 }
@@ -175,42 +175,42 @@ function hexMembers(
 function memberFormatters(hex: boolean): Formatters {
   if (hex) {
     return {
-      memberAdd: hexMembers,
-      memberRemove: hexMembers,
-      memberUpdate: hexMembers,
-      memberPromote: hexMembers,
-      memberList: hexMembers,
+      memberAdd: printHexMembers,
+      memberRemove: printHexMembers,
+      memberUpdate: printHexMembers,
+      memberPromote: printHexMembers,
+      memberList: printHexMembers,
     };
   }
   return {
-    memberAdd: message(MemberAddResponse),
-    memberRemove: message(MemberRemoveResponse),
-    memberUpdate: message(MemberUpdateResponse),
-    memberPromote: message(MemberPromoteResponse),
-    memberList: message(MemberListResponse),
+    memberAdd: messageFormatter(MemberAddResponse),
+    memberRemove: messageFormatter(MemberRemoveResponse),
+    memberUpdate: messageFormatter(MemberUpdateResponse),
+    memberPromote: messageFormatter(MemberPromoteResponse),
+    memberList: messageFormatter(MemberListResponse),
   };
 }
 
 const leaseFormatters: Formatters = {
   leaseGrant: ({ response }, output) => {
     const { ID, TTL, error } = response;
-    const own = { ID: String(ID), TTL: String(TTL), Error: jsonString(error) };
-    output.line(flattened(response.header, own));
+    const body = { ID: String(ID), TTL: String(TTL), Error: jsonString(error) };
+    output.line(withInlinedHeader(response.header, body));
   },
-  leaseRevoke: message(LeaseRevokeResponse),
+  leaseRevoke: messageFormatter(LeaseRevokeResponse),
   leaseKeepAlive: ({ response }, output) => {
-    const own = { ID: String(response.ID), TTL: String(response.TTL) };
-    output.line(flattened(response.header, own));
+    const body = { ID: String(response.ID), TTL: String(response.TTL) };
+    output.line(withInlinedHeader(response.header, body));
   },
-  leaseTimeToLive: ({ response }, output) => output.line(timeToLive(response)),
+  leaseTimeToLive: ({ response }, output) => output.line(formatTimeToLive(response)),
   leaseList: ({ response }, output) => {
     const leases = response.leases.map(({ ID }) => jsonObject({ id: String(ID) }));
-    output.line(flattened(response.header, { leases: jsonArray(leases) }));
+    output.line(withInlinedHeader(response.header, { leases: jsonArray(leases) }));
   },
 };
 
 const endpointFormatters: Formatters = {
-  endpointHealth: ({ items }, output) => output.line(listOf(items.map(health))),
+  endpointHealth: ({ items }, output) => output.line(arrayOrNull(items.map(health))),
   endpointStatus: ({ items }, output) => {
     const entries = items.map(({ endpoint, response, about }) =>
       jsonObject({
@@ -219,7 +219,7 @@ const endpointFormatters: Formatters = {
         Kvorum: about && JSON.stringify(about),
       }),
     );
-    output.line(listOf(entries));
+    output.line(arrayOrNull(entries));
   },
   endpointHashKv: ({ items }, output) => {
     const entries = items.map(({ endpoint, response }) =>
@@ -228,31 +228,31 @@ const endpointFormatters: Formatters = {
         HashKV: jsonMessage(HashKVResponse, response),
       }),
     );
-    output.line(listOf(entries));
+    output.line(arrayOrNull(entries));
   },
 };
 
 export function createJsonPrinter(hex: boolean): Printer {
   return createPrinter("json", {
-    listing: ({ json }, output) => output.line(plainJson(valuesAsText(json()))),
-    get: message(RangeResponse),
-    put: message(PutResponse),
-    del: message(DeleteRangeResponse),
+    listing: ({ json }, output) => output.line(toSafeJson(valuesAsText(json()))),
+    get: messageFormatter(RangeResponse),
+    put: messageFormatter(PutResponse),
+    del: messageFormatter(DeleteRangeResponse),
     txn: ({ response }, output) => output.line(txn(response)),
     watch: ({ response }, output) => output.line(watch(response)),
     ...leaseFormatters,
     ...memberFormatters(hex),
     ...endpointFormatters,
-    alarm: message(AlarmResponse),
-    moveLeader: message(MoveLeaderResponse),
-    downgrade: message(DowngradeResponse),
-    authChange: message(AuthEnableResponse),
-    authStatus: message(AuthStatusResponse),
-    roleGet: message(AuthRoleGetResponse),
-    roleList: message(AuthRoleListResponse),
-    userGet: message(AuthUserGetResponse),
-    userList: message(AuthUserListResponse),
-    hashKv: ({ hash }, output) => output.line(fileHash(hash)),
-    snapshotStatus: ({ status }, output) => output.line(snapshot(status)),
+    alarm: messageFormatter(AlarmResponse),
+    moveLeader: messageFormatter(MoveLeaderResponse),
+    downgrade: messageFormatter(DowngradeResponse),
+    authChange: messageFormatter(AuthEnableResponse),
+    authStatus: messageFormatter(AuthStatusResponse),
+    roleGet: messageFormatter(AuthRoleGetResponse),
+    roleList: messageFormatter(AuthRoleListResponse),
+    userGet: messageFormatter(AuthUserGetResponse),
+    userList: messageFormatter(AuthUserListResponse),
+    hashKv: ({ hash }, output) => output.line(formatFileHash(hash)),
+    snapshotStatus: ({ status }, output) => output.line(formatSnapshotStatus(status)),
   });
 }

@@ -26,6 +26,6 @@ export function textField(name: string, bytes: Uint8Array): Readonly<Record<stri
     : { [`${name}Base64`]: buffer.toString("base64") };
 }
 
-export function keyCount(count: number): string {
+export function formatKeyCount(count: number): string {
   return count === 1 ? "1 key" : `${count} keys`;
 }

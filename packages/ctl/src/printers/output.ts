@@ -1,6 +1,6 @@
 /** Buffers a printed report: arbitrary bytes for stdout, and lines for stderr. */
 import { fromBytes } from "../go/byte-string.ts";
-import { escapeLine, render } from "../host/escape.ts";
+import { escapeLine, renderMarkers } from "../host/escape.ts";
 import { type Style, unstyled } from "../host/style.ts";
 
 export type Part = string | Uint8Array;
@@ -68,7 +68,7 @@ export class Output {
   }
 
   #finalize(text: string): string {
-    return render(this.isEscaped ? escapeLine(text) : text);
+    return renderMarkers(this.isEscaped ? escapeLine(text) : text);
   }
 
   #flush(): void {

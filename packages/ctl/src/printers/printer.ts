@@ -12,7 +12,7 @@ export type Format = (typeof FORMATS)[number];
 export interface Printer {
   readonly format: Format;
   /** True for the `--output` formats, which can print every kind of report. */
-  readonly isPlain?: boolean;
+  readonly isStructured?: boolean;
   /** Throws CtlError if the format does not support this kind of report. */
   print(report: Report, output: Output): void;
   /** Called once, after the last report. */

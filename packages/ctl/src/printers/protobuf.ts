@@ -29,12 +29,12 @@ import {
 import type { Output } from "./output.ts";
 import { createPrinter, type Printer } from "./printer.ts";
 
-function message<T>(type: MessageType<T>) {
+function messageFormatter<T>(type: MessageType<T>) {
   return ({ response }: { readonly response: T }, output: Output): void =>
     output.writeRaw(type.encode(response));
 }
 
-function headerOnly(
+function printHeaderOnly(
   { response }: { readonly response: { header: ResponseHeader | undefined } },
   output: Output,
 ): void {
@@ -43,34 +43,34 @@ function headerOnly(
 
 export function createProtobufPrinter(): Printer {
   return createPrinter("protobuf", {
-    get: message(RangeResponse),
-    put: message(PutResponse),
-    del: message(DeleteRangeResponse),
-    txn: message(TxnResponse),
+    get: messageFormatter(RangeResponse),
+    put: messageFormatter(PutResponse),
+    del: messageFormatter(DeleteRangeResponse),
+    txn: messageFormatter(TxnResponse),
     watch: ({ response }, output) => {
       const { header, events, compactRevision, canceled, created } = response;
       const printed = { header, events, compactRevision, canceled, created };
       output.writeRaw(WatchResponse.encode(WatchResponse.create(printed)));
     },
-    leaseGrant: headerOnly,
-    leaseRevoke: message(LeaseRevokeResponse),
-    leaseKeepAlive: headerOnly,
-    leaseTimeToLive: headerOnly,
-    leaseList: headerOnly,
-    memberAdd: message(MemberAddResponse),
-    memberRemove: message(MemberRemoveResponse),
-    memberUpdate: message(MemberUpdateResponse),
-    memberPromote: message(MemberPromoteResponse),
-    memberList: message(MemberListResponse),
-    alarm: message(AlarmResponse),
-    moveLeader: message(MoveLeaderResponse),
-    downgrade: message(DowngradeResponse),
+    leaseGrant: printHeaderOnly,
+    leaseRevoke: messageFormatter(LeaseRevokeResponse),
+    leaseKeepAlive: printHeaderOnly,
+    leaseTimeToLive: printHeaderOnly,
+    leaseList: printHeaderOnly,
+    memberAdd: messageFormatter(MemberAddResponse),
+    memberRemove: messageFormatter(MemberRemoveResponse),
+    memberUpdate: messageFormatter(MemberUpdateResponse),
+    memberPromote: messageFormatter(MemberPromoteResponse),
+    memberList: messageFormatter(MemberListResponse),
+    alarm: messageFormatter(AlarmResponse),
+    moveLeader: messageFormatter(MoveLeaderResponse),
+    downgrade: messageFormatter(DowngradeResponse),
     authChange: ({ response: { header } }, output) =>
       output.writeRaw(AuthEnableResponse.encode({ header })),
-    authStatus: message(AuthStatusResponse),
-    roleGet: message(AuthRoleGetResponse),
-    roleList: message(AuthRoleListResponse),
-    userGet: message(AuthUserGetResponse),
-    userList: message(AuthUserListResponse),
+    authStatus: messageFormatter(AuthStatusResponse),
+    roleGet: messageFormatter(AuthRoleGetResponse),
+    roleList: messageFormatter(AuthRoleListResponse),
+    userGet: messageFormatter(AuthUserGetResponse),
+    userList: messageFormatter(AuthUserListResponse),
   });
 }

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { gridOf, renderGrid } from "./render-table.ts";
-import type { Rows } from "./rows.ts";
+import { toGrid, renderGrid } from "./render-table.ts";
+import type { TableData } from "./rows.ts";
 
-const renderTable = (rows: Rows): string => renderGrid(gridOf(rows));
+const renderTable = (rows: TableData): string => renderGrid(toGrid(rows));
 
 test("titles are centered and uppercase, and cells are right-aligned", () => {
   const table = renderTable({

@@ -1,7 +1,7 @@
 /** Draws a table like Go's tablewriter: centered uppercase titles and right-aligned cells. */
 import { escapeCell } from "../host/escape.ts";
 import { displayWidth } from "./display-width.ts";
-import type { Rows } from "./rows.ts";
+import type { TableData } from "./rows.ts";
 
 /** A table whose titles are split into lines that fit their columns. */
 export interface Grid {
@@ -11,22 +11,22 @@ export interface Grid {
   readonly measure: (cell: string) => number;
 }
 
-function centered(text: string, width: number): string {
+function center(text: string, width: number): string {
   const space = width - displayWidth(text);
   const before = Math.floor(space / 2);
   return " ".repeat(before) + text + " ".repeat(space - before);
 }
 
-function border(widths: readonly number[], [left, middle, end]: readonly [string, string, string]) {
+function renderBorder(widths: readonly number[], [left, middle, end]: readonly [string, string, string]) {
   return `${left}${widths.map((width) => "─".repeat(width + 2)).join(middle)}${end}\n`;
 }
 
-function rowLine(cells: readonly string[]): string {
+function renderRow(cells: readonly string[]): string {
   return `│${cells.map((cell) => ` ${cell} `).join("│")}│\n`;
 }
 
 /** Builds the grid of titles and escaped cells, before it is fitted to a width. */
-export function gridOf({ header, rows, isLeftAligned = false }: Rows): Grid {
+export function toGrid({ header, rows, isLeftAligned = false }: TableData): Grid {
   return {
     titles: header.map((title) => [title.replaceAll("_", " ").toUpperCase()]),
     cells: rows.map((row) => row.map((cell) => escapeCell(cell).trim())),
@@ -51,20 +51,20 @@ export function renderGrid(grid: Grid): string {
   );
   const widths = columnWidths(grid);
   const titleLines = Math.max(...titles.map((lines) => lines.length));
-  const lines = [border(widths, ["┌", "┬", "┐"])];
+  const lines = [renderBorder(widths, ["┌", "┬", "┐"])];
   for (let i = 0; i < titleLines; i++) {
     lines.push(
-      rowLine(titles.map((title, column) => centered(title[i] ?? "", widths[column] ?? 0))),
+      renderRow(titles.map((title, column) => center(title[i] ?? "", widths[column] ?? 0))),
     );
   }
-  if (cells.length > 0) lines.push(border(widths, ["├", "┼", "┤"]));
+  if (cells.length > 0) lines.push(renderBorder(widths, ["├", "┼", "┤"]));
   for (const row of cells) {
     const aligned = row.map((cell, i) => {
       const padding = " ".repeat((widths[i] ?? 0) - measure(cell));
       return isText[i] === true ? cell + padding : padding + cell;
     });
-    lines.push(rowLine(aligned));
+    lines.push(renderRow(aligned));
   }
-  lines.push(border(widths, ["└", "┴", "┘"]));
+  lines.push(renderBorder(widths, ["└", "┴", "┘"]));
   return lines.join("");
 }

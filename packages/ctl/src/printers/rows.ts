@@ -3,7 +3,7 @@ import type { Member, StatusResponse } from "@kvorum/proto";
 import { humanizeBytes } from "../go/humanize.ts";
 import type { FileHash, Report, ReportOf, SnapshotStatus } from "../report.ts";
 
-export interface Rows {
+export interface TableData {
   readonly header: readonly string[];
   readonly rows: readonly (readonly string[])[];
   /** Columns that may be omitted on a narrow terminal, least important first. */
@@ -28,12 +28,12 @@ function memberRow(member: Member): string[] {
   ];
 }
 
-export function memberListRows(members: readonly Member[]): Rows {
+export function memberListRows(members: readonly Member[]): TableData {
   const header = ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"];
   return { header, rows: members.map(memberRow), optional: ["Peer Addrs"] };
 }
 
-export function endpointHealthRows({ items }: ReportOf<"endpointHealth">): Rows {
+export function endpointHealthRows({ items }: ReportOf<"endpointHealth">): TableData {
   const rows = items.map((item) => [item.endpoint, String(item.health), item.took, item.error]);
   return { header: ["endpoint", "health", "took", "error"], rows };
 }
@@ -57,7 +57,7 @@ const STATUS_HEADER = [
   "downgrade enabled",
 ];
 
-const STATUS_OPTIONAL = [
+const STATUS_OPTIONAL_COLUMNS = [
   "downgrade enabled",
   "downgrade target version",
   "raft applied index",
@@ -98,12 +98,12 @@ function statusRow(endpoint: string, status: StatusResponse): string[] {
   ];
 }
 
-export function endpointStatusRows({ items }: ReportOf<"endpointStatus">): Rows {
+export function endpointStatusRows({ items }: ReportOf<"endpointStatus">): TableData {
   const rows = items.map(({ endpoint, response }) => statusRow(endpoint, response));
-  return { header: STATUS_HEADER, rows, optional: STATUS_OPTIONAL };
+  return { header: STATUS_HEADER, rows, optional: STATUS_OPTIONAL_COLUMNS };
 }
 
-export function endpointHashKvRows({ items }: ReportOf<"endpointHashKv">): Rows {
+export function endpointHashKvRows({ items }: ReportOf<"endpointHashKv">): TableData {
   const rows = items.map(({ endpoint, response }) => [
     endpoint,
     String(response.hash),
@@ -112,7 +112,7 @@ export function endpointHashKvRows({ items }: ReportOf<"endpointHashKv">): Rows 
   return { header: ["endpoint", "hash", "hash_revision"], rows };
 }
 
-export function snapshotStatusRows(status: SnapshotStatus): Rows {
+export function snapshotStatusRows(status: SnapshotStatus): TableData {
   const row = [
     status.hash.toString(16),
     String(status.revision),
@@ -123,13 +123,13 @@ export function snapshotStatusRows(status: SnapshotStatus): Rows {
   return { header: ["hash", "revision", "total keys", "total size", "version"], rows: [row] };
 }
 
-export function fileHashRows({ hash, hashRevision, compactRevision }: FileHash): Rows {
+export function fileHashRows({ hash, hashRevision, compactRevision }: FileHash): TableData {
   const rows = [[hash, hashRevision, compactRevision].map(String)];
   return { header: ["hash", "hash revision", "compact revision"], rows };
 }
 
 /** Returns undefined if the report is not tabular. */
-export function reportRows(report: Report): Rows | undefined {
+export function reportRows(report: Report): TableData | undefined {
   switch (report.kind) {
     case "listing":
       return report.table?.();

@@ -26,12 +26,12 @@ import {
   hexId,
   leaseId,
   memberListRows,
-  type Rows,
+  type TableData,
   snapshotStatusRows,
 } from "./rows.ts";
 import { prefixEnd } from "../input/key-range.ts";
 
-const memberId = (id: bigint): string => hexId(id).padStart(16, " ");
+const formatPaddedId = (id: bigint): string => hexId(id).padStart(16, " ");
 
 const ROOT = "root";
 const OPEN_END = "[, <open ended>";
@@ -40,7 +40,7 @@ function isOpenEnded(rangeEnd: Uint8Array): boolean {
   return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }
 
-function permissionLine({ key, rangeEnd }: Permission, output: Output): void {
+function printPermission({ key, rangeEnd }: Permission, output: Output): void {
   if (rangeEnd.length === 0) {
     output.line("\t", key);
     return;
@@ -64,34 +64,34 @@ function printRole({ role, response }: ReportOf<"roleGet">, output: Output): voi
     if (role === ROOT && response.perm.length === 0) output.line(`\t${OPEN_END}`);
     for (const permission of response.perm) {
       const { permType } = permission;
-      if (permType === type || permType === READWRITE) permissionLine(permission, output);
+      if (permType === type || permType === READWRITE) printPermission(permission, output);
     }
   }
 }
 
-function listLines(names: readonly string[], output: Output): void {
+function printLines(names: readonly string[], output: Output): void {
   for (const name of names) output.line(name);
 }
 
-function rowLines({ rows }: Rows, output: Output): void {
+function printRows({ rows }: TableData, output: Output): void {
   for (const row of rows) output.line(row.join(", "));
 }
 
 /** Formats bytes as `\x66\x6f`. */
-function escapedHex(bytes: Uint8Array): string {
+function hexEscape(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("hex").replaceAll(/../g, "\\x$&");
 }
 
 class KeyValueFormatter {
-  readonly #bytes: (bytes: Uint8Array) => Part;
+  readonly #formatBytes: (bytes: Uint8Array) => Part;
 
   constructor(hex: boolean) {
-    this.#bytes = hex ? escapedHex : (bytes) => bytes;
+    this.#formatBytes = hex ? hexEscape : (bytes) => bytes;
   }
 
   pair(pair: KeyValue, output: Output, valueOnly = false): void {
-    if (!valueOnly) output.line(this.#bytes(pair.key));
-    output.writeRaw(this.#bytes(pair.value));
+    if (!valueOnly) output.line(this.#formatBytes(pair.key));
+    output.writeRaw(this.#formatBytes(pair.value));
     output.line();
   }
 
@@ -131,7 +131,7 @@ class KeyValueFormatter {
   }
 }
 
-function timeToLive(response: LeaseTimeToLiveResponse, keys: boolean, output: Output): void {
+function printTimeToLive(response: LeaseTimeToLiveResponse, keys: boolean, output: Output): void {
   const { ID, TTL, grantedTTL } = response;
   if (grantedTTL === 0 && TTL === -1) {
     output.line(`lease ${leaseId(ID)} already expired`);
@@ -146,13 +146,13 @@ function timeToLive(response: LeaseTimeToLiveResponse, keys: boolean, output: Ou
   output.line();
 }
 
-function changedMember(done: string) {
+function memberChangeFormatter(action: string) {
   return (
     report: { readonly id: bigint; readonly response: { header: ResponseHeader | undefined } },
     output: Output,
   ): void => {
     const clusterId = report.response.header?.clusterId ?? 0n;
-    output.line(`Member ${memberId(report.id)} ${done} cluster ${memberId(clusterId)}`);
+    output.line(`Member ${formatPaddedId(report.id)} ${action} cluster ${formatPaddedId(clusterId)}`);
   };
 }
 
@@ -160,8 +160,8 @@ function changedMember(done: string) {
 function memberAdd({ response, name, peerUrls }: ReportOf<"memberAdd">, output: Output): void {
   const added = response.member;
   const learner = added?.isLearner === true ? " as learner " : " ";
-  const cluster = memberId(response.header?.clusterId ?? 0n);
-  output.line(`Member ${memberId(added?.ID ?? 0n)} added${learner}to cluster ${cluster}`);
+  const cluster = formatPaddedId(response.header?.clusterId ?? 0n);
+  output.line(`Member ${formatPaddedId(added?.ID ?? 0n)} added${learner}to cluster ${cluster}`);
   const initialCluster = response.members.flatMap((member) =>
     member.peerURLs.map((url) => `${member.ID === added?.ID ? name : member.name}=${url}`),
   );
@@ -213,20 +213,20 @@ export function createSimplePrinter(hex: boolean): Printer {
     leaseRevoke: ({ id }, output) => output.line(`lease ${leaseId(id)} revoked`),
     leaseKeepAlive: ({ response: { ID, TTL } }, output) =>
       output.line(`lease ${leaseId(ID)} keepalived with TTL(${TTL})`),
-    leaseTimeToLive: ({ response, keys }, output) => timeToLive(response, keys, output),
+    leaseTimeToLive: ({ response, keys }, output) => printTimeToLive(response, keys, output),
     leaseLost: ({ id }, output) => output.line(`lease ${leaseId(id)} expired or revoked.`),
     leaseList: ({ response: { leases } }, output) => {
       output.line(`found ${leases.length} leases`);
       for (const { ID } of leases) output.line(leaseId(ID));
     },
     memberAdd,
-    memberRemove: changedMember("removed from"),
-    memberUpdate: changedMember("updated in"),
-    memberPromote: changedMember("promoted in"),
-    memberList: ({ response }, output) => rowLines(memberListRows(response.members), output),
+    memberRemove: memberChangeFormatter("removed from"),
+    memberUpdate: memberChangeFormatter("updated in"),
+    memberPromote: memberChangeFormatter("promoted in"),
+    memberList: ({ response }, output) => printRows(memberListRows(response.members), output),
     endpointHealth,
-    endpointStatus: (report, output) => rowLines(endpointStatusRows(report), output),
-    endpointHashKv: (report, output) => rowLines(endpointHashKvRows(report), output),
+    endpointStatus: (report, output) => printRows(endpointStatusRows(report), output),
+    endpointHashKv: (report, output) => printRows(endpointHashKvRows(report), output),
     moveLeader: ({ from, to }, output) =>
       output.line(`Leadership transferred from ${hexId(from)} to ${hexId(to)}`),
     alarm,
@@ -238,13 +238,13 @@ export function createSimplePrinter(hex: boolean): Printer {
       output.line(`AuthRevision: ${response.authRevision}`);
     },
     roleGet: printRole,
-    roleList: ({ response }, output) => listLines(response.roles, output),
+    roleList: ({ response }, output) => printLines(response.roles, output),
     userGet: ({ name, response }, output) => {
       output.line(`User: ${name}`);
       output.line(`Roles:${response.roles.map((role) => ` ${role}`).join("")}`);
     },
-    userList: ({ response }, output) => listLines(response.users, output),
-    hashKv: ({ hash }, output) => rowLines(fileHashRows(hash), output),
-    snapshotStatus: ({ status }, output) => rowLines(snapshotStatusRows(status), output),
+    userList: ({ response }, output) => printLines(response.users, output),
+    hashKv: ({ hash }, output) => printRows(fileHashRows(hash), output),
+    snapshotStatus: ({ status }, output) => printRows(snapshotStatusRows(status), output),
   });
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryHost } from "../testing/memory-host.ts";
+import { MemoryIo } from "../testing/memory-host.ts";
 import { Output } from "./output.ts";
 import { loadPlainPrinter } from "./plain/plain-printer.ts";
 import { printStreamed } from "./streamed-list.ts";
@@ -11,7 +11,7 @@ for (const format of ["json", "yaml"] as const) {
   test(`streamed ${format} output matches the regular printer`, async () => {
     for (const batches of [[], [[]], [ITEMS], [[], ITEMS.slice(0, 2), [], ITEMS.slice(2)]]) {
       const head = { dryRun: true, created: 3 };
-      const host = new MemoryHost([]);
+      const io = new MemoryIo([]);
       const list = {
         head,
         name: "changes",
@@ -19,11 +19,11 @@ for (const format of ["json", "yaml"] as const) {
           yield* batches;
         })(),
       };
-      await printStreamed(host, format, list);
+      await printStreamed(io, format, list);
       const output = new Output();
       const json = () => ({ ...head, changes: batches.flat() });
       (await loadPlainPrinter(format)).print({ kind: "listing", lines: () => [], json }, output);
-      assert.equal(host.stdout, output.stdout.toString());
+      assert.equal(io.stdout, output.stdout.toString());
     }
   });
 }

@@ -1,6 +1,6 @@
 /** Prints a document whose last field is an arbitrarily long list, without holding the list in memory. */
-import type { Host } from "../host/host.ts";
-import { plainJson } from "../plain-json.ts";
+import type { Io } from "../host/host.ts";
+import { toSafeJson } from "../plain-json.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -12,36 +12,36 @@ export interface StreamedList {
 }
 
 async function* jsonParts({ head, name, batches }: StreamedList): AsyncGenerator<string> {
-  yield plainJson({ ...head, [name]: [] }).slice(0, -"]}".length);
+  yield toSafeJson({ ...head, [name]: [] }).slice(0, -"]}".length);
   let separator = "";
   for await (const batch of batches) {
     if (batch.length === 0) continue;
-    yield separator + plainJson(batch).slice(1, -1);
+    yield separator + toSafeJson(batch).slice(1, -1);
     separator = ",";
   }
   yield "]}\n";
 }
 
 async function* yamlParts({ head, name, batches }: StreamedList): AsyncGenerator<string> {
-  const { yamlText } = await import("./plain/yaml-text.ts");
-  yield yamlText(head);
+  const { formatYaml } = await import("./plain/yaml-text.ts");
+  yield formatYaml(head);
   let isFirst = true;
   for await (const batch of batches) {
     if (batch.length === 0) continue;
-    yield yamlText({ [name]: batch }).slice(isFirst ? 0 : `${name}:\n`.length);
+    yield formatYaml({ [name]: batch }).slice(isFirst ? 0 : `${name}:\n`.length);
     isFirst = false;
   }
-  if (isFirst) yield yamlText({ [name]: [] });
+  if (isFirst) yield formatYaml({ [name]: [] });
 }
 
 /** Produces the same text as the format's regular printer. */
 export async function printStreamed(
-  host: Host,
+  io: Io,
   format: "json" | "yaml",
   list: StreamedList,
 ): Promise<void> {
   for await (const part of (format === "json" ? jsonParts : yamlParts)(list)) {
-    host.out(Buffer.from(part));
-    await host.flush();
+    io.out(Buffer.from(part));
+    await io.flush();
   }
 }

@@ -34,7 +34,7 @@ export function wallTimeAt(timestamp: number, zone: Zone): WallTime {
 }
 
 /** Interprets a wall-clock time as UTC. Returns undefined for an invalid date or time. */
-function inUtc({
+function toUtcTimestamp({
   year,
   month,
   day,
@@ -54,42 +54,42 @@ function inUtc({
  * Returns all timestamps with this wall-clock time, in order. Usually there is one. At daylight saving
  * transitions, the repeated hour has two and the skipped hour has none.
  */
-export function timestampsOf(wall: WallTime, zone: Zone): readonly number[] {
-  const utc = inUtc(wall);
+export function toTimestamps(wall: WallTime, zone: Zone): readonly number[] {
+  const utc = toUtcTimestamp(wall);
   if (utc === undefined) return [];
-  const around = [utc - DAY_MS, utc + DAY_MS].map((timestamp) => utc - zone(timestamp) * MINUTE_MS);
-  const matching = around.filter((timestamp) => timestamp + zone(timestamp) * MINUTE_MS === utc);
+  const candidates = [utc - DAY_MS, utc + DAY_MS].map((timestamp) => utc - zone(timestamp) * MINUTE_MS);
+  const matching = candidates.filter((timestamp) => timestamp + zone(timestamp) * MINUTE_MS === utc);
   return [...new Set(matching)].toSorted((a, b) => a - b);
 }
 
-const padded = (value: number, digits = 2): string => String(value).padStart(digits, "0");
+const zeroPad = (value: number, digits = 2): string => String(value).padStart(digits, "0");
 
 /** Formats a timestamp as `2026-12-21 14:00:03`. */
-export function timeText(timestamp: number, zone: Zone = localZone): string {
+export function formatTime(timestamp: number, zone: Zone = localZone): string {
   const { year, month, day, hour, minute, second } = wallTimeAt(timestamp, zone);
-  const date = `${padded(year, 4)}-${padded(month)}-${padded(day)}`;
-  return `${date} ${padded(hour)}:${padded(minute)}:${padded(second)}`;
+  const date = `${zeroPad(year, 4)}-${zeroPad(month)}-${zeroPad(day)}`;
+  return `${date} ${zeroPad(hour)}:${zeroPad(minute)}:${zeroPad(second)}`;
 }
 
-function offsetText(timestamp: number, zone: Zone): string {
+function formatOffset(timestamp: number, zone: Zone): string {
   const offset = zone(timestamp);
   const [hours, minutes] = [Math.floor(Math.abs(offset) / 60), Math.abs(offset) % 60];
-  return `${offset < 0 ? "-" : "+"}${padded(hours)}:${padded(minutes)}`;
+  return `${offset < 0 ? "-" : "+"}${zeroPad(hours)}:${zeroPad(minutes)}`;
 }
 
 /**
  * Formats a timestamp as `2026-12-21 14:00:03.250`, which parses back exactly. In the repeated hour of a
  * daylight saving transition, the offset is appended.
  */
-export function timestampText(timestamp: number, zone: Zone = localZone): string {
+export function formatTimestamp(timestamp: number, zone: Zone = localZone): string {
   const wall = wallTimeAt(timestamp, zone);
-  const offset = timestampsOf(wall, zone).length > 1 ? offsetText(timestamp, zone) : "";
-  return `${timeText(timestamp, zone)}.${padded(wall.millisecond, 3)}${offset}`;
+  const offset = toTimestamps(wall, zone).length > 1 ? formatOffset(timestamp, zone) : "";
+  return `${formatTime(timestamp, zone)}.${zeroPad(wall.millisecond, 3)}${offset}`;
 }
 
 /** Formats a timestamp as `2026-12-21 14:00:03 +01:00`, with milliseconds if they are nonzero. */
-export function zonedTimeText(timestamp: number, zone: Zone = localZone): string {
+export function formatZonedTime(timestamp: number, zone: Zone = localZone): string {
   const { millisecond } = wallTimeAt(timestamp, zone);
-  const fraction = millisecond === 0 ? "" : `.${padded(millisecond, 3)}`;
-  return `${timeText(timestamp, zone)}${fraction} ${offsetText(timestamp, zone)}`;
+  const fraction = millisecond === 0 ? "" : `.${zeroPad(millisecond, 3)}`;
+  return `${formatTime(timestamp, zone)}${fraction} ${formatOffset(timestamp, zone)}`;
 }

@@ -21,7 +21,7 @@ const ESCAPED_TEXT: ScalarTag = {
 };
 
 /** Quotes strings that YAML 1.1 would parse as numbers or booleans, and never folds lines. */
-const STYLE = {
+const STRINGIFY_OPTIONS = {
   lineWidth: 0,
   compat: "yaml-1.1",
   aliasDuplicateObjects: false,
@@ -46,17 +46,17 @@ function preferredScalar(text: string): Scalar {
 }
 
 /** The result ends with a newline. Strings in `value` must have been passed through `exactScalar`. */
-export function yamlDocument(value: unknown): string {
-  return stringify(value, STYLE).replaceAll(CONTROL_CHARACTERS, escapeControl);
+export function stringifyYaml(value: unknown): string {
+  return stringify(value, STRINGIFY_OPTIONS).replaceAll(CONTROL_CHARACTERS, escapeControl);
 }
 
 function roundTrips(text: string): boolean {
-  const written = yamlDocument({ text: preferredScalar(text) });
-  const isPlain = written === `text: ${text}\n`;
+  const yaml = stringifyYaml({ text: preferredScalar(text) });
+  const isPlain = yaml === `text: ${text}\n`;
   // libyaml treats a tab at the start of a block as indentation.
-  if (isPlain || /^text: \|[+-]?[\n ]+\t/.test(written)) return false;
+  if (isPlain || /^text: \|[+-]?[\n ]+\t/.test(yaml)) return false;
   try {
-    return (parse(written, { schema: "failsafe" }) as Fields)["text"] === text;
+    return (parse(yaml, { schema: "failsafe" }) as Fields)["text"] === text;
   } catch {
     return false;
   }
@@ -64,12 +64,12 @@ function roundTrips(text: string): boolean {
 
 /** Returns a scalar in the library's default style if it round-trips exactly, and an escaped scalar otherwise. */
 export function exactScalar(text: string): Scalar {
-  const isSuspect = BLANK_LINE.test(text) || NEEDS_QUOTES.test(text);
-  const isExact = !NONCHARACTERS.test(text) && (!isSuspect || roundTrips(text));
+  const needsCheck = BLANK_LINE.test(text) || NEEDS_QUOTES.test(text);
+  const isExact = !NONCHARACTERS.test(text) && (!needsCheck || roundTrips(text));
   return isExact ? preferredScalar(text) : new Scalar(new EscapedText(text));
 }
 
-export function yamlEntry(fields: Fields): string {
+export function formatYamlEntry(fields: Fields): string {
   const members = Object.entries(fields).map(([name, text]) => [name, exactScalar(text as string)]);
-  return yamlDocument([Object.fromEntries(members)]);
+  return stringifyYaml([Object.fromEntries(members)]);
 }

@@ -4,7 +4,7 @@
  */
 import { NoLeaderError, UnreachableError, type UnreachableReason } from "@kvorum/client";
 import { Explanation } from "../ctl-error.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 
 const ADVICE: Partial<Record<UnreachableReason, string>> = {
   authorityUnknown: "specify the CA certificate with --cacert",
@@ -25,7 +25,7 @@ function unreachableLines({ failures }: UnreachableError): string[] {
     const line = advice === undefined ? text : `${text}; ${advice}`;
     addresses.set(line, [...(addresses.get(line) ?? []), address]);
   }
-  return [...addresses].map(([line, all]) => `${all.join(", ")}: ${line}`);
+  return [...addresses].map(([line, endpoints]) => `${endpoints.join(", ")}: ${line}`);
 }
 
 function causeLines(error: unknown): string[] {
@@ -36,14 +36,14 @@ function causeLines(error: unknown): string[] {
 
 /** Prints the causes that are not yet in `reported`. Returns true if the error has any cause. */
 export async function printCauses(
-  host: Host,
+  io: Io,
   error: unknown,
   reported: Set<string>,
 ): Promise<boolean> {
   const lines = causeLines(error);
-  const { bad } = await host.styleOf("stderr");
+  const { bad } = await io.loadStyle("stderr");
   for (const line of lines) {
-    if (!reported.has(line)) host.err(`${bad("Error:")} ${line}\n`);
+    if (!reported.has(line)) io.err(`${bad("Error:")} ${line}\n`);
     reported.add(line);
   }
   return lines.length > 0;

@@ -1,7 +1,7 @@
 /** Selects the printer for `--write-out` or `--output`. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { commandOf, type CommandPath } from "../grammar/command-spec.ts";
+import { leafCommand, type CommandPath } from "../grammar/command-spec.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Printer } from "../printers/printer.ts";
 
@@ -15,8 +15,8 @@ export async function choosePrinter(
   flags: FlagValues = cliFlags,
 ): Promise<Printer> {
   // `export` has its own --output flag, which names a file.
-  const isFile = commandOf(path).flags?.some(({ name }) => name === "output") === true;
-  const output = isFile ? "" : cliFlags.string("output");
+  const hasOwnOutputFlag = leafCommand(path).flags?.some(({ name }) => name === "output") === true;
+  const output = hasOwnOutputFlag ? "" : cliFlags.string("output");
   if (output === "") return loadPrinter(flags.string("write-out"), flags.bool("hex"));
   if (cliFlags.changed("write-out")) {
     throw new CtlError(

@@ -1,13 +1,13 @@
 /** Describes errors in one line, for the UI and for diagnostic reports. */
 import { NoLeaderError, UnreachableError } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
-import { errorText } from "../error-text.ts";
+import { formatError } from "../error-text.ts";
 import { hintFor } from "./hints.ts";
 
 const isConnectionError = (error: unknown): error is UnreachableError | NoLeaderError =>
   error instanceof UnreachableError || error instanceof NoLeaderError;
 
-export function errorSummary(error: unknown): string {
+export function summarizeError(error: unknown): string {
   if (isConnectionError(error)) return error.message;
   if (error instanceof EtcdError) {
     if (isConnectionError(error.cause)) return error.cause.message;
@@ -17,11 +17,11 @@ export function errorSummary(error: unknown): string {
     const advice = hintFor(error);
     return `${error.message}${advice === undefined ? "" : `; ${advice}`}`;
   }
-  return errorText(error);
+  return formatError(error);
 }
 
 /** True if the error is a connection failure or a timeout, so a retry may succeed. */
-export function isConnectionProblem(error: unknown): boolean {
+export function isConnectionErrorOrTimeout(error: unknown): boolean {
   if (isConnectionError((error as Error).cause)) return true;
   const codes: readonly number[] = [GrpcCode.Unavailable, GrpcCode.DeadlineExceeded];
   return error instanceof EtcdError && codes.includes(error.code);

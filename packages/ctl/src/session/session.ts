@@ -9,7 +9,7 @@ import {
   targetsOtherCluster,
 } from "../contexts/choose-context.ts";
 import { CtlError, SilentExit } from "../ctl-error.ts";
-import { errorText } from "../error-text.ts";
+import { formatError } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import {
@@ -18,9 +18,9 @@ import {
   inheritedFlags,
   isExtensionCommand,
 } from "../grammar/command-spec.ts";
-import { flagsFromEnvironment, variableOf } from "../grammar/environment.ts";
+import { flagsFromEnvironment, toEnvName } from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 import type { Printer } from "../printers/printer.ts";
 import { choosePrinter } from "./choose-printer.ts";
 import {
@@ -33,7 +33,7 @@ import { guardExplicitEndpoints, guardSession, recordClusterId } from "./write-g
 /** Environment variables of the watch command that do not correspond to a flag. */
 const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
 
-const CONFLICT =
+const ENV_CONFLICT_MESSAGE =
   "conflicting environment variable is shadowed by corresponding command-line flag " +
   "(either unset environment variable or disable flag))";
 
@@ -71,35 +71,35 @@ function etcdctlFlags(path: CommandPath): FlagSpec[] {
 export async function withEnvironment(
   path: CommandPath,
   flags: FlagValues,
-  host: Host,
+  io: Io,
 ): Promise<FlagValues> {
-  const found = flagsFromEnvironment(etcdctlFlags(path), flags, host.env);
+  const fromEnv = flagsFromEnvironment(etcdctlFlags(path), flags, io.env);
   const isExtension = isExtensionCommand(path);
-  if (found.conflict === undefined ? found.unrecognized.length === 0 : isExtension) {
-    return flags.with(found.values);
+  if (fromEnv.conflict === undefined ? fromEnv.unrecognized.length === 0 : isExtension) {
+    return flags.with(fromEnv.values);
   }
   const { logLine } = await import("../host/log.ts");
-  if (found.conflict !== undefined) {
-    if (host.stderrIsTTY) {
-      const text = `both ${found.conflict} and its flag are set; remove one of them`;
+  if (fromEnv.conflict !== undefined) {
+    if (io.stderrIsTTY) {
+      const text = `both ${fromEnv.conflict} and its flag are set; remove one of them`;
       throw new CtlError(ExitCode.error, text);
     }
-    logLine(host, "fatal", CONFLICT, { "environment-variable": found.conflict });
+    logLine(io, "fatal", ENV_CONFLICT_MESSAGE, { "environment-variable": fromEnv.conflict });
     throw new SilentExit(ExitCode.error);
   }
   const isWatch = path.some((command) => command.name === "watch");
-  for (const variable of found.unrecognized) {
+  for (const variable of fromEnv.unrecognized) {
     if (isWatch && WATCH_VARIABLES.some((name) => variable.startsWith(`${name}=`))) continue;
     const fields = { "environment-variable": variable };
-    logLine(host, "warn", "unrecognized environment variable", fields);
+    logLine(io, "warn", "unrecognized environment variable", fields);
   }
-  return flags.with(found.values);
+  return flags.with(fromEnv.values);
 }
 
 /** Prints every flag under the name of its variable, for `--debug`. */
-function showFlags(path: CommandPath, flags: FlagValues, host: Host): void {
-  const lines = etcdctlFlags(path).map((flag) => `${variableOf(flag.name)}=${flags.text(flag)}\n`);
-  for (const line of lines.toSorted()) host.err(line);
+function printFlags(path: CommandPath, flags: FlagValues, io: Io): void {
+  const lines = etcdctlFlags(path).map((flag) => `${toEnvName(flag.name)}=${flags.text(flag)}\n`);
+  for (const line of lines.toSorted()) io.err(line);
 }
 
 /**
@@ -107,29 +107,29 @@ function showFlags(path: CommandPath, flags: FlagValues, host: Host): void {
  * `ExitCode.badConnection`. The client requests a new token when a server rejects the old one.
  */
 async function createAuthenticatedClient(options: ClientOptions): Promise<Client> {
-  const { authToken: source } = options;
-  if (source === undefined) return createClient(options);
-  let first: Promise<string | undefined> | undefined;
+  const { authToken: tokenSource } = options;
+  if (tokenSource === undefined) return createClient(options);
+  let initialToken: Promise<string | undefined> | undefined;
   const authToken = (client: Client): Promise<string | undefined> => {
-    const token = first ?? source(client);
-    first = undefined;
+    const token = initialToken ?? tokenSource(client);
+    initialToken = undefined;
     return token;
   };
   const client = createClient({ ...options, authToken });
   try {
-    first = source(client);
-    await first;
+    initialToken = tokenSource(client);
+    await initialToken;
     return client;
   } catch (error) {
     client.close();
-    throw new CtlError(ExitCode.badConnection, errorText(error), { cause: error });
+    throw new CtlError(ExitCode.badConnection, formatError(error), { cause: error });
   }
 }
 
 /** Opens a client for another cluster. The caller must close it. `prompt` is shown if the password is missing. */
-export async function openClient(flags: FlagValues, host: Host, prompt: string): Promise<Client> {
-  const authToken = await authTokenSource(flags, host, prompt);
-  return createAuthenticatedClient(await clientOptions(flags, host, authToken));
+export async function openClient(flags: FlagValues, io: Io, prompt: string): Promise<Client> {
+  const authToken = await authTokenSource(flags, io, prompt);
+  return createAuthenticatedClient(await clientOptions(flags, io, authToken));
 }
 
 /**
@@ -138,29 +138,29 @@ export async function openClient(flags: FlagValues, host: Host, prompt: string):
  */
 export async function withDestination<T>(
   flags: FlagValues,
-  host: Host,
+  io: Io,
   prompt: string,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
-  const contexts = chooseContexts(flags, host.env);
-  const options = await clientOptions(flags, host, await authTokenSource(flags, host, prompt));
+  const contexts = chooseContexts(flags, io.env);
+  const options = await clientOptions(flags, io, await authTokenSource(flags, io, prompt));
   // The current context describes the source cluster, so check every saved context against the destination.
-  const writes = await guardExplicitEndpoints(
+  const writeGuard = await guardExplicitEndpoints(
     { ...contexts, others: contexts.all ?? [] },
     options,
     flags,
-    host,
+    io,
   );
-  const client = await createAuthenticatedClient({ ...options, guard: writes.guard });
+  const client = await createAuthenticatedClient({ ...options, guard: writeGuard.guard });
   try {
-    await writes.checkWritable(client).catch((error: unknown) => {
+    await writeGuard.checkWritable(client).catch((error: unknown) => {
       // Ignore connection errors: `work` may wait for the cluster to come up, and the guard then checks its first
       // write.
       if (error instanceof CtlError) throw error;
     });
     return await work(client);
   } finally {
-    writes.close();
+    writeGuard.close();
     client.close();
   }
 }
@@ -169,48 +169,48 @@ export async function withDestination<T>(
 export async function openSession(
   path: CommandPath,
   cliFlags: FlagValues,
-  host: Host,
+  io: Io,
 ): Promise<OpenSession> {
-  const ownFlags = await withEnvironment(path, cliFlags, host);
-  const contexts = chooseContexts(ownFlags, host.env);
+  const flagsWithEnv = await withEnvironment(path, cliFlags, io);
+  const contexts = chooseContexts(flagsWithEnv, io.env);
   const context = contexts.applied;
-  const flags = context === undefined ? ownFlags : withContextDefaults(ownFlags, context);
+  const flags = context === undefined ? flagsWithEnv : withContextDefaults(flagsWithEnv, context);
   const debug = flags.bool("debug");
-  if (debug) showFlags(path, flags, host);
+  if (debug) printFlags(path, flags, io);
   checkConnectionFlags(flags);
-  const authToken = await authTokenSource(flags, host);
+  const authToken = await authTokenSource(flags, io);
   const printer = await choosePrinter(path, cliFlags, flags);
-  const unguarded = await clientOptions(flags, host, authToken);
-  if (unguarded.endpoints.length === 0) {
+  const baseOptions = await clientOptions(flags, io, authToken);
+  if (baseOptions.endpoints.length === 0) {
     throw new CtlError(ExitCode.badConnection, "etcdclient: no available endpoints");
   }
-  const isRedirected = context !== undefined && targetsOtherCluster(ownFlags, context);
-  if (isRedirected) {
+  const hasEndpointOverride = context !== undefined && targetsOtherCluster(flagsWithEnv, context);
+  if (hasEndpointOverride) {
     const { checkConflict } = await import("../contexts/conflict.ts");
-    await checkConflict({ context, cliFlags, flags, options: unguarded }, host);
+    await checkConflict({ context, cliFlags, flags, options: baseOptions }, io);
   }
   // The overriding endpoints may belong to a cluster that a read-only context protects.
-  const guardOf = isRedirected && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
-  const writes = await guardOf(contexts, unguarded, flags, host);
-  const options = { ...unguarded, guard: writes.guard };
+  const createGuard = hasEndpointOverride && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
+  const writeGuard = await createGuard(contexts, baseOptions, flags, io);
+  const options = { ...baseOptions, guard: writeGuard.guard };
   const client = await createAuthenticatedClient(options);
-  if (context?.isReadOnly === true && !isRedirected) await recordClusterId(context, client, host);
+  if (context?.isReadOnly === true && !hasEndpointOverride) await recordClusterId(context, client, io);
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
   const others: Client[] = [];
   return {
     flags,
-    checkWritable: () => writes.checkWritable(client),
+    checkWritable: () => writeGuard.checkWritable(client),
     printer,
     endpoints: options.endpoints,
     client,
     createExtraClient: (overrides) => {
-      const other = createClient({ ...options, ...overrides });
-      others.push(other);
-      return other;
+      const extraClient = createClient({ ...options, ...overrides });
+      others.push(extraClient);
+      return extraClient;
     },
     call: (rpc) => rpc({ timeoutMs }),
     close: () => {
-      writes.close();
+      writeGuard.close();
       for (const each of [client, ...others]) each.close();
     },
   };

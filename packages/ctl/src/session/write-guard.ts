@@ -7,7 +7,7 @@ import type { ContextSelection } from "../contexts/choose-context.ts";
 import type { Context } from "../contexts/context-file.ts";
 import type { WriteGuard } from "../contexts/read-only.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 
 const UNGUARDED: WriteGuard = {
   guard: undefined,
@@ -26,13 +26,13 @@ export async function guardExplicitEndpoints(
   { named, current, others = [] }: ContextSelection & { readonly others?: readonly Context[] },
   options: ClientOptions,
   flags: FlagValues,
-  host: Host,
+  io: Io,
 ): Promise<WriteGuard> {
   const readOnly = [...new Set([named, current, ...others])].filter(isReadOnly);
   if (readOnly.length === 0 || flags.bool("allow-changes")) return UNGUARDED;
   const permitted = named?.isReadOnly === false ? named : undefined;
   const { ClusterWriteGuard } = await import("../contexts/cluster-write-guard.ts");
-  return new ClusterWriteGuard({ readOnly, permitted }, options, flags, host);
+  return new ClusterWriteGuard({ readOnly, permitted }, options, flags, io);
 }
 
 /**
@@ -43,10 +43,10 @@ export async function guardSession(
   contexts: ContextSelection,
   options: ClientOptions,
   flags: FlagValues,
-  host: Host,
+  io: Io,
 ): Promise<WriteGuard> {
   const { applied } = contexts;
-  if (applied === undefined) return guardExplicitEndpoints(contexts, options, flags, host);
+  if (applied === undefined) return guardExplicitEndpoints(contexts, options, flags, io);
   if (!applied.isReadOnly || flags.bool("allow-changes")) return UNGUARDED;
   return (await import("../contexts/read-only.ts")).rejectAllWrites(applied.name);
 }
@@ -57,10 +57,10 @@ const IDENTIFY_TIMEOUT_MS = 1000;
  * Records the cluster ID of a read-only context in the background. The saved ID may be missing or stale: the cluster
  * may have been down when the context was added, or restored from a snapshot since.
  */
-export async function recordClusterId(context: Context, client: Client, host: Host): Promise<void> {
-  const { saveKnownId } = await import("../contexts/known-ids.ts");
+export async function recordClusterId(context: Context, client: Client, io: Io): Promise<void> {
+  const { cacheClusterId } = await import("../contexts/known-ids.ts");
   void client.cluster.identify({ timeoutMs: IDENTIFY_TIMEOUT_MS }).then(
-    ({ clusterId }) => saveKnownId(host.env, context, clusterId),
+    ({ clusterId }) => cacheClusterId(io.env, context, clusterId),
     () => undefined, // The command itself reports an unreachable cluster.
   );
 }

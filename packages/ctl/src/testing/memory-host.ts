@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
-import type { Host } from "../host/host.ts";
+import type { Io } from "../host/host.ts";
 import { unstyled } from "../host/style.ts";
 
-export class MemoryHost implements Host {
+export class MemoryIo implements Io {
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly stdin: Readable;
@@ -30,7 +30,7 @@ export class MemoryHost implements Host {
     return Promise.resolve();
   }
 
-  styleOf(): Promise<typeof unstyled> {
+  loadStyle(): Promise<typeof unstyled> {
     return Promise.resolve(unstyled);
   }
 }

@@ -1,6 +1,6 @@
 /** The state of `kvorumctl ui`, independent of the terminal. Dispatches keys and composes frames from the pages. */
 import type { ClusterState } from "../diagnosis/observations.ts";
-import { isConnectionProblem, errorSummary } from "../session/error-summary.ts";
+import { isConnectionErrorOrTimeout, summarizeError } from "../session/error-summary.ts";
 import type { Session } from "../session/session.ts";
 import { ClusterPage } from "./cluster/cluster-page.ts";
 import type { Hint, Page, SuspendFor, UiContext } from "./context.ts";
@@ -8,7 +8,7 @@ import {
   type Cell,
   EMPTY_LINE,
   type Frame,
-  frameOf,
+  singlePaneFrame,
   type Line,
   type Size,
   textLine,
@@ -58,21 +58,21 @@ export class App {
   readonly #statusBar = new StatusBar();
   readonly #context: UiContext;
   readonly #pages: readonly Page[];
-  readonly #keys: KeysPage;
-  readonly #cluster = new ClusterPage();
-  readonly #live: LivePage;
-  #page: Page;
+  readonly #keysPage: KeysPage;
+  readonly #clusterPage = new ClusterPage();
+  readonly #livePage: LivePage;
+  #currentPage: Page;
   #isHelpOpen = false;
 
   constructor(options: AppOptions) {
     const { session, edit } = options;
     this.#options = options;
     this.#context = this.#createContext();
-    this.#keys = new KeysPage(this.#context, edit && new KeyWriter(session, edit));
-    this.#live = new LivePage(this.#context);
+    this.#keysPage = new KeysPage(this.#context, edit && new KeyWriter(session, edit));
+    this.#livePage = new LivePage(this.#context);
     const others = [new LeasesPage(this.#context), new UsersPage(this.#context)];
-    this.#pages = [this.#keys, this.#cluster, this.#live, ...others];
-    this.#page = this.#keys;
+    this.#pages = [this.#keysPage, this.#clusterPage, this.#livePage, ...others];
+    this.#currentPage = this.#keysPage;
   }
 
   #createContext(): UiContext {
@@ -85,8 +85,8 @@ export class App {
       redraw,
       suspendFor,
       watch: (text) => {
-        this.#live.setPrefix(text);
-        this.#open(this.#live);
+        this.#livePage.setPrefix(text);
+        this.#open(this.#livePage);
       },
       notify: (text) => {
         this.#statusBar.notify(text);
@@ -99,7 +99,7 @@ export class App {
         try {
           await task();
         } catch (error) {
-          this.#statusBar.notify(errorSummary(error));
+          this.#statusBar.notify(summarizeError(error));
         }
         redraw();
       },
@@ -107,23 +107,23 @@ export class App {
   }
 
   async refreshCluster(): Promise<void> {
-    this.#cluster.update(await this.#options.collect());
+    this.#clusterPage.update(await this.#options.collect());
     this.#options.redraw();
   }
 
   async refreshPage(): Promise<void> {
     try {
-      await this.#page.refresh();
+      await this.#currentPage.refresh();
     } catch (error) {
       // The title bar already reports connection errors.
-      if (!isConnectionProblem(error)) this.#statusBar.notify(errorSummary(error));
+      if (!isConnectionErrorOrTimeout(error)) this.#statusBar.notify(summarizeError(error));
     }
     this.#options.redraw();
   }
 
   onKey(key: Key): void {
     if (this.#isHelpOpen) this.#isHelpOpen = false;
-    else if (!this.#statusBar.onKey(key) && !this.#page.onKey(key)) this.#onGlobalKey(key);
+    else if (!this.#statusBar.onKey(key) && !this.#currentPage.onKey(key)) this.#onGlobalKey(key);
     this.#options.redraw();
   }
 
@@ -131,20 +131,20 @@ export class App {
     if (columns < COLUMNS_MIN || rows < ROWS_MIN) {
       const text = `The terminal is too small: ${columns}×${rows}, and ui needs ${COLUMNS_MIN}×${ROWS_MIN}.`;
       const lines = wrapWords(text, columns).map((line) => textLine(line));
-      return frameOf(lines.slice(0, rows), columns);
+      return singlePaneFrame(lines.slice(0, rows), columns);
     }
-    const inner = { columns, rows: rows - RESERVED_ROWS };
+    const bodySize = { columns, rows: rows - RESERVED_ROWS };
     const body = this.#isHelpOpen
-      ? frameOf(helpLines(this.#page), columns).panes
-      : this.#page.panes(inner);
-    const status = this.#statusBar.line([...STATUS_HINTS, ...this.#page.hints], columns);
+      ? singlePaneFrame(helpLines(this.#currentPage), columns).panes
+      : this.#currentPage.panes(bodySize);
+    const status = this.#statusBar.line([...STATUS_HINTS, ...this.#currentPage.hints], columns);
     const panes = [
       { row: 0, column: 0, width: columns, lines: [this.#titleBar()] },
       { row: rows - 1, column: 0, width: columns, lines: [status] },
       ...body.map((pane) => ({
         ...pane,
         row: pane.row + 1,
-        lines: pane.lines.slice(0, inner.rows),
+        lines: pane.lines.slice(0, bodySize.rows),
       })),
     ];
     return { columns, rows, panes };
@@ -153,7 +153,7 @@ export class App {
   #titleBar(): Line {
     const tabs = this.#pages.map(({ name }, i): Cell => {
       const text = `${i + 1} ${name}`;
-      const isOpen = name === this.#page.name;
+      const isOpen = name === this.#currentPage.name;
       return {
         text: isOpen ? `[${text}]` : ` ${text} `,
         width: text.length + 2,
@@ -165,41 +165,41 @@ export class App {
 
   /** Returns the cluster warning if there is one, and otherwise the filter and read-only indicators. */
   #indicators(): Cell {
-    const { warning } = this.#cluster;
+    const { warning } = this.#clusterPage;
     if (warning !== undefined) return { text: warning, style: "bad" };
-    const { filter } = this.#page;
+    const { filter } = this.#currentPage;
     const parts = [filter === "" ? "" : `/${filter}`, this.#context.isReadOnly ? "read-only" : ""];
     return { text: parts.filter(Boolean).join("   "), alignRight: true, style: "dim" };
   }
 
   #onGlobalKey(key: Key): void {
-    const index = this.#pages.indexOf(this.#page);
-    const numbered = this.#pages[Number(key) - 1];
-    if (numbered !== undefined) this.#open(numbered);
-    else if (key === "tab") this.#open(this.#pages[(index + 1) % this.#pages.length] ?? this.#keys);
+    const index = this.#pages.indexOf(this.#currentPage);
+    const pageByNumber = this.#pages[Number(key) - 1];
+    if (pageByNumber !== undefined) this.#open(pageByNumber);
+    else if (key === "tab") this.#open(this.#pages[(index + 1) % this.#pages.length] ?? this.#keysPage);
     else if (key === "q" || key === "ctrl-c") this.#options.quit();
     else if (key === "?") this.#isHelpOpen = true;
     else if (key === "/") this.#promptForFilter();
     else if (key === ":") this.#context.prompt(":", "", (text) => this.#goTo(text));
-    else if (key === "escape") this.#page.filter = "";
+    else if (key === "escape") this.#currentPage.filter = "";
   }
 
   #promptForFilter(): void {
-    const onChange = (text: string): void => void (this.#page.filter = text);
+    const onChange = (text: string): void => void (this.#currentPage.filter = text);
     const onCancel = (): void => onChange("");
-    this.#statusBar.prompt({ label: "/", text: this.#page.filter, onChange, onCancel });
+    this.#statusBar.prompt({ label: "/", text: this.#currentPage.filter, onChange, onCancel });
   }
 
   #open(page: Page): void {
-    this.#page = page;
+    this.#currentPage = page;
     void this.#context.runTask(() => page.refresh());
   }
 
   #goTo(text: string): void {
     if (text === "") return;
     const page = this.#pages.find(({ name }) => name === text);
-    this.#open(page ?? this.#keys);
-    if (page === undefined) void this.#context.runTask(() => this.#keys.goTo(text));
+    this.#open(page ?? this.#keysPage);
+    if (page === undefined) void this.#context.runTask(() => this.#keysPage.goTo(text));
   }
 }
 

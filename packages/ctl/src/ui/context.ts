@@ -27,7 +27,7 @@ export interface UiContext {
   watch(prefix: string): void;
 }
 
-export const READ_ONLY = "cannot modify anything with --read-only";
+export const READ_ONLY_MESSAGE = "cannot modify anything with --read-only";
 
 /** A key binding, as listed in the status bar and the help. */
 export type Hint = readonly [key: string, action: string];

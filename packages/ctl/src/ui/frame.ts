@@ -1,5 +1,5 @@
 /** The screen contents as plain data. Pages build it, and `terminal/ink-renderer.tsx` renders it. */
-import { escapeCell, render } from "../host/escape.ts";
+import { escapeCell, renderMarkers } from "../host/escape.ts";
 
 export type CellStyle = "good" | "bad" | "strong" | "dim";
 
@@ -45,7 +45,7 @@ export function listLine(cells: readonly Cell[], isSelected: boolean): Line {
   return { cells: [{ text: isSelected ? ">" : " ", width: 1 }, ...cells], isSelected };
 }
 
-export function frameOf(lines: readonly Line[], columns: number): Frame {
+export function singlePaneFrame(lines: readonly Line[], columns: number): Frame {
   return { columns, rows: lines.length, panes: [{ row: 0, column: 0, width: columns, lines }] };
 }
 
@@ -56,7 +56,7 @@ export function frameOf(lines: readonly Line[], columns: number): Frame {
 export function escapeFrame(frame: Frame): Frame {
   const escapeLine = (line: Line): Line => ({
     ...line,
-    cells: line.cells.map((cell) => ({ ...cell, text: render(escapeCell(cell.text)) })),
+    cells: line.cells.map((cell) => ({ ...cell, text: renderMarkers(escapeCell(cell.text)) })),
   });
   const panes = frame.panes.map((pane) => ({ ...pane, lines: pane.lines.map(escapeLine) }));
   return { ...frame, panes };

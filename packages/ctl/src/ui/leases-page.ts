@@ -1,12 +1,12 @@
 /** The leases page: leases with their remaining TTL and attached keys. */
 import { formatKey } from "../printers/key-text.ts";
-import { keyCount } from "../printers/key-text.ts";
+import { formatKeyCount } from "../printers/key-text.ts";
 import { leaseId } from "../printers/rows.ts";
 import { SelectList } from "./select-list.ts";
-import { type Hint, type Page, READ_ONLY, type UiContext } from "./context.ts";
+import { type Hint, type Page, READ_ONLY_MESSAGE, type UiContext } from "./context.ts";
 import { LatestTaskRunner } from "./latest-task-runner.ts";
 import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
-import { errorSummary } from "../session/error-summary.ts";
+import { summarizeError } from "../session/error-summary.ts";
 import { splitView } from "./split-view.ts";
 import type { Key } from "./terminal/ink-renderer.tsx";
 
@@ -18,15 +18,15 @@ interface Lease {
 }
 
 const SECONDS_WIDTH = 9;
-const idText = ({ id }: Lease): string => leaseId(id);
-const seconds = (value: number | undefined): string => (value === undefined ? "" : `${value} s`);
-const right = { width: SECONDS_WIDTH, alignRight: true };
+const formatId = ({ id }: Lease): string => leaseId(id);
+const formatSeconds = (value: number | undefined): string => (value === undefined ? "" : `${value} s`);
+const TTL_COLUMN = { width: SECONDS_WIDTH, alignRight: true };
 const HEADER: Line = {
   cells: [
     { text: " ", width: 1 },
     { text: "LEASE", style: "strong" },
-    { text: "TTL", ...right, style: "strong" },
-    { text: "GRANTED", ...right, style: "strong" },
+    { text: "TTL", ...TTL_COLUMN, style: "strong" },
+    { text: "GRANTED", ...TTL_COLUMN, style: "strong" },
   ],
 };
 
@@ -36,11 +36,11 @@ export class LeasesPage implements Page {
   readonly #context: UiContext;
   readonly #loader = new LatestTaskRunner();
   readonly #leases = new SelectList<Lease>({
-    nameOf: idText,
+    getName: formatId,
     cells: (lease) => [
-      { text: idText(lease) },
-      { text: seconds(lease.ttl), ...right },
-      { text: seconds(lease.grantedTtl), ...right },
+      { text: formatId(lease) },
+      { text: formatSeconds(lease.ttl), ...TTL_COLUMN },
+      { text: formatSeconds(lease.grantedTtl), ...TTL_COLUMN },
     ],
   });
   #visible: readonly Lease[] = [];
@@ -64,15 +64,15 @@ export class LeasesPage implements Page {
   async refresh(): Promise<void> {
     const { client, call } = this.#context.session;
     try {
-      const { leases } = await call((limits) => client.lease.leases(limits));
-      const known = new Map(this.#leases.items.map((lease) => [lease.id, lease]));
-      this.#leases.items = leases.map(({ ID }) => known.get(ID) ?? { id: ID });
+      const { leases } = await call((options) => client.lease.leases(options));
+      const previous = new Map(this.#leases.items.map((lease) => [lease.id, lease]));
+      this.#leases.items = leases.map(({ ID }) => previous.get(ID) ?? { id: ID });
       this.#isLoaded = true;
       this.#errorMessage = "";
       await Promise.all(this.#visible.map((lease) => this.#readTtl(lease)));
       await this.#readKeys(this.#leases.selected);
     } catch (error) {
-      this.#errorMessage = errorSummary(error);
+      this.#errorMessage = summarizeError(error);
     }
   }
 
@@ -90,17 +90,17 @@ export class LeasesPage implements Page {
     this.#visible = this.#leases.visible(height);
     if (this.#visible.some(({ ttl }) => ttl === undefined)) this.#scheduleRead();
     const list = [HEADER, ...this.#leases.lines(height)];
-    const empty = this.#isLoaded ? "no leases" : "…";
+    const placeholder = this.#isLoaded ? "no leases" : "…";
     if (this.#errorMessage !== "") list.push(textLine(this.#errorMessage, "bad"));
-    else if (this.#visible.length === 0) list.push(textLine(empty, "dim"));
+    else if (this.#visible.length === 0) list.push(textLine(placeholder, "dim"));
     return splitView(size, list, selected === undefined ? [] : this.#keyLines(selected));
   }
 
   #keyLines(selected: Lease): readonly Line[] {
     const names = this.#keys?.id === selected.id ? this.#keys.names : undefined;
-    const count = names === undefined ? "…" : `${keyCount(names.length)} attached`;
+    const count = names === undefined ? "…" : `${formatKeyCount(names.length)} attached`;
     const keys = (names ?? []).map((name) => textLine(formatKey(name)));
-    return [textLine(idText(selected), "strong"), textLine(count, "dim"), EMPTY_LINE, ...keys];
+    return [textLine(formatId(selected), "strong"), textLine(count, "dim"), EMPTY_LINE, ...keys];
   }
 
   #scheduleRead(): void {
@@ -114,7 +114,7 @@ export class LeasesPage implements Page {
 
   async #readTtl(lease: Lease): Promise<void> {
     const { client, call } = this.#context.session;
-    const response = await call((limits) => client.lease.timeToLive({ ID: lease.id }, limits));
+    const response = await call((options) => client.lease.timeToLive({ ID: lease.id }, options));
     lease.ttl = Math.max(response.TTL, 0);
     lease.grantedTtl = response.grantedTTL;
   }
@@ -123,19 +123,19 @@ export class LeasesPage implements Page {
     if (lease === undefined) return;
     const { client, call } = this.#context.session;
     const request = { ID: lease.id, keys: true };
-    const { keys } = await call((limits) => client.lease.timeToLive(request, limits));
+    const { keys } = await call((options) => client.lease.timeToLive(request, options));
     this.#keys = { id: lease.id, names: keys };
   }
 
   #revoke(lease: Lease): void {
     const { session, isReadOnly } = this.#context;
-    if (isReadOnly) return this.#context.notify(READ_ONLY);
+    if (isReadOnly) return this.#context.notify(READ_ONLY_MESSAGE);
     void this.#context.runTask(async () => {
       await this.#readKeys(lease);
-      const count = keyCount(this.#keys?.names.length ?? 0);
-      this.#context.confirm(`revoke lease ${idText(lease)} and delete ${count}?`, async () => {
-        await session.call((limits) => session.client.lease.revoke(lease.id, limits));
-        this.#context.notify(`${idText(lease)} revoked`);
+      const count = formatKeyCount(this.#keys?.names.length ?? 0);
+      this.#context.confirm(`revoke lease ${formatId(lease)} and delete ${count}?`, async () => {
+        await session.call((options) => session.client.lease.revoke(lease.id, options));
+        this.#context.notify(`${formatId(lease)} revoked`);
         await this.refresh();
       });
     });

@@ -11,9 +11,9 @@ export class ListCursor {
   fit(count: number, height: number = this.#height): void {
     this.#height = Math.max(height, 1);
     this.index = Math.max(0, Math.min(this.index, count - 1));
-    const lastTop = Math.max(0, count - this.#height);
+    const maxTop = Math.max(0, count - this.#height);
     const minTop = Math.max(this.top, this.index - this.#height + 1);
-    this.top = Math.min(minTop, this.index, lastTop);
+    this.top = Math.min(minTop, this.index, maxTop);
   }
 
   /** Returns true if the key is a navigation key. */

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { App, type AppOptions } from "./app.ts";
 import { Terminal, terminalSize } from "./terminal/terminal.ts";
 
-const [POLL_INTERVAL_MS, POLL_INTERVAL_MAX_MS] = [1000, 5000];
+const [POLL_INTERVAL_MS, MAX_POLL_INTERVAL_MS] = [1000, 5000];
 /** After a page refresh, sleep this many times its duration, to limit the load on a busy cluster. */
 const PAGE_SLEEP_FACTOR = 5;
 /** Changes within this interval are drawn as one frame. */
@@ -63,7 +63,7 @@ async function poll(
   for (;;) {
     const start = performance.now();
     await task();
-    const delay = Math.min(sleepFactor * (performance.now() - start), POLL_INTERVAL_MAX_MS);
+    const delay = Math.min(sleepFactor * (performance.now() - start), MAX_POLL_INTERVAL_MS);
     await sleep(Math.max(POLL_INTERVAL_MS, delay), undefined, { signal });
   }
 }

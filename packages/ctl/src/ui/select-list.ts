@@ -6,7 +6,7 @@ import type { Key } from "./terminal/ink-renderer.tsx";
 export interface SelectListOptions<T> {
   readonly cells: (item: T) => readonly Cell[];
   /** Identifies an item across refreshes. The filter matches against it. */
-  readonly nameOf: (item: T) => string;
+  readonly getName: (item: T) => string;
   /** If true, a selection on the first row stays there instead of following its item. */
   readonly pinFirst?: boolean;
 }
@@ -14,7 +14,7 @@ export interface SelectListOptions<T> {
 export class SelectList<T> {
   readonly #options: SelectListOptions<T>;
   readonly #cursor = new ListCursor();
-  #all: readonly T[] = [];
+  #allItems: readonly T[] = [];
   #filter = "";
 
   constructor(options: SelectListOptions<T>) {
@@ -30,11 +30,11 @@ export class SelectList<T> {
   }
 
   get items(): readonly T[] {
-    return this.#all.filter((item) => this.#options.nameOf(item).includes(this.#filter));
+    return this.#allItems.filter((item) => this.#options.getName(item).includes(this.#filter));
   }
 
   set items(items: readonly T[]) {
-    this.#preserveSelection(() => void (this.#all = items));
+    this.#preserveSelection(() => void (this.#allItems = items));
   }
 
   get selected(): T | undefined {
@@ -62,8 +62,8 @@ export class SelectList<T> {
     const isFirst = this.#cursor.index === 0;
     change();
     if (selected === undefined || (isFirst && this.#options.pinFirst === true)) return;
-    const name = this.#options.nameOf(selected);
-    const index = this.items.findIndex((item) => this.#options.nameOf(item) === name);
+    const name = this.#options.getName(selected);
+    const index = this.items.findIndex((item) => this.#options.getName(item) === name);
     if (index >= 0) this.#cursor.index = index;
   }
 }

@@ -1,5 +1,5 @@
 /** The bottom line, which displays key hints, a message, a confirmation or a text prompt. */
-import { displayWidth, graphemesOf, truncate } from "../printers/display-width.ts";
+import { displayWidth, splitGraphemes, truncate } from "../printers/display-width.ts";
 import type { Hint } from "./context.ts";
 import { type Line, textLine } from "./frame.ts";
 import type { Key } from "./terminal/ink-renderer.tsx";
@@ -20,7 +20,7 @@ function truncateStart(line: string, columns: number): string {
   let excess = displayWidth(line) - columns;
   if (excess <= 0) return line;
   let start = 0;
-  for (const { text, width } of graphemesOf(line)) {
+  for (const { text, width } of splitGraphemes(line)) {
     if (excess < 0) break;
     [start, excess] = [start + text.length, excess - width];
   }

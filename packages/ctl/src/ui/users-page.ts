@@ -7,7 +7,7 @@ import { SelectList } from "./select-list.ts";
 import type { Hint, Page, UiContext } from "./context.ts";
 import { LatestTaskRunner } from "./latest-task-runner.ts";
 import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
-import { errorSummary } from "../session/error-summary.ts";
+import { summarizeError } from "../session/error-summary.ts";
 import { splitView } from "./split-view.ts";
 import type { Key } from "./terminal/ink-renderer.tsx";
 
@@ -25,7 +25,7 @@ export class UsersPage implements Page {
   readonly #context: UiContext;
   readonly #loader = new LatestTaskRunner();
   readonly #users = new SelectList<string>({
-    nameOf: (name) => name,
+    getName: (name) => name,
     cells: (name) => [{ text: normalizeWidth(name) }],
   });
   #details: UserDetails | undefined;
@@ -49,11 +49,11 @@ export class UsersPage implements Page {
     const { client, call } = this.#context.session;
     try {
       this.#authStatus = await this.#readAuthStatus();
-      this.#users.items = (await call((limits) => client.call(Auth.userList, {}, limits))).users;
+      this.#users.items = (await call((options) => client.call(Auth.userList, {}, options))).users;
       this.#errorMessage = "";
       await this.#readDetails();
     } catch (error) {
-      this.#errorMessage = errorSummary(error);
+      this.#errorMessage = summarizeError(error);
     }
   }
 
@@ -68,15 +68,15 @@ export class UsersPage implements Page {
     const list = [...this.#users.lines(size.rows - 3)];
     if (this.#errorMessage !== "") list.push(textLine(this.#errorMessage, "bad"));
     else if (list.length === 0) list.push(textLine("no users", "dim"));
-    const isKnown = this.#details?.name === selected;
-    const details = isKnown ? this.#details?.lines : undefined;
+    const isLoaded = this.#details?.name === selected;
+    const details = isLoaded ? this.#details?.lines : undefined;
     return splitView(size, [textLine(this.#authStatus, "dim"), EMPTY_LINE, ...list], details ?? []);
   }
 
   async #readAuthStatus(): Promise<string> {
     const { client, call } = this.#context.session;
     try {
-      const { enabled } = await call((limits) => client.call(Auth.authStatus, {}, limits));
+      const { enabled } = await call((options) => client.call(Auth.authStatus, {}, options));
       return enabled ? "authentication is enabled" : "authentication is disabled";
     } catch (error) {
       // etcd 3.4 has no AuthStatus RPC.
@@ -89,12 +89,12 @@ export class UsersPage implements Page {
     const { client, call } = this.#context.session;
     const { selected: name } = this.#users;
     if (name === undefined) return;
-    const { roles } = await call((limits) => client.call(Auth.userGet, { name }, limits));
+    const { roles } = await call((options) => client.call(Auth.userGet, { name }, options));
     const lines: Line[] = [textLine(normalizeWidth(name), "strong"), EMPTY_LINE];
     if (roles.length === 0) lines.push(textLine("no roles", "dim"));
     for (const role of roles) {
-      const { perm } = await call((limits) => client.call(Auth.roleGet, { role }, limits));
-      const permissions = perm.map(permissionText);
+      const { perm } = await call((options) => client.call(Auth.roleGet, { role }, options));
+      const permissions = perm.map(formatPermission);
       if (role === ROOT_ROLE) permissions.push("all permissions");
       lines.push(
         textLine(`role ${normalizeWidth(role)}`, "strong"),
@@ -111,15 +111,15 @@ const PERMISSION_TYPES: Readonly<Record<number, string>> = {
   [Permission_Type.READWRITE]: "read and write",
 };
 
-function rangeText({ key, rangeEnd }: Permission): string {
+function formatRange({ key, rangeEnd }: Permission): string {
   if (rangeEnd.length === 0) return formatKey(key);
-  const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
-  const isFirst = key.length === 0 || (key.length === 1 && key[0] === 0);
-  if (isOpen) return isFirst ? "all keys" : `${formatKey(key)} and all later keys`;
+  const isOpenEnded = rangeEnd.length === 1 && rangeEnd[0] === 0;
+  const startsAtFirstKey = key.length === 0 || (key.length === 1 && key[0] === 0);
+  if (isOpenEnded) return startsAtFirstKey ? "all keys" : `${formatKey(key)} and all later keys`;
   const isPrefix = Buffer.compare(prefixEnd(key), rangeEnd) === 0;
   return isPrefix ? `${formatKey(key)}*` : `${formatKey(key)} up to ${formatKey(rangeEnd)}`;
 }
 
-function permissionText(permission: Permission): string {
-  return `${PERMISSION_TYPES[permission.permType] ?? "?"} ${rangeText(permission)}`;
+function formatPermission(permission: Permission): string {
+  return `${PERMISSION_TYPES[permission.permType] ?? "?"} ${formatRange(permission)}`;
 }

@@ -1,22 +1,22 @@
-import { graphemesOf, isAscii } from "../printers/display-width.ts";
+import { splitGraphemes, isPrintableAscii } from "../printers/display-width.ts";
 
 function wrapGraphemes(line: string, width: number): readonly string[] {
   const rows: string[] = [];
-  let [row, taken] = ["", 0];
-  for (const { text, width: more } of graphemesOf(line)) {
-    if (taken + more > width && row !== "") {
+  let [row, rowWidth] = ["", 0];
+  for (const { text, width: graphemeWidth } of splitGraphemes(line)) {
+    if (rowWidth + graphemeWidth > width && row !== "") {
       rows.push(row);
-      [row, taken] = ["", 0];
+      [row, rowWidth] = ["", 0];
     }
     row += text;
-    taken += more;
+    rowWidth += graphemeWidth;
   }
   return [...rows, row];
 }
 
 /** Wraps a line at any character into rows of at most `width` columns. */
 export function wrapLine(line: string, width: number): readonly string[] {
-  if (!isAscii(line)) return wrapGraphemes(line, width);
+  if (!isPrintableAscii(line)) return wrapGraphemes(line, width);
   const count = Math.max(1, Math.ceil(line.length / width));
   return Array.from({ length: count }, (_, i) => line.slice(i * width, (i + 1) * width));
 }

@@ -7,17 +7,17 @@ import {
 } from "../gen/rpc.ts";
 import { type Bytes, toBytes } from "./bytes.ts";
 
-export type WithText<T> = {
+export type WithStringBytes<T> = {
   readonly [Field in keyof T]?: T[Field] extends Uint8Array ? Bytes : T[Field];
 };
 
-export type RangeInput = WithText<RangeRequest>;
-export type PutInput = WithText<PutRequest>;
-export type DeleteRangeInput = WithText<DeleteRangeRequest>;
-export type WatchInput = WithText<Omit<WatchCreateRequest, "watchId">>;
+export type RangeInput = WithStringBytes<RangeRequest>;
+export type PutInput = WithStringBytes<PutRequest>;
+export type DeleteRangeInput = WithStringBytes<DeleteRangeRequest>;
+export type WatchInput = WithStringBytes<Omit<WatchCreateRequest, "watchId">>;
 
 export function toRangeRequest(input: RangeInput): RangeRequest {
-  return RangeRequest.create({ ...input, ...rangeOf(input) });
+  return RangeRequest.create({ ...input, ...toRangeFields(input) });
 }
 
 export function toPutRequest(input: PutInput): PutRequest {
@@ -26,10 +26,10 @@ export function toPutRequest(input: PutInput): PutRequest {
 }
 
 export function toDeleteRangeRequest(input: DeleteRangeInput): DeleteRangeRequest {
-  return DeleteRangeRequest.create({ ...input, ...rangeOf(input) });
+  return DeleteRangeRequest.create({ ...input, ...toRangeFields(input) });
 }
 
-export function rangeOf(input: { readonly key?: Bytes; readonly rangeEnd?: Bytes }): {
+export function toRangeFields(input: { readonly key?: Bytes; readonly rangeEnd?: Bytes }): {
   key: Uint8Array;
   rangeEnd: Uint8Array;
 } {

@@ -10,13 +10,13 @@ test("varints round-trip below and above 2^31", () => {
     assert.equal(end - 1, Math.max(1, Math.ceil(number.toString(2).length / 7)));
     if (number < 2 ** 32) assert.equal(varintLength(number), end - 1);
     const reader = new VarintReader(bytes, 1);
-    assert.deepEqual([reader.next(), reader.at], [number, end]);
+    assert.deepEqual([reader.next(), reader.pos], [number, end]);
   }
 });
 
 test("a truncated varint can be distinguished from an overlong one", () => {
   const truncated = new VarintReader(Buffer.alloc(7, 0x80));
-  assert.deepEqual([truncated.next(), truncated.at], [-1, 8]);
+  assert.deepEqual([truncated.next(), truncated.pos], [-1, 8]);
   const overlong = new VarintReader(Buffer.alloc(8, 0x80));
-  assert.deepEqual([overlong.next(), overlong.at], [-1, 8]);
+  assert.deepEqual([overlong.next(), overlong.pos], [-1, 8]);
 });

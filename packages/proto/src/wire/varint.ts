@@ -20,13 +20,13 @@ export function writeVarint(bytes: Uint8Array, start: number, value: number): nu
     return start + 1;
   }
   if (value > INT_MAX) return writeLarge(bytes, start, value);
-  let at = start;
+  let pos = start;
   let rest = value | 0;
   for (; rest >= 128; rest >>= 7) {
-    bytes[at++] = (rest & 127) | 128;
+    bytes[pos++] = (rest & 127) | 128;
   }
-  bytes[at++] = rest;
-  return at;
+  bytes[pos++] = rest;
+  return pos;
 }
 
 /**
@@ -34,13 +34,13 @@ export function writeVarint(bytes: Uint8Array, start: number, value: number): nu
  * common path.
  */
 function writeLarge(bytes: Uint8Array, start: number, value: number): number {
-  let at = start;
+  let pos = start;
   let rest = value;
   while (rest > INT_MAX) {
-    bytes[at++] = (rest % 128) | 128;
+    bytes[pos++] = (rest % 128) | 128;
     rest = Math.floor(rest / 128);
   }
-  return writeVarint(bytes, at, rest);
+  return writeVarint(bytes, pos, rest);
 }
 
 /** The second result of `readVarint`, stored here so that a read allocates nothing. */
@@ -48,18 +48,18 @@ const lastRead = { end: 0 };
 
 /** Reads the varint at `start`. Returns -1 if it is truncated or longer than `VARINT_BYTES_MAX`. */
 export function readVarint(bytes: Uint8Array, start: number): number {
-  let at = start;
+  let pos = start;
   let value = 0;
-  for (let scale = 1; at - start < VARINT_BYTES_MAX; scale *= 128) {
-    const byte = bytes[at++];
+  for (let scale = 1; pos - start < VARINT_BYTES_MAX; scale *= 128) {
+    const byte = bytes[pos++];
     if (byte === undefined) break;
     value += (byte & 127) * scale;
     if (byte < 128) {
-      lastRead.end = at;
+      lastRead.end = pos;
       return value;
     }
   }
-  lastRead.end = at;
+  lastRead.end = pos;
   return -1;
 }
 
@@ -74,22 +74,22 @@ export function varintEnd(): number {
 export class VarintReader {
   bytes: Uint8Array;
   /** Position of the next byte; callers may change it. */
-  at = 0;
+  pos = 0;
 
-  constructor(bytes: Uint8Array, at: number = 0) {
+  constructor(bytes: Uint8Array, pos: number = 0) {
     this.bytes = bytes;
-    this.at = at;
+    this.pos = pos;
   }
 
   /** Returns -1 if the varint is truncated or too long. */
   next(): number {
-    const first = this.bytes[this.at];
+    const first = this.bytes[this.pos];
     if (first !== undefined && first < 128) {
-      this.at++;
+      this.pos++;
       return first;
     }
-    const value = readVarint(this.bytes, this.at);
-    this.at = lastRead.end;
+    const value = readVarint(this.bytes, this.pos);
+    this.pos = lastRead.end;
     return value;
   }
 }

@@ -104,11 +104,11 @@ export class BinaryWriter {
     if (value >= 0 && value < TWO_POW_32) {
       this.#uint32(value);
     } else if (value >= TWO_POW_63) {
-      this.#halves(0xffffffff, 0x7fffffff);
+      this.#writeHalves(0xffffffff, 0x7fffffff);
     } else if (value < -TWO_POW_63) {
-      this.#halves(0, 0x80000000);
+      this.#writeHalves(0, 0x80000000);
     } else {
-      this.#halves(value >>> 0, Math.floor(value / TWO_POW_32) >>> 0);
+      this.#writeHalves(value >>> 0, Math.floor(value / TWO_POW_32) >>> 0);
     }
   }
 
@@ -118,9 +118,9 @@ export class BinaryWriter {
     if (value >= 0 && value < TWO_POW_32) {
       this.#uint32(value);
     } else if (value >= TWO_POW_64) {
-      this.#halves(0xffffffff, 0xffffffff);
+      this.#writeHalves(0xffffffff, 0xffffffff);
     } else {
-      this.#halves(value >>> 0, Math.floor(value / TWO_POW_32) >>> 0);
+      this.#writeHalves(value >>> 0, Math.floor(value / TWO_POW_32) >>> 0);
     }
   }
 
@@ -128,7 +128,7 @@ export class BinaryWriter {
   bigint(value: bigint): void {
     this.reserve(VARINT64_BYTES_MAX);
     splitBigint(value);
-    this.#halves(lowHalf(), highHalf());
+    this.#writeHalves(lowHalf(), highHalf());
   }
 
   /** Writes the bytes with a length prefix. */
@@ -204,7 +204,7 @@ export class BinaryWriter {
     this.pos = writeVarint(this.#buffer, this.pos, value >>> 0);
   }
 
-  #halves(low: number, high: number): void {
+  #writeHalves(low: number, high: number): void {
     let lowRest = low >>> 0;
     let highRest = high >>> 0;
     while (highRest > 0) {
@@ -224,12 +224,12 @@ export class BinaryWriter {
 
   // Keeps every byte at its position in the buffer, because marks are positions.
   #grow(count: number): void {
-    const grown = this.#larger(this.pos + count);
+    const grown = this.#getLargerBuffer(this.pos + count);
     this.#buffer.copy(grown, this.#start, this.#start, this.pos);
     this.#buffer = grown;
   }
 
-  #larger(bytes: number): Buffer {
+  #getLargerBuffer(bytes: number): Buffer {
     if (this.#scratch !== undefined && this.#scratch.length >= bytes) return this.#scratch;
     const larger = Buffer.allocUnsafeSlow(Math.max(this.#buffer.length * 2, bytes));
     if (larger.length <= SCRATCH_BYTES_MAX) this.#scratch = larger;

@@ -30,7 +30,7 @@ import { type ApiClient, type ServeOptions, serveApi } from "./testing/api-clien
 import {
   CLUSTER_ID,
   MEMBER_ID,
-  scriptMember,
+  createScriptedMember,
   type ScriptedMember,
 } from "./testing/scripted-member.ts";
 
@@ -39,7 +39,7 @@ async function withApi(
   body: (api: ApiClient, member: ScriptedMember) => Promise<void>,
   options: ServeOptions = {},
 ): Promise<void> {
-  const member = scriptMember(script);
+  const member = createScriptedMember(script);
   const api = await serveApi(member, options);
   try {
     await body(api, member);
@@ -166,7 +166,7 @@ test("an invariant violation is reported", () =>
     },
     async (api) => {
       await api.failure(KV.put, { key });
-      assert.equal(api.broken[0]?.message, "1 is not 2");
+      assert.equal(api.violations[0]?.message, "1 is not 2");
     },
   ));
 
@@ -333,8 +333,8 @@ for (const bodyBytes of [0, 1, 128 * 1024, 128 * 1024 + 1, 400_000]) {
             omitted: "",
             chunks: (async function* () {
               try {
-                for (let at = 0; at < file.length; at += 7001) {
-                  yield await Promise.resolve(Buffer.from(file.subarray(at, at + 7001)));
+                for (let offset = 0; offset < file.length; offset += 7001) {
+                  yield await Promise.resolve(Buffer.from(file.subarray(offset, offset + 7001)));
                 }
               } finally {
                 isReleased = true;
@@ -441,12 +441,12 @@ test("a call runs with the verified credentials from its metadata", async () => 
   const requested: (Credentials | string)[] = [];
   const as = (credentials: Credentials): ScriptedMember => {
     requested.push(credentials);
-    return scriptMember({
+    return createScriptedMember({
       verifyCredentials: async () => void requested.push("recognized"),
       memberList: async () => [],
     });
   };
-  await withApi({ isAuthEnabled: true, as }, async (api) => {
+  await withApi({ isAuthEnabled: true, withCredentials: as }, async (api) => {
     for (const metadata of [
       { token: "a" },
       { authorization: "Bearer b" },

@@ -2,7 +2,7 @@
 import { type MemberDetails, EtcdErrors } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
 import type { InvariantError } from "../lib/assert.ts";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
@@ -19,17 +19,17 @@ import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
 import { requestLog } from "./request-log.ts";
 import { settingsMethods } from "./settings.ts";
-import { createToStatus } from "./to-status.ts";
+import { createStatusConverter } from "./to-status.ts";
 import { watchMethods } from "./watch.ts";
 
 export interface ApiOptions {
-  readonly member: MemberPort;
+  readonly member: MemberInterface;
   readonly clock: Clock;
   readonly log: Log;
   /** Unary requests slower than this are logged as warnings. */
   readonly slowRequestMs: number;
   /** Returns the extra details that a client can request in a `Status` call. */
-  readonly about: () => MemberDetails;
+  readonly getDetails: () => MemberDetails;
   readonly joinConfig: JoinConfig;
   /** Called when a handler throws an `InvariantError`. Must terminate the process. */
   readonly onInvariantViolation: (error: InvariantError) => void;
@@ -69,7 +69,7 @@ export function createApi(options: ApiOptions): Api {
       clientVersionGuard,
       leaderGuard(member),
     ],
-    errorToStatus: createToStatus({ log, onInvariantViolation: options.onInvariantViolation }),
+    errorToStatus: createStatusConverter({ log, onInvariantViolation: options.onInvariantViolation }),
     stopStatus: new RpcError(EtcdErrors.stopped.code, EtcdErrors.stopped.message),
   };
 }

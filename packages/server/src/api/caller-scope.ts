@@ -3,7 +3,7 @@
  * disabled, all requests on a connection share one scoped member, which keeps the overhead low.
  */
 import type { AsyncResult } from "../lib/reply.ts";
-import type { Credentials, MemberPort } from "../member/ports.ts";
+import type { Credentials, MemberInterface } from "../member/ports.ts";
 import {
   type Call,
   type MethodRegistration,
@@ -14,12 +14,12 @@ import {
   type UnaryMethod,
 } from "../rpc/service.ts";
 
-const BEARER = "Bearer ";
+const BEARER_PREFIX = "Bearer ";
 /** Metadata set by the gRPC gateway. The gateway's certificate does not identify the client behind it. */
-const GATEWAY = "grpcgateway-accept";
+const GATEWAY_HEADER = "grpcgateway-accept";
 
 export type ClientHandler<Request, Response> = (
-  scoped: MemberPort,
+  scoped: MemberInterface,
   request: Request,
   call: Call,
 ) => Response | AsyncResult<Response>;
@@ -30,15 +30,15 @@ export interface ResponseStream<Response> {
 }
 
 /** Like `unary`, but runs the handler with the caller's credentials. */
-export function unaryFor<Request, Response>(
-  member: MemberPort,
+export function scopedUnary<Request, Response>(
+  member: MemberInterface,
   method: UnaryMethod<Request, Response>,
   handler: ClientHandler<Request, Response>,
   complete?: (response: Response) => Response,
 ): MethodRegistration {
   const handle = (request: Request, call: Call): Response | AsyncResult<Response> => {
-    if (!member.isAuthEnabled) return handler(member.from(call.client), request, call);
-    const scoped = member.as(credentialsOf(call), call.client);
+    if (!member.isAuthEnabled) return handler(member.withClient(call.client), request, call);
+    const scoped = member.withCredentials(getCredentials(call), call.client);
     const verified = scoped.verifyCredentials();
     if (verified === undefined) return handler(scoped, request, call);
     return Promise.resolve(verified).then(() => handler(scoped, request, call));
@@ -47,29 +47,29 @@ export function unaryFor<Request, Response>(
 }
 
 /** Like `serverStream`, but runs the handler with the caller's credentials. */
-export function serverStreamFor<Request, Response>(
-  member: MemberPort,
+export function scopedServerStream<Request, Response>(
+  member: MemberInterface,
   method: RpcMethod<Request, Response>,
   handler: (
-    scoped: MemberPort,
+    scoped: MemberInterface,
     request: Request,
     stream: ResponseStream<Response>,
   ) => Promise<void>,
 ): MethodRegistration {
   return serverStream(method, async (request, call, sink) => {
-    const scoped = member.as(credentialsOf(call), call.client);
+    const scoped = member.withCredentials(getCredentials(call), call.client);
     await scoped.verifyCredentials();
     return handler(scoped, request, { call, sink });
   });
 }
 
 /** etcd's `token` metadata key takes precedence over `authorization`. */
-export function credentialsOf(call: Call): Credentials {
+export function getCredentials(call: Call): Credentials {
   const token = call.get("token") ?? call.get("authorization");
   if (token === undefined) {
-    const isDirect = call.get(GATEWAY) === undefined;
+    const isDirect = call.get(GATEWAY_HEADER) === undefined;
     return { token, certificateName: isDirect ? call.certificateName : undefined };
   }
-  const bare = token.startsWith(BEARER) ? token.slice(BEARER.length) : token;
-  return { token: bare, certificateName: undefined };
+  const rawToken = token.startsWith(BEARER_PREFIX) ? token.slice(BEARER_PREFIX.length) : token;
+  return { token: rawToken, certificateName: undefined };
 }

@@ -3,7 +3,7 @@ import { quote } from "../lib/value-error.ts";
 import { isReleaseBefore } from "../lib/version.ts";
 import {
   SUPPORTED_SINCE,
-  type MemberPort,
+  type MemberInterface,
   type MemberRelease,
   type NewRequestKind,
 } from "../member/ports.ts";
@@ -15,15 +15,15 @@ import {
 export async function requireClusterSupport(
   kind: NewRequestKind,
   feature: string,
-  member: Pick<MemberPort, "releases">,
+  member: Pick<MemberInterface, "releases">,
 ): Promise<void> {
   const minRelease = SUPPORTED_SINCE[kind];
   const old = (await member.releases()).find(({ release }) => isReleaseBefore(release, minRelease));
   if (old === undefined) return;
-  throw new EtcdError(GrpcCode.FailedPrecondition, reasonOf(old, minRelease, feature));
+  throw new EtcdError(GrpcCode.FailedPrecondition, formatReason(old, minRelease, feature));
 }
 
-function reasonOf(member: MemberRelease, minRelease: string, feature: string): string {
+function formatReason(member: MemberRelease, minRelease: string, feature: string): string {
   const { id, name, release, isConnected } = member;
   const label = `member ${quote(name)} (${id.toString(16)})`;
   const old = `Kvorum ${release}, which does not support ${feature}`;

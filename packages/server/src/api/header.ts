@@ -1,15 +1,15 @@
 import { ResponseHeader } from "@kvorum/proto";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 
 interface WithHeader {
   header: ResponseHeader | undefined;
 }
 
 /** Completes response headers with the fields that depend on this member. */
-export class Headers {
-  readonly #member: MemberPort;
+export class ResponseHeaders {
+  readonly #member: MemberInterface;
 
-  constructor(member: MemberPort) {
+  constructor(member: MemberInterface) {
     this.#member = member;
   }
 

@@ -3,13 +3,13 @@ import { test } from "node:test";
 import { PurgeRequest, PurgeResponse } from "@kvorum/proto";
 import type { Call, UnaryHandler } from "../rpc/service.ts";
 import { historyMethods } from "./history.ts";
-import { releasesWith, scriptMember } from "./testing/scripted-member.ts";
+import { stubPeerRelease, createScriptedMember } from "./testing/scripted-member.ts";
 
 /** Purges history in a cluster where another member runs the given release. */
 async function purge(release: string): Promise<unknown> {
   const purged = () => Promise.resolve(PurgeResponse.create());
-  const history = { ...scriptMember({}).history, purge: purged };
-  const methods = historyMethods(scriptMember({ history, releases: releasesWith(release) }));
+  const history = { ...createScriptedMember({}).history, purge: purged };
+  const methods = historyMethods(createScriptedMember({ history, releases: stubPeerRelease(release) }));
   const found = methods.find(({ method }) => method.path.endsWith("/Purge"));
   assert.ok(found?.kind === "unary");
   const handler = found.handler as UnaryHandler<PurgeRequest, PurgeResponse>;

@@ -1,30 +1,30 @@
 import { History } from "@kvorum/proto";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
-import { Headers } from "./header.ts";
+import { ResponseHeaders } from "./header.ts";
 import { admitScan } from "./admission.ts";
-import { type ResponseStream, serverStreamFor, unaryFor } from "./caller-scope.ts";
+import { type ResponseStream, scopedServerStream, scopedUnary } from "./caller-scope.ts";
 import { requireClusterSupport } from "./cluster-support.ts";
-import { untilWritable } from "./until-writable.ts";
+import { waitForWritable } from "./until-writable.ts";
 
 /** The `kvorumpb.History` service, a Kvorum extension. */
-export function historyMethods(member: MemberPort): MethodRegistration[] {
-  const headers = new Headers(member);
+export function historyMethods(member: MemberInterface): MethodRegistration[] {
+  const headers = new ResponseHeaders(member);
   const { complete } = headers;
   return [
-    serverStreamFor(member, History.changes, (scoped, request, stream) =>
+    scopedServerStream(member, History.changes, (scoped, request, stream) =>
       sendAll(scoped.history.changes(request), headers, stream),
     ),
-    serverStreamFor(member, History.rangeAt, (scoped, request, stream) =>
+    scopedServerStream(member, History.rangeAt, (scoped, request, stream) =>
       sendAll(scoped.history.rangeAt(request), headers, stream),
     ),
-    unaryFor(
+    scopedUnary(
       member,
       History.revisionAt,
       (scoped, request) => scoped.history.revisionAt(request),
       complete,
     ),
-    unaryFor(
+    scopedUnary(
       member,
       History.purge,
       async (scoped, request) => {
@@ -34,7 +34,7 @@ export function historyMethods(member: MemberPort): MethodRegistration[] {
       },
       complete,
     ),
-    serverStreamFor(member, History.erase, async (scoped, request, { call, sink }) => {
+    scopedServerStream(member, History.erase, async (scoped, request, { call, sink }) => {
       // There is only one short response per member, so flow control is unnecessary.
       for await (const response of scoped.history.erase(request)) {
         if (call.isCanceled) return;
@@ -45,14 +45,14 @@ export function historyMethods(member: MemberPort): MethodRegistration[] {
   ];
 }
 
-async function sendAll<Response extends Parameters<Headers["completeExisting"]>[0]>(
+async function sendAll<Response extends Parameters<ResponseHeaders["completeExisting"]>[0]>(
   responses: AsyncIterable<Response>,
-  headers: Headers,
+  headers: ResponseHeaders,
   { call, sink }: ResponseStream<Response>,
 ): Promise<void> {
   await admitScan(call);
   for await (const response of responses) {
-    if (!sink.write(headers.completeExisting(response))) await untilWritable(call, sink);
+    if (!sink.write(headers.completeExisting(response))) await waitForWritable(call, sink);
     if (call.isCanceled) return;
   }
   sink.end();

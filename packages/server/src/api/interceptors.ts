@@ -1,5 +1,5 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { Call } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
@@ -16,7 +16,7 @@ const LEARNER_METHODS: ReadonlySet<string> = new Set([
 ]);
 
 /** Rejects most requests on a learner, which does not vote and may lag far behind. */
-export function learnerGuard(member: MemberPort): Interceptor {
+export function learnerGuard(member: MemberInterface): Interceptor {
   return {
     begin(call) {
       if (member.isLearner && !LEARNER_METHODS.has(call.path)) {
@@ -26,13 +26,13 @@ export function learnerGuard(member: MemberPort): Interceptor {
   };
 }
 
-const ASCII = /^[\u0020-\u007e]*$/;
+const PRINTABLE_ASCII = /^[\u0020-\u007e]*$/;
 
 /** Rejects a client version that is not valid UTF-8, because this untrusted input ends up in metrics. */
 export const clientVersionGuard: Interceptor = {
   begin(call) {
     const version = call.get(CLIENT_API_VERSION);
-    if (version === undefined || ASCII.test(version)) return;
+    if (version === undefined || PRINTABLE_ASCII.test(version)) return;
     try {
       // Metadata arrives as latin1, one character per byte.
       new TextDecoder("utf-8", { fatal: true }).decode(Buffer.from(version, "latin1"));
@@ -47,20 +47,20 @@ export const clientVersionGuard: Interceptor = {
  * calls (such as Lock) are aborted only after a longer leaderless period, because a closed stream costs the
  * client far more than a rejected call.
  */
-export function leaderGuard(member: MemberPort): Interceptor {
-  const waiting = new Set<Call>();
+export function leaderGuard(member: MemberInterface): Interceptor {
+  const openEndedCalls = new Set<Call>();
   member.onLeaderLost(() => {
     const { code, message } = EtcdErrors.noLeader;
-    for (const call of [...waiting]) call.abort(new RpcError(code, message));
+    for (const call of [...openEndedCalls]) call.abort(new RpcError(code, message));
   });
   return {
     begin(call) {
       if (call.get(REQUIRE_LEADER) !== "true") return;
       if (member.leaderId === 0n) throw EtcdError.from(EtcdErrors.noLeader);
-      if (call.isOpenEnded) waiting.add(call);
+      if (call.isOpenEnded) openEndedCalls.add(call);
     },
     end(call) {
-      if (call.isOpenEnded) waiting.delete(call);
+      if (call.isOpenEnded) openEndedCalls.delete(call);
     },
   };
 }

@@ -6,10 +6,10 @@ import {
   type SettingFile,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import type { IssueCredentials, MemberPort } from "../member/ports.ts";
+import type { IssueCredentials, MemberInterface } from "../member/ports.ts";
 import { type MethodRegistration, unary } from "../rpc/service.ts";
-import { Headers } from "./header.ts";
-import { unaryFor } from "./caller-scope.ts";
+import { ResponseHeaders } from "./header.ts";
+import { scopedUnary } from "./caller-scope.ts";
 import { requireClusterSupport } from "./cluster-support.ts";
 
 /** The settings and certificates that the daemon provides to joining members. */
@@ -34,14 +34,14 @@ export interface InvitationMethodsOptions {
 
 /** The `kvorumpb.Invitations` service, a Kvorum extension. */
 export function invitationMethods(
-  member: MemberPort,
+  member: MemberInterface,
   { joinConfig, clock }: InvitationMethodsOptions,
 ): MethodRegistration[] {
-  const { complete } = new Headers(member);
+  const { complete } = new ResponseHeaders(member);
   const requireSupport = (): Promise<void> =>
     requireClusterSupport("invitation", "invitations", member);
   return [
-    unaryFor(
+    scopedUnary(
       member,
       Invitations.create,
       async (scoped, request) => {

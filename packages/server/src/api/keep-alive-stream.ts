@@ -6,9 +6,9 @@ import {
   type ResponseHeader,
 } from "@kvorum/proto";
 import { type AsyncResult, listenTo, Reply, type ReplyListener } from "../lib/reply.ts";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 import type { RequestReceiver, ResponseSink } from "../rpc/service.ts";
-import type { Headers } from "./header.ts";
+import type { ResponseHeaders } from "./header.ts";
 
 /** The TTL returned for a lease that does not exist. */
 const UNKNOWN_TTL = 0;
@@ -20,13 +20,13 @@ type Sink = ResponseSink<LeaseKeepAliveResponse>;
 /** Serves one LeaseKeepAlive stream. Processes renewals concurrently and responds in request order. */
 export class KeepAliveStream implements RequestReceiver<LeaseKeepAliveRequest> {
   readonly concurrency: number = RENEWALS_MAX;
-  readonly #member: MemberPort;
-  readonly #headers: Headers;
+  readonly #member: MemberInterface;
+  readonly #headers: ResponseHeaders;
   readonly #sink: Sink;
   /** Renewals that have not been responded to, oldest first. */
   readonly #renewals: Renewal[] = [];
 
-  constructor(member: MemberPort, headers: Headers, sink: Sink) {
+  constructor(member: MemberInterface, headers: ResponseHeaders, sink: Sink) {
     this.#member = member;
     this.#headers = headers;
     this.#sink = sink;

@@ -10,30 +10,30 @@ import { WrappedMessage, type LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
 import type { AsyncResult } from "../lib/reply.ts";
-import type { LongRange, MemberPort } from "../member/ports.ts";
+import type { EncodedRangeResponse, MemberInterface } from "../member/ports.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
-import { Headers } from "./header.ts";
-import { type ResponseStream, serverStreamFor, unaryFor } from "./caller-scope.ts";
-import { untilWritable } from "./until-writable.ts";
+import { ResponseHeaders } from "./header.ts";
+import { type ResponseStream, scopedServerStream, scopedUnary } from "./caller-scope.ts";
+import { waitForWritable } from "./until-writable.ts";
 
 const RANGE: UnaryMethod<RangeRequest, RangeResponse> = {
   ...KV.range,
   responseType: { ...RangeResponse, encode: encodeRange },
 };
 
-function isLong(response: RangeResponse): response is LongRange {
+function isLongRange(response: RangeResponse): response is EncodedRangeResponse {
   return "encode" in response;
 }
 
 function encodeRange(response: RangeResponse): Uint8Array | LongMessage {
-  return isLong(response) ? response.encode() : RangeResponse.encode(response);
+  return isLongRange(response) ? response.encode() : RangeResponse.encode(response);
 }
 
 /** Protobuf tag of the only field of `RangeStreamResponse`. */
 const RANGE_RESPONSE_TAG = 0x0a;
 
 function encodeChunk(rangeResponse: RangeResponse): Uint8Array | LongMessage {
-  if (!isLong(rangeResponse)) {
+  if (!isLongRange(rangeResponse)) {
     return RangeStreamResponse.encode(RangeStreamResponse.create({ rangeResponse }));
   }
   const message = rangeResponse.encode();
@@ -43,29 +43,29 @@ function encodeChunk(rangeResponse: RangeResponse): Uint8Array | LongMessage {
 }
 
 /** The KV service. Requests are validated by the member. */
-export function kvMethods(member: MemberPort): MethodRegistration[] {
-  const headers = new Headers(member);
+export function kvMethods(member: MemberInterface): MethodRegistration[] {
+  const headers = new ResponseHeaders(member);
   const { complete } = headers;
   return [
-    unaryFor(member, RANGE, range, complete),
-    serverStreamFor(member, KV.rangeStream, (scoped, request, stream) =>
+    scopedUnary(member, RANGE, range, complete),
+    scopedServerStream(member, KV.rangeStream, (scoped, request, stream) =>
       streamRange(scoped.rangeStream(request, stream.call), headers, stream),
     ),
-    unaryFor(member, KV.put, (scoped, request) => scoped.put(request), complete),
-    unaryFor(
+    scopedUnary(member, KV.put, (scoped, request) => scoped.put(request), complete),
+    scopedUnary(
       member,
       KV.deleteRange,
       (scoped, request, call) => scoped.deleteRange(request, call),
       complete,
     ),
-    unaryFor(member, KV.txn, (scoped, request, call) => scoped.txn(request, call), complete),
-    unaryFor(member, KV.compact, (scoped, request) => scoped.compact(request), complete),
+    scopedUnary(member, KV.txn, (scoped, request, call) => scoped.txn(request, call), complete),
+    scopedUnary(member, KV.compact, (scoped, request) => scoped.compact(request), complete),
   ];
 }
 
 /** A serializable read can return synchronously. */
 function range(
-  member: MemberPort,
+  member: MemberInterface,
   request: RangeRequest,
   memory: ReadMemory,
 ): RangeResponse | AsyncResult<RangeResponse> {
@@ -78,12 +78,12 @@ function range(
 /** Only the last chunk has a header, which carries the read revision. */
 async function streamRange(
   chunks: AsyncIterable<RangeResponse>,
-  headers: Headers,
+  headers: ResponseHeaders,
   { call, sink }: ResponseStream<RangeStreamResponse>,
 ): Promise<void> {
   for await (const chunk of chunks) {
     if (!sink.writeEncoded(encodeChunk(headers.completeExisting(chunk)))) {
-      await untilWritable(call, sink);
+      await waitForWritable(call, sink);
     }
     if (call.isCanceled) return;
   }

@@ -5,26 +5,26 @@ import {
   LeaseTimeToLiveResponse,
   type LeaseTimeToLiveRequest,
 } from "@kvorum/proto";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 import { bidi, type MethodRegistration } from "../rpc/service.ts";
-import { Headers } from "./header.ts";
+import { ResponseHeaders } from "./header.ts";
 import { KeepAliveStream } from "./keep-alive-stream.ts";
-import { credentialsOf, unaryFor } from "./caller-scope.ts";
+import { getCredentials, scopedUnary } from "./caller-scope.ts";
 
 /** The TTL returned for a lease that does not exist. */
 const UNKNOWN_TTL = -1;
 
-export function leaseMethods(member: MemberPort): MethodRegistration[] {
-  const headers = new Headers(member);
+export function leaseMethods(member: MemberInterface): MethodRegistration[] {
+  const headers = new ResponseHeaders(member);
   const { complete } = headers;
   return [
-    unaryFor(member, Lease.leaseGrant, (scoped, request) => scoped.leaseGrant(request), complete),
-    unaryFor(member, Lease.leaseRevoke, (scoped, request) => scoped.leaseRevoke(request), complete),
-    unaryFor(member, Lease.leaseTimeToLive, timeToLive, complete),
-    unaryFor(member, Lease.leaseLeases, (scoped) => scoped.leaseLeases(), complete),
+    scopedUnary(member, Lease.leaseGrant, (scoped, request) => scoped.leaseGrant(request), complete),
+    scopedUnary(member, Lease.leaseRevoke, (scoped, request) => scoped.leaseRevoke(request), complete),
+    scopedUnary(member, Lease.leaseTimeToLive, timeToLive, complete),
+    scopedUnary(member, Lease.leaseLeases, (scoped) => scoped.leaseLeases(), complete),
     bidi(
       Lease.leaseKeepAlive,
-      (call, sink) => new KeepAliveStream(member.as(credentialsOf(call)), headers, sink),
+      (call, sink) => new KeepAliveStream(member.withCredentials(getCredentials(call)), headers, sink),
     ),
   ];
 }
@@ -34,7 +34,7 @@ function isUnknownLease(error: unknown): boolean {
 }
 
 async function timeToLive(
-  member: MemberPort,
+  member: MemberInterface,
   request: LeaseTimeToLiveRequest,
 ): Promise<LeaseTimeToLiveResponse> {
   try {

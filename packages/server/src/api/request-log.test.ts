@@ -8,7 +8,7 @@ import {
   RequestOp,
   TxnRequest,
 } from "@kvorum/proto";
-import { requestText, Sampler } from "./request-log.ts";
+import { formatRequest, Sampler } from "./request-log.ts";
 
 test("formatted requests omit default fields and values", () => {
   const key = Buffer.from("a");
@@ -21,7 +21,7 @@ test("formatted requests omit default fields and values", () => {
     ],
   });
   assert.equal(
-    requestText(TxnRequest, txn),
+    formatRequest(TxnRequest, txn),
     'compare:{target:VALUE key:"a" value_size:6} ' +
       'success:{request_put:{key:"a" value_size:6 lease:7}} ' +
       'success:{request_range:{key:"a" limit:3 count_only:true}}',
@@ -29,15 +29,15 @@ test("formatted requests omit default fields and values", () => {
 });
 
 test("keys are formatted on one line, as text where possible", () => {
-  const show = (key: Buffer): string => requestText(RangeRequest, RangeRequest.create({ key }));
-  assert.equal(show(Buffer.from('é"\\\n\0')), 'key:"é\\"\\\\\\n\\x00"');
-  assert.equal(show(Buffer.of(0x61, 0xff, 0xe9)), 'key:"a\\xff\\xe9"');
+  const formatKey = (key: Buffer): string => formatRequest(RangeRequest, RangeRequest.create({ key }));
+  assert.equal(formatKey(Buffer.from('é"\\\n\0')), 'key:"é\\"\\\\\\n\\x00"');
+  assert.equal(formatKey(Buffer.of(0x61, 0xff, 0xe9)), 'key:"a\\xff\\xe9"');
 });
 
 test("the sampler passes the first 100 events of each second, then every 100th", () => {
   const sampler = new Sampler();
-  const passed = (atMs: number): number =>
-    Array.from({ length: 350 }, () => sampler.sample(atMs)).filter(Boolean).length;
-  assert.equal(passed(5_999), 102);
-  assert.equal(passed(6_000), 102);
+  const countSampled = (timeMs: number): number =>
+    Array.from({ length: 350 }, () => sampler.sample(timeMs)).filter(Boolean).length;
+  assert.equal(countSampled(5_999), 102);
+  assert.equal(countSampled(6_000), 102);
 });

@@ -45,7 +45,7 @@ export function requestLog({ clock, log, slowMs }: RequestLogOptions): Intercept
         "time spent": formatGoDuration(tookMs),
         remote: call.peer,
         "response type": call.path,
-        ...statsOf(call),
+        ...getRequestStats(call),
         "response code": code,
       };
       if (isSlow) log.warn("request stats", fields);
@@ -61,35 +61,35 @@ interface Counts {
   readonly response: number;
 }
 
-interface Kind {
+interface MethodCounter {
   readonly type: MessageType<unknown>;
   readonly count: (request: unknown, response: unknown) => Counts;
 }
 
 /** The response is undefined if the call failed. */
-function kind<Request, Response>(
+function defineCounter<Request, Response>(
   method: MethodDefinition<Request, Response>,
   count: (request: Request, response: Response | undefined) => Counts,
-): readonly [path: string, kind: Kind] {
-  return [method.path, { type: method.requestType, count } as Kind];
+): readonly [path: string, kind: MethodCounter] {
+  return [method.path, { type: method.requestType, count } as MethodCounter];
 }
 
 /** Per-method counters for the `request count` and `response count` fields, matching etcd's. */
-const KINDS: ReadonlyMap<string, Kind> = new Map([
-  kind(KV.range, (_request, response) => ({ request: 0, response: response?.count ?? 0 })),
-  kind(KV.put, () => ({ request: 1, response: 0 })),
-  kind(KV.deleteRange, (_request, response) => ({ request: 0, response: response?.deleted ?? 0 })),
-  kind(KV.txn, countTxn),
+const COUNTERS: ReadonlyMap<string, MethodCounter> = new Map([
+  defineCounter(KV.range, (_request, response) => ({ request: 0, response: response?.count ?? 0 })),
+  defineCounter(KV.put, () => ({ request: 1, response: 0 })),
+  defineCounter(KV.deleteRange, (_request, response) => ({ request: 0, response: response?.deleted ?? 0 })),
+  defineCounter(KV.txn, countTxn),
 ]);
 
 /** Counts the operations in the branch that was executed. */
 function countTxn({ failure, success }: TxnRequest, response: TxnResponse | undefined): Counts {
-  const run = response === undefined ? [] : response.succeeded ? success : failure;
-  const requestSize = run.reduce((bytes, op) => bytes + RequestOp.encode(op).length, 0);
-  return { request: run.length, requestSize, response: 0 };
+  const executed = response === undefined ? [] : response.succeeded ? success : failure;
+  const requestSize = executed.reduce((bytes, op) => bytes + RequestOp.encode(op).length, 0);
+  return { request: executed.length, requestSize, response: 0 };
 }
 
-const UNKNOWN: LogFields = {
+const UNKNOWN_STATS: LogFields = {
   "request count": -1,
   "request size": -1,
   "response count": -1,
@@ -97,17 +97,17 @@ const UNKNOWN: LogFields = {
   "request content": "",
 };
 
-function statsOf({ exchange, path }: Call): LogFields {
-  const known = KINDS.get(path);
-  if (exchange === undefined || known === undefined) return UNKNOWN;
+function getRequestStats({ exchange, path }: Call): LogFields {
+  const counter = COUNTERS.get(path);
+  if (exchange === undefined || counter === undefined) return UNKNOWN_STATS;
   const { request, response, responseBytes } = exchange;
-  const counts = known.count(request, response);
+  const counts = counter.count(request, response);
   return {
     "request count": counts.request,
-    "request size": counts.requestSize ?? known.type.encode(request).length,
+    "request size": counts.requestSize ?? counter.type.encode(request).length,
     "response count": counts.response,
     "response size": responseBytes,
-    "request content": requestText(known.type, request),
+    "request content": formatRequest(counter.type, request),
   };
 }
 
@@ -115,14 +115,14 @@ function statsOf({ exchange, path }: Call): LogFields {
  * Formats a message in protobuf text format for logging. Values are replaced by their sizes, because log
  * readers may not be authorized to read the data.
  */
-export function requestText<T>(type: MessageType<T>, message: T): string {
+export function formatRequest<T>(type: MessageType<T>, message: T): string {
   const values = message as Readonly<Record<string, unknown>>;
   return type
     .fields()
     .flatMap((field) => {
       const value = values[field.localName];
-      const all = field.repeated ? (value as readonly unknown[]) : [value];
-      return all
+      const items = field.repeated ? (value as readonly unknown[]) : [value];
+      return items
         .filter((item) => field.repeated || isSet(item))
         .map((item) => formatField(field, item));
     })
@@ -136,7 +136,7 @@ function isSet(value: unknown): boolean {
 
 function formatField(field: FieldInfo, value: unknown): string {
   const { enumType, messageType, name } = field;
-  if (messageType !== undefined) return `${name}:{${requestText(messageType, value)}}`;
+  if (messageType !== undefined) return `${name}:{${formatRequest(messageType, value)}}`;
   if (value instanceof Uint8Array) {
     return name === "value" ? `value_size:${value.length}` : `${name}:${quoteBytes(value)}`;
   }

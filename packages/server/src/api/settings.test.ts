@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { EtcdError, SettingsChangeRequest, SettingsChangeResponse } from "@kvorum/proto";
 import type { Call, UnaryHandler } from "../rpc/service.ts";
 import { settingsMethods } from "./settings.ts";
-import { releasesWith, scriptMember } from "./testing/scripted-member.ts";
+import { stubPeerRelease, createScriptedMember } from "./testing/scripted-member.ts";
 
 /** Changes a setting in a cluster where another member runs the given release. */
 async function change(release: string): Promise<unknown> {
@@ -11,7 +11,7 @@ async function change(release: string): Promise<unknown> {
     change: () => Promise.resolve(SettingsChangeResponse.create()),
     list: () => Promise.reject(new Error("not expected")),
   };
-  const methods = settingsMethods(scriptMember({ settings, releases: releasesWith(release) }));
+  const methods = settingsMethods(createScriptedMember({ settings, releases: stubPeerRelease(release) }));
   const found = methods.find(({ method }) => method.path.endsWith("/Change"));
   assert.ok(found?.kind === "unary");
   const handler = found.handler as UnaryHandler<SettingsChangeRequest, SettingsChangeResponse>;

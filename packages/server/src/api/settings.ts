@@ -1,15 +1,15 @@
 import { Settings } from "@kvorum/proto";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
-import { Headers } from "./header.ts";
-import { unaryFor } from "./caller-scope.ts";
+import { ResponseHeaders } from "./header.ts";
+import { scopedUnary } from "./caller-scope.ts";
 import { requireClusterSupport } from "./cluster-support.ts";
 
 /** The `kvorumpb.Settings` service, a Kvorum extension. */
-export function settingsMethods(member: MemberPort): MethodRegistration[] {
-  const { complete } = new Headers(member);
+export function settingsMethods(member: MemberInterface): MethodRegistration[] {
+  const { complete } = new ResponseHeaders(member);
   return [
-    unaryFor(
+    scopedUnary(
       member,
       Settings.change,
       async (scoped, request) => {
@@ -18,6 +18,6 @@ export function settingsMethods(member: MemberPort): MethodRegistration[] {
       },
       complete,
     ),
-    unaryFor(member, Settings.list, (scoped) => scoped.settings.list(), complete),
+    scopedUnary(member, Settings.list, (scoped) => scoped.settings.list(), complete),
   ];
 }

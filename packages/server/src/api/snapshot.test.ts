@@ -5,13 +5,13 @@ import { PartsMessage } from "./snapshot.ts";
 test("PartsMessage yields the same bytes at any read size and reports completion once", () => {
   const parts = ["", "abc", "", "d", "efghij", ""].map((text) => Buffer.from(text));
   for (let step = 1; step <= 10; step++) {
-    let ends = 0;
-    const message = new PartsMessage(parts, () => (ends += 1));
+    let completions = 0;
+    const message = new PartsMessage(parts, () => (completions += 1));
     const taken = Buffer.alloc(message.length + 2, "-");
-    for (let at = 0; at < message.length; at += step) {
-      assert.equal(ends, 0);
-      message.take(taken, 1 + at, 1 + Math.min(at + step, message.length));
+    for (let offset = 0; offset < message.length; offset += step) {
+      assert.equal(completions, 0);
+      message.take(taken, 1 + offset, 1 + Math.min(offset + step, message.length));
     }
-    assert.deepEqual([taken.toString(), ends], ["-abcdefghij-", 1]);
+    assert.deepEqual([taken.toString(), completions], ["-abcdefghij-", 1]);
   }
 });

@@ -4,15 +4,15 @@ import type { Log } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
-import type { BackupStream, MemberPort } from "../member/ports.ts";
+import type { BackupStream, MemberInterface } from "../member/ports.ts";
 import { admitBackup } from "./admission.ts";
 import type { ResponseStream } from "./caller-scope.ts";
-import { untilWritable } from "./until-writable.ts";
+import { waitForWritable } from "./until-writable.ts";
 
 /** etcd sends 32 KiB. Larger blobs are faster, because per-message overhead dominates on the client. */
 const BLOB_BYTES = 128 * 1024;
 /** How many bytes to queue ahead of the socket, since a busy event loop refills the queue infrequently. */
-const AHEAD_BYTES = 1024 * 1024;
+const WRITE_AHEAD_BYTES = 1024 * 1024;
 const DIGEST_BYTES = 32;
 /** Protobuf tag of the `blob` field. */
 const BLOB_TAG = 0x1a;
@@ -69,11 +69,11 @@ function blobMessage(
   const head = Buffer.alloc(1 + VARINT_BYTES_MAX);
   head[0] = BLOB_TAG;
   const headEnd = writeVarint(head, 1, bytes);
-  const others = SnapshotResponse.encode(SnapshotResponse.create(fields));
-  return new PartsMessage([others, head.subarray(0, headEnd), ...parts], onSent);
+  const encodedFields = SnapshotResponse.encode(SnapshotResponse.create(fields));
+  return new PartsMessage([encodedFields, head.subarray(0, headEnd), ...parts], onSent);
 }
 
-export async function sendSnapshot(member: MemberPort, log: Log, stream: Stream): Promise<void> {
+export async function sendSnapshot(member: MemberInterface, log: Log, stream: Stream): Promise<void> {
   await admitBackup(stream.call);
   const backup = await member.backup(stream.call.get(PARTIAL_HEADER) === "true");
   if (backup.omitted !== "") {
@@ -109,7 +109,7 @@ async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<
     if (bodyLength < chunk.length) digest.push(Buffer.from(chunk.subarray(bodyLength)));
     body.push(chunk, bodyLength, emit);
     if (received >= bodyBytes) body.flush(emit);
-    if (!sink.isWritable && sent - sentWhenWritable >= AHEAD_BYTES) await untilWritable(call, sink);
+    if (!sink.isWritable && sent - sentWhenWritable >= WRITE_AHEAD_BYTES) await waitForWritable(call, sink);
     if (sink.isWritable) sentWhenWritable = sent;
     if (call.isCanceled) return;
   }
@@ -139,11 +139,11 @@ export class PartsMessage implements LongMessage {
   }
 
   take(target: Buffer, start: number, end: number): void {
-    for (let at = start; at < end; ) {
+    for (let pos = start; pos < end; ) {
       const part = this.#parts[this.#part]!;
-      const bytes = part.subarray(this.#offset, this.#offset + end - at);
-      target.set(bytes, at);
-      at += bytes.length;
+      const bytes = part.subarray(this.#offset, this.#offset + end - pos);
+      target.set(bytes, pos);
+      pos += bytes.length;
       this.#offset += bytes.length;
       if (this.#offset === part.length) {
         this.#part += 1;

@@ -4,7 +4,7 @@ import { nodeClock } from "../env/node-env.ts";
 import { TimeBudget } from "./time-budget.ts";
 
 /** A budget whose clock advances by half a millisecond on each read. */
-function slowBudget(): { budget: TimeBudget; nextIteration: () => void } {
+function createBudget(): { budget: TimeBudget; nextIteration: () => void } {
   let nowMs = 0;
   let deferred: (() => void)[] = [];
   const clock = {
@@ -21,7 +21,7 @@ function slowBudget(): { budget: TimeBudget; nextIteration: () => void } {
 }
 
 test("requests run until the budget is spent, then all wait for the next event-loop iteration", async () => {
-  const { budget, nextIteration } = slowBudget();
+  const { budget, nextIteration } = createBudget();
   assert.equal(budget.spend(), undefined);
   assert.equal(budget.spend(), undefined);
   const waits = [budget.spend(), budget.spend()];
@@ -32,7 +32,7 @@ test("requests run until the budget is spent, then all wait for the next event-l
 });
 
 test("idle time before an iteration's first request does not count against the budget", () => {
-  const { budget, nextIteration } = slowBudget();
+  const { budget, nextIteration } = createBudget();
   for (let i = 0; i < 5; i++) {
     assert.equal(budget.spend(), undefined);
     nextIteration();

@@ -11,7 +11,7 @@ export class TimeBudget {
   readonly #clock: Clock;
   #isOpen = false;
   #endMs = 0;
-  #next: Deferred<void> | undefined;
+  #nextIteration: Deferred<void> | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -26,13 +26,13 @@ export class TimeBudget {
       this.#clock.defer(() => this.#close());
     }
     if (nowMs < this.#endMs) return undefined;
-    this.#next ??= createDeferred<void>();
-    return this.#next.promise;
+    this.#nextIteration ??= createDeferred<void>();
+    return this.#nextIteration.promise;
   }
 
   #close(): void {
     this.#isOpen = false;
-    this.#next?.resolve();
-    this.#next = undefined;
+    this.#nextIteration?.resolve();
+    this.#nextIteration = undefined;
   }
 }

@@ -4,7 +4,7 @@ import type { Log } from "../env/env.ts";
 import { InvariantError } from "../lib/assert.ts";
 import { RpcError } from "../rpc/status.ts";
 
-export interface ToStatusOptions {
+export interface StatusConverterOptions {
   readonly log: Log;
   /** Called when a handler throws an `InvariantError`. Must terminate the process. */
   readonly onInvariantViolation: (error: InvariantError) => void;
@@ -14,7 +14,7 @@ export interface ToStatusOptions {
  * Creates the converter. An `EtcdError` keeps its code and message. Any other error except an `RpcError` is
  * unexpected: it is logged with its stack, and the client receives code Unknown with only the message.
  */
-export function createToStatus(options: ToStatusOptions): (error: unknown) => RpcError {
+export function createStatusConverter(options: StatusConverterOptions): (error: unknown) => RpcError {
   return (error) => {
     if (error instanceof EtcdError) return new RpcError(error.code, error.message);
     if (error instanceof RpcError) return error;

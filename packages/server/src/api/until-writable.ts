@@ -2,7 +2,7 @@ import { createDeferred } from "../lib/deferred.ts";
 import type { Call, ResponseSink } from "../rpc/service.ts";
 
 /** Resolves when the sink is writable or the call is canceled. Replaces the sink's drain listener. */
-export async function untilWritable(call: Call, sink: ResponseSink<never>): Promise<void> {
+export async function waitForWritable(call: Call, sink: ResponseSink<never>): Promise<void> {
   const { promise, resolve } = createDeferred<void>();
   const { signal } = call;
   // Remove the abort listener after each wait, because a call may wait many times.

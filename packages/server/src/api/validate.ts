@@ -12,7 +12,7 @@ import { parseUrl } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 
 /** Validates a new member's peer URLs and returns them sorted, as etcd stores them. Throws `EtcdError`. */
-export function checkedPeerUrls(urls: readonly string[]): string[] {
+export function normalizePeerUrls(urls: readonly string[]): string[] {
   if (urls.length === 0) throw EtcdError.from(EtcdErrors.memberBadUrls);
   try {
     return urls.map((url) => parseUrl(url).text).sort();

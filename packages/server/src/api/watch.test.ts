@@ -11,7 +11,7 @@ import {
 import {
   CLUSTER_ID,
   MEMBER_ID,
-  scriptMember,
+  createScriptedMember,
   type ScriptedMember,
   type ScriptedWatchStream,
 } from "./testing/scripted-member.ts";
@@ -23,28 +23,28 @@ interface Fixture {
   readonly api: ApiClient;
   readonly watch: WatchClientStream;
   /** The member's side of the stream. */
-  readonly port: ScriptedWatchStream;
+  readonly memberStream: ScriptedWatchStream;
 }
 
 const key = Buffer.from("k");
 
-function create(watch: WatchClientStream, more: Partial<WatchCreateRequest> = {}): void {
-  watch.send({ createRequest: WatchCreateRequest.create({ key, ...more }) });
+function create(watch: WatchClientStream, overrides: Partial<WatchCreateRequest> = {}): void {
+  watch.send({ createRequest: WatchCreateRequest.create({ key, ...overrides }) });
 }
 
-async function open(
+async function withWatch(
   body: (fixture: Fixture) => Promise<void>,
   options: ServeOptions & { metadata?: Record<string, string> } = {},
 ): Promise<void> {
-  const member = scriptMember();
+  const member = createScriptedMember();
   const api = await serveApi(member, options);
   const watch = api.stream(Watch.watch, options.metadata);
   // Headers arrive before the first request; the member's stream exists by then.
   await new Promise((resolve) => watch.duplex.once("metadata", resolve));
-  const port = member.watchStreams[0];
-  assert.ok(port !== undefined);
+  const memberStream = member.watchStreams[0];
+  assert.ok(memberStream !== undefined);
   try {
-    await body({ member, api, watch, port });
+    await body({ member, api, watch, memberStream });
   } finally {
     watch.duplex.cancel();
     await api.close();
@@ -52,7 +52,7 @@ async function open(
 }
 
 test("the created response carries the watch ID and the current revision", () =>
-  open(async ({ watch, port }) => {
+  withWatch(async ({ watch, memberStream }) => {
     create(watch, { startRevision: 5, prevKv: true });
     const created = await watch.next();
     assert.equal(created.watchId, 0);
@@ -64,8 +64,8 @@ test("the created response carries the watch ID and the current revision", () =>
       revision: 42,
       raftTerm: 7,
     });
-    assert.equal(port.created[0]?.startRevision, 5);
-    assert.equal(port.created[0]?.prevKv, true);
+    assert.equal(memberStream.created[0]?.startRevision, 5);
+    assert.equal(memberStream.created[0]?.prevKv, true);
   }));
 
 test("requests wait for the next event-loop iteration once the time budget is spent", () => {
@@ -76,12 +76,12 @@ test("requests wait for the next event-loop iteration once the time budget is sp
     monotonicMs: () => (nowMs += 0.5),
     defer: (callback: () => void) => void deferred.push(callback),
   };
-  return open(
-    async ({ watch, port }) => {
+  return withWatch(
+    async ({ watch, memberStream }) => {
       for (let i = 0; i < 6; i++) create(watch);
       for (let i = 0; i < 3; i++) assert.equal((await watch.next()).watchId, i);
       for (let i = 0; i < 50; i++) await new Promise((resolve) => setImmediate(resolve));
-      assert.equal(port.created.length, 3);
+      assert.equal(memberStream.created.length, 3);
       deferred.shift()?.();
       for (let i = 3; i < 6; i++) assert.equal((await watch.next()).watchId, i);
     },
@@ -95,8 +95,8 @@ for (const reason of [
   "etcdserver: mvcc: required revision has been compacted",
 ]) {
   test(`a rejected watcher gets a response that is both created and canceled: ${reason}`, () =>
-    open(async ({ watch, port }) => {
-      port.createError = Object.assign(new Error(reason), { name: "WatchCreateError" });
+    withWatch(async ({ watch, memberStream }) => {
+      memberStream.createError = Object.assign(new Error(reason), { name: "WatchCreateError" });
       create(watch);
       const response = await watch.next();
       assert.equal(response.watchId, -1);
@@ -104,20 +104,20 @@ for (const reason of [
       assert.equal(response.canceled, true);
       assert.equal(response.cancelReason, reason);
       assert.equal(response.header?.revision, 42);
-      port.createError = undefined;
+      memberStream.createError = undefined;
       create(watch);
       assert.equal((await watch.next()).watchId, 0);
     }));
 }
 
 test("canceling a watcher is confirmed, and canceling an unknown one is ignored", () =>
-  open(async ({ watch, port }) => {
+  withWatch(async ({ watch, memberStream }) => {
     create(watch);
     await watch.next();
     watch.send({ cancelRequest: { watchId: 9 } });
     watch.send({ cancelRequest: { watchId: 0 } });
     const response = await watch.next();
-    assert.deepEqual(port.canceled, [9, 0]);
+    assert.deepEqual(memberStream.canceled, [9, 0]);
     assert.deepEqual(
       [response.watchId, response.canceled, response.created, response.cancelReason],
       [0, true, false, ""],
@@ -125,87 +125,87 @@ test("canceling a watcher is confirmed, and canceling an unknown one is ignored"
   }));
 
 test("the member responds to a progress request, and an unknown request is ignored", () =>
-  open(async ({ watch, port }) => {
+  withWatch(async ({ watch, memberStream }) => {
     watch.send({});
     watch.send({ progressRequest: {} });
     assert.equal((await watch.next()).watchId, -1);
-    assert.equal(port.progressRequests, 1);
+    assert.equal(memberStream.progressRequests, 1);
   }));
 
 test("pre-encoded responses are sent unchanged", () =>
-  open(async ({ watch, port }) => {
+  withWatch(async ({ watch, memberStream }) => {
     const encoded = WatchResponse.encode(WatchResponse.create({ watchId: 3 }));
-    assert.equal(port.sink.send(WatchResponse.create({ watchId: 4 }), encoded), true);
-    port.sink.send(WatchResponse.create({ watchId: 5 }));
+    assert.equal(memberStream.sink.send(WatchResponse.create({ watchId: 4 }), encoded), true);
+    memberStream.sink.send(WatchResponse.create({ watchId: 5 }));
     assert.equal((await watch.next()).watchId, 3);
     assert.equal((await watch.next()).watchId, 5);
   }));
 
 test("a full sink pauses the member's stream, and a drained one resumes it", () =>
-  open(
-    async ({ watch, port }) => {
+  withWatch(
+    async ({ watch, memberStream }) => {
       const cancelReason = "x".repeat(6000);
-      assert.equal(port.sink.send(WatchResponse.create({ watchId: 1, cancelReason })), false);
+      assert.equal(memberStream.sink.send(WatchResponse.create({ watchId: 1, cancelReason })), false);
       await watch.next();
       // Requests wait for the drain, so the next response comes after it.
       watch.send({ progressRequest: {} });
       await watch.next();
-      assert.equal(port.resumes, 1);
+      assert.equal(memberStream.resumes, 1);
     },
     { sinkBytesMax: 5000 },
   ));
 
 test("a client half-close does not close the stream", () =>
-  open(async ({ watch, port }) => {
+  withWatch(async ({ watch, memberStream }) => {
     create(watch);
     await watch.next();
     watch.duplex.end();
-    port.sink.send(WatchResponse.create({ watchId: 0 }));
+    memberStream.sink.send(WatchResponse.create({ watchId: 0 }));
     assert.equal((await watch.next()).created, false);
-    assert.equal(port.isClosed, false);
+    assert.equal(memberStream.isClosed, false);
   }));
 
 test("a client disconnect closes the member's stream", () =>
-  open(async ({ watch, port }) => {
+  withWatch(async ({ watch, memberStream }) => {
     const closed = new Promise<void>((resolve) => {
-      port.onClose = resolve;
+      memberStream.onClose = resolve;
     });
     watch.duplex.cancel();
     await closed;
-    assert.equal(port.isClosed, true);
+    assert.equal(memberStream.isClosed, true);
   }));
 
 test("an unexpected error is logged and closes the stream with code Unknown", () =>
-  open(async ({ watch, port, api }) => {
-    port.createError = new TypeError("x is not a function");
+  withWatch(async ({ watch, memberStream, api }) => {
+    memberStream.createError = new TypeError("x is not a function");
     create(watch);
     assert.deepEqual(await watch.ended, { code: 2, text: "x is not a function" });
     assert.equal(api.lines[0]?.level, "warn");
-    assert.equal(port.isClosed, true);
+    assert.equal(memberStream.isClosed, true);
   }));
 
 test("a stream that requires a leader is closed when the leader is lost", () =>
-  open(
-    async ({ watch, port, member }) => {
+  withWatch(
+    async ({ watch, memberStream, member }) => {
       create(watch);
       await watch.next();
       member.loseLeader();
       assert.deepEqual(await watch.ended, { code: 14, text: "etcdserver: no leader" });
-      assert.equal(port.isClosed, true);
+      assert.equal(memberStream.isClosed, true);
     },
     { metadata: { hasleader: "true" } },
   ));
 
 test("a stream that does not require a leader survives leader loss", () =>
-  open(async ({ watch, member, port }) => {
+  withWatch(async ({ watch, member, memberStream }) => {
     member.loseLeader();
     create(watch);
     await watch.next();
-    assert.equal(port.isClosed, false);
+    assert.equal(memberStream.isClosed, false);
   }));
 
 test("a stopping server closes open streams with its stop status", () =>
-  open(async ({ watch, api }) => {
+  withWatch(async ({ watch, api }) => {
     const stopped = api.server.stop(0);
     assert.deepEqual(await watch.ended, { code: 14, text: "etcdserver: server stopped" });
     await stopped;

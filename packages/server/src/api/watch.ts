@@ -12,7 +12,7 @@ import {
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
-import type { MemberPort, WatchStreamPort } from "../member/ports.ts";
+import type { MemberInterface, WatchStreamInterface } from "../member/ports.ts";
 import {
   bidi,
   type Call,
@@ -20,21 +20,21 @@ import {
   type RequestReceiver,
   type ResponseSink,
 } from "../rpc/service.ts";
-import { Headers } from "./header.ts";
-import { credentialsOf } from "./caller-scope.ts";
+import { ResponseHeaders } from "./header.ts";
+import { getCredentials } from "./caller-scope.ts";
 import { TimeBudget } from "./time-budget.ts";
 
 /** The watch ID of responses that are not tied to a particular watcher. */
 const NO_WATCH_ID = -1;
 
-export function watchMethods(member: MemberPort, clock: Clock): MethodRegistration[] {
-  const shared = { member, headers: new Headers(member), budget: new TimeBudget(clock) };
+export function watchMethods(member: MemberInterface, clock: Clock): MethodRegistration[] {
+  const shared = { member, headers: new ResponseHeaders(member), budget: new TimeBudget(clock) };
   return [bidi(Watch.watch, (call, sink) => new WatchSession(shared, { call, sink }))];
 }
 
-interface Shared {
-  readonly member: MemberPort;
-  readonly headers: Headers;
+interface SharedState {
+  readonly member: MemberInterface;
+  readonly headers: ResponseHeaders;
   readonly budget: TimeBudget;
 }
 
@@ -44,23 +44,23 @@ interface Stream {
 }
 
 /** Returns the cancel reason for a watcher that could not be created. Rethrows unexpected errors. */
-function reasonOf(error: unknown): string {
+function toCancelReason(error: unknown): string {
   if (error instanceof EtcdError) return error.toRpcString();
   if (error instanceof Error && error.name === "WatchCreateError") return error.message;
   throw error;
 }
 
 class WatchSession implements RequestReceiver<WatchRequest> {
-  readonly #member: MemberPort;
-  readonly #headers: Headers;
+  readonly #member: MemberInterface;
+  readonly #headers: ResponseHeaders;
   readonly #budget: TimeBudget;
   readonly #call: Call;
   readonly #sink: ResponseSink<WatchResponse>;
-  readonly #watchers: WatchStreamPort;
+  readonly #watchers: WatchStreamInterface;
   #drained: Deferred<void> | undefined;
 
-  constructor({ member, headers, budget }: Shared, { call, sink }: Stream) {
-    this.#member = member.as(credentialsOf(call));
+  constructor({ member, headers, budget }: SharedState, { call, sink }: Stream) {
+    this.#member = member.withCredentials(getCredentials(call));
     this.#headers = headers;
     this.#budget = budget;
     this.#call = call;
@@ -108,7 +108,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     try {
       this.#watchers.create(request, (watchId) => this.#respond({ watchId, created: true }));
     } catch (error) {
-      const cancelReason = reasonOf(error);
+      const cancelReason = toCancelReason(error);
       this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
     }
   }

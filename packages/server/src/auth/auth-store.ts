@@ -13,7 +13,7 @@ import {
   User,
 } from "@kvorum/proto";
 import { compareBytes } from "../lib/bytes.ts";
-import { type KeyInterval, toKeyRange } from "../mvcc/key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../mvcc/key-range.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
@@ -58,10 +58,10 @@ export class AuthStore {
   static async load(backend: Backend): Promise<AuthStore> {
     const store = new AuthStore(backend);
     for await (const entries of entryBatches(backend.iterate(buckets.authUsers))) {
-      for (const [key, value] of entries) store.#users.set(nameOf(key), User.decode(value));
+      for (const [key, value] of entries) store.#users.set(decodeName(key), User.decode(value));
     }
     for await (const entries of entryBatches(backend.iterate(buckets.authRoles))) {
-      for (const [key, value] of entries) store.#roles.set(nameOf(key), Role.decode(value));
+      for (const [key, value] of entries) store.#roles.set(decodeName(key), Role.decode(value));
     }
     return store;
   }
@@ -100,7 +100,7 @@ export class AuthStore {
     return this.#users.has(name);
   }
 
-  permissionsOf(role: string): Permission[] {
+  rolePermissions(role: string): Permission[] {
     const { keyPermission } = orThrow(this.#roles.get(role), EtcdErrors.roleNotFound);
     return role === ROOT ? [ALL_KEYS] : keyPermission;
   }
@@ -168,7 +168,7 @@ export class AuthStore {
     this.user(name);
     this.#users.delete(name);
     this.#backend.delete(buckets.authUsers, Buffer.from(name));
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /** A user created without a password remains passwordless. */
@@ -180,7 +180,7 @@ export class AuthStore {
   /** Idempotent. The root role need not exist. */
   grantRole(name: string, role: string): void {
     const user = this.user(name);
-    if (role !== ROOT) this.permissionsOf(role);
+    if (role !== ROOT) this.rolePermissions(role);
     if (!user.roles.includes(role)) {
       this.#putUser({ ...user, roles: sortedNames([...user.roles, role]) });
     }
@@ -205,14 +205,14 @@ export class AuthStore {
   /** Also revokes the role from every user that has it. */
   deleteRole(name: string): void {
     if (this.isEnabled && name === ROOT) throw EtcdError.from(EtcdErrors.invalidAuthManagement);
-    this.permissionsOf(name);
+    this.rolePermissions(name);
     this.#roles.delete(name);
     this.#backend.delete(buckets.authRoles, Buffer.from(name));
     for (const user of this.#users.values()) {
       if (!user.roles.includes(name)) continue;
       this.#writeUser({ ...user, roles: user.roles.filter((role) => role !== name) });
     }
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /** Replaces any existing permission for the same range. */
@@ -251,7 +251,7 @@ export class AuthStore {
       new GrantedKeys(
         permissions
           .filter(({ permType }) => permType === type || permType === Permission_Type.READWRITE)
-          .map(({ key, rangeEnd }) => toKeyRange(key, rangeEnd)),
+          .map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd)),
       );
     return {
       isRoot: roles.includes(ROOT),
@@ -262,26 +262,26 @@ export class AuthStore {
 
   #putUser(user: User): void {
     this.#writeUser(user);
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /** Stores a copy, because request fields would otherwise pin the whole message buffer. */
   #writeUser(user: User): void {
-    const name = nameOf(user.name);
+    const name = decodeName(user.name);
     const record = User.encode(user);
     this.#users.set(name, User.decode(record));
     this.#backend.put(buckets.authUsers, Buffer.from(name), record);
   }
 
   #putRole(role: Role): void {
-    const name = nameOf(role.name);
+    const name = decodeName(role.name);
     const record = Role.encode(role);
     this.#roles.set(name, Role.decode(record));
     this.#backend.put(buckets.authRoles, Buffer.from(name), record);
-    this.#changed();
+    this.#bumpRevision();
   }
 
-  #changed(): void {
+  #bumpRevision(): void {
     this.#save({ enabled: this.isEnabled, revision: this.revision + 1 });
   }
 
@@ -309,7 +309,7 @@ function checkLength(name: string): void {
   }
 }
 
-function nameOf(bytes: Uint8Array): string {
+function decodeName(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString();
 }
 
@@ -326,6 +326,6 @@ function isSameRange(
 
 function isValidRange({ key, rangeEnd }: Permission): boolean {
   if (key.length === 0) return false;
-  const { start, end } = toKeyRange(key, rangeEnd);
+  const { start, end } = toKeyInterval(key, rangeEnd);
   return end === undefined || start < end;
 }

@@ -1,5 +1,5 @@
 /** Identifies the connection a request arrived on, for key history. It grants no permissions. */
-export interface ClientName {
+export interface ClientIdentity {
   /** IP address; empty if unknown. */
   readonly address: string;
   /** The common name in the client's certificate; empty if there is none, or if the client has authenticated. */
@@ -13,7 +13,7 @@ export interface Caller {
   /** The auth revision at which the user was authenticated, or 0 for an unauthenticated client. */
   readonly authRevision: number;
   /** Undefined for members and for unidentified clients. */
-  readonly client?: ClientName | undefined;
+  readonly client?: ClientIdentity | undefined;
 }
 
 export const ANONYMOUS: Caller = { user: "", authRevision: 0 };

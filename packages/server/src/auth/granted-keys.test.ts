@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type KeyInterval, toKeyRange } from "../mvcc/key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../mvcc/key-range.ts";
 import { GrantedKeys } from "./granted-keys.ts";
 
 const ALPHABET = ["a", "b", "c"] as const;
@@ -11,22 +11,22 @@ const KEYS = ["", ...ALPHABET, ...ALPHABET.flatMap((a) => ALPHABET.map((b) => a 
 const key = fc.constantFrom(...KEYS.slice(1));
 const range: fc.Arbitrary<KeyInterval> = fc
   .tuple(key, fc.oneof(fc.constantFrom("", "\0"), key))
-  .map(([start, end]) => toKeyRange(Buffer.from(start), Buffer.from(end)));
+  .map(([start, end]) => toKeyInterval(Buffer.from(start), Buffer.from(end)));
 
 /**
  * True if the range contains the point. Test points include each key's immediate successor, to cover the gaps between
  * keys.
  */
-const contains = ({ start, end }: KeyInterval, at: string): boolean =>
-  start <= at && (end === undefined || at < end);
+const contains = ({ start, end }: KeyInterval, point: string): boolean =>
+  start <= point && (end === undefined || point < end);
 const points = KEYS.flatMap((one) => [one, `${one}\0`]);
 
 test("a range is covered if each of its keys is in some granted range", () => {
   fc.assert(
     fc.property(fc.array(range, { maxLength: 6 }), range, (granted, requested) => {
-      const wanted = points.filter((at) => contains(requested, at));
-      if (wanted.length === 0) wanted.push(requested.start);
-      const expected = wanted.every((at) => granted.some((one) => contains(one, at)));
+      const requestedPoints = points.filter((point) => contains(requested, point));
+      if (requestedPoints.length === 0) requestedPoints.push(requested.start);
+      const expected = requestedPoints.every((point) => granted.some((one) => contains(one, point)));
       assert.equal(new GrantedKeys(granted).covers(requested), expected);
     }),
     { numRuns: 5000 },
@@ -34,7 +34,7 @@ test("a range is covered if each of its keys is in some granted range", () => {
 });
 
 test("a from-key permission does not cover earlier keys", () => {
-  const granted = new GrantedKeys([toKeyRange(Buffer.from("b"), Buffer.from([0]))]);
-  assert.ok(granted.covers(toKeyRange(Buffer.from("b"), Buffer.from([0]))));
-  assert.ok(!granted.covers(toKeyRange(Buffer.from("a"), Buffer.from([0]))));
+  const granted = new GrantedKeys([toKeyInterval(Buffer.from("b"), Buffer.from([0]))]);
+  assert.ok(granted.covers(toKeyInterval(Buffer.from("b"), Buffer.from([0]))));
+  assert.ok(!granted.covers(toKeyInterval(Buffer.from("a"), Buffer.from([0]))));
 });

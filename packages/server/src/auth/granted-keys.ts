@@ -12,22 +12,22 @@ export class GrantedKeys {
   readonly #spans: readonly Span[];
 
   constructor(ranges: readonly KeyInterval[]) {
-    this.#spans = merged(ranges);
+    this.#spans = mergeRanges(ranges);
   }
 
   /** True if every key in the range is granted. An empty range counts as its start key. */
   covers({ start, end }: KeyInterval): boolean {
-    const span = this.#spanAt(start);
+    const span = this.#findSpan(start);
     if (span === undefined) return false;
-    if (end !== undefined && end <= start) return reaches(span, `${start}\0`);
-    return reaches(span, end);
+    if (end !== undefined && end <= start) return extendsTo(span, `${start}\0`);
+    return extendsTo(span, end);
   }
 
   has(key: string): boolean {
-    return this.#spanAt(key) !== undefined;
+    return this.#findSpan(key) !== undefined;
   }
 
-  #spanAt(key: string): Span | undefined {
+  #findSpan(key: string): Span | undefined {
     let low = 0;
     let high = this.#spans.length;
     while (low < high) {
@@ -40,11 +40,11 @@ export class GrantedKeys {
   }
 }
 
-function reaches(span: Span, end: string | undefined): boolean {
+function extendsTo(span: Span, end: string | undefined): boolean {
   return span.end === undefined || (end !== undefined && end <= span.end);
 }
 
-function merged(ranges: readonly KeyInterval[]): Span[] {
+function mergeRanges(ranges: readonly KeyInterval[]): Span[] {
   const spans: Span[] = [];
   for (const { start, end } of ranges.toSorted((a, b) => compareKeys(a.start, b.start))) {
     if (end !== undefined && end <= start) continue;

@@ -4,8 +4,8 @@ import { Bcrypt } from "../daemon/bcrypt.ts";
 import { Passwords } from "./passwords.ts";
 
 const COST_MIN = 4;
-const hashing = new Bcrypt(COST_MIN);
-const passwords = new Passwords(hashing);
+const hasher = new Bcrypt(COST_MIN);
+const passwords = new Passwords(hasher);
 
 test("a password that bcrypt would truncate is rejected", async () => {
   const tooLong = { code: 2, message: "bcrypt: password length exceeds 72 bytes" };
@@ -16,27 +16,27 @@ test("a password that bcrypt would truncate is rejected", async () => {
 });
 
 test("a long password matches only if all hashed bytes match", async () => {
-  const known = "🔑".padStart(73, "k");
-  const hash = await hashing.hash(known);
+  const longPassword = "🔑".padStart(73, "k");
+  const hash = await hasher.hash(longPassword);
   for (const length of [0, 1, 181, 182, 183, 1000]) {
-    assert.ok(await passwords.matches("ann", known + "x".repeat(length), hash));
+    assert.ok(await passwords.matches("ann", longPassword + "x".repeat(length), hash));
   }
   assert.ok(!(await passwords.matches("ann", "k".padEnd(255, "x"), hash)));
   assert.ok(!(await passwords.matches("ann", "k".padEnd(256, "x"), hash)));
-  const short = await hashing.hash("k");
+  const short = await hasher.hash("k");
   assert.ok(!(await passwords.matches("ann", "k".repeat(255), short)));
 });
 
 test("many guesses for one user do not delay other users", async () => {
   const order: string[] = [];
-  const slow = {
+  const recordingHasher = {
     hash: async (password: string) => password,
     matches: async (password: string) => order.push(password) > 0,
   };
-  const lines = new Passwords(slow);
-  const guesses = Array.from({ length: 129 }, () => lines.matches("", "guess", ""));
-  const rejected = assert.rejects(lines.matches("", "guess", ""), { code: 2 });
-  await lines.matches("ann", "hers", "");
+  const queued = new Passwords(recordingHasher);
+  const guesses = Array.from({ length: 129 }, () => queued.matches("", "guess", ""));
+  const rejected = assert.rejects(queued.matches("", "guess", ""), { code: 2 });
+  await queued.matches("ann", "hers", "");
   assert.ok(order.indexOf("hers") <= 2);
   await Promise.all([...guesses, rejected]);
   assert.equal(order.length, guesses.length + 1);

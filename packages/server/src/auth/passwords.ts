@@ -2,7 +2,7 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 
 /** Runs bcrypt off the event loop, because each operation takes nearly 100 ms of CPU. */
-export interface PasswordHashing {
+export interface PasswordHasher {
   hash(password: string): Promise<string>;
   matches(password: string, hash: string): Promise<boolean>;
 }
@@ -16,21 +16,21 @@ const TOO_LONG = `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`;
 const GRPC_UNKNOWN = 2;
 
 /** Maximum queued password operations per user. Further requests are rejected. */
-const WAITING_MAX = 128;
-const NEW = Symbol("new passwords");
+const QUEUE_LENGTH_MAX = 128;
+const NEW_PASSWORD_QUEUE = Symbol("new passwords");
 
 /**
  * Processes one password at a time, so that password guessing cannot occupy all CPUs. Users are served
  * round-robin, so that guesses against one user do not starve the others.
  */
 export class Passwords {
-  readonly #hashing: PasswordHashing;
+  readonly #hasher: PasswordHasher;
   /** Pending operations by user, in round-robin order. No queue is empty. */
   readonly #queues = new Map<string | symbol, Deferred<void>[]>();
   #isBusy = false;
 
-  constructor(hashing: PasswordHashing) {
-    this.#hashing = hashing;
+  constructor(hasher: PasswordHasher) {
+    this.#hasher = hasher;
   }
 
   /** Rejects a password that bcrypt would truncate. */
@@ -38,7 +38,7 @@ export class Passwords {
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
       throw new EtcdError(GRPC_UNKNOWN, TOO_LONG);
     }
-    return this.#enqueue(NEW, () => this.#hashing.hash(password));
+    return this.#enqueue(NEW_PASSWORD_QUEUE, () => this.#hasher.hash(password));
   }
 
   /**
@@ -47,12 +47,12 @@ export class Passwords {
    */
   async matches(user: string, password: string, hash: string): Promise<boolean> {
     const truncated = password.slice(0, PASSWORD_BYTES_MAX + 1);
-    return this.#enqueue(user, () => this.#hashing.matches(truncated, hash));
+    return this.#enqueue(user, () => this.#hasher.matches(truncated, hash));
   }
 
   async #enqueue<T>(user: string | symbol, work: () => Promise<T>): Promise<T> {
     const queue = this.#queues.get(user) ?? [];
-    if (queue.length >= WAITING_MAX) throw EtcdError.from(EtcdErrors.tooManyRequests);
+    if (queue.length >= QUEUE_LENGTH_MAX) throw EtcdError.from(EtcdErrors.tooManyRequests);
     const slot = createDeferred<void>();
     queue.push(slot);
     this.#queues.set(user, queue);

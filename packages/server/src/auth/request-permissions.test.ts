@@ -25,9 +25,9 @@ async function setUp(): Promise<{ auth: AuthStore; ann: Caller }> {
 }
 
 /** Nested transactions, each with a put using the lease in both branches. */
-function nested(depth: number, lease: bigint): TxnRequest {
+function nestedTxn(depth: number, lease: bigint): TxnRequest {
   const requestPut = PutRequest.create({ key: Buffer.from("a"), lease });
-  const requestTxn = depth === 0 ? undefined : nested(depth - 1, lease);
+  const requestTxn = depth === 0 ? undefined : nestedTxn(depth - 1, lease);
   const branch = [RequestOp.create({ requestPut }), RequestOp.create({ requestTxn })];
   return TxnRequest.create({ success: branch, failure: branch });
 }
@@ -35,15 +35,15 @@ function nested(depth: number, lease: bigint): TxnRequest {
 test("a transaction checks a lease's keys only once, however many puts reference it", async () => {
   const { auth, ann } = await setUp();
   let lookups = 0;
-  const keysOf = (lease: bigint): string[] => {
+  const getLeaseKeys = (lease: bigint): string[] => {
     lookups += 1;
     return lease === 1n ? ["a/1", "a/2"] : ["a/1", "b"];
   };
-  const permissions = new RequestPermissions({ auth, keysOf });
-  permissions.txn(ann, nested(5, 1n));
+  const permissions = new RequestPermissions({ auth, getLeaseKeys });
+  permissions.txn(ann, nestedTxn(5, 1n));
   assert.equal(lookups, 1);
   const denied = { message: "etcdserver: permission denied" };
-  assert.throws(() => permissions.txn(ann, nested(5, 2n)), denied);
+  assert.throws(() => permissions.txn(ann, nestedTxn(5, 2n)), denied);
   assert.throws(
     () => permissions.put(ann, PutRequest.create({ key: Buffer.from("a"), lease: 2n })),
     denied,

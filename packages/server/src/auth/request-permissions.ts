@@ -10,37 +10,37 @@ import type {
   RequestOp,
   TxnRequest,
 } from "@kvorum/proto";
-import { toKeyRange } from "../mvcc/key-range.ts";
+import { toKeyInterval } from "../mvcc/key-range.ts";
 import type { AuthStore, KeyAccess } from "./auth-store.ts";
 import type { Caller } from "./caller.ts";
 
-const ONE_KEY = new Uint8Array(0);
+const NO_RANGE_END = new Uint8Array(0);
 
 export type KeyRangeRequest = Pick<RangeRequest, "key" | "rangeEnd">;
 
 export interface RequestPermissionsOptions {
   readonly auth: AuthStore;
   /** Returns the keys attached to a lease, as latin1 strings. Empty if the lease does not exist. */
-  readonly keysOf: (lease: bigint) => Iterable<string>;
+  readonly getLeaseKeys: (lease: bigint) => Iterable<string>;
 }
 
 /** Every method throws an `EtcdError` if the caller lacks a permission. */
 export class RequestPermissions {
   readonly #auth: AuthStore;
-  readonly #keysOf: (lease: bigint) => Iterable<string>;
+  readonly #getLeaseKeys: (lease: bigint) => Iterable<string>;
 
-  constructor({ auth, keysOf }: RequestPermissionsOptions) {
+  constructor({ auth, getLeaseKeys }: RequestPermissionsOptions) {
     this.#auth = auth;
-    this.#keysOf = keysOf;
+    this.#getLeaseKeys = getLeaseKeys;
   }
 
   range(caller: Caller, { key, rangeEnd }: KeyRangeRequest): void {
-    this.#auth.checkKeys(caller, "read", toKeyRange(key, rangeEnd));
+    this.#auth.checkKeys(caller, "read", toKeyInterval(key, rangeEnd));
   }
 
   /** A key is deleted with its lease, so the caller must also have permission to revoke the lease. */
   put(caller: Caller, request: PutRequest): void {
-    this.#putKey(caller, request);
+    this.#checkPutKey(caller, request);
     if (request.lease !== 0n) this.lease(caller, "write", request.lease);
   }
 
@@ -48,7 +48,7 @@ export class RequestPermissions {
     caller: Caller,
     { key, rangeEnd, prevKv }: Pick<DeleteRangeRequest, "key" | "rangeEnd" | "prevKv">,
   ): void {
-    const range = toKeyRange(key, rangeEnd);
+    const range = toKeyInterval(key, rangeEnd);
     this.#auth.checkKeys(caller, "write", range);
     if (prevKv) this.#auth.checkKeys(caller, "read", range);
   }
@@ -62,7 +62,7 @@ export class RequestPermissions {
 
   /** Requires the permission on every key attached to the lease. */
   lease(caller: Caller, access: KeyAccess, lease: bigint): void {
-    this.keys(caller, access, this.#keysOf(lease));
+    this.keys(caller, access, this.#getLeaseKeys(lease));
   }
 
   /** `keys` are latin1 strings. */
@@ -70,8 +70,8 @@ export class RequestPermissions {
     this.#auth.checkEachKey(caller, access, keys);
   }
 
-  #putKey(caller: Caller, { key, prevKv }: PutRequest): void {
-    const range = toKeyRange(key, ONE_KEY);
+  #checkPutKey(caller: Caller, { key, prevKv }: PutRequest): void {
+    const range = toKeyInterval(key, NO_RANGE_END);
     this.#auth.checkKeys(caller, "write", range);
     if (prevKv) this.#auth.checkKeys(caller, "read", range);
   }
@@ -88,7 +88,7 @@ export class RequestPermissions {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;
     if (requestRange !== undefined) this.range(caller, requestRange);
     if (requestPut !== undefined) {
-      this.#putKey(caller, requestPut);
+      this.#checkPutKey(caller, requestPut);
       if (requestPut.lease !== 0n) leases.add(requestPut.lease);
     }
     if (requestDeleteRange !== undefined) this.deleteRange(caller, requestDeleteRange);

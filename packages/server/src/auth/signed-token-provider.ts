@@ -33,7 +33,7 @@ export class SignedTokenProvider implements TokenProvider {
     return this.#signer.sign(caller);
   }
 
-  callerOf(token: string): Caller | undefined {
+  getCaller(token: string): Caller | undefined {
     const cached = this.#cache.get(token);
     return cached !== undefined && cached.expiryMs > this.#clock.wallMs()
       ? cached.caller

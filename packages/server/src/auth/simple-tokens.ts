@@ -8,8 +8,8 @@ import * as crypto from "node:crypto";
 import type { Clock, Random } from "../env/env.ts";
 
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-const LETTERS_COUNT = 16;
-const SWEEPS = 8;
+const TOKEN_LETTER_COUNT = 16;
+const SWEEPS_PER_TTL = 8;
 
 interface Bearer {
   readonly user: string;
@@ -39,7 +39,7 @@ export class SimpleTokens {
   }
 
   /** Returns the token's user and resets its TTL. */
-  userOf(token: string): string | undefined {
+  getUser(token: string): string | undefined {
     const bearer = this.#bearers.get(hashToken(token));
     const nowMs = this.#clock.monotonicMs();
     if (bearer === undefined || bearer.deadlineMs <= nowMs) return undefined;
@@ -60,7 +60,7 @@ export class SimpleTokens {
   /** Periodically evicts expired tokens. */
   tick(nowMs: number): void {
     if (nowMs < this.#nextSweepMs) return;
-    this.#nextSweepMs = nowMs + this.#ttlMs / SWEEPS;
+    this.#nextSweepMs = nowMs + this.#ttlMs / SWEEPS_PER_TTL;
     for (const [token, { deadlineMs }] of this.#bearers) {
       if (deadlineMs <= nowMs) this.#bearers.delete(token);
     }
@@ -76,9 +76,9 @@ export function hashToken(token: string): string {
 }
 
 /** Creates a token in etcd's format: random letters followed by the applied index at creation. */
-export function newSimpleToken(random: Random, appliedIndex: number): string {
+export function createSimpleToken(random: Random, appliedIndex: number): string {
   const letters = Array.from(
-    { length: LETTERS_COUNT },
+    { length: TOKEN_LETTER_COUNT },
     () => LETTERS[random.nextInt(LETTERS.length)],
   );
   return `${letters.join("")}.${appliedIndex}`;

@@ -9,7 +9,7 @@ export interface TokenProvider {
    */
   issue(caller: Caller): Promise<string>;
   /** Returns undefined for an unknown, invalid or expired token. */
-  callerOf(token: string): Caller | undefined;
+  getCaller(token: string): Caller | undefined;
   /** Must be awaited before the first `getCaller` for a token. Returns undefined if no wait is needed. */
   verify(token: string): AsyncResult<void> | undefined;
 }

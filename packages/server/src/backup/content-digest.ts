@@ -21,11 +21,11 @@ export class ContentDigest {
     this.#bucket = bucket;
     const lengths = Buffer.allocUnsafe(8 * entries.length);
     let runStart: number | undefined;
-    entries.forEach((entry, at) => {
-      lengths.writeUInt32BE(entry.keyLength, 8 * at);
-      lengths.writeUInt32BE(entry.valueLength, 8 * at + 4);
+    entries.forEach((entry, index) => {
+      lengths.writeUInt32BE(entry.keyLength, 8 * index);
+      lengths.writeUInt32BE(entry.valueLength, 8 * index + 4);
       runStart ??= entry.start;
-      const next = entries[at + 1];
+      const next = entries[index + 1];
       if (next?.bytes === entry.bytes && next.start === entry.end) return;
       this.#data.update(entry.bytes.subarray(runStart, entry.end));
       runStart = undefined;

@@ -26,7 +26,7 @@ export function isBareImage(fileBytes: number): boolean {
 }
 
 /** Size of the file without its trailer, if it has one. */
-export function imageBytesOf(fileBytes: number): number {
+export function sizeWithoutDigest(fileBytes: number): number {
   return hasDigest(fileBytes) ? fileBytes - DIGEST_BYTES : fileBytes;
 }
 
@@ -44,11 +44,11 @@ export class DigestSource implements RandomAccessSource {
   readonly #imageBytes: number;
   readonly #hash = createHash("sha256");
   /** All bytes before this offset are hashed. */
-  #hashed = 0;
+  #hashedBytes = 0;
 
   constructor(inner: RandomAccessSource) {
     this.#inner = inner;
-    this.#imageBytes = imageBytesOf(inner.size);
+    this.#imageBytes = sizeWithoutDigest(inner.size);
   }
 
   get name(): string {
@@ -61,7 +61,7 @@ export class DigestSource implements RandomAccessSource {
 
   async read(offset: number, length: number, into?: Buffer): Promise<Uint8Array> {
     // Hash across a short gap, because later reads often cover the rest of the file sequentially.
-    if (offset > this.#hashed && offset - this.#hashed <= GAP_BYTES_MAX) {
+    if (offset > this.#hashedBytes && offset - this.#hashedBytes <= GAP_BYTES_MAX) {
       await this.#hashUpTo(offset);
     }
     const bytes = await this.#inner.read(offset, length, into);
@@ -79,28 +79,28 @@ export class DigestSource implements RandomAccessSource {
     const actual = this.#hash.digest();
     if (!actual.equals(expected)) {
       throw new SnapshotDigestError(
-        `expected sha256 ${asGoSlice(expected)}, got ${asGoSlice(actual)}`,
+        `expected sha256 ${formatGoSlice(expected)}, got ${formatGoSlice(actual)}`,
       );
     }
   }
 
   async #hashUpTo(end: number): Promise<void> {
-    while (this.#hashed < end) {
-      const at = this.#hashed;
-      const length = Math.min(READ_BYTES, end - at);
-      this.#hashBytes(await this.#inner.read(at, length), at);
+    while (this.#hashedBytes < end) {
+      const offset = this.#hashedBytes;
+      const length = Math.min(READ_BYTES, end - offset);
+      this.#hashBytes(await this.#inner.read(offset, length), offset);
     }
   }
 
   #hashBytes(bytes: Uint8Array, offset: number): void {
     const end = Math.min(offset + bytes.length, this.#imageBytes);
-    if (offset <= this.#hashed && this.#hashed < end) {
-      this.#hash.update(bytes.subarray(this.#hashed - offset, end - offset));
-      this.#hashed = end;
+    if (offset <= this.#hashedBytes && this.#hashedBytes < end) {
+      this.#hash.update(bytes.subarray(this.#hashedBytes - offset, end - offset));
+      this.#hashedBytes = end;
     }
   }
 }
 
-function asGoSlice(bytes: Uint8Array): string {
+function formatGoSlice(bytes: Uint8Array): string {
   return `[${[...bytes].join(" ")}]`;
 }

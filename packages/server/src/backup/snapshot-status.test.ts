@@ -8,17 +8,17 @@ import { type BucketEntry, memoryBucket } from "./bolt/bucket-source.ts";
 import { DigestSource } from "./digest.ts";
 import { bytesSource } from "./random-access-source.ts";
 import { readSnapshotStatus, type SnapshotStatus } from "./snapshot-status.ts";
-import { imageOf } from "./testing/images.ts";
+import { buildImage } from "./testing/images.ts";
 
-function statusOf(file: Uint8Array): Promise<SnapshotStatus> {
+function readStatus(file: Uint8Array): Promise<SnapshotStatus> {
   return readSnapshotStatus(bytesSource("snapshot.db", file));
 }
 
 test("the status of a file saved by etcd 3.7.1 matches the output of etcdutl 3.7.1", async () => {
-  const packed = readFileSync(join(import.meta.dirname, "testdata/etcd-3.7.1.db.gz"));
-  const file = gunzipSync(packed);
+  const compressed = readFileSync(join(import.meta.dirname, "testdata/etcd-3.7.1.db.gz"));
+  const file = gunzipSync(compressed);
   await new DigestSource(bytesSource("snapshot.db", file)).verify();
-  assert.deepEqual(await statusOf(file), {
+  assert.deepEqual(await readStatus(file), {
     hash: 3918859694,
     revision: 7,
     totalKey: 3,
@@ -28,7 +28,7 @@ test("the status of a file saved by etcd 3.7.1 matches the output of etcdutl 3.7
 });
 
 test("a store without a storage version reports an empty version", async () => {
-  const status = await statusOf(await imageOf([memoryBucket("meta", [])]));
+  const status = await readStatus(await buildImage([memoryBucket("meta", [])]));
   assert.deepEqual(status, {
     hash: status.hash,
     revision: 0,
@@ -38,14 +38,14 @@ test("a store without a storage version reports an empty version", async () => {
   });
 });
 
-const invalidEntries: { what: string; entry: BucketEntry; message: RegExp }[] = [
+const invalidEntries: { name: string; entry: BucketEntry; message: RegExp }[] = [
   {
-    what: "a key that is no revision",
+    name: "a key that is no revision",
     entry: { key: Buffer.from("abc"), value: Buffer.alloc(0) },
     message: /snapshot.db: corrupt at key 616263: cannot parse revision key/,
   },
   {
-    what: "a value that is no record",
+    name: "a value that is no record",
     entry: {
       key: Buffer.from("0000000000000002" + "5f" + "0000000000000000", "hex"),
       value: Buffer.of(0x0a, 9),
@@ -54,10 +54,10 @@ const invalidEntries: { what: string; entry: BucketEntry; message: RegExp }[] = 
   },
 ];
 
-for (const { what, entry, message } of invalidEntries) {
-  test(`snapshot status rejects ${what}`, async () => {
-    const image = await imageOf([memoryBucket("key", [entry])]);
-    await assert.rejects(statusOf(image), (error: unknown) => {
+for (const { name, entry, message } of invalidEntries) {
+  test(`snapshot status rejects ${name}`, async () => {
+    const image = await buildImage([memoryBucket("key", [entry])]);
+    await assert.rejects(readStatus(image), (error: unknown) => {
       assert.ok(error instanceof CorruptionError);
       assert.match(error.message, message);
       return true;

@@ -29,7 +29,7 @@ test("a stream yields the image in chunks of whole pages, followed by its digest
 });
 
 test("released chunks are reused without changing the file's content", async () => {
-  const whole = await collect((await openSnapshotStream(buckets)).chunks);
+  const expected = await collect((await openSnapshotStream(buckets)).chunks);
   const stream = await openSnapshotStream(buckets);
   const memory = new Set<ArrayBufferLike>();
   const copies: Buffer[] = [];
@@ -39,7 +39,7 @@ test("released chunks are reused without changing the file's content", async () 
     chunk.fill(255);
     stream.release(chunk);
   }
-  assert.ok(Buffer.concat(copies).equals(whole));
+  assert.ok(Buffer.concat(copies).equals(expected));
   assert.ok(memory.size < copies.length, `${memory.size} of ${copies.length}`);
 });
 

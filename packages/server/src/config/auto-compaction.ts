@@ -6,7 +6,7 @@ export type AutoCompaction =
   | { readonly mode: "periodic"; readonly periodMs: number }
   | { readonly mode: "revision"; readonly revisions: number };
 
-export interface CompactionTexts {
+export interface CompactionFlags {
   readonly mode: string;
   readonly retention: string;
 }
@@ -18,7 +18,7 @@ const HOUR_MS = 3_600_000;
  * Returns undefined for an invalid combination. Two inputs that etcd accepts are invalid here: a negative duration,
  * which makes etcd loop, and a duration in `revision` mode, which etcd treats as a number of revisions.
  */
-export function parseCompaction({ mode, retention }: CompactionTexts): AutoCompaction | undefined {
+export function parseCompaction({ mode, retention }: CompactionFlags): AutoCompaction | undefined {
   const count = /^(?:\+?\d+)?$/.test(retention) ? Number(retention) : undefined;
   if (mode === "revision") {
     if (count === undefined) return undefined;

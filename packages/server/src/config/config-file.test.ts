@@ -13,8 +13,8 @@ function apply(text: string) {
   return { flags, notices: notices.map(({ msg, fields }) => ({ msg, ...fields })) };
 }
 
-function valueOf(name: string, written: string): unknown {
-  const { flags } = apply(`${name}: ${written}`);
+function parseSetting(name: string, literal: string): unknown {
+  const { flags } = apply(`${name}: ${literal}`);
   return flags.get(name, FLAGS.get(name)!.kind as FlagKind);
 }
 
@@ -54,16 +54,16 @@ const INTEGERS: Readonly<Record<string, number | undefined>> = {
 };
 
 test("configuration file: booleans and numbers follow YAML 1.1", () => {
-  for (const [written, value] of Object.entries(BOOLEANS)) {
-    if (value === undefined) assert.throws(() => valueOf("pre-vote", written), /true or false/);
-    else assert.equal(valueOf("pre-vote", written), value, written);
+  for (const [literal, value] of Object.entries(BOOLEANS)) {
+    if (value === undefined) assert.throws(() => parseSetting("pre-vote", literal), /true or false/);
+    else assert.equal(parseSetting("pre-vote", literal), value, literal);
   }
-  for (const [written, value] of Object.entries(INTEGERS)) {
-    const read = (): unknown => valueOf("quota-backend-bytes", written);
-    if (value === undefined) assert.throws(read, /expected an integer/, written);
-    else assert.equal(read(), value, written);
+  for (const [literal, value] of Object.entries(INTEGERS)) {
+    const read = (): unknown => parseSetting("quota-backend-bytes", literal);
+    if (value === undefined) assert.throws(read, /expected an integer/, literal);
+    else assert.equal(read(), value, literal);
   }
-  assert.equal(valueOf("corrupt-check-time", "8_000_000_000"), 8_000);
+  assert.equal(parseSetting("corrupt-check-time", "8_000_000_000"), 8_000);
 });
 
 test("configuration file: strings are preserved verbatim", () => {
@@ -77,12 +77,12 @@ test("configuration file: strings are preserved verbatim", () => {
     "8_000",
     "18446744073709551615",
   ]) {
-    assert.equal(valueOf("initial-cluster-token", text), text);
-    assert.equal(valueOf("name", `"${text}"`), text);
-    assert.deepEqual(valueOf("peer-cert-allowed-cn", `[${text}, "a, b"]`), [text, "a, b"].sort());
+    assert.equal(parseSetting("initial-cluster-token", text), text);
+    assert.equal(parseSetting("name", `"${text}"`), text);
+    assert.deepEqual(parseSetting("peer-cert-allowed-cn", `[${text}, "a, b"]`), [text, "a, b"].sort());
   }
-  assert.equal(valueOf("name", "null"), "default");
-  assert.equal(valueOf("name", "'null'"), "null");
+  assert.equal(parseSetting("name", "null"), "default");
+  assert.equal(parseSetting("name", "'null'"), "null");
 });
 
 test("configuration file: an unknown key is reported with the nearest known key", () => {
@@ -141,8 +141,8 @@ test("configuration file: files are in UTF-8, or in UTF-16 with a byte-order mar
   for (const bytes of [text, `\ufeff${text}`, little, Buffer.from(little).swap16()]) {
     assert.equal(decodeFile("c.yml", Buffer.from(bytes)), "# a member\nname: ü\n");
   }
-  const others = { 3: Buffer.from(text, "latin1"), 2: Buffer.from(text, "utf16le") };
-  for (const [line, bytes] of Object.entries(others)) {
+  const invalidByLine = { 3: Buffer.from(text, "latin1"), 2: Buffer.from(text, "utf16le") };
+  for (const [line, bytes] of Object.entries(invalidByLine)) {
     const message = `c.yml:${line}: not valid UTF-8; save the file as UTF-8`;
     assert.throws(() => decodeFile("c.yml", Buffer.concat([Buffer.from("\n"), bytes])), {
       message,

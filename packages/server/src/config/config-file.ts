@@ -32,7 +32,7 @@ function securityFlags(prefix: string): Record<string, string> {
 }
 
 /** Maps the keys of each nested map to flags. Deeper maps are named by their dotted path. */
-const NESTED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const NESTED_FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "client-transport-security": {
     ...securityFlags(""),
     "allowed-cn": "client-cert-allowed-cn",
@@ -107,7 +107,7 @@ export function applyConfigFile(
 ): ConfigNotice[] {
   const root = readYaml(path, text, yaml);
   const loader = new FileLoader(flags, definitions, path);
-  if (root.kind === "map") loader.topLevel(root.entries);
+  if (root.kind === "map") loader.applyTopLevel(root.entries);
   else if (root.kind !== "null") {
     throw new ValueError(`${path}:1: expected settings of the form "name: value"`);
   }
@@ -126,33 +126,33 @@ class FileLoader {
     this.#flags = flags;
     this.#definitions = definitions;
     this.#path = path;
-    const inFiles = [...definitions.values()].filter(isFileSetting);
-    this.#names = Object.fromEntries(inFiles.map(({ name }) => [name, name]));
+    const fileSettings = [...definitions.values()].filter(isFileSetting);
+    this.#names = Object.fromEntries(fileSettings.map(({ name }) => [name, name]));
   }
 
-  topLevel(entries: readonly YamlEntry[]): void {
+  applyTopLevel(entries: readonly YamlEntry[]): void {
     this.#apply(entries, "", this.#names);
   }
 
   /** `prefix` is the path of the enclosing map with a trailing dot, or empty at the top level. */
   #apply(
     entries: readonly YamlEntry[],
-    within: string,
+    prefix: string,
     names: Readonly<Record<string, string>>,
   ): void {
     const seen = new Map<string, number>();
     for (const { key: rawKey, line, value } of entries) {
       // Go's JSON library ignores the case of keys.
       const key = rawKey.toLowerCase();
-      const path = within + key;
-      const where = { path: `${this.#path}:${line}`, key: within + rawKey };
-      if (seen.has(key)) this.#warn("duplicate configuration key; using the last value", where);
+      const path = prefix + key;
+      const location = { path: `${this.#path}:${line}`, key: prefix + rawKey };
+      if (seen.has(key)) this.#warn("duplicate configuration key; using the last value", location);
       seen.set(key, line);
-      const nested = NESTED[path];
+      const nested = NESTED_FLAGS[path];
       const flag = this.#definitions.get(names[key] ?? "");
       if (nested !== undefined) this.#applyMap(path, line, value, nested);
       else if (flag !== undefined) this.#set(path, line, flag, value);
-      else this.#unknown(path, value, where, [...Object.keys(names), ...mapsWithin(within)]);
+      else this.#reportUnknown(path, value, location, [...Object.keys(names), ...nestedMapKeys(prefix)]);
     }
   }
 
@@ -164,22 +164,22 @@ class FileLoader {
   ): void {
     if (value.kind === "map") this.#apply(value.entries, `${path}.`, names);
     else if (value.kind !== "null") {
-      throw this.#invalid(path, line, "expected a map of settings");
+      throw this.#invalidValueError(path, line, "expected a map of settings");
     }
   }
 
-  #unknown(
+  #reportUnknown(
     path: string,
     value: YamlValue,
-    where: { readonly path: string; readonly key: string },
+    location: { readonly path: string; readonly key: string },
     known: readonly string[],
   ): void {
     if (!NOT_SUPPORTED.has(path)) {
       const nearest = nearestName(path.slice(path.lastIndexOf(".") + 1), known);
       const hint = nearest === undefined ? {} : { nearest };
-      this.#warn("unrecognized configuration key", { ...where, ...hint });
+      this.#warn("unrecognized configuration key", { ...location, ...hint });
     } else if (value.kind !== "null" && !(value.kind === "scalar" && value.text === "")) {
-      throw new ValueError(`${where.path}: ${path} is not supported by this version of kvorum`);
+      throw new ValueError(`${location.path}: ${path} is not supported by this version of kvorum`);
     }
   }
 
@@ -187,19 +187,19 @@ class FileLoader {
     this.notices.push({ level: "warn", msg, fields, site: captureCallSite(1) });
   }
 
-  #invalid(key: string, line: number, reason: string): ValueError {
+  #invalidValueError(key: string, line: number, reason: string): ValueError {
     return new ValueError(`${this.#path}:${line}: ${key}: ${reason}`);
   }
 
   #set(key: string, line: number, flag: FlagDefinition, value: YamlValue): void {
     if (value.kind === "null") return;
     try {
-      const read = readFileValue(flag, value);
-      if (typeof read === "string") this.#flags.set(flag.name, read);
-      else this.#flags.setList(flag.name, read);
+      const parsed = readFileValue(flag, value);
+      if (typeof parsed === "string") this.#flags.set(flag.name, parsed);
+      else this.#flags.setList(flag.name, parsed);
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
-      if (flag.kind !== "urls") throw this.#invalid(key, line, error.message);
+      if (flag.kind !== "urls") throw this.#invalidValueError(key, line, error.message);
       const name = URL_ERROR_NAMES[flag.name] ?? flag.name;
       throw new FileUrlError(
         `${this.#path}:${line}: unexpected error setting up ${name}: ${error.message}`,
@@ -209,8 +209,8 @@ class FileLoader {
 }
 
 /** Returns the keys of the maps that can be nested in the given map. */
-function mapsWithin(within: string): string[] {
-  return Object.keys(NESTED)
-    .filter((path) => path.startsWith(within) && !path.slice(within.length).includes("."))
-    .map((path) => path.slice(within.length));
+function nestedMapKeys(prefix: string): string[] {
+  return Object.keys(NESTED_FLAGS)
+    .filter((path) => path.startsWith(prefix) && !path.slice(prefix.length).includes("."))
+    .map((path) => path.slice(prefix.length));
 }

@@ -1,6 +1,6 @@
 /** The daemon's configuration, validated and converted to internal units. */
 import { type AuthTokenSettings, authTokenSettings } from "./auth-token.ts";
-import { dataDirOf } from "./data-dir.ts";
+import { getDataDir } from "./data-dir.ts";
 import { type DiscoverySettings, discoverySettings } from "./discovery-settings.ts";
 import type { FeatureGates } from "./feature-gates.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
@@ -137,18 +137,18 @@ function advertisedClientUrls(flags: FlagSet, fromFile: boolean): readonly Membe
 }
 
 function initialCluster(flags: FlagSet, fromFile: boolean): string {
-  const given = flags.get("initial-cluster", "string");
-  const isDiscovered =
+  const flagValue = flags.get("initial-cluster", "string");
+  const usesDiscovery =
     discoverySettings(flags) !== undefined ||
     (!fromFile && flags.get("discovery-srv-name", "string") !== "");
-  if (isDiscovered && !flags.isSet("initial-cluster")) return "";
+  if (usesDiscovery && !flags.isSet("initial-cluster")) return "";
   const name = flags.get("name", "string");
-  if (!flags.isDefault("initial-cluster") || name === DEFAULT_NAME) return given;
+  if (!flags.isDefault("initial-cluster") || name === DEFAULT_NAME) return flagValue;
   const urls = flags.get("initial-advertise-peer-urls", "urls");
   return urls.map((url) => `${name === "" ? DEFAULT_NAME : name}=${url.text}`).join(",");
 }
 
-type Bootstrap = Part<
+type BootstrapPart = Part<
   | "name"
   | "dataDir"
   | "dataDirIsDefault"
@@ -166,10 +166,10 @@ type Bootstrap = Part<
   | "shared"
 >;
 
-function bootstrapPart(flags: FlagSet, fromFile: boolean): Bootstrap {
+function bootstrapPart(flags: FlagSet, fromFile: boolean): BootstrapPart {
   return {
     name: flags.get("name", "string"),
-    dataDir: dataDirOf(flags),
+    dataDir: getDataDir(flags),
     dataDirIsDefault: flags.get("data-dir", "string") === "",
     walDir: flags.get("wal-dir", "string"),
     listenPeerUrls: flags.get("listen-peer-urls", "urls"),
@@ -187,7 +187,7 @@ function bootstrapPart(flags: FlagSet, fromFile: boolean): Bootstrap {
   };
 }
 
-type Raft = Part<
+type RaftPart = Part<
   | "heartbeatMs"
   | "electionMs"
   | "raftReadTimeoutMs"
@@ -203,7 +203,7 @@ type Raft = Part<
   | "unsafeNoFsync"
 >;
 
-function raftPart(flags: FlagSet): Raft {
+function raftPart(flags: FlagSet): RaftPart {
   return {
     heartbeatMs: flags.get("heartbeat-interval", "uint"),
     electionMs: flags.get("election-timeout", "uint"),
@@ -221,7 +221,7 @@ function raftPart(flags: FlagSet): Raft {
   };
 }
 
-type Limits = Part<
+type LimitsPart = Part<
   | "quotaBackendBytes"
   | "maxTxnOps"
   | "maxRequestBytes"
@@ -231,7 +231,7 @@ type Limits = Part<
   | "grpcKeepaliveTimeoutMs"
 >;
 
-function limitsPart(flags: FlagSet): Limits {
+function limitsPart(flags: FlagSet): LimitsPart {
   const quota = flags.get("quota-backend-bytes", "int");
   return {
     quotaBackendBytes: quota === 0 ? QUOTA_BYTES_DEFAULT : Math.max(quota, 0),
@@ -244,7 +244,7 @@ function limitsPart(flags: FlagSet): Limits {
   };
 }
 
-type Security = Part<
+type SecurityPart = Part<
   | "clientTls"
   | "peerTls"
   | "caKeyFile"
@@ -256,14 +256,14 @@ type Security = Part<
   | "allowedHosts"
 >;
 
-type Joining = Part<"join" | "joined">;
+type JoinPart = Part<"join" | "joined">;
 
-type Operation = Omit<
+type OperationPart = Omit<
   Config,
-  keyof Bootstrap | keyof Raft | keyof Limits | keyof Security | keyof Joining
+  keyof BootstrapPart | keyof RaftPart | keyof LimitsPart | keyof SecurityPart | keyof JoinPart
 >;
 
-function operationPart(flags: FlagSet): Operation {
+function operationPart(flags: FlagSet): OperationPart {
   const batch = flags.get("compaction-batch-limit", "int");
   const sleepMs = flags.get("compaction-sleep-interval", "duration");
   const progressMs = flags.get("watch-progress-notify-interval", "duration");
@@ -299,14 +299,14 @@ function operationPart(flags: FlagSet): Operation {
   };
 }
 
-function securityPart(flags: FlagSet): Security {
+function securityPart(flags: FlagSet): SecurityPart {
   const cost = flags.get("bcrypt-cost", "uint");
-  const isCost = cost >= BCRYPT_COST_MIN && cost <= BCRYPT_COST_MAX;
+  const isValidCost = cost >= BCRYPT_COST_MIN && cost <= BCRYPT_COST_MAX;
   return {
     clientTls: clientTlsSettings(flags),
     peerTls: peerTlsSettings(flags),
     caKeyFile: flags.get("authority-key-file", "string"),
-    bcryptCost: isCost ? cost : BCRYPT_COST_DEFAULT,
+    bcryptCost: isValidCost ? cost : BCRYPT_COST_DEFAULT,
     authToken: authTokenSettings(flags),
     enableGateway: flags.get("enable-grpc-gateway", "bool"),
     enableV2: flags.get("enable-v2", "bool"),
@@ -316,7 +316,7 @@ function securityPart(flags: FlagSet): Security {
 }
 
 /** Returns the URLs that use the client TLS settings, for both the server certificate and client verification. */
-export function clientSideUrls(config: Config): readonly MemberUrl[] {
+export function clientListenUrls(config: Config): readonly MemberUrl[] {
   return [config.listenClientUrls, config.listenClientHttpUrls, config.listenMetricsUrls].flat();
 }
 
@@ -324,7 +324,7 @@ export function clientSideUrls(config: Config): readonly MemberUrl[] {
 export function buildConfig(
   flags: FlagSet,
   fromFile: boolean,
-  joining: Joining = { join: undefined, joined: undefined },
+  joining: JoinPart = { join: undefined, joined: undefined },
 ): Config {
   return {
     ...joining,

@@ -32,11 +32,11 @@ export interface ServiceDiscovery {
 
 export type DiscoverySettings = DnsDiscovery | ServiceDiscovery;
 
-const FILES = ["discovery-cert", "discovery-key", "discovery-cacert"];
+const TLS_FILE_FLAGS = ["discovery-cert", "discovery-key", "discovery-cacert"];
 
 function usesTls(flags: FlagSet): boolean {
   const skipsVerify = flags.get("discovery-insecure-skip-tls-verify", "bool");
-  const hasTlsFiles = FILES.some((name) => flags.get(name, "string") !== "");
+  const hasTlsFiles = TLS_FILE_FLAGS.some((name) => flags.get(name, "string") !== "");
   return skipsVerify || hasTlsFiles || !flags.get("discovery-insecure-transport", "bool");
 }
 

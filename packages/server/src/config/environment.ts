@@ -11,7 +11,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const PREFIX = "ETCD_";
 
 /** Variables with the prefix that are not settings. */
-const SPECIAL: ReadonlySet<string> = new Set(["ETCD_UNSUPPORTED_ARCH", "ETCD_CONFIG_FILE"]);
+const NON_FLAG_VARIABLES: ReadonlySet<string> = new Set(["ETCD_UNSUPPORTED_ARCH", "ETCD_CONFIG_FILE"]);
 
 export function environmentName(flag: string): string {
   return PREFIX + flag.toUpperCase().replaceAll("-", "_");
@@ -31,11 +31,11 @@ export class ShadowedVariableError extends Error {
   }
 }
 
-function redacted(variable: string, value: string): string {
+function redact(variable: string, value: string): string {
   return variable.includes("PASSWORD") ? "***" : value;
 }
 
-function setFrom(flags: FlagSet, name: string, variable: string, value: string): void {
+function setFromVariable(flags: FlagSet, name: string, variable: string, value: string): void {
   try {
     flags.set(name, value);
   } catch (error) {
@@ -57,25 +57,25 @@ export function applyEnvironment(
     const variable = environmentName(name);
     known.add(variable);
     const value = environment[variable] ?? "";
-    if (value === "" || SPECIAL.has(variable)) continue;
+    if (value === "" || NON_FLAG_VARIABLES.has(variable)) continue;
     if (fromCommandLine.has(variable)) throw new ShadowedVariableError(variable);
-    setFrom(flags, name, variable, value);
+    setFromVariable(flags, name, variable, value);
     notices.push({
       level: "info",
       site: captureCallSite(),
       msg: "recognized and used environment variable",
-      fields: { "variable-name": variable, "variable-value": redacted(variable, value) },
+      fields: { "variable-name": variable, "variable-value": redact(variable, value) },
     });
   }
-  return [...notices, ...unrecognized(environment, known)];
+  return [...notices, ...unrecognizedVariableNotices(environment, known)];
 }
 
-function unrecognized(environment: Environment, known: ReadonlySet<string>): ConfigNotice[] {
+function unrecognizedVariableNotices(environment: Environment, known: ReadonlySet<string>): ConfigNotice[] {
   return Object.keys(environment)
-    .filter((name) => name.startsWith(PREFIX) && !known.has(name) && !SPECIAL.has(name))
+    .filter((name) => name.startsWith(PREFIX) && !known.has(name) && !NON_FLAG_VARIABLES.has(name))
     .sort()
     .map((name) => {
-      const variable = `${name}=${redacted(name, environment[name] ?? "")}`;
+      const variable = `${name}=${redact(name, environment[name] ?? "")}`;
       const nearest = nearestName(name, [...known]);
       const fields = { "environment-variable": variable, ...(nearest && { nearest }) };
       return {

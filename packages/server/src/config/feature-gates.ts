@@ -27,7 +27,7 @@ const META_GATES: Readonly<Record<string, Stage>> = { AllAlpha: "ALPHA", AllBeta
 export type FeatureGates = ReadonlyMap<string, boolean>;
 
 function parseGateList(text: string): Map<string, boolean> {
-  const given = new Map<string, boolean>();
+  const explicit = new Map<string, boolean>();
   for (const item of text.split(",")) {
     if (item === "") continue;
     const equals = item.indexOf("=");
@@ -39,15 +39,15 @@ function parseGateList(text: string): Map<string, boolean> {
       const reason = `strconv.ParseBool: parsing ${quote(word)}: invalid syntax`;
       throw new ValueError(`invalid value of ${name}=${word}, err: ${reason}`);
     }
-    given.set(name, value);
+    explicit.set(name, value);
   }
-  return given;
+  return explicit;
 }
 
 /** Throws `ValueError` for an unknown gate or a value that is not a boolean. */
 export function parseFeatureGates(text: string): FeatureGates {
-  const given = parseGateList(text);
-  for (const name of given.keys()) {
+  const explicit = parseGateList(text);
+  for (const name of explicit.keys()) {
     if (!(name in GATES) && !(name in META_GATES)) {
       throw new ValueError(`unrecognized feature gate: ${name}`);
     }
@@ -55,14 +55,14 @@ export function parseFeatureGates(text: string): FeatureGates {
   const gates = new Map<string, boolean>();
   for (const [name, spec] of Object.entries(GATES)) {
     const meta = Object.keys(META_GATES).find((key) => META_GATES[key] === spec.stage) ?? "";
-    gates.set(name, given.get(name) ?? given.get(meta) ?? spec.enabled);
+    gates.set(name, explicit.get(name) ?? explicit.get(meta) ?? spec.enabled);
   }
-  for (const name of Object.keys(META_GATES)) gates.set(name, given.get(name) ?? false);
+  for (const name of Object.keys(META_GATES)) gates.set(name, explicit.get(name) ?? false);
   return gates;
 }
 
 /** Returns the gate's maturity stage in etcd, or an empty string for an unknown gate. */
-export function stageOf(name: string): string {
+export function getGateStage(name: string): string {
   return GATES[name]?.stage ?? META_GATES[name] ?? "";
 }
 

@@ -11,11 +11,11 @@ const LINE_FEED = 0x0a;
  * `ValueError` for other encodings.
  */
 export function decodeFile(path: string, bytes: Uint8Array): string {
-  const marked = ENCODINGS.find(([, mark]) => mark.every((byte, index) => bytes[index] === byte));
-  const encoding = marked?.[0] ?? "utf-8";
+  const bomMatch = ENCODINGS.find(([, mark]) => mark.every((byte, index) => bytes[index] === byte));
+  const encoding = bomMatch?.[0] ?? "utf-8";
   const text = decode(encoding, bytes);
   if (text !== undefined && !text.includes("\0")) return text.replaceAll(/\r\n?/g, "\n");
-  const line = marked === undefined ? `:${badLine(bytes)}` : "";
+  const line = bomMatch === undefined ? `:${findInvalidLine(bytes)}` : "";
   throw new ValueError(
     `${path}${line}: not valid ${encoding.toUpperCase()}; save the file as UTF-8`,
   );
@@ -30,11 +30,11 @@ function decode(encoding: string, bytes: Uint8Array): string | undefined {
 }
 
 /** Returns the 1-based number of the first line that is not valid UTF-8. */
-function badLine(bytes: Uint8Array): number {
+function findInvalidLine(bytes: Uint8Array): number {
   let line = 1;
   for (let start = 0; start < bytes.length; line++) {
-    const feed = bytes.indexOf(LINE_FEED, start);
-    const end = feed < 0 ? bytes.length : feed + 1;
+    const lineFeed = bytes.indexOf(LINE_FEED, start);
+    const end = lineFeed < 0 ? bytes.length : lineFeed + 1;
     if (decode("utf-8", bytes.subarray(start, end))?.includes("\0") !== false) return line;
     start = end;
   }

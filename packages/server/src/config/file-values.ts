@@ -17,7 +17,7 @@ const FLOAT = /^[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$/;
 const FLOAT_MAX = 1e21;
 
 /** Settings written as YAML lists. Other list settings are comma-separated strings. */
-const LISTS: ReadonlySet<string> = new Set([
+const LIST_SETTINGS: ReadonlySet<string> = new Set([
   "log-outputs",
   "cipher-suites",
   "discovery-endpoints",
@@ -27,54 +27,54 @@ const LISTS: ReadonlySet<string> = new Set([
   "peer-cert-allowed-hostname",
 ]);
 
-const INTEGERS: ReadonlySet<FlagKind> = new Set(["int", "uint", "uint32", "duration"]);
+const INTEGER_KINDS: ReadonlySet<FlagKind> = new Set(["int", "uint", "uint32", "duration"]);
 
 /** Returns the value in flag syntax, or as an array for a list setting. Throws `ValueError`. */
 export function readFileValue(flag: FlagDefinition, value: YamlValue): string | readonly string[] {
-  if (LISTS.has(flag.name)) return listOf(value);
-  if (value.kind !== "scalar") throw expected("a single value", value);
-  if (flag.kind === "bool") return booleanOf(value);
-  if (INTEGERS.has(flag.kind)) return integerOf(flag, value);
+  if (LIST_SETTINGS.has(flag.name)) return readList(value);
+  if (value.kind !== "scalar") throw typeMismatchError("a single value", value);
+  if (flag.kind === "bool") return readBoolean(value);
+  if (INTEGER_KINDS.has(flag.kind)) return readInteger(flag, value);
   return value.text;
 }
 
 /** Matches strings that need no quotes in either YAML 1.1 or 1.2. */
-const PLAIN = /^(?!(?:y|n|on|no|off|yes|true|false|null)$)[a-z/][\w./:=-]*$/i;
+const PLAIN_SCALAR = /^(?!(?:y|n|on|no|off|yes|true|false|null)$)[a-z/][\w./:=-]*$/i;
 
 /** Formats a flag value for the configuration file. The inverse of `readFileValue`. */
-export function writeFileValue(flag: FlagDefinition, text: string): string {
-  if (LISTS.has(flag.name)) return `[${text}]`;
-  if (flag.kind === "bool" || INTEGERS.has(flag.kind) || PLAIN.test(text)) return text;
+export function formatFileValue(flag: FlagDefinition, text: string): string {
+  if (LIST_SETTINGS.has(flag.name)) return `[${text}]`;
+  if (flag.kind === "bool" || INTEGER_KINDS.has(flag.kind) || PLAIN_SCALAR.test(text)) return text;
   return /["\\]/.test(text) ? `'${text.replaceAll("'", "''")}'` : `"${text}"`;
 }
 
 type YamlScalar = Extract<YamlValue, { kind: "scalar" }>;
 
-function expected(what: string, value: YamlValue, hint: string = ""): ValueError {
-  const given = value.kind === "scalar" ? quote(value.text) : `a ${value.kind}`;
-  return new ValueError(`expected ${what}, got ${given}${hint}`);
+function typeMismatchError(what: string, value: YamlValue, hint: string = ""): ValueError {
+  const actual = value.kind === "scalar" ? quote(value.text) : `a ${value.kind}`;
+  return new ValueError(`expected ${what}, got ${actual}${hint}`);
 }
 
-function listOf(value: YamlValue): readonly string[] {
+function readList(value: YamlValue): readonly string[] {
   if (value.kind !== "list") {
     const hint = value.kind === "scalar" ? `; write [${value.text}]` : "";
-    throw expected("a list", value, hint);
+    throw typeMismatchError("a list", value, hint);
   }
-  const texts = value.items.map((item) => {
+  const items = value.items.map((item) => {
     if (item.kind === "scalar") return item.text;
-    throw expected("a string in the list", item);
+    throw typeMismatchError("a string in the list", item);
   });
-  return [...new Set(texts)].sort();
+  return [...new Set(items)].sort();
 }
 
-function booleanOf(value: YamlScalar): string {
+function readBoolean(value: YamlScalar): string {
   const parsed = WORD.test(value.text) ? BOOLEANS[value.text.toLowerCase()] : undefined;
   if (parsed !== undefined && !value.isQuoted) return parsed;
-  throw expected("true or false", value, parsed === undefined ? "" : " in quotes");
+  throw typeMismatchError("true or false", value, parsed === undefined ? "" : " in quotes");
 }
 
 /** As in etcd, a bare number for a duration is in nanoseconds. */
-function integerOf(flag: FlagDefinition, value: YamlScalar): string {
+function readInteger(flag: FlagDefinition, value: YamlScalar): string {
   const { text, isQuoted } = value;
   const isDuration = flag.kind === "duration";
   const integer = parseYamlInteger(text);
@@ -85,8 +85,8 @@ function integerOf(flag: FlagDefinition, value: YamlScalar): string {
   if (hasUnit) return text;
   const number = isDuration ? "an integer number of nanoseconds" : "an integer";
   const withUnit = integer === undefined ? unitHint(flag) : undefined;
-  if (withUnit !== undefined) throw expected(`${number} or ${withUnit}`, value);
-  throw expected(number, value, isQuoted ? " in quotes" : "");
+  if (withUnit !== undefined) throw typeMismatchError(`${number} or ${withUnit}`, value);
+  throw typeMismatchError(number, value, isQuoted ? " in quotes" : "");
 }
 
 /** Integers may have a base (`0x`, or `0` for octal), underscores, or an exponent. */

@@ -44,23 +44,23 @@ const SUPPORT_NOTES: Readonly<Record<FlagSupport, string>> = {
 };
 
 /** Returns the flag's help, with a note if it is unsupported or has no effect. May span several lines. */
-export function explain(flag: FlagDefinition): string {
+export function describeFlag(flag: FlagDefinition): string {
   return `${flag.help}${SUPPORT_NOTES[flag.support]}`;
 }
 
-function describe(flag: FlagDefinition): string {
+function formatFlag(flag: FlagDefinition): string {
   const value = flag.displayedDefault ?? flag.default;
-  return `  --${flag.name} '${value}'\n    ${explain(flag).replaceAll("\n", "\n    ")}\n`;
+  return `  --${flag.name} '${value}'\n    ${describeFlag(flag).replaceAll("\n", "\n    ")}\n`;
 }
 
-export function helpText(): string {
+export function formatHelp(): string {
   const sections = FLAG_SECTIONS.map(
-    (section) => `\n${section.title}:\n${section.flags.map(describe).join("")}`,
+    (section) => `\n${section.title}:\n${section.flags.map(formatFlag).join("")}`,
   );
   return `${sections.join("")}\n`;
 }
 
-export function versionText(info: VersionInfo): string {
+export function formatVersion(info: VersionInfo): string {
   return [
     `etcd Version: ${info.etcd}`,
     `Kvorum Version: ${info.kvorum}`,

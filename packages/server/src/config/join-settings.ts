@@ -4,21 +4,21 @@
  */
 import { isJoinToken, parseJoinToken } from "../lib/join-token.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { dataDirOf } from "./data-dir.ts";
+import { getDataDir } from "./data-dir.ts";
 import type { Environment } from "./environment.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import {
   applySavedFlags,
   type JoinedSettings,
-  type ReadSaved,
+  type ReadSavedFile,
   readJoined,
 } from "./joined-settings.ts";
 
 export interface JoinSettings {
   /** A join token, or client URLs of the cluster. */
-  readonly from: string;
+  readonly source: string;
   /** The explicitly set flags, in flag syntax. The cluster determines the other flags. */
-  readonly given: ReadonlyMap<string, string>;
+  readonly explicitFlags: ReadonlyMap<string, string>;
 }
 
 /** Flags that conflict with `--join`, because they also determine the member's cluster. */
@@ -33,7 +33,7 @@ const CONFLICTING_FLAGS = [
  * Returns the value of `--join` or `ETCD_JOIN`. It applies even with a configuration file, which replaces all other
  * flags.
  */
-export function joinText(commandLine: FlagSet, env: Environment): string {
+export function getJoinArgument(commandLine: FlagSet, env: Environment): string {
   return commandLine.get("join", "string") || (env["ETCD_JOIN"] ?? "");
 }
 
@@ -41,19 +41,19 @@ export function joinText(commandLine: FlagSet, env: Environment): string {
 export function resolveJoin(
   flags: FlagSet,
   commandLine: string,
-  readSaved: ReadSaved,
+  readSaved: ReadSavedFile,
 ): { readonly join: JoinSettings | undefined; readonly joined: JoinedSettings | undefined } {
-  const from = commandLine || flags.get("join", "string");
-  const token = isJoinToken(from) ? parseJoinToken(from) : undefined;
+  const source = commandLine || flags.get("join", "string");
+  const token = isJoinToken(source) ? parseJoinToken(source) : undefined;
   if (token !== undefined && !flags.isSet("name")) flags.set("name", token.name);
-  const dataDir = dataDirOf(flags);
+  const dataDir = getDataDir(flags);
   const joined = readJoined(dataDir, readSaved);
   if (joined === undefined) {
-    if (from === "") return { join: undefined, joined };
+    if (source === "") return { join: undefined, joined };
     checkNoConflictingFlags(flags);
-    return { join: { from, given: flags.texts }, joined };
+    return { join: { source, explicitFlags: flags.rawValues }, joined };
   }
-  if (from !== "" && joined.invitation !== (token?.invitation ?? "")) {
+  if (source !== "" && joined.invitation !== (token?.invitation ?? "")) {
     throw new ValueError(
       `data directory ${dataDir} already has a member: start it without --join, ` +
         "or choose another directory with --data-dir",
@@ -64,6 +64,6 @@ export function resolveJoin(
 }
 
 function checkNoConflictingFlags(flags: FlagSet): void {
-  const other = CONFLICTING_FLAGS.find((name) => flags.isSet(name) && !flags.isDefault(name));
-  if (other !== undefined) throw new ValueError(`--join and --${other} are mutually exclusive`);
+  const conflicting = CONFLICTING_FLAGS.find((name) => flags.isSet(name) && !flags.isDefault(name));
+  if (conflicting !== undefined) throw new ValueError(`--join and --${conflicting} are mutually exclusive`);
 }

@@ -24,15 +24,15 @@ export function savedFileName(flag: string): string {
 }
 
 /** Reads a file in the data directory. Returns undefined if it does not exist. */
-export type ReadSaved = (path: string) => Uint8Array | undefined;
+export type ReadSavedFile = (path: string) => Uint8Array | undefined;
 
 /** Returns undefined if the member did not join with `--join`. Throws `ValueError` if the file is corrupt. */
-export function readJoined(dataDir: string, readSaved: ReadSaved): JoinedSettings | undefined {
-  const path = pathIn(dataDir);
+export function readJoined(dataDir: string, readSaved: ReadSavedFile): JoinedSettings | undefined {
+  const path = joinedFilePath(dataDir);
   const bytes = readSaved(path);
   if (bytes === undefined) return undefined;
   const stored = parseJson(Buffer.from(bytes).toString());
-  if (!isJoined(stored)) throw corruptFile(path);
+  if (!isJoinedSettings(stored)) throw corruptFileError(path);
   return stored;
 }
 
@@ -41,22 +41,22 @@ export function applySavedFlags(flags: FlagSet, joined: JoinedSettings, dataDir:
   const directory = `${dataDir}/${JOINED_DIR}`;
   const files = joined.files.map((name) => [name, `${directory}/${savedFileName(name)}`] as const);
   for (const [name, value] of [...Object.entries(joined.flags), ...files]) {
-    if (!FLAGS.has(name)) throw corruptFile(pathIn(dataDir), ` (unknown flag ${quote(name)})`);
+    if (!FLAGS.has(name)) throw corruptFileError(joinedFilePath(dataDir), ` (unknown flag ${quote(name)})`);
     if (flags.isSet(name)) continue;
     try {
       flags.set(name, value);
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
-      throw corruptFile(pathIn(dataDir), ` (${name}: ${error.message})`);
+      throw corruptFileError(joinedFilePath(dataDir), ` (${name}: ${error.message})`);
     }
   }
 }
 
-function pathIn(dataDir: string): string {
+function joinedFilePath(dataDir: string): string {
   return `${dataDir}/${JOINED_DIR}/${JOINED_FILE}`;
 }
 
-function corruptFile(path: string, detail = ""): ValueError {
+function corruptFileError(path: string, detail = ""): ValueError {
   return new ValueError(
     `${path} is corrupt${detail}: remove it and pass the member's flags explicitly`,
   );
@@ -76,7 +76,7 @@ const isId = (value: unknown): boolean => isString(value) && ID.test(value);
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null;
 
-function isJoined(value: unknown): value is JoinedSettings {
+function isJoinedSettings(value: unknown): value is JoinedSettings {
   if (!isObject(value)) return false;
   const { invitation, memberId, clusterId, flags, files } = value;
   const hasFlags = isObject(flags) && Object.values(flags).every(isString);

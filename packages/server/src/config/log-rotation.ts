@@ -2,9 +2,9 @@
 import { ValueError } from "../lib/value-error.ts";
 
 const MEBIBYTE = 1024 * 1024;
-const SIZE_DEFAULT = 100;
+const SIZE_MIB_DEFAULT = 100;
 const DAY_MS = 86_400_000;
-const NO_FILE =
+const NO_FILE_ERROR =
   "--log-outputs requires a single file path when --log-rotate-config-json is defined";
 
 /** Controls when a log file is rotated and how many old files are retained. */
@@ -32,11 +32,11 @@ interface RotationJson {
 export function parseLogRotation(text: string, outputs: readonly string[]): LogRotation {
   const files = outputs.filter((output) => !["default", "stderr", "stdout"].includes(output));
   if (files.length > 1 || (files.length === 0 && outputs.length === 1)) {
-    throw new ValueError(NO_FILE);
+    throw new ValueError(NO_FILE_ERROR);
   }
   const { maxsize, maxage, maxbackups, localtime, compress } = readRotation(text);
   return {
-    bytesMax: (maxsize || SIZE_DEFAULT) * MEBIBYTE,
+    bytesMax: (maxsize || SIZE_MIB_DEFAULT) * MEBIBYTE,
     ageMsMax: (maxage || Infinity) * DAY_MS,
     backupsMax: maxbackups || Infinity,
     usesLocalTime: localtime,
@@ -56,29 +56,29 @@ function readRotation(text: string): RotationJson {
   const parsed = parseJson(text);
   if (parsed === null) return settings;
   if (typeof parsed !== "object" || Array.isArray(parsed)) {
-    throw mismatch(parsed, "value of type embed.logRotationConfig");
+    throw typeMismatchError(parsed, "value of type embed.logRotationConfig");
   }
   for (const [key, value] of Object.entries(parsed)) {
     const name = key.toLowerCase();
     if (value === null || !Object.hasOwn(settings, name)) continue;
-    Object.assign(settings, { [name]: checked(name as keyof RotationJson, value) });
+    Object.assign(settings, { [name]: validateField(name as keyof RotationJson, value) });
   }
   return settings;
 }
 
-function checked(name: keyof RotationJson, value: unknown): unknown {
+function validateField(name: keyof RotationJson, value: unknown): unknown {
   const isBoolean = name === "localtime" || name === "compress";
   if (isBoolean ? typeof value !== "boolean" : !Number.isSafeInteger(value)) {
     const field = `struct field logRotationConfig.Logger.${name} of type`;
-    if (isBoolean) throw mismatch(value, `${field} bool`);
-    throw mismatch(value, `${field} int`, typeof value === "number" ? ` ${value}` : "");
+    if (isBoolean) throw typeMismatchError(value, `${field} bool`);
+    throw typeMismatchError(value, `${field} int`, typeof value === "number" ? ` ${value}` : "");
   }
   // Lumberjack accepts a negative size and then writes nothing at all.
   if (Number(value) < 0) throw new ValueError(`invalid log rotation config: ${name} is negative`);
   return value;
 }
 
-function mismatch(value: unknown, target: string, detail = ""): ValueError {
+function typeMismatchError(value: unknown, target: string, detail = ""): ValueError {
   const kind = Array.isArray(value) ? "array" : typeof value;
   const type = kind === "boolean" ? "bool" : kind;
   return new ValueError(

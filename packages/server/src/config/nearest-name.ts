@@ -5,8 +5,8 @@ import { closest, distance } from "fastest-levenshtein";
  * distance.
  */
 export function nearestName(input: string, known: readonly string[]): string | undefined {
-  const longer = input === "" ? undefined : known.find((name) => name.startsWith(input));
-  const nearest = longer ?? closest(input, known);
-  const isNear = longer !== undefined || distance(input, nearest) <= input.length / 4;
+  const prefixMatch = input === "" ? undefined : known.find((name) => name.startsWith(input));
+  const nearest = prefixMatch ?? closest(input, known);
+  const isNear = prefixMatch !== undefined || distance(input, nearest) <= input.length / 4;
   return isNear ? nearest : undefined;
 }

@@ -7,29 +7,29 @@ import { USAGE } from "./help.ts";
 
 const VERSIONS = { etcd: "3.7.1", kvorum: "0.1.0", node: "v20.20.0", platform: "linux/x64" };
 
-function parse(argv: string[], more: Partial<ConfigInput> = {}): ConfigResult {
+function parse(argv: string[], overrides: Partial<ConfigInput> = {}): ConfigResult {
   const readFile = (path: string): Uint8Array => {
     throw Object.assign(new Error(`open ${path}`), { code: "ENOENT" });
   };
   const loadYaml = (): typeof yaml => yaml;
-  return parseConfig({ argv, env: {}, versions: VERSIONS, readFile, loadYaml, ...more });
+  return parseConfig({ argv, env: {}, versions: VERSIONS, readFile, loadYaml, ...overrides });
 }
 
-function run(argv: string[], more: Partial<ConfigInput> = {}) {
-  const result = parse(argv, more);
+function run(argv: string[], overrides: Partial<ConfigInput> = {}) {
+  const result = parse(argv, overrides);
   assert.equal(result.kind, "run", JSON.stringify(result));
   return result.config;
 }
 
-function exit(argv: string[], more: Partial<ConfigInput> = {}) {
-  const result = parse(argv, more);
+function exit(argv: string[], overrides: Partial<ConfigInput> = {}) {
+  const result = parse(argv, overrides);
   assert.equal(result.kind, "exit", JSON.stringify(result));
   return result;
 }
 
 /** Returns the `error` field of the log line that reports rejected flags. */
-function rejected(argv: string[], more: Partial<ConfigInput> = {}): unknown {
-  const result = exit(argv, more);
+function getRejection(argv: string[], overrides: Partial<ConfigInput> = {}): unknown {
+  const result = exit(argv, overrides);
   assert.equal(result.code, 1);
   assert.equal(result.stdout + result.stderr, "");
   assert.equal(result.notices[0]?.msg, "Running: ");
@@ -63,7 +63,7 @@ test("a corrupt saved join file is rejected with a one-line error", () => {
   for (const [content, what] of cases) {
     const text = typeof content === "string" ? content : JSON.stringify(content);
     assert.equal(
-      rejected(["--data-dir=d"], saved(text)),
+      getRejection(["--data-dir=d"], saved(text)),
       `d/joined/settings.json is corrupt${what}: remove it and pass the member's flags explicitly`,
     );
   }
@@ -165,12 +165,12 @@ test("command line: accepts one or two dashes, and values after = or as the next
 test("command line: accepts booleans bare or after =, never as the next argument", () => {
   assert.equal(run(["--pre-vote=false"]).preVote, false);
   assert.equal(run(["--unsafe-no-fsync"]).unsafeNoFsync, true);
-  assert.equal(rejected(["--pre-vote", "false"]), '"false" is not a valid flag');
+  assert.equal(getRejection(["--pre-vote", "false"]), '"false" is not a valid flag');
 });
 
 test("command line: rejects arguments that are not flags", () => {
-  assert.equal(rejected(["extra"]), '"extra" is not a valid flag');
-  assert.equal(rejected(["--", "--name=a"]), '"--name=a" is not a valid flag');
+  assert.equal(getRejection(["extra"]), '"extra" is not a valid flag');
+  assert.equal(getRejection(["--", "--name=a"]), '"--name=a" is not a valid flag');
 });
 
 test("command line: prints the version with the line that scripts look for", () => {
@@ -266,7 +266,7 @@ test("defaults: peer timeouts below the minimum are raised and logged", () => {
 
 const HTTPS = ["--listen-client-urls=https://127.0.0.1:1", "--advertise-client-urls=https://a:1"];
 const PAIR = ["--cert-file=c", "--key-file=k"];
-const rotating = (json: string, ...outputs: string[]): string[] => [
+const rotationFlags = (json: string, ...outputs: string[]): string[] => [
   `--log-outputs=${outputs.join(",") || "a.log"}`,
   "--enable-log-rotation",
   `--log-rotation-config-json=${json}`,
@@ -277,19 +277,19 @@ const MISMATCH = "invalid log rotation config: json: cannot unmarshal";
 const FIELD = "into Go struct field logRotationConfig.Logger";
 const rotationErrors: [string[], string][] = [
   [["--enable-log-rotation"], ONE_FILE],
-  [rotating("{}", "stderr"), ONE_FILE],
-  [rotating("{}", "a", "b"), ONE_FILE],
-  [rotating('{"maxsize": true}'), `${MISMATCH} bool ${FIELD}.maxsize of type int`],
-  [rotating('{"MaxAge": 1.5}'), `${MISMATCH} number 1.5 ${FIELD}.maxage of type int`],
-  [rotating('{"compress": 1}'), `${MISMATCH} number ${FIELD}.compress of type bool`],
-  [rotating("[1]"), `${MISMATCH} array into Go value of type embed.logRotationConfig`],
-  [rotating('{"maxsize": -1}'), "invalid log rotation config: maxsize is negative"],
+  [rotationFlags("{}", "stderr"), ONE_FILE],
+  [rotationFlags("{}", "a", "b"), ONE_FILE],
+  [rotationFlags('{"maxsize": true}'), `${MISMATCH} bool ${FIELD}.maxsize of type int`],
+  [rotationFlags('{"MaxAge": 1.5}'), `${MISMATCH} number 1.5 ${FIELD}.maxage of type int`],
+  [rotationFlags('{"compress": 1}'), `${MISMATCH} number ${FIELD}.compress of type bool`],
+  [rotationFlags("[1]"), `${MISMATCH} array into Go value of type embed.logRotationConfig`],
+  [rotationFlags('{"maxsize": -1}'), "invalid log rotation config: maxsize is negative"],
   [
-    rotating('{"maxsize": true'),
+    rotationFlags('{"maxsize": true'),
     "improperly formatted log rotation config: unexpected end of JSON input",
   ],
 ];
-const table: [string[], string][] = [
+const validationErrors: [string[], string][] = [
   [
     ["--listen-peer-urls=http://example.com:2380"],
     "expected IP in URL for binding (http://example.com:2380)",
@@ -436,7 +436,7 @@ const jwt = (options: string, reason: string): [string[], string] => {
   const text = `jwt${options}`;
   return [[`--auth-token=${text}`], `invalid --auth-token "${text}": ${reason}`];
 };
-table.push(
+validationErrors.push(
   [["--auth-token="], 'invalid --auth-token "": unknown token type "", expected simple or jwt'],
   jwt("", "sign-method is missing"),
   jwt(",sign-method=RS256", "pub-key or priv-key is required"),
@@ -445,14 +445,14 @@ table.push(
   jwt(",sign-method=RS256,sign-method=RS256", "sign-method is specified twice"),
   jwt(",color=red", 'unknown option "color"'),
 );
-for (const [argv, text] of table) {
-  test(`validation: rejects ${argv.join(" ")}`, () => assert.equal(rejected(argv), text));
+for (const [argv, text] of validationErrors) {
+  test(`validation: rejects ${argv.join(" ")}`, () => assert.equal(getRejection(argv), text));
 }
 
 for (const argument of ["--log-outputs=systemd/journal"]) {
   test(`unsupported settings: rejects ${argument} by name`, () => {
     const name = argument.split("=")[0] ?? "";
-    const text = String(rejected([argument]));
+    const text = String(getRejection([argument]));
     assert.ok(text.startsWith(name), text);
     assert.ok(text.endsWith("is not supported by this version of kvorum"), text);
   });
@@ -460,7 +460,7 @@ for (const argument of ["--log-outputs=systemd/journal"]) {
 
 test("logging: rotation applies only when enabled, with lumberjack's defaults", () => {
   assert.equal(run(["--log-rotation-config-json=x"]).logRotation, undefined);
-  assert.deepEqual(run(rotating("{}", "a.log", "stderr")).logRotation, {
+  assert.deepEqual(run(rotationFlags("{}", "a.log", "stderr")).logRotation, {
     bytesMax: 104_857_600,
     ageMsMax: Infinity,
     backupsMax: Infinity,
@@ -468,7 +468,7 @@ test("logging: rotation applies only when enabled, with lumberjack's defaults", 
     compress: false,
   });
   const json = '{"MaxSize": 1, "maxage": 2, "maxbackups": 3, "localtime": true, "compress": true}';
-  assert.deepEqual(run(rotating(json)).logRotation, {
+  assert.deepEqual(run(rotationFlags(json)).logRotation, {
     bytesMax: 1_048_576,
     ageMsMax: 172_800_000,
     backupsMax: 3,
@@ -599,7 +599,7 @@ test("environment: setting both a variable and its flag is fatal", () => {
 
 test("environment: an invalid value is reported with its variable", () => {
   const env = { ETCD_SNAPSHOT_COUNT: "x" };
-  assert.equal(rejected([], { env }), 'invalid value "x" for ETCD_SNAPSHOT_COUNT: parse error');
+  assert.equal(getRejection([], { env }), 'invalid value "x" for ETCD_SNAPSHOT_COUNT: parse error');
 });
 
 test("environment: reports used and unknown variables, with secrets redacted", () => {
@@ -636,8 +636,8 @@ test("configuration file: replaces flags and variables, and reads YAML", () => {
     "  client-cert-auth: false",
     "",
   ].join("\n");
-  const more = { ...file(text), env: { ETCD_NAME: "ignored" } };
-  const config = run([...FILE_ARGS, "--name=ignored"], more);
+  const overrides = { ...file(text), env: { ETCD_NAME: "ignored" } };
+  const config = run([...FILE_ARGS, "--name=ignored"], overrides);
   assert.equal(config.name, "m1");
   assert.equal(config.dataDir, "m1.etcd");
   assert.deepEqual(
@@ -694,13 +694,13 @@ test("configuration file: discovery settings are in nested maps", () => {
 });
 
 test("configuration file: reads JSON, and takes the path from the environment", () => {
-  const more = { ...file('{"name": "j", "max-txn-ops": 7}'), env: { ETCD_CONFIG_FILE: "c" } };
-  const config = run([], more);
+  const overrides = { ...file('{"name": "j", "max-txn-ops": 7}'), env: { ETCD_CONFIG_FILE: "c" } };
+  const config = run([], overrides);
   assert.equal(config.name, "j");
   assert.equal(config.maxTxnOps, 7);
 });
 
-const bad: [string, string][] = [
+const fileErrors: [string, string][] = [
   ["name: a\nsnapshot-count: 5s", '2: snapshot-count: expected an integer, got "5s"'],
   [
     "history-max-bytes: 4G",
@@ -733,9 +733,9 @@ const bad: [string, string][] = [
     '2: client-transport-security.allowed-cn: expected a list, got "a"; write [a]',
   ],
 ];
-for (const [text, error] of bad) {
+for (const [text, error] of fileErrors) {
   test(`configuration file: rejects ${text.replace("\n", " / ")}`, () =>
-    assert.equal(rejected(FILE_ARGS, file(text)), `kvorum.yml:${error}`));
+    assert.equal(getRejection(FILE_ARGS, file(text)), `kvorum.yml:${error}`));
 }
 
 const inconsistent: [string, string][] = [
@@ -750,15 +750,15 @@ const inconsistent: [string, string][] = [
 ];
 for (const [text, error] of inconsistent) {
   test(`configuration file: rejects ${text}`, () =>
-    assert.equal(rejected(FILE_ARGS, file(text)), error));
+    assert.equal(getRejection(FILE_ARGS, file(text)), error));
 }
 
 test("configuration file: rejects invalid YAML and a missing file", () => {
   assert.match(
-    String(rejected(FILE_ARGS, file("x: y\na: b: c"))),
+    String(getRejection(FILE_ARGS, file("x: y\na: b: c"))),
     /^kvorum.yml:2: Nested mappings/,
   );
-  assert.equal(rejected(["--config-file=nope"]), "open nope: no such file or directory");
+  assert.equal(getRejection(["--config-file=nope"]), "open nope: no such file or directory");
 });
 
 test("configuration file: prints an invalid URL without a log line", () => {

@@ -12,9 +12,9 @@ import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
-import { helpText, USAGE, type VersionInfo, versionText } from "./help.ts";
-import { joinText, resolveJoin } from "./join-settings.ts";
-import type { ReadSaved } from "./joined-settings.ts";
+import { formatHelp, USAGE, type VersionInfo, formatVersion } from "./help.ts";
+import { getJoinArgument, resolveJoin } from "./join-settings.ts";
+import type { ReadSavedFile } from "./joined-settings.ts";
 import type { ConfigNotice } from "./notice.ts";
 import { validateConfig } from "./validate.ts";
 import { tlsWarnings } from "./validate-tls.ts";
@@ -28,7 +28,7 @@ export interface ConfigInput {
   /** Reads the configuration file. May throw file system errors. */
   readonly readFile: (path: string) => Uint8Array;
   /** Reads settings saved by `--join`. By default, the data directory is treated as empty. */
-  readonly readSaved?: ReadSaved;
+  readonly readSaved?: ReadSavedFile;
   /** Called only for a configuration file. */
   readonly loadYaml: () => Yaml;
 }
@@ -61,14 +61,14 @@ function parseCommandLine(flags: FlagSet, input: ConfigInput): Exit | readonly s
     return flags.parse(input.argv);
   } catch (error) {
     if (error instanceof HelpRequested) {
-      return exit(ExitCode.success, { stdout: helpText(), stderr: USAGE });
+      return exit(ExitCode.success, { stdout: formatHelp(), stderr: USAGE });
     }
     if (!(error instanceof FlagSyntaxError)) throw error;
     return exit(ExitCode.usage, { stderr: `${error.message}\n${USAGE}` });
   }
 }
 
-function running(input: ConfigInput): ConfigNotice {
+function runningNotice(input: ConfigInput): ConfigNotice {
   return {
     level: "info",
     site: captureCallSite(),
@@ -77,14 +77,14 @@ function running(input: ConfigInput): ConfigNotice {
   };
 }
 
-function failed(input: ConfigInput, reason: string, before: readonly ConfigNotice[] = []): Exit {
+function verifyFailure(input: ConfigInput, reason: string, earlierNotices: readonly ConfigNotice[] = []): Exit {
   const notice: ConfigNotice = {
     level: "warn",
     site: captureCallSite(),
     msg: "failed to verify flags",
     fields: { error: reason },
   };
-  return exit(ExitCode.failure, { notices: [running(input), ...before, notice] });
+  return exit(ExitCode.failure, { notices: [runningNotice(input), ...earlierNotices, notice] });
 }
 
 /** Never throws on invalid operator input. */
@@ -97,9 +97,9 @@ export function parseConfig(input: ConfigInput): ConfigResult {
   const flags = new FlagSet(FLAGS);
   const rest = parseCommandLine(flags, input);
   if ("kind" in rest) return rest;
-  if (rest[0] !== undefined) return failed(input, `${quote(rest[0])} is not a valid flag`);
+  if (rest[0] !== undefined) return verifyFailure(input, `${quote(rest[0])} is not a valid flag`);
   if (flags.get("version", "bool")) {
-    return exit(ExitCode.success, { stdout: versionText(input.versions) });
+    return exit(ExitCode.success, { stdout: formatVersion(input.versions) });
   }
   return resolve(flags, input);
 }
@@ -112,13 +112,13 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     if (path === "") notices.push(...applyEnvironment(flags, FLAGS, input.env));
     else notices.push(...loadFile(flags, path, input));
     const { env, readSaved = () => undefined } = input;
-    const joining = resolveJoin(flags, joinText(commandLine, env), readSaved);
+    const joining = resolveJoin(flags, getJoinArgument(commandLine, env), readSaved);
     const config = buildConfig(flags, path !== "", joining);
     validateConfig(config, flags);
     return {
       kind: "run",
       config,
-      notices: [running(input), ...notices, ...configWarnings(config, flags)],
+      notices: [runningNotice(input), ...notices, ...configWarnings(config, flags)],
     };
   } catch (error) {
     return exitForError(error, input, notices);
@@ -147,8 +147,8 @@ function readConfigFile(path: string, input: ConfigInput): Uint8Array {
   }
 }
 
-function exitForError(error: unknown, input: ConfigInput, before: readonly ConfigNotice[]): Exit {
-  if (error instanceof ValueError) return failed(input, error.message, before);
+function exitForError(error: unknown, input: ConfigInput, earlierNotices: readonly ConfigNotice[]): Exit {
+  if (error instanceof ValueError) return verifyFailure(input, error.message, earlierNotices);
   if (error instanceof FileUrlError) {
     return exit(ExitCode.failure, { stderr: `${error.message}\n` });
   }
@@ -180,7 +180,7 @@ function flagWarnings(flags: FlagSet): ConfigNotice[] {
   return notices;
 }
 
-function raisedTimeouts(config: Config, flags: FlagSet): ConfigNotice[] {
+function raisedTimeoutNotices(config: Config, flags: FlagSet): ConfigNotice[] {
   const used = [
     ["raft-read-timeout", config.raftReadTimeoutMs],
     ["raft-write-timeout", config.raftWriteTimeoutMs],
@@ -198,7 +198,7 @@ function raisedTimeouts(config: Config, flags: FlagSet): ConfigNotice[] {
 function configWarnings(config: Config, flags: FlagSet): ConfigNotice[] {
   const notices = [
     ...flagWarnings(flags),
-    ...raisedTimeouts(config, flags),
+    ...raisedTimeoutNotices(config, flags),
     ...tlsWarnings(config, flags),
   ];
   if (config.name === "default") {

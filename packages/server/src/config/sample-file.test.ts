@@ -6,7 +6,7 @@ import * as yaml from "yaml";
 import { isFileSetting } from "./config-file.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { parseConfig } from "./parse-config.ts";
-import { sampleFile } from "./sample-file.ts";
+import { generateSampleFile } from "./sample-file.ts";
 
 const path = "deploy/kvorum.conf.yml";
 
@@ -25,22 +25,22 @@ function parse(text: string) {
 
 test("the sample file matches the one generated from the flag tables", () => {
   const committed = readFileSync(join(import.meta.dirname, "../../../..", path), "utf8");
-  assert.equal(committed, sampleFile(), `${path} is stale; run: pnpm generate`);
+  assert.equal(committed, generateSampleFile(), `${path} is stale; run: pnpm generate`);
 });
 
 test("the sample file has every setting, and commented-out ones show their defaults", () => {
-  const text = sampleFile();
-  const allOn = text.replaceAll(/^#(?=[a-z])/gm, "");
-  const keys = [...allOn.matchAll(/^([a-z][\w-]*): /gm)].map(([, key]) => key);
+  const text = generateSampleFile();
+  const uncommented = text.replaceAll(/^#(?=[a-z])/gm, "");
+  const keys = [...uncommented.matchAll(/^([a-z][\w-]*): /gm)].map(([, key]) => key);
   const settings = [...FLAGS.values()].filter(isFileSetting).map(({ name }) => name);
   assert.deepEqual(keys.sort(), settings.sort());
 
-  const asItIs = parse(text);
-  assert.deepEqual(asItIs.warnings, []);
-  const everything = parse(allOn);
-  assert.deepEqual(everything.config, asItIs.config);
+  const unchanged = parse(text);
+  assert.deepEqual(unchanged.warnings, []);
+  const withAllSettings = parse(uncommented);
+  assert.deepEqual(withAllSettings.config, unchanged.config);
   assert.deepEqual(
-    everything.warnings.filter((msg) => !/ (is|are) deprecated /.test(msg)),
+    withAllSettings.warnings.filter((msg) => !/ (is|are) deprecated /.test(msg)),
     [],
   );
 });

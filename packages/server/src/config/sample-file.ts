@@ -1,9 +1,9 @@
 /** Generates deploy/kvorum.conf.yml, which lists every setting with its description from the flag tables. */
 import { isFileSetting } from "./config-file.ts";
-import { writeFileValue } from "./file-values.ts";
+import { formatFileValue } from "./file-values.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
 import { FLAG_SECTIONS, FLAGS } from "./flags/flags.ts";
-import { explain } from "./help.ts";
+import { describeFlag } from "./help.ts";
 
 const WIDTH = 110;
 
@@ -54,26 +54,26 @@ const COMMON_SETTINGS: readonly CommonSetting[] = [
   { name: "quota-backend-bytes", value: "2GiB" },
 ];
 
-export function sampleFile(): string {
+export function generateSampleFile(): string {
   const common = new Set(COMMON_SETTINGS.map(({ name }) => name));
-  const first = COMMON_SETTINGS.map(({ name, value, note }) => {
+  const commonBlocks = COMMON_SETTINGS.map(({ name, value, note }) => {
     const flag = FLAGS.get(name)!;
-    return `${comment([explain(flag), note].join(" ").trim())}${setting(flag, value)}`;
+    return `${formatComment([describeFlag(flag), note].join(" ").trim())}${formatSetting(flag, value)}`;
   });
   const sections = FLAG_SECTIONS.map(({ title, flags }) => {
     const others = flags.filter((flag) => isFileSetting(flag) && !common.has(flag.name));
-    const texts = others.map((flag) => `${comment(explain(flag))}#${setting(flag, flag.default)}`);
-    return texts.length === 0 ? "" : `\n# --- ${title} ---\n\n${texts.join("\n")}`;
+    const blocks = others.map((flag) => `${formatComment(describeFlag(flag))}#${formatSetting(flag, flag.default)}`);
+    return blocks.length === 0 ? "" : `\n# --- ${title} ---\n\n${blocks.join("\n")}`;
   });
-  return `${HEADER}\n${first.join("\n")}${sections.join("")}`;
+  return `${HEADER}\n${commonBlocks.join("\n")}${sections.join("")}`;
 }
 
-function setting(flag: FlagDefinition, text: string): string {
-  return `${flag.name}: ${writeFileValue(flag, text)}\n`;
+function formatSetting(flag: FlagDefinition, text: string): string {
+  return `${flag.name}: ${formatFileValue(flag, text)}\n`;
 }
 
 /** Word-wraps text into lines that start with "# ". */
-function comment(text: string): string {
+function formatComment(text: string): string {
   const lines: string[] = [];
   for (const paragraph of text.split("\n")) {
     let line = "#";

@@ -34,6 +34,6 @@ const SHARED = [
 /** Returns the shared settings that differ from their defaults. */
 export function sharedSettings(flags: FlagSet): SharedSetting[] {
   return SHARED.filter((flag) => !flags.isDefault(flag)).map((flag) => {
-    return { flag, value: flags.textOf(flag) ?? "" };
+    return { flag, value: flags.getRaw(flag) ?? "" };
   });
 }

@@ -2,7 +2,7 @@
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { captureCallSite } from "../lib/call-site.ts";
-import { clientSideUrls, type Config } from "./config.ts";
+import { clientListenUrls, type Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import type { ConfigNotice } from "./notice.ts";
 import type { TlsSettings } from "./tls-settings.ts";
@@ -11,15 +11,15 @@ function hasCertificate({ certFile, keyFile }: TlsSettings): boolean {
   return certFile !== "" || keyFile !== "";
 }
 
-function flag({ side }: TlsSettings, name: string): string {
+function flagName({ side }: TlsSettings, name: string): string {
   return side === "peer" ? `--peer-${name}` : `--${name}`;
 }
 
-function goList(items: readonly string[]): string {
+function formatGoList(items: readonly string[]): string {
   return `[${items.map(quote).join(" ")}]`;
 }
 
-function checkPairs({ certFile, keyFile, dialCertFile, dialKeyFile }: TlsSettings): void {
+function checkKeyPairs({ certFile, keyFile, dialCertFile, dialKeyFile }: TlsSettings): void {
   if ((certFile === "") !== (keyFile === "")) {
     throw new ValueError(
       `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`,
@@ -44,13 +44,13 @@ function checkSelfSigned(tls: TlsSettings): void {
   }
   if (!tls.clientCertAuth && tls.trustedCaFile === "" && !restrictsClients(tls)) return;
   throw new ValueError(
-    `${flag(tls, "auto-tls")} creates a self-signed certificate and cannot be combined with ` +
-      `${flag(tls, "trusted-ca-file")} or other client certificate restrictions`,
+    `${flagName(tls, "auto-tls")} creates a self-signed certificate and cannot be combined with ` +
+      `${flagName(tls, "trusted-ca-file")} or other client certificate restrictions`,
   );
 }
 
 /** Rejects an empty name, which would match certificates without a common name. etcd allows it. */
-function checkAllowed(tls: TlsSettings): void {
+function checkAllowedNames(tls: TlsSettings): void {
   const prefix = tls.side === "peer" ? "--peer-cert" : "--client-cert";
   for (const [what, names] of [
     ["cn", tls.allowedNames],
@@ -64,12 +64,12 @@ function checkAllowed(tls: TlsSettings): void {
 
 function checkSide(tls: TlsSettings): void {
   if (tls.isSelfSigned) return checkSelfSigned(tls);
-  checkPairs(tls);
-  checkAllowed(tls);
+  checkKeyPairs(tls);
+  checkAllowedNames(tls);
   if (tls.allowedNames.length > 0 && tls.allowedHostnames.length > 0) {
     throw new ValueError(
       "AllowedCNs and AllowedHostnames are mutually exclusive " +
-        `(cns=${goList(tls.allowedNames)}, hostnames=${goList(tls.allowedHostnames)})`,
+        `(cns=${formatGoList(tls.allowedNames)}, hostnames=${formatGoList(tls.allowedHostnames)})`,
     );
   }
 }
@@ -82,7 +82,7 @@ function checkListener(tls: TlsSettings, join: Config["join"], missingCertError:
   // etcd would accept a certificate from any CA that the host trusts.
   if (tls.clientCertAuth && tls.trustedCaFile === "" && !tls.isSelfSigned) {
     throw new ValueError(
-      `${flag(tls, "client-cert-auth")} requires ${flag(tls, "trusted-ca-file")}`,
+      `${flagName(tls, "client-cert-auth")} requires ${flagName(tls, "trusted-ca-file")}`,
     );
   }
 }
@@ -90,7 +90,7 @@ function checkListener(tls: TlsSettings, join: Config["join"], missingCertError:
 /** Throws `ValueError`. Client-side flags are checked only if a client URL uses TLS. */
 export function checkTls(config: Config): void {
   const { clientTls, peerTls, join, listenMetricsUrls, listenPeerUrls } = config;
-  const clientUrl = clientSideUrls(config).find(isSecureUrl);
+  const clientUrl = clientListenUrls(config).find(isSecureUrl);
   if (clientUrl !== undefined) {
     const pair = "TLS key/cert (--cert-file, --key-file) must be provided for";
     const missingCertError = listenMetricsUrls.includes(clientUrl)

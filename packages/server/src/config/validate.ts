@@ -62,10 +62,10 @@ function checkLogging(config: Config): void {
 
 function checkDistinctListeners({ listenClientUrls, listenClientHttpUrls }: Config): void {
   const addresses = new Set(listenClientUrls.map(addressKey));
-  const both = listenClientHttpUrls.find((url) => addresses.has(addressKey(url)));
-  if (both === undefined) return;
+  const duplicate = listenClientHttpUrls.find((url) => addresses.has(addressKey(url)));
+  if (duplicate === undefined) return;
   throw new ValueError(
-    `cannot bind both --listen-client-urls and --listen-client-http-urls on the same url ${both.text}`,
+    `cannot bind both --listen-client-urls and --listen-client-http-urls on the same url ${duplicate.text}`,
   );
 }
 
@@ -166,10 +166,10 @@ function checkSupport(flags: FlagSet): void {
 }
 
 function checkRanges(config: Config, flags: FlagSet): void {
-  const check = flags.get("compact-hash-check-time", "duration");
-  if (check <= 0) {
+  const intervalMs = flags.get("compact-hash-check-time", "duration");
+  if (intervalMs <= 0) {
     throw new ValueError(
-      `--compact-hash-check-time must be >0 (set to ${formatGoDuration(check)})`,
+      `--compact-hash-check-time must be >0 (set to ${formatGoDuration(intervalMs)})`,
     );
   }
   for (const name of ["history-retention", "join-timeout"]) {

@@ -60,10 +60,10 @@ class YamlReader {
 
   read(): YamlValue {
     for (const { code, message, pos } of this.#document.errors) {
-      const isEmptyRest = code === "MULTIPLE_DOCS" && EMPTY_TRAILER.test(this.#text.slice(pos[0]));
-      if (!isEmptyRest) throw this.#error(pos[0], REASONS[code] ?? message);
+      const isEmptyTrailer = code === "MULTIPLE_DOCS" && EMPTY_TRAILER.test(this.#text.slice(pos[0]));
+      if (!isEmptyTrailer) throw this.#error(pos[0], REASONS[code] ?? message);
     }
-    return this.#valueOf(this.#document.contents);
+    return this.#convert(this.#document.contents);
   }
 
   #error(offset: number, reason: string): ValueError {
@@ -74,25 +74,25 @@ class YamlReader {
     return this.#text.slice(0, offset).split("\n").length;
   }
 
-  #valueOf(node: Node | null): YamlValue {
+  #convert(node: Node | null): YamlValue {
     if (node === null) return { kind: "null" };
     const cached = this.#converted.get(node);
     if (cached !== undefined) return cached;
     if (this.#yaml.isAlias(node)) {
       const target = node.resolve(this.#document);
-      if (target !== undefined) return this.#valueOf(target);
+      if (target !== undefined) return this.#convert(target);
       throw this.#error(node.range?.[0] ?? 0, `undefined anchor &${node.source}`);
     }
     if (this.#yaml.isMap<Node, Node | null>(node)) {
       const entries: YamlEntry[] = [];
       this.#converted.set(node, { kind: "map", entries });
-      entries.push(...this.#entriesOf(node));
+      entries.push(...this.#convertEntries(node));
       return { kind: "map", entries };
     }
     if (this.#yaml.isSeq<Node>(node)) {
       const items: YamlValue[] = [];
       this.#converted.set(node, { kind: "list", items });
-      for (const item of node.items) items.push(this.#valueOf(item));
+      for (const item of node.items) items.push(this.#convert(item));
       return { kind: "list", items };
     }
     if (!this.#yaml.isScalar(node)) return { kind: "null" };
@@ -104,28 +104,28 @@ class YamlReader {
   }
 
   /** A map's own entries take precedence over those merged into it (`<<: *other`). */
-  #entriesOf(map: YAMLMap<Node, Node | null>): YamlEntry[] {
+  #convertEntries(map: YAMLMap<Node, Node | null>): YamlEntry[] {
     const merged: YamlEntry[] = [];
-    const own: YamlEntry[] = [];
+    const direct: YamlEntry[] = [];
     for (const { key, value } of map.items) {
-      const name = this.#valueOf(key);
+      const name = this.#convert(key);
       const line = this.#lineAt(key.range?.[0] ?? 0);
       const entry = {
         key: name.kind === "scalar" ? name.text : "",
         line,
-        value: this.#valueOf(value),
+        value: this.#convert(value),
       };
-      if (entry.key === MERGE_KEY) merged.push(...mapsIn(entry.value));
-      else own.push(entry);
+      if (entry.key === MERGE_KEY) merged.push(...entriesToMerge(entry.value));
+      else direct.push(entry);
     }
-    const owned = new Set(own.map(({ key }) => key));
+    const directKeys = new Set(direct.map(({ key }) => key));
     const byKey = new Map(merged.map((entry) => [entry.key, entry]));
-    return [...[...byKey.values()].filter(({ key }) => !owned.has(key)), ...own];
+    return [...[...byKey.values()].filter(({ key }) => !directKeys.has(key)), ...direct];
   }
 }
 
 /** Returns the entries of a map, or of a list of maps in which earlier maps take precedence. */
-function mapsIn(value: YamlValue): readonly YamlEntry[] {
+function entriesToMerge(value: YamlValue): readonly YamlEntry[] {
   if (value.kind === "map") return value.entries;
-  return value.kind === "list" ? [...value.items].reverse().flatMap(mapsIn) : [];
+  return value.kind === "list" ? [...value.items].reverse().flatMap(entriesToMerge) : [];
 }

@@ -2,19 +2,19 @@
 import type { MemberDetails, RejectedMember } from "@kvorum/proto";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import type { Member } from "../member/member.ts";
-import { type Family, gauge, labels } from "../metrics/family.ts";
-import type { TlsSides } from "./tls-sides.ts";
+import { type MetricFamily, gauge, labels } from "../metrics/family.ts";
+import type { TlsConfigs } from "./tls-sides.ts";
 
 type DescribedMember = Pick<Member, "dataDirectory" | "lastEntry" | "lastWriteMs" | "releases">;
 
-export function aboutMember(
+export function getMemberDetails(
   { dataDirectory: dataDir, lastEntry, lastWriteMs, releases }: DescribedMember,
-  { clients, peers }: TlsSides,
+  { clients, peers }: TlsConfigs,
   refused: readonly RejectedMember[],
 ): MemberDetails {
   return {
     version: KVORUM_VERSION,
-    clusterVersion: releases.lowest,
+    clusterVersion: releases.lowestRelease,
     certificates: [clients, peers].flatMap((side) => side?.certificateExpiries() ?? []),
     lastLogTerm: lastEntry.term,
     lastLogIndex: lastEntry.index,
@@ -24,7 +24,7 @@ export function aboutMember(
   };
 }
 
-export function aboutMetrics({ version, clusterVersion, certificates }: MemberDetails): Family[] {
+export function memberDetailsMetrics({ version, clusterVersion, certificates }: MemberDetails): MetricFamily[] {
   return [
     gauge(
       "kvorum_server_version",

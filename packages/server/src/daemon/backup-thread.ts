@@ -90,15 +90,15 @@ async function createFile({ directory, requestCounter, isPartial }: BackupReques
 }
 
 async function send(engine: Engine, requestCounter: Int32Array, isPartial: boolean): Promise<void> {
-  const leftOut: VersionId[] = [];
-  const buckets = await etcdBuckets(new EngineView(engine), isPartial ? leftOut : undefined);
+  const omitted: VersionId[] = [];
+  const buckets = await etcdBuckets(new EngineView(engine), isPartial ? omitted : undefined);
   const throttled = buckets.map((bucket) =>
     throttledSource(bucket, requestCounter, shutdown.signal),
   );
   const stream = await openSnapshotStream(throttled, CHUNK_BYTES);
   chunksInFlight = 0;
   release = (chunk) => stream.release(chunk);
-  port!.postMessage({ totalBytes: stream.totalBytes, leftOut } satisfies BackupHeader);
+  port!.postMessage({ totalBytes: stream.totalBytes, leftOut: omitted } satisfies BackupHeader);
   for await (const chunk of stream.chunks) {
     // Wait before sending, not after, because the last chunks of a fully read file are never returned.
     while (chunksInFlight >= CHUNKS_IN_FLIGHT_MAX) {

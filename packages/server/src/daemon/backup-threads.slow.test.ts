@@ -16,7 +16,7 @@ import type { SnapshotFile } from "../member/member-options.ts";
 import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
 import { importEtcdRecord } from "../mvcc/records/etcd-records.ts";
 import { encodeRevision } from "../mvcc/revision.ts";
-import { historyTarget } from "../mvcc/testing/history-target.ts";
+import { createHistoryTarget } from "../mvcc/testing/history-target.ts";
 import { createConfState } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import { classicLevelOpener } from "../storage/level/classic-level.ts";
@@ -24,7 +24,7 @@ import { openBackend } from "../storage/open-backend.ts";
 import { BackupThreads, type ThreadScript } from "./backup-threads.ts";
 
 /** Loads the sources as this process does, because a thread does not inherit its loader. */
-const SOURCE: ThreadScript = {
+const SOURCE_SCRIPT: ThreadScript = {
   url: new URL(
     `data:text/javascript,${encodeURIComponent(`
       import { register } from ${JSON.stringify(import.meta.resolve("tsx/esm/api"))};
@@ -48,9 +48,9 @@ interface Store {
   readonly checkpoint: () => Promise<void>;
 }
 
-async function filledStore(t: TestContext): Promise<Store> {
+async function createFilledStore(t: TestContext): Promise<Store> {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-backup-"));
-  const threads = new BackupThreads(SOURCE);
+  const threads = new BackupThreads(SOURCE_SCRIPT);
   const fs = new NodeFileSystem();
   const openEngine = classicLevelOpener({ clock: nodeClock, fs, sharing: threads });
   const backend = await openBackend(await openEngine(directory));
@@ -58,16 +58,16 @@ async function filledStore(t: TestContext): Promise<Store> {
     await backend.close();
     await rm(directory, { recursive: true });
   });
-  for (let main = 2; main < 2 + RECORDS; main++) fill(backend, main);
+  for (let main = 2; main < 2 + RECORDS; main++) putRecord(backend, main);
   return { directory, backend, threads, checkpoint: () => backend.checkpoint(() => applied) };
 }
 
-function fill(backend: Backend, main: number): void {
+function putRecord(backend: Backend, main: number): void {
   const key = Buffer.from(`key ${main}`);
   const value = Buffer.alloc(VALUE_BYTES, main);
   const kv = { key, value, createRevision: main, modRevision: main, version: 1 };
   const record = KeyValue.encode(KeyValue.create(kv));
-  importEtcdRecord(historyTarget(backend), EntrySlice.of(encodeRevision(main, 0), record));
+  importEtcdRecord(createHistoryTarget(backend), EntrySlice.of(encodeRevision(main, 0), record));
 }
 
 async function readAll(file: SnapshotFile): Promise<Buffer> {
@@ -89,19 +89,19 @@ async function createBackup({ directory, threads, checkpoint }: Store): Promise<
 }
 
 test("a thread creates the same snapshot files as the event loop", async (t) => {
-  const store = await filledStore(t);
+  const store = await createFilledStore(t);
   for (let main = 2 + RECORDS; main < 5 + RECORDS; main++) {
-    fill(store.backend, main);
+    putRecord(store.backend, main);
     const image = await createBackup(store);
     const view = await store.backend.frozenView(() => applied);
-    const own = await collect((await openSnapshotStream(await etcdBuckets(view))).chunks);
+    const expected = await collect((await openSnapshotStream(await etcdBuckets(view))).chunks);
     await view.close();
-    assert.ok(image.equals(own));
+    assert.ok(image.equals(expected));
   }
 });
 
 test("a thread that has finished its file is reused", async (t) => {
-  const store = await filledStore(t);
+  const store = await createFilledStore(t);
   const unfinished = await store.threads.open(store.directory, store.checkpoint, requestCounter);
   // One thread is busy, so there can be only one more.
   const images = [await createBackup(store), await createBackup(store), await createBackup(store)];
@@ -110,13 +110,13 @@ test("a thread that has finished its file is reused", async (t) => {
 });
 
 test("corrupt records fail a backup, and a partial backup omits them", async (t) => {
-  const { directory, backend, threads, checkpoint } = await filledStore(t);
+  const { directory, backend, threads, checkpoint } = await createFilledStore(t);
   const main = 2 + RECORDS;
   const key = encodeRevision(main, 0);
   const kv = KeyValue.create({ key: Buffer.from("lost"), createRevision: main, version: 1 });
-  const withoutRecord = { ...historyTarget(backend), append: () => undefined };
+  const withoutRecord = { ...createHistoryTarget(backend), append: () => undefined };
   importEtcdRecord(withoutRecord, EntrySlice.of(key, KeyValue.encode(kv)));
-  fill(backend, main + 1);
+  putRecord(backend, main + 1);
   const file = await threads.open(directory, checkpoint, requestCounter);
   assert.ok(file !== undefined);
   await assert.rejects(readAll(file), {
@@ -137,7 +137,7 @@ test("corrupt records fail a backup, and a partial backup omits them", async (t)
 test("closing a store aborts its backups and allows no new ones", async (t) => {
   const exitCodes: number[] = [];
   process.once("worker", (worker) => worker.once("exit", (code) => exitCodes.push(code)));
-  const { directory, backend, threads, checkpoint } = await filledStore(t);
+  const { directory, backend, threads, checkpoint } = await createFilledStore(t);
   const file = await threads.open(directory, checkpoint, requestCounter);
   assert.ok(file !== undefined);
   await file.chunks.next();
@@ -149,7 +149,7 @@ test("closing a store aborts its backups and allows no new ones", async (t) => {
 });
 
 test("at most two threads run, and a failed checkpoint stops its thread", async (t) => {
-  const { directory, threads, checkpoint } = await filledStore(t);
+  const { directory, threads, checkpoint } = await createFilledStore(t);
   const failure = new Error("no checkpoint");
   const first = threads.open(directory, checkpoint, requestCounter);
   const second = threads.open(directory, () => Promise.reject(failure), requestCounter);
@@ -169,8 +169,8 @@ test("a backup falls back to the event loop when no thread can be created", (t) 
     worker.mock.restore();
     syncBuiltinESMExports();
   });
-  const threads = new BackupThreads(SOURCE);
-  threads.opened("store");
+  const threads = new BackupThreads(SOURCE_SCRIPT);
+  threads.onOpened("store");
   assert.equal(
     threads.open("store", async () => undefined, requestCounter),
     undefined,

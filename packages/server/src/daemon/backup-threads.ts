@@ -69,12 +69,12 @@ export class BackupThreads implements EngineSharing {
     this.#script = script;
   }
 
-  opened(directory: string): void {
+  onOpened(directory: string): void {
     assert(!this.#threads.has(directory), `${directory} is already open`);
     this.#threads.set(directory, new Set());
   }
 
-  async closing(directory: string): Promise<void> {
+  async onClosing(directory: string): Promise<void> {
     const threads = this.#threads.get(directory) ?? [];
     this.#threads.delete(directory);
     await Promise.all([...threads].map(stopThread));
@@ -98,7 +98,7 @@ export class BackupThreads implements EngineSharing {
     const thread = idle ?? this.#start(threads);
     if (thread === undefined) return undefined;
     thread.isIdle = false;
-    return fileOf(thread, checkpoint, { directory, requestCounter, isPartial });
+    return requestFile(thread, checkpoint, { directory, requestCounter, isPartial });
   }
 
   #start(threads: Set<Thread>): Thread | undefined {
@@ -141,7 +141,7 @@ function stopThreadSync(thread: Thread): void {
   Atomics.wait(thread.mayHaveOpen, 0, 1, EXIT_WAIT_MS);
 }
 
-async function fileOf(
+async function requestFile(
   thread: Thread,
   checkpoint: () => Promise<unknown>,
   request: BackupRequest,
@@ -152,7 +152,7 @@ async function fileOf(
     await checkpoint();
     Atomics.store(thread.mayHaveOpen, 0, 1);
     thread.worker.postMessage(request);
-    return new ThreadSnapshotFile(thread, messages, (await nextOf(messages)) as BackupHeader);
+    return new ThreadSnapshotFile(thread, messages, (await nextMessage(messages)) as BackupHeader);
   } catch (error) {
     await stopThread(thread);
     throw error;
@@ -168,12 +168,12 @@ class ThreadSnapshotFile implements SnapshotFile {
   #remainingBytes: number;
   #isClosed = false;
 
-  constructor(thread: Thread, messages: AsyncIterator<unknown>, head: BackupHeader) {
+  constructor(thread: Thread, messages: AsyncIterator<unknown>, header: BackupHeader) {
     this.#thread = thread;
     this.#messages = messages;
-    this.totalBytes = head.totalBytes;
-    this.omitted = head.leftOut;
-    this.#remainingBytes = head.totalBytes;
+    this.totalBytes = header.totalBytes;
+    this.omitted = header.leftOut;
+    this.#remainingBytes = header.totalBytes;
     this.chunks = this.#read();
   }
 
@@ -192,7 +192,7 @@ class ThreadSnapshotFile implements SnapshotFile {
 
   async *#read(): AsyncGenerator<Buffer> {
     while (this.#remainingBytes > 0) {
-      const message = (await nextOf(this.#messages)) as Uint8Array | BackupCorruption;
+      const message = (await nextMessage(this.#messages)) as Uint8Array | BackupCorruption;
       if ("corruptVersions" in message) throw new CorruptRecordError(message.corruptVersions);
       const { buffer, byteOffset, length } = message;
       this.#remainingBytes -= length;
@@ -201,7 +201,7 @@ class ThreadSnapshotFile implements SnapshotFile {
   }
 }
 
-async function nextOf(messages: AsyncIterator<unknown>): Promise<unknown> {
+async function nextMessage(messages: AsyncIterator<unknown>): Promise<unknown> {
   const result = await messages.next();
   if (result.done === true) throw new Error("the store was closed during its backup");
   return (result.value as unknown[])[0];

@@ -1,10 +1,10 @@
-import type { PasswordHashing } from "../auth/passwords.ts";
+import type { PasswordHasher } from "../auth/passwords.ts";
 
 /**
  * Hashes passwords on the libuv thread pool. The library is loaded on first use, so that it does not slow
  * down startup.
  */
-export class Bcrypt implements PasswordHashing {
+export class Bcrypt implements PasswordHasher {
   readonly #cost: number;
 
   /** `cost` is log2 of the number of rounds, from 4 to 31. */

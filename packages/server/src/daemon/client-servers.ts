@@ -3,14 +3,14 @@ import type { RequestListener } from "node:http";
 import { REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
-import { withAccess } from "../http/access.ts";
+import { withHostAndCorsChecks } from "../http/access.ts";
 import { createClientHttp, type PathHandler } from "../http/client-http.ts";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { RpcServer, type RpcServerOptions } from "../rpc/server.ts";
 import { ClientPorts } from "./client-ports.ts";
 import type { ClientService } from "./client-service.ts";
 import { listenAddresses, type ListenOptions } from "./listen-addresses.ts";
-import type { Overload } from "./overload.ts";
+import type { ResourceLimits } from "./overload.ts";
 
 /** A group of ports that serve the same protocols. */
 interface PortGroup {
@@ -19,28 +19,28 @@ interface PortGroup {
   readonly ports: ClientPorts;
 }
 
-function portGroupsOf({ listenClientUrls: urls, listenClientHttpUrls: httpUrls }: Config) {
-  const open = (traffic: PortGroup["traffic"], groupUrls: readonly MemberUrl[]): PortGroup => {
+function createPortGroups({ listenClientUrls: urls, listenClientHttpUrls: httpUrls }: Config) {
+  const createGroup = (traffic: PortGroup["traffic"], groupUrls: readonly MemberUrl[]): PortGroup => {
     return { traffic, urls: groupUrls, ports: new ClientPorts() };
   };
   return httpUrls.length === 0
-    ? [open("grpc+http", urls)]
-    : [open("grpc", urls), open("http", httpUrls)];
+    ? [createGroup("grpc+http", urls)]
+    : [createGroup("grpc", urls), createGroup("http", httpUrls)];
 }
 
 export class ClientServers {
   readonly #config: Config;
   readonly #env: Env;
-  readonly #overload: Overload;
+  readonly #limits: ResourceLimits;
   readonly #portGroups: readonly PortGroup[];
   #servers: RpcServer[] = [];
   #pathHandlers: readonly PathHandler[] = [];
 
-  constructor({ config, env }: { readonly config: Config; readonly env: Env }, overload: Overload) {
-    this.#overload = overload;
+  constructor({ config, env }: { readonly config: Config; readonly env: Env }, limits: ResourceLimits) {
+    this.#limits = limits;
     this.#config = config;
     this.#env = env;
-    this.#portGroups = portGroupsOf(config);
+    this.#portGroups = createPortGroups(config);
   }
 
   /** Rejects with `ListenError`. Connections are held until `serve` is called. */
@@ -48,14 +48,14 @@ export class ClientServers {
     for (const { traffic, urls, ports } of this.#portGroups) {
       const protocols = traffic === "grpc" ? ["h2"] : undefined;
       for (const address of listenAddresses(urls, { ...options, protocols })) {
-        await ports.listen(this.#overload.withLimit("client", address));
+        await ports.listen(this.#limits.withConnectionLimit("client", address));
       }
     }
   }
 
   serve({ api, http, pathHandlers }: ClientService): void {
     const { allowedHosts: hosts, allowedOrigins: origins } = this.#config;
-    const onHttp1 = withAccess(createClientHttp(http, pathHandlers), { hosts, origins });
+    const onHttp1 = withHostAndCorsChecks(createClientHttp(http, pathHandlers), { hosts, origins });
     this.#pathHandlers = pathHandlers;
     this.#env.log.info("ready to serve client requests");
     for (const group of this.#portGroups) {
@@ -91,9 +91,9 @@ export class ClientServers {
       keepaliveIntervalMs: this.#config.grpcKeepaliveIntervalMs,
       keepaliveTimeoutMs: this.#config.grpcKeepaliveTimeoutMs,
       keepaliveMinIntervalMs: this.#config.grpcKeepaliveMinTimeMs,
-      memoryBytesMax: this.#overload.budgets.connections,
-      reads: this.#overload.reads,
-      onRejection: this.#overload.onRejection,
+      memoryBytesMax: this.#limits.budgets.connections,
+      reads: this.#limits.reads,
+      onRejection: this.#limits.onRejection,
     };
     return new RpcServer(traffic === "grpc" ? options : { ...options, onHttp1 });
   }

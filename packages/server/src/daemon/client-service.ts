@@ -3,7 +3,7 @@ import type { MemberDetails } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { JoinConfig } from "../api/invitations.ts";
 import type { Config } from "../config/config.ts";
-import { type FeatureGates, stageOf } from "../config/feature-gates.ts";
+import { type FeatureGates, getGateStage } from "../config/feature-gates.ts";
 import type { Env } from "../env/env.ts";
 import { readProcessUsage } from "../env/process-usage.ts";
 import type { ClientHttpOptions, PathHandler } from "../http/client-http.ts";
@@ -12,25 +12,25 @@ import { Gateway } from "../json-gateway/gateway.ts";
 import type { InvariantError } from "../lib/assert.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { Member } from "../member/member.ts";
-import { type Family, gauge, labels } from "../metrics/family.ts";
+import { type MetricFamily, gauge, labels } from "../metrics/family.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { PeerStatistics } from "../v2/http/stats-route.ts";
-import { aboutMetrics } from "./about-member.ts";
-import { createDebugging } from "./debugging.ts";
-import type { Overload } from "./overload.ts";
+import { memberDetailsMetrics } from "./about-member.ts";
+import { createDebugEndpoints } from "./debugging.ts";
+import type { ResourceLimits } from "./overload.ts";
 import { processMetrics } from "./process-metrics.ts";
 import { RpcMetrics } from "./rpc-metrics.ts";
 
 export interface ClientServiceOptions {
   readonly config: Config;
   readonly env: Env;
-  readonly onBroken: (error: InvariantError) => void;
-  readonly peerMetrics: () => Family[];
+  readonly onInvariantViolation: (error: InvariantError) => void;
+  readonly peerMetrics: () => MetricFamily[];
   readonly peerTraffic: () => readonly PeerStatistics[];
-  readonly about: () => MemberDetails;
-  readonly joiners: JoinConfig;
-  readonly overload: Overload;
+  readonly getDetails: () => MemberDetails;
+  readonly joinConfig: JoinConfig;
+  readonly limits: ResourceLimits;
   /** Interceptors that run before the API's own. */
   readonly interceptors: readonly Interceptor[];
 }
@@ -46,17 +46,17 @@ export async function createClientService(
   member: Member,
   options: ClientServiceOptions,
 ): Promise<ClientService> {
-  const { config, env, onBroken, peerMetrics, about, joiners } = options;
-  const debugging = await createDebugging(member, options);
+  const { config, env, onInvariantViolation, peerMetrics, getDetails, joinConfig } = options;
+  const debugging = await createDebugEndpoints(member, options);
   const interceptors = [...options.interceptors, ...debugging.interceptors];
   const baseApi = createApi({
     member: MemberApi.forClients(member),
     clock: env.clock,
     log: env.log,
     slowRequestMs: config.warningUnaryRequestMs,
-    onInvariantViolation: onBroken,
-    about,
-    joinConfig: joiners,
+    onInvariantViolation,
+    getDetails,
+    joinConfig,
   });
   const api = { ...baseApi, interceptors: [...interceptors, ...baseApi.interceptors] };
   const rpc = new RpcMetrics(api.methods, config.metrics === "extensive");
@@ -64,18 +64,18 @@ export async function createClientService(
   const http: ClientHttpOptions = {
     member: MemberApi.internal(member),
     clusterVersion: () => member.clusterVersion,
-    clusterRelease: () => about().clusterVersion,
+    clusterRelease: () => getDetails().clusterVersion,
     health,
     metrics: () =>
       formatFamilies([
         ...member.metrics(),
         ...peerMetrics(),
         ...rpc.read(),
-        ...options.overload.metrics(),
+        ...options.limits.metrics(),
         ...health.metrics(),
         ...processMetrics(readProcessUsage()),
         featureMetrics(config.featureGates),
-        ...aboutMetrics(about()),
+        ...memberDetailsMetrics(getDetails()),
       ]),
     documents: debugging.documents,
     log: env.log,
@@ -93,22 +93,22 @@ export async function createClientService(
 function createGateway(
   member: Member,
   api: Api,
-  { config, env, overload }: ClientServiceOptions,
+  { config, env, limits }: ClientServiceOptions,
 ): Gateway {
   return new Gateway({
     ...api,
     clock: env.clock,
     receiveBytesMax: config.maxRequestBytes + REQUEST_OVERHEAD_BYTES,
-    reads: overload.reads,
+    reads: limits.reads,
     usesCertificates: () => config.clientTls.clientCertAuth && member.auth.isEnabled,
   });
 }
 
 /** Reports the feature gates that this member was started with. */
-function featureMetrics(gates: FeatureGates): Family {
+function featureMetrics(gates: FeatureGates): MetricFamily {
   return gauge(
     "etcd_server_feature_enabled",
     "Whether a feature gate is enabled: 1 if it is, 0 otherwise.",
-    [...gates].map(([name, isOn]) => [labels({ name, stage: stageOf(name) }), Number(isOn)]),
+    [...gates].map(([name, isEnabled]) => [labels({ name, stage: getGateStage(name) }), Number(isEnabled)]),
   );
 }

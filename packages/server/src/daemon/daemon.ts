@@ -16,26 +16,26 @@ import {
   requestTimeoutMs,
 } from "../member/member-options.ts";
 import { Member } from "../member/member.ts";
-import type { PeerHost, Transport } from "../member/ports.ts";
+import type { PeerHandler, Transport } from "../member/ports.ts";
 import { formatId } from "../membership/member.ts";
 import { Dialer } from "../peer/dialer.ts";
 import { fetchRemoteCluster } from "../peer/remote-cluster.ts";
 import { PeerServer } from "../peer/server.ts";
 import { PeerTransport } from "../peer/transport.ts";
-import { classicLevels } from "../storage/level/clone.ts";
+import { createLevelEngines } from "../storage/level/clone.ts";
 import { openStoreDir } from "../storage/store-dir.ts";
-import { aboutMember } from "./about-member.ts";
+import { getMemberDetails } from "./about-member.ts";
 import { BackupThreads } from "./backup-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
 import { createClientService } from "./client-service.ts";
-import { createJoinerSupport } from "./joiner-support.ts";
+import { createJoinConfig } from "./joiner-support.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { bootstrapOptions, memberSettings } from "./member-settings.ts";
 import { MetricsPorts } from "./metrics-ports.ts";
-import { Overload } from "./overload.ts";
-import { openTlsSides, type TlsSides } from "./tls-sides.ts";
+import { ResourceLimits } from "./overload.ts";
+import { loadTlsConfigs, type TlsConfigs } from "./tls-sides.ts";
 import type { Tracing } from "./tracing/tracing.ts";
 
 const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
@@ -55,22 +55,22 @@ const STOP_GRACE_MS = 1_000;
 
 export class Daemon {
   readonly #options: DaemonOptions;
-  readonly #overload: Overload;
+  readonly #limits: ResourceLimits;
   readonly #peers: PeerServer;
   readonly #dialer: Dialer;
   readonly #clients: ClientServers;
   readonly #metricsPorts: MetricsPorts;
   #member: Member | undefined;
-  #tls: TlsSides | undefined;
+  #tls: TlsConfigs | undefined;
   #tracing: Tracing | undefined;
   #transport: PeerTransport | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(options: DaemonOptions) {
     this.#options = options;
-    this.#overload = new Overload(options.env);
+    this.#limits = new ResourceLimits(options.env);
     this.#peers = new PeerServer({ clock: options.env.clock });
-    this.#clients = new ClientServers(options, this.#overload);
+    this.#clients = new ClientServers(options, this.#limits);
     this.#metricsPorts = new MetricsPorts(options.env.clock);
     const { featureGates, advertisePeerUrls } = options.config;
     this.#dialer = new Dialer(
@@ -86,16 +86,16 @@ export class Daemon {
    */
   async start(): Promise<void> {
     const { config, env } = this.#options;
-    const tls = await openTlsSides(config, env);
+    const tls = await loadTlsConfigs(config, env);
     this.#tls = tls;
-    const joiners = await createJoinerSupport(config, env);
+    const joinConfig = await createJoinConfig(config, env);
     const { clients, peers } = tls;
     const { fs } = env;
-    const overload = this.#overload;
+    const limits = this.#limits;
     const http1 = { fs, protocols: ["http/1.1"] };
     const peerAddresses = listenAddresses(config.listenPeerUrls, { ...http1, secure: peers });
     for (const address of peerAddresses) {
-      await this.#peers.listen(overload.withLimit("peer", address));
+      await this.#peers.listen(limits.withConnectionLimit("peer", address));
     }
     await this.#clients.listen({ fs, secure: clients });
     const metricsAddresses = listenAddresses(config.listenMetricsUrls, {
@@ -103,7 +103,7 @@ export class Daemon {
       secure: clients,
     });
     for (const address of metricsAddresses) {
-      await this.#metricsPorts.listen(overload.withLimit("metrics", address));
+      await this.#metricsPorts.listen(limits.withConnectionLimit("metrics", address));
     }
     if (config.tracing !== undefined) {
       const { Tracing } = await import("./tracing/tracing.ts");
@@ -113,12 +113,12 @@ export class Daemon {
     this.#member = member;
     const service = await createClientService(member, {
       ...this.#options,
-      onBroken: (error) => this.#options.onStopped(error),
+      onInvariantViolation: (error) => this.#options.onStopped(error),
       peerMetrics: () => this.#transport?.metrics() ?? [],
       peerTraffic: () => this.#transport?.traffic() ?? [],
-      about: () => aboutMember(member, tls, this.#transport?.rejectedMembers ?? []),
-      joiners,
-      overload,
+      getDetails: () => getMemberDetails(member, tls, this.#transport?.rejectedMembers ?? []),
+      joinConfig,
+      limits,
       interceptors: this.#tracing === undefined ? [] : [this.#tracing.interceptor],
     });
     this.#metricsPorts.serve(createMonitoringHttp(service.http));
@@ -171,10 +171,10 @@ export class Daemon {
       config.walDir === "" ? join(dataDir, "member", "wal") : resolve(config.walDir);
     const settings = memberSettings(config, walDirectory);
     const backups = new BackupThreads();
-    const engines = classicLevels({ clock, fs, log, sharing: backups });
+    const engines = createLevelEngines({ clock, fs, log, sharing: backups });
     const disks = memberDisks(env, dataDir, walDirectory);
     const diskSpace = disks.data;
-    const world: MemberDeps = {
+    const deps: MemberDeps = {
       env,
       openStore: () =>
         diskSpace.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace })),
@@ -199,10 +199,10 @@ export class Daemon {
       // `--v2-deprecation` is ignored. Scripts read this field to confirm that.
       "v2-deprecation": "write-only",
     });
-    return Member.start(settings, world);
+    return Member.start(settings, deps);
   }
 
-  #connect(local: Identity, host: PeerHost, requestMs: number): Transport {
+  #connect(local: Identity, host: PeerHandler, timeoutMs: number): Transport {
     const { config, env } = this.#options;
     const identity = { ...local, originId: () => host.originId };
     const { log } = env;
@@ -210,17 +210,17 @@ export class Daemon {
       dialer: this.#dialer,
       env: { clock: env.clock, log },
       identity,
-      ownUrls: config.advertisePeerUrls.map((url) => url.text),
+      localUrls: config.advertisePeerUrls.map((url) => url.text),
       leaderPriority: config.leaderPriority,
-      requestTimeoutMs: requestMs,
+      requestTimeoutMs: timeoutMs,
       streamIdleTimeoutMs: config.raftWriteTimeoutMs,
       receiver: host,
       onRemoved: (by) => host.removedFromCluster(by),
       onClusterMismatch: (id, clusterId) => host.reportClusterMismatch(id, clusterId),
     });
     this.#transport = transport;
-    const streamSilenceMs = config.raftReadTimeoutMs;
-    this.#peers.serve({ identity, host, transport, log, streamIdleTimeoutMs: streamSilenceMs });
+    const readTimeoutMs = config.raftReadTimeoutMs;
+    this.#peers.serve({ identity, host, transport, log, streamIdleTimeoutMs: readTimeoutMs });
     return transport;
   }
 }
@@ -242,6 +242,6 @@ export function localAddress(advertised: readonly MemberUrl[]): string | undefin
 function memberDisks(env: Env, dataDir: string, walDirectory: string): MemberDisks {
   const reservePath = `${dataDir}/member/reserve`;
   const data = new DiskSpaceMonitor({ env, directory: dataDir, reservePath });
-  const isInside = walDirectory.startsWith(`${dataDir}/`);
-  return { data, log: isInside ? data : new DiskSpaceMonitor({ env, directory: walDirectory }) };
+  const isWalInDataDir = walDirectory.startsWith(`${dataDir}/`);
+  return { data, log: isWalInDataDir ? data : new DiskSpaceMonitor({ env, directory: walDirectory }) };
 }

@@ -11,10 +11,10 @@ export function debugVars(
   settings: Readonly<Record<string, string>>,
 ): HttpDocument {
   const vars = {
-    cmdline: withoutPasswords(usage.commandLine),
+    cmdline: redactPasswords(usage.commandLine),
     file_descriptor_limit: openFilesMax(),
     "kvorum.settings": settings,
-    memstats: memoryOf(usage),
+    memstats: toMemStats(usage),
     "raft.status": raftStatus(raft),
   };
   const lines = Object.entries(vars).map(([name, value]) => `"${name}": ${JSON.stringify(value)}`);
@@ -22,20 +22,20 @@ export function debugVars(
 }
 
 /** Redacts passwords, because anyone who can reach the port can read this. */
-function withoutPasswords(commandLine: readonly string[]): string[] {
+function redactPasswords(commandLine: readonly string[]): string[] {
   return commandLine.map((argument, index) => {
-    if (SECRET.test(commandLine[index - 1] ?? "")) return HIDDEN;
+    if (SECRET_FLAG.test(commandLine[index - 1] ?? "")) return HIDDEN;
     const [flag = "", value] = argument.split("=", 2);
-    return SECRET.test(flag) && value !== undefined ? `${flag}=${HIDDEN}` : argument;
+    return SECRET_FLAG.test(flag) && value !== undefined ? `${flag}=${HIDDEN}` : argument;
   });
 }
 
 /** Flags whose value is a password, or `user:password`. */
-const SECRET = /^--?(?:[\w-]*password|discovery-user)$/;
+const SECRET_FLAG = /^--?(?:[\w-]*password|discovery-user)$/;
 const HIDDEN = "<hidden>";
 
 /** The subset of Go's memory statistics that has a Node.js equivalent. */
-function memoryOf(usage: ProcessUsage) {
+function toMemStats(usage: ProcessUsage) {
   return {
     Alloc: usage.heapUsedBytes + usage.externalBytes,
     Sys: usage.residentBytes,

@@ -12,16 +12,16 @@ import type { Member } from "../member/member.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import { debugVars } from "./debug-vars.ts";
 
-export interface Debugging {
+export interface DebugEndpoints {
   readonly documents: ReadonlyMap<string, DocumentSource>;
   /** Interceptors that run before the API's own. */
   readonly interceptors: readonly Interceptor[];
 }
 
-export async function createDebugging(
+export async function createDebugEndpoints(
   member: Member,
   { config, env }: { readonly config: Config; readonly env: Env },
-): Promise<Debugging> {
+): Promise<DebugEndpoints> {
   const isDebug = env.log.enabled("debug");
   const settings = (): Readonly<Record<string, string>> => ({
     ...effectiveSettings(config),
@@ -41,7 +41,7 @@ export async function createDebugging(
   return { documents, interceptors: [requests] };
 }
 
-type Values = Readonly<Record<ComparedSetting, string | number | boolean>>;
+type ComparedValues = Readonly<Record<ComparedSetting, string | number | boolean>>;
 
 /**
  * The effective values of the settings that members compare with each other, keyed by flag name, regardless
@@ -49,7 +49,7 @@ type Values = Readonly<Record<ComparedSetting, string | number | boolean>>;
  */
 function effectiveSettings(config: Config): Readonly<Record<string, string>> {
   const { clientTls } = config;
-  const compared: Values = {
+  const compared: ComparedValues = {
     "auth-token": config.authToken.kind,
     "auto-compaction-mode": config.autoCompactionMode,
     "auto-compaction-retention": config.autoCompactionRetention,
@@ -62,10 +62,10 @@ function effectiveSettings(config: Config): Readonly<Record<string, string>> {
     "max-txn-ops": config.maxTxnOps,
     "quota-backend-bytes": config.quotaBackendBytes,
   };
-  const listening = config.listenClientUrls.map(({ text }) => text).join(",");
+  const listenUrls = config.listenClientUrls.map(({ text }) => text).join(",");
   return {
     ...Object.fromEntries(Object.entries(compared).map(([name, value]) => [name, String(value)])),
     // Not compared. Included because it shows who can reach the member.
-    "listen-client-urls": listening,
+    "listen-client-urls": listenUrls,
   };
 }

@@ -3,34 +3,34 @@ import { createPublicKey, generateKeyPairSync, type KeyObject, X509Certificate }
 import { dirname, resolve } from "node:path";
 import { EtcdError, GrpcCode, type JoinRequest, Setting, SettingFile } from "@kvorum/proto";
 import type { JoinConfig } from "../api/invitations.ts";
-import { clientSideUrls, type Config } from "../config/config.ts";
+import { clientListenUrls, type Config } from "../config/config.ts";
 import { JOINED_DIR } from "../config/joined-settings.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
 import { readFile } from "../env/file-io.ts";
 import { isSecureUrl } from "../lib/member-url.ts";
 import type { IssueCredentials } from "../member/ports.ts";
-import { fingerprintOf } from "../tls/fingerprint.ts";
+import { getFingerprint } from "../tls/fingerprint.ts";
 import type { SigningCa } from "../tls/signing-ca.ts";
 
 const SECRET_BYTES = 16;
 
 /** Rejects with `CertificateError` if the CA key is unusable. */
-export async function createJoinerSupport(config: Config, env: Env): Promise<JoinConfig> {
+export async function createJoinConfig(config: Config, env: Env): Promise<JoinConfig> {
   const { clientTls, peerTls, shared } = config;
   const ca = await openSigningCa(config, env);
-  const trusted = ca?.certificate ?? (await selfSignedCertificate(config, env));
+  const trustedCa = ca?.certificate ?? (await selfSignedCertificate(config, env));
   return {
     isOpen: clientTls.trustedCaFile === "" && peerTls.trustedCaFile === "",
-    caCert: trusted,
-    issue: credentialIssuer(clientTls, ca, trusted, env),
+    caCert: trustedCa,
+    issue: credentialIssuer(clientTls, ca, trustedCa, env),
     neededFlags: ca === undefined ? fileFlags(config).map(([flag]) => flag) : [],
     settings: shared.map((setting) => Setting.create(setting)),
     files: async (request) =>
       // A joining member that has its own certificates sends no public key.
       ca === undefined || request.publicKey.length === 0
         ? []
-        : filesFor(request, ca, { config, env }),
+        : createJoinFiles(request, ca, { config, env }),
   };
 }
 
@@ -40,14 +40,14 @@ async function openSigningCa(
 ): Promise<SigningCa | undefined> {
   if (caKeyFile === "") return undefined;
   const { SigningCa } = await import("../tls/signing-ca.ts");
-  const trusted = [clientTls, peerTls].map((side) => side.trustedCaFile);
+  const trustedCa = [clientTls, peerTls].map((side) => side.trustedCaFile);
   const isOwnCopy = dirname(resolve(caKeyFile)) === resolve(dataDir, JOINED_DIR);
-  return SigningCa.open(caKeyFile, trusted, env, { isOwnCopy });
+  return SigningCa.open(caKeyFile, trustedCa, env, { isOwnCopy });
 }
 
 /** Returns the self-signed certificate that joining members must trust under `--auto-tls`, or an empty string. */
 async function selfSignedCertificate(config: Config, { fs }: Env): Promise<string> {
-  const isUsed = config.clientTls.isSelfSigned && clientSideUrls(config).some(isSecureUrl);
+  const isUsed = config.clientTls.isSelfSigned && clientListenUrls(config).some(isSecureUrl);
   if (!isUsed) return "";
   return Buffer.from(await readFile(fs, `${config.dataDir}/fixtures/client/cert.pem`)).toString();
 }
@@ -56,11 +56,11 @@ async function selfSignedCertificate(config: Config, { fs }: Env): Promise<strin
 function credentialIssuer(
   { allowedHostnames, allowedNames, trustedCaFile }: TlsSettings,
   ca: SigningCa | undefined,
-  trusted: string,
+  trustedCa: string,
   { random }: Env,
 ): IssueCredentials {
   return async (notAfterMs) => {
-    const fingerprint = trusted === "" ? "" : fingerprintOf(new X509Certificate(trusted));
+    const fingerprint = trustedCa === "" ? "" : getFingerprint(new X509Certificate(trustedCa));
     if (ca === undefined || trustedCaFile === "") {
       const secret = random.bytes(SECRET_BYTES);
       return { secret, caFingerprint: fingerprint, certificate: new Uint8Array() };
@@ -92,7 +92,7 @@ function fileFlags({ clientTls, peerTls }: Config): [flag: string, file: string]
   return all.filter(([, file]) => file !== "");
 }
 
-async function filesFor(
+async function createJoinFiles(
   { publicKey, hosts, name }: JoinRequest,
   ca: SigningCa,
   { config, env }: { readonly config: Config; readonly env: Env },

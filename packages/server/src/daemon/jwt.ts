@@ -12,7 +12,7 @@ import type { Env } from "../env/env.ts";
 import { readFile } from "../env/file-io.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 
-const UNKNOWN = 2;
+const GRPC_UNKNOWN = 2;
 
 interface Keys {
   /** Undefined for a verify-only member. */
@@ -78,7 +78,7 @@ class JwtSigner implements TokenSigner {
   async sign({ user, authRevision }: Caller): Promise<string> {
     const { signing } = this.#keys;
     if (signing === undefined) {
-      throw new EtcdError(UNKNOWN, "auth: token signing attempted with verify-only key");
+      throw new EtcdError(GRPC_UNKNOWN, "auth: token signing attempted with verify-only key");
     }
     const { signMethod: alg, ttlMs } = this.#settings;
     const expirySeconds = Math.floor((this.#env.clock.wallMs() + ttlMs) / 1000);

@@ -1,11 +1,11 @@
 import type { FileSystem } from "../env/file-system.ts";
 import { isSecureUrl, isSocketUrl, type MemberUrl, addressKey } from "../lib/member-url.ts";
 import type { ListenAddress } from "../rpc/listener.ts";
-import type { SecurePort } from "../rpc/tls.ts";
+import type { TlsListenerConfig } from "../rpc/tls.ts";
 
 export interface ListenOptions extends Pick<ListenAddress, "protocols"> {
   /** For URLs that use TLS. */
-  readonly secure: SecurePort | undefined;
+  readonly secure: TlsListenerConfig | undefined;
   readonly fs: FileSystem;
 }
 
@@ -18,15 +18,15 @@ export function listenAddresses(
   for (const url of urls) {
     ports.set(addressKey(url), [...(ports.get(addressKey(url)) ?? []), url]);
   }
-  return [...ports.values()].map((same) => ({
-    url: same.map(({ text }) => text).join(","),
-    hostname: same[0]!.hostname,
-    port: isSocketUrl(same[0]!) ? 0 : Number(same[0]!.port),
-    socketPath: same[0]!.socketPath,
+  return [...ports.values()].map((group) => ({
+    url: group.map(({ text }) => text).join(","),
+    hostname: group[0]!.hostname,
+    port: isSocketUrl(group[0]!) ? 0 : Number(group[0]!.port),
+    socketPath: group[0]!.socketPath,
     // Removes a stale socket file left by a killed process.
     removeSocket: (path) => fs.unlink(path),
-    secure: same.some(isSecureUrl) ? secure : undefined,
-    allowsPlaintext: !same.every(isSecureUrl),
+    secure: group.some(isSecureUrl) ? secure : undefined,
+    allowsPlaintext: !group.every(isSecureUrl),
     protocols,
   }));
 }

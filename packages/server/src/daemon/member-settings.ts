@@ -11,7 +11,7 @@ import { memoryBudgets } from "./overload.ts";
 import { UrlResolver } from "./url-resolver.ts";
 
 export function memberSettings(config: Config, walDirectory: string): MemberSettings {
-  const has = (gate: string): boolean => config.featureGates.get(gate) === true;
+  const isGateEnabled = (gate: string): boolean => config.featureGates.get(gate) === true;
   return {
     name: config.name,
     clientURLs: config.advertiseClientUrls.map((url) => url.text),
@@ -32,9 +32,9 @@ export function memberSettings(config: Config, walDirectory: string): MemberSett
     autoCompaction: autoCompaction(config),
     slowApplyMs: config.warningApplyMs,
     corruptionCheckMs: config.corruptCheckMs,
-    compactionHashCheckMs: has("CompactHashCheck") ? config.compactHashCheckMs : 0,
-    checksCorruptionAtStart: has("InitialCorruptCheck"),
-    leaseCheckpoints: has("LeaseCheckpoint"),
+    compactionHashCheckMs: isGateEnabled("CompactHashCheck") ? config.compactHashCheckMs : 0,
+    initialCorruptCheck: isGateEnabled("InitialCorruptCheck"),
+    leaseCheckpoints: isGateEnabled("LeaseCheckpoint"),
     defragmentGainBytesMin: config.bootstrapDefragBytes,
     tokenTtlMs: config.authToken.ttlMs,
     usesCertificates: config.clientTls.clientCertAuth,

@@ -3,7 +3,7 @@ import type { Env } from "../env/env.ts";
 import { openFilesMax } from "../env/open-files.ts";
 import { memoryBytesMax } from "../env/process-usage.ts";
 import { LOG_BYTES_MAX } from "../member/snapshots/checkpointer.ts";
-import { counter, type Family, gauge, labels } from "../metrics/family.ts";
+import { counter, type MetricFamily, gauge, labels } from "../metrics/family.ts";
 import { CONNECTIONS_MAX as PEER_CONNECTIONS_MAX } from "../peer/protocol.ts";
 import { ConnectionLimit } from "../rpc/connection-limit.ts";
 import { SERVER_BYTES_MAX } from "../rpc/http2/limits.ts";
@@ -18,15 +18,15 @@ const UNREPORTED_OPEN_FILES = 10_240;
 /** Used if the descriptor limit is unlimited. */
 const OPEN_FILES_MAX = 2 ** 30;
 
-const PORTS = ["client", "peer", "metrics"] as const;
-type Port = (typeof PORTS)[number];
+const LISTENER_KINDS = ["client", "peer", "metrics"] as const;
+type ListenerKind = (typeof LISTENER_KINDS)[number];
 
 function clamp(value: number, min: number, max: number): number {
   return Math.floor(Math.min(Math.max(value, min), max));
 }
 
 /** Returns the connection limit for each kind of port. Clients get the descriptors that are left over. */
-export function connectionLimits(openFiles: number): Record<Port, number> {
+export function connectionLimits(openFiles: number): Record<ListenerKind, number> {
   // LevelDB uses up to a fifth of the process's limit for open tables.
   const storage = Math.ceil(openFiles / 5) + heldFilesMax(openFiles);
   // Reserved for the runtime, the WAL, backups and outgoing peer connections.
@@ -39,21 +39,21 @@ export function connectionLimits(openFiles: number): Record<Port, number> {
 /** The budgets leave most of the memory to the index, the caches, and buffers awaiting garbage collection. */
 export function memoryBudgets(
   availableBytes: number,
-): Record<"reads" | "oneRead" | "connections" | "raftLog", number> {
+): Record<"reads" | "singleRead" | "connections" | "raftLog", number> {
   return {
-    oneRead: availableBytes / 2,
+    singleRead: availableBytes / 2,
     raftLog: clamp(availableBytes / 8, 32 * MIB, LOG_BYTES_MAX),
     reads: clamp(availableBytes / 8, 16 * MIB, 1024 * MIB),
     connections: clamp(availableBytes / 4, 128 * MIB, SERVER_BYTES_MAX),
   };
 }
 
-export class Overload {
+export class ResourceLimits {
   readonly budgets: ReturnType<typeof memoryBudgets> = memoryBudgets(memoryBytesMax());
   readonly reads: ReadAdmission;
   readonly onRejection: OnRejection;
   readonly #rejections: Rejections;
-  readonly #limits: Record<Port, ConnectionLimit>;
+  readonly #limits: Record<ListenerKind, ConnectionLimit>;
 
   constructor({ clock, log }: Env) {
     this.#rejections = new Rejections(clock, log);
@@ -61,25 +61,25 @@ export class Overload {
     this.onRejection = onRejection;
     this.reads = new ReadAdmission({
       bytesMax: this.budgets.reads,
-      readBytesMax: this.budgets.oneRead,
+      readBytesMax: this.budgets.singleRead,
       clock,
       onRejection,
     });
     const max = connectionLimits(Math.min(openFilesMax(UNREPORTED_OPEN_FILES), OPEN_FILES_MAX));
-    const limit = (port: Port): ConnectionLimit =>
+    const limit = (port: ListenerKind): ConnectionLimit =>
       new ConnectionLimit(max[port], (address) => onRejection(`${port}_connections`, address));
     this.#limits = { client: limit("client"), peer: limit("peer"), metrics: limit("metrics") };
   }
 
   /** Returns the address with the connection limit that all ports of its kind share. */
-  withLimit(port: Port, address: ListenAddress): ListenAddress {
+  withConnectionLimit(port: ListenerKind, address: ListenAddress): ListenAddress {
     return { ...address, limit: this.#limits[port], onRejection: this.onRejection };
   }
 
-  metrics(): Family[] {
+  metrics(): MetricFamily[] {
     const { reads, budgets } = this;
     const byPort = (field: "size" | "max") =>
-      PORTS.map((port) => [labels({ port }), this.#limits[port][field]] as const);
+      LISTENER_KINDS.map((port) => [labels({ port }), this.#limits[port][field]] as const);
     return [
       counter(
         "kvorum_overload_rejections_total",

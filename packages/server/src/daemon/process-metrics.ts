@@ -1,8 +1,8 @@
 /** Process metrics, with the standard names of the Prometheus client libraries. */
 import type { ProcessUsage } from "../env/process-usage.ts";
-import { counter, type Family, gauge, labels } from "../metrics/family.ts";
+import { counter, type MetricFamily, gauge, labels } from "../metrics/family.ts";
 
-export function processMetrics(usage: ProcessUsage): Family[] {
+export function processMetrics(usage: ProcessUsage): MetricFamily[] {
   return [
     counter(
       "process_cpu_seconds_total",
@@ -20,7 +20,7 @@ export function processMetrics(usage: ProcessUsage): Family[] {
   ];
 }
 
-function systemMetrics({ system }: ProcessUsage): Family[] {
+function systemMetrics({ system }: ProcessUsage): MetricFamily[] {
   if (system === undefined) return [];
   const { virtualBytes, anonymousBytes, memoryBytesMax, openFiles, openFilesMax } = system;
   return [
@@ -37,7 +37,7 @@ function systemMetrics({ system }: ProcessUsage): Family[] {
   ];
 }
 
-function nodeMetrics(usage: ProcessUsage): Family[] {
+function nodeMetrics(usage: ProcessUsage): MetricFamily[] {
   return [
     gauge("nodejs_version_info", "The Node.js version, as a label with the value 1.", [
       [labels({ version: usage.nodeVersion }), 1],

@@ -2,7 +2,7 @@
 import { GrpcCode } from "@kvorum/proto";
 import {
   counter,
-  type Family,
+  type MetricFamily,
   histogram,
   type Labels,
   labels,
@@ -38,10 +38,10 @@ export class RpcMetrics {
     }
   }
 
-  read(): Family[] {
-    const started = this.#each((counts) => counts.started);
-    const requests = this.#each((counts) => counts.requests);
-    const responses = this.#each((counts) => counts.responses);
+  read(): MetricFamily[] {
+    const started = this.#perMethod((counts) => counts.started);
+    const requests = this.#perMethod((counts) => counts.requests);
+    const responses = this.#perMethod((counts) => counts.responses);
     const received = this.#sum((counts) => counts.requestBytes);
     const sent = this.#sum((counts) => counts.responseBytes);
     return [
@@ -49,7 +49,7 @@ export class RpcMetrics {
       counter(
         "grpc_server_handled_total",
         "Total number of RPCs completed on the server, by status code.",
-        this.#handled(),
+        this.#handledSamples(),
       ),
       counter(
         "grpc_server_msg_received_total",
@@ -71,11 +71,11 @@ export class RpcMetrics {
         "The total number of bytes sent to gRPC clients.",
         sent,
       ),
-      ...(this.#isExtensive ? [this.#handling()] : []),
+      ...(this.#isExtensive ? [this.#latencyHistogram()] : []),
     ];
   }
 
-  #each(read: (counts: MethodCounts) => number): Samples<number> {
+  #perMethod(read: (counts: MethodCounts) => number): Samples<number> {
     return this.#methods.map((method) => [method.labels, read(method.counts)]);
   }
 
@@ -84,13 +84,13 @@ export class RpcMetrics {
   }
 
   /** Exports every status code from the start, because `rate()` needs a zero sample before the first failure. */
-  #handled(): Samples<number> {
+  #handledSamples(): Samples<number> {
     return this.#methods.flatMap(({ byCode, counts }) =>
       byCode.map(([code, text]) => [text, counts.handled[code]!] as const),
     );
   }
 
-  #handling(): Family {
+  #latencyHistogram(): MetricFamily {
     return histogram(
       "grpc_server_handling_seconds",
       "RPC latency in seconds, from the request headers to the end of the call.",

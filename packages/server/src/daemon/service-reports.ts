@@ -2,15 +2,15 @@
 import type { Clock, Timer } from "../env/env.ts";
 
 /** The part of the service manager that receives notifications. */
-export interface ReportReceiver {
+export interface NotificationReceiver {
   readonly watchdogMs: number | undefined;
   notify(state: Readonly<Record<string, string>>): Promise<void>;
 }
 
 const INTERVAL_MS = 5_000;
 
-export class ServiceReports {
-  readonly #manager: ReportReceiver;
+export class ServiceNotifier {
+  readonly #manager: NotificationReceiver;
   readonly #clock: Clock;
   readonly #status: () => string;
   readonly #intervalMs: number;
@@ -18,7 +18,7 @@ export class ServiceReports {
   #lastStatus = "";
 
   /** `status` describes the member in one line. */
-  constructor(manager: ReportReceiver, clock: Clock, status: () => string) {
+  constructor(manager: NotificationReceiver, clock: Clock, status: () => string) {
     this.#manager = manager;
     this.#clock = clock;
     this.#status = status;

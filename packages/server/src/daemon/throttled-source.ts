@@ -23,12 +23,12 @@ export function throttledSource(
 ): BucketSource {
   return {
     name: source.name,
-    lengths: () => throttled(source.lengths(), requestCounter, signal),
-    entries: () => throttled(source.entries(), requestCounter, signal),
+    lengths: () => throttle(source.lengths(), requestCounter, signal),
+    entries: () => throttle(source.entries(), requestCounter, signal),
   };
 }
 
-async function* throttled<T>(
+async function* throttle<T>(
   batches: AsyncIterable<T>,
   requestCounter: Int32Array,
   signal: AbortSignal,

@@ -9,19 +9,19 @@ import type { RpcError } from "../rpc/status.ts";
 import { authRoute } from "../v2/auth/auth-route.ts";
 import { BasicAuthenticator } from "../v2/auth/basic-authenticator.ts";
 import { createKeysRoute } from "../v2/http/keys-route.ts";
-import { machinesRoute, MEMBERS, membersRoute } from "../v2/http/members-route.ts";
+import { machinesRoute, MEMBERS_PATH, membersRoute } from "../v2/http/members-route.ts";
 import {
   createStatsRoute,
   type MemberStatistics,
   type PeerStatistics,
-  STATS,
+  STATS_PATH,
 } from "../v2/http/stats-route.ts";
 import { StoreCounts } from "../v2/http/store-counts.ts";
 import { V2Http } from "../v2/http/v2-http.ts";
 import { KeyTree } from "../v2/keys/key-tree.ts";
 import { SequenceNumbers } from "../v2/keys/sequence-numbers.ts";
 import { waitForEvents } from "../v2/watch/wait-for-events.ts";
-import type { Overload } from "./overload.ts";
+import type { ResourceLimits } from "./overload.ts";
 
 /** URL encoding expands a byte to at most three. */
 const FORM_SIZE_FACTOR = 3;
@@ -29,47 +29,47 @@ const FORM_SIZE_FACTOR = 3;
 export interface V2ServiceOptions {
   readonly config: Config;
   readonly env: Env;
-  readonly overload: Overload;
+  readonly limits: ResourceLimits;
   readonly peerTraffic: () => readonly PeerStatistics[];
   readonly errorToStatus: (error: unknown) => RpcError;
 }
 
 export function createV2Service(member: Member, options: V2ServiceOptions): V2Http {
   const { config, env, errorToStatus } = options;
-  const port = MemberApi.forClients(member);
+  const api = MemberApi.forClients(member);
   const authenticator = new BasicAuthenticator(env.random);
   const counts = new StoreCounts();
-  const numbers = new SequenceNumbers();
+  const sequenceNumbers = new SequenceNumbers();
   const keys = createKeysRoute({
-    treeOf: (caller) => new KeyTree(caller, env.clock, numbers),
+    getTree: (caller) => new KeyTree(caller, env.clock, sequenceNumbers),
     wait: (caller, request) => waitForEvents(caller, env.clock, request),
     raftIndex: () => member.core.driver.basicStatus().commit,
     counts,
   });
   const stats = createStatsRoute({
-    statistics: () => statisticsOf(member, options),
+    statistics: () => getStatistics(member, options),
     counts,
     watchers: () => service.watchers,
   });
   const service: V2Http = new V2Http({
-    member: port,
-    authenticate: (authorization, client) => authenticator.memberFor(port, authorization, client),
+    member: api,
+    authenticate: (authorization, client) => authenticator.authenticate(api, authorization, client),
     routes: new Map([
       ["/v2/keys", keys],
-      [MEMBERS, membersRoute],
+      [MEMBERS_PATH, membersRoute],
       ["/v2/machines", machinesRoute],
-      [STATS, stats],
+      [STATS_PATH, stats],
       ["/v2/auth", authRoute],
     ]),
     errorToStatus,
     clock: env.clock,
-    reads: options.overload.reads,
+    reads: options.limits.reads,
     bodyBytesMax: FORM_SIZE_FACTOR * (config.maxRequestBytes + REQUEST_OVERHEAD_BYTES),
   });
   return service;
 }
 
-function statisticsOf(
+function getStatistics(
   { identity, core: { driver }, isLeader }: Member,
   { config, env: { clock }, peerTraffic }: V2ServiceOptions,
 ): MemberStatistics {

@@ -19,7 +19,7 @@ const ADDRESSES: Readonly<Record<string, string>> = {
   "10.0.0.9": "10.0.0.9",
 };
 
-const at = (...hosts: string[]): ServiceAddress[] => hosts.map((host) => ({ host, port: 2380 }));
+const srvRecords = (...hosts: string[]): ServiceAddress[] => hosts.map((host) => ({ host, port: 2380 }));
 
 /** Resolves the addresses above and the given services. `c.example` does not resolve yet. */
 function resolver(services: Readonly<Record<string, readonly ServiceAddress[]>>): Resolver {
@@ -39,13 +39,13 @@ interface DiscoveryInput {
   readonly services?: Readonly<Record<string, readonly ServiceAddress[]>>;
 }
 
-const ALL = { "etcd-server": at("a.example", "b.example", "c.example") };
+const ALL_RECORDS = { "etcd-server": srvRecords("a.example", "b.example", "c.example") };
 
 function discover({
   peerUrls = "http://10.0.0.1:2380",
   ...more
 }: DiscoveryInput = {}): Promise<InitialCluster> {
-  const { serviceName = "", services = ALL } = more;
+  const { serviceName = "", services = ALL_RECORDS } = more;
   const settings = { kind: "dns", domain: "example", serviceName } as const;
   const self = { name: "me", peerUrls: parseUrlList(peerUrls) };
   return discoverByDns(settings, self, silentLog, resolver(services));
@@ -72,7 +72,7 @@ test("members discovered through DNS start with the same log", async () => {
 });
 
 test("a record's service determines its scheme, and services may have a suffix", async () => {
-  const services = { "etcd-server-ssl-x": at("a.example"), "etcd-server-x": at("b.example") };
+  const services = { "etcd-server-ssl-x": srvRecords("a.example"), "etcd-server-x": srvRecords("b.example") };
   const { local, members } = await discover({
     peerUrls: "https://10.0.0.1:2380",
     serviceName: "x",
@@ -101,7 +101,7 @@ const rejections: [what: string, asked: DiscoveryInput, message: RegExp][] = [
   ],
   [
     "two records of one member",
-    { services: { "etcd-server": at("a.example", "10.0.0.1") } },
+    { services: { "etcd-server": srvRecords("a.example", "10.0.0.1") } },
     /have http:\/\/a\.example:2380, http:\/\/10\.0\.0\.1:2380 for/,
   ],
   ["two URLs", { peerUrls: "http://10.0.0.1:1,http://10.0.0.1:2" }, /exactly one URL/],

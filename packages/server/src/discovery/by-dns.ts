@@ -32,7 +32,7 @@ const SERVICES = [
   ["http", "etcd-server"],
 ] as const;
 
-export interface Advertised {
+export interface AdvertisedMember {
   readonly name: string;
   readonly peerUrls: readonly MemberUrl[];
 }
@@ -40,37 +40,37 @@ export interface Advertised {
 /** Rejects with StartError. */
 export async function discoverByDns(
   settings: DnsDiscovery,
-  { name, peerUrls }: Advertised,
+  { name, peerUrls }: AdvertisedMember,
   log: Log,
   resolver: Resolver = RESOLVER,
 ): Promise<InitialCluster> {
-  const [advertised, ...more] = peerUrls;
-  if (advertised === undefined || more.length > 0) {
+  const [advertised, ...extraUrls] = peerUrls;
+  if (advertised === undefined || extraUrls.length > 0) {
     throw new StartError(
       "with --discovery-srv, --initial-advertise-peer-urls must have exactly one URL, because each member has one SRV record",
     );
   }
   const urls = await lookUpPeerUrls(settings, log, resolver);
   const localAddress = await resolveAddress(advertised, resolver).catch((cause: unknown) => {
-    throw failure(toError(cause).message, cause);
+    throw setupError(toError(cause).message, cause);
   });
   // A host that does not resolve yet cannot be this one, so it belongs to another member.
   const addresses = await Promise.all(
     urls.map((url) => resolveAddress(url, resolver).catch(() => undefined)),
   );
-  const [own, ...duplicates] = urls.filter((_, position) => addresses[position] === localAddress);
-  if (own === undefined) {
-    throw failure(`cannot find local etcd member ${quote(name)} in SRV records`);
+  const [localUrl, ...duplicates] = urls.filter((_, position) => addresses[position] === localAddress);
+  if (localUrl === undefined) {
+    throw setupError(`cannot find local etcd member ${quote(name)} in SRV records`);
   }
-  if (duplicates.length > 0 || own.scheme !== advertised.scheme) {
-    const found = [own, ...duplicates].map((url) => url.text).join(", ");
-    throw failure(`SRV records have ${found} for the expected peer ${advertised.text}`);
+  if (duplicates.length > 0 || localUrl.scheme !== advertised.scheme) {
+    const found = [localUrl, ...duplicates].map((url) => url.text).join(", ");
+    throw setupError(`SRV records have ${found} for the expected peer ${advertised.text}`);
   }
   const members = urls.map(({ text }): InitialMember => ({ name: "", peerURLs: [text] }));
-  return { members, local: members[urls.indexOf(own)]! };
+  return { members, local: members[urls.indexOf(localUrl)]! };
 }
 
-function failure(reason: string, cause?: unknown): StartError {
+function setupError(reason: string, cause?: unknown): StartError {
   return new StartError(`error setting up initial cluster: ${reason}`, { cause });
 }
 
@@ -93,7 +93,7 @@ async function lookUpPeerUrls(
   }
   const found = urls.map((url) => url.text);
   log.info("got bootstrap from DNS for etcd-server", { "discovery-srv": domain, found, failures });
-  if (urls.length === 0) throw failure(failures.join("\n"));
+  if (urls.length === 0) throw setupError(failures.join("\n"));
   return urls;
 }
 

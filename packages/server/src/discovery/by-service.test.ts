@@ -7,12 +7,12 @@ import { createNodeEnv } from "../env/node-env.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 import type { InitialCluster } from "../member/bootstrap/bootstrap.ts";
 import { discoverByService } from "./by-service.ts";
-import { MEMBERS, serveDiscovery, TOKEN } from "./testing/discovery-service.ts";
+import { MEMBERS_PREFIX, serveDiscovery, TOKEN } from "./testing/discovery-service.ts";
 
 function discover(
   endpoint: string,
   url: string,
-  more: { readonly settings?: Partial<ServiceDiscovery>; readonly log?: Env["log"] } = {},
+  overrides: { readonly settings?: Partial<ServiceDiscovery>; readonly log?: Env["log"] } = {},
 ): Promise<InitialCluster> {
   const settings: ServiceDiscovery = {
     kind: "service",
@@ -29,9 +29,9 @@ function discover(
     trustedCaFile: "",
     user: "",
     password: "",
-    ...more.settings,
+    ...overrides.settings,
   };
-  const env = { ...createNodeEnv({ logLevel: "fatal" }), log: more.log ?? silentLog };
+  const env = { ...createNodeEnv({ logLevel: "fatal" }), log: overrides.log ?? silentLog };
   return discoverByService(settings, { name: "default", peerURLs: [url] }, env);
 }
 
@@ -63,7 +63,7 @@ test("a member that registers after the cluster is full logs that the token was 
 
 test("invalid registrations from other members and missing files are reported", () =>
   serveDiscovery("2", async ({ client, endpoint }) => {
-    await client.kv.put({ key: `${MEMBERS}x`, value: "x=nonsense" });
+    await client.kv.put({ key: `${MEMBERS_PREFIX}x`, value: "x=nonsense" });
     const missing = join(import.meta.dirname, "missing.pem");
     const reasons: [string, Partial<ServiceDiscovery>][] = [
       ["discovery: invalid peer URL", {}],

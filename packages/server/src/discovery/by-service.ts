@@ -11,13 +11,13 @@ import { openServiceClient } from "./service-client.ts";
 /** Rejects with StartError. */
 export async function discoverByService(
   settings: ServiceDiscovery,
-  own: InitialMember,
+  localMember: InitialMember,
   env: Env,
 ): Promise<InitialCluster> {
   env.log.info("Bootstrapping cluster using v3 discovery.");
-  const memberId = computeMemberId(own.peerURLs, settings.token);
+  const memberId = computeMemberId(localMember.peerURLs, settings.token);
   try {
-    const registered = await register(settings, { ...own, id: formatId(memberId) }, env);
+    const registered = await register(settings, { ...localMember, id: formatId(memberId) }, env);
     const members = registered.flatMap(parseRegistration);
     const self = members.find(
       ({ peerURLs }) => computeMemberId(peerURLs, settings.token) === memberId,

@@ -7,7 +7,7 @@ import { silentLog } from "../env/testing/silent-log.ts";
 import { Registry } from "./registry.ts";
 import {
   type DiscoveryService,
-  MEMBERS,
+  MEMBERS_PREFIX,
   serveDiscovery,
   SIZE_KEY,
   TOKEN,
@@ -28,9 +28,9 @@ test("the first members to register see the same membership, and later ones are 
   serveDiscovery("3", async (service) => {
     const names = ["e", "d", "c", "b", "a"];
     const results = await Promise.allSettled(names.map((name) => join(service, name)));
-    const joined = results.flatMap((end) => (end.status === "fulfilled" ? [end.value] : []));
-    const rejected = results.flatMap((end) =>
-      end.status === "rejected" ? [String(end.reason)] : [],
+    const joined = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+    const rejected = results.flatMap((result) =>
+      result.status === "rejected" ? [String(result.reason)] : [],
     );
     assert.equal(joined.length, 3);
     assert.equal(joined[0]!.length, 3);
@@ -62,7 +62,7 @@ test("a cluster without a valid size cannot be joined", () =>
 
 test("invalid registrations are not counted", () =>
   serveDiscovery("1", async (service) => {
-    await service.client.kv.put({ key: `${MEMBERS}x`, value: "nonsense" });
+    await service.client.kv.put({ key: `${MEMBERS_PREFIX}x`, value: "nonsense" });
     assert.deepEqual(await join(service, "a"), ["a=http://a:1"]);
   }));
 

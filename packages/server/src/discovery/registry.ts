@@ -88,7 +88,7 @@ export class Registry {
 
   /** Reads the registrations. Rejects if the cluster is full and `key` is not among its members. */
   async #checkCluster(key: string): Promise<RegistryState> {
-    const size = await this.#size();
+    const size = await this.#readSize();
     const range = prefixRange(this.#membersPrefix);
     const { kvs, header } = await this.#client.kv.range(range, this.#callOptions);
     kvs.sort((a, b) => a.createRevision - b.createRevision);
@@ -100,7 +100,7 @@ export class Registry {
     return { size, members, revision: header?.revision ?? 0 };
   }
 
-  async #size(): Promise<number> {
+  async #readSize(): Promise<number> {
     const entry = await this.#client.kv.get(this.#sizeKey, this.#callOptions);
     if (entry === undefined) throw new RegistryError("discovery: size key not found");
     const text = toText(entry.value);

@@ -14,8 +14,8 @@ async function tlsOptions(settings: ServiceDiscovery, fs: FileSystem): Promise<T
   }
   const served = { certFile: "", keyFile: "", crlFile: "" };
   const files = { ...served, dialCertFile: certFile, dialKeyFile: keyFile, trustedCaFile };
-  const { dialed, ca } = toCertificates(await readContents(fs, files), files);
-  return { ...dialed, ca, insecureSkipVerify: skipsVerification };
+  const { dialPair, ca } = toCertificates(await readContents(fs, files), files);
+  return { ...dialPair, ca, insecureSkipVerify: skipsVerification };
 }
 
 /** The client connects lazily. Rejects with CertificateError if the TLS files are unusable. */

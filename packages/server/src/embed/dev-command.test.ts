@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stripVTControlCharacters } from "node:util";
 import { JsonLog } from "../env/json-log.ts";
-import { readableLine } from "./dev-command.ts";
+import { formatLogLine } from "./dev-command.ts";
 
 function lines(hasColors: boolean): string[] {
   const written: string[] = [];
@@ -10,7 +10,7 @@ function lines(hasColors: boolean): string[] {
     clock: { wallMs: () => 1_500 },
     level: "info",
     format: "console",
-    write: (line) => void written.push(readableLine(line, { name: "m2", index: 1 }, hasColors)),
+    write: (line) => void written.push(formatLogLine(line, { name: "m2", index: 1 }, hasColors)),
   });
   log.info("became leader", { term: 2 });
   log.warn("slow disk");
@@ -31,5 +31,5 @@ test("colors do not change the text", () => {
 });
 
 test("a line in another format is unchanged", () => {
-  assert.equal(readableLine("as it is\n", { name: "m1", index: 0 }, false), "m1 as it is\n");
+  assert.equal(formatLogLine("as it is\n", { name: "m1", index: 0 }, false), "m1 as it is\n");
 });

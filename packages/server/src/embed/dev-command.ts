@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
-import { isFree } from "../env/free-ports.ts";
+import { isPortFree } from "../env/free-ports.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { type MemberOptions, type RunningMember, startCluster } from "./start-member.ts";
 
@@ -14,7 +14,7 @@ const PORT_STEP = 10_000;
 
 export const COMMAND: Subcommand = {
   words: "dev",
-  own: true,
+  extension: true,
   summary:
     "Start a development cluster. Ctrl-C stops it and deletes its data, unless --data-dir is set.",
   flags: [
@@ -58,14 +58,14 @@ async function memberOptions(flags: FlagSet): Promise<MemberOptions[]> {
   const dataDir = flags.get("data-dir", "string");
   if (dataDir !== "") mkdirSync(resolve(dataDir), { recursive: true, mode: 0o700 });
   const options: MemberOptions[] = [];
-  for (let at = 0; at < count; at++) {
-    const name = `m${at + 1}`;
+  for (let index = 0; index < count; index++) {
+    const name = `m${index + 1}`;
     options.push({
       name,
-      ...(await ports(flags.get("port", "uint") + at * PORT_STEP, dataDir !== "")),
+      ...(await choosePorts(flags.get("port", "uint") + index * PORT_STEP, dataDir !== "")),
       ...(dataDir === "" ? {} : { dataDir: join(resolve(dataDir), name) }),
       ...(flags.get("verbose", "bool")
-        ? { onLog: (line) => logTo({ name, index: at }, line) }
+        ? { onLog: (line) => printLogLine({ name, index }, line) }
         : {}),
       flags: { "log-format": "console" },
     });
@@ -77,15 +77,15 @@ async function memberOptions(flags: FlagSet): Promise<MemberOptions[]> {
  * Members with temporary data fall back to free ports if the default ones are in use. Members with persistent
  * data must find each other at the same addresses after a restart, so their ports are fixed.
  */
-async function ports(clientPort: number, isFixed: boolean): Promise<Partial<MemberOptions>> {
+async function choosePorts(clientPort: number, isFixed: boolean): Promise<Partial<MemberOptions>> {
   const peerPort = clientPort + 1;
   if (isFixed) return { clientPort, peerPort };
-  return (await isFree(clientPort)) && (await isFree(peerPort)) ? { clientPort, peerPort } : {};
+  return (await isPortFree(clientPort)) && (await isPortFree(peerPort)) ? { clientPort, peerPort } : {};
 }
 
-function logTo(member: LogSource, line: string): void {
+function printLogLine(member: LogSource, line: string): void {
   const { stderr } = process;
-  process.stderr.write(readableLine(line, member, stderr.isTTY && stderr.hasColors()));
+  process.stderr.write(formatLogLine(line, member, stderr.isTTY && stderr.hasColors()));
 }
 
 function banner(members: readonly RunningMember[], dataDir: string): string {
@@ -105,15 +105,15 @@ interface LogSource {
 }
 
 /** Turns a line in console format into `name time level message fields caller`. */
-export function readableLine(line: string, { name, index }: LogSource, hasColors: boolean): string {
-  const paint = (color: string | undefined, text: string): string =>
+export function formatLogLine(line: string, { name, index }: LogSource, hasColors: boolean): string {
+  const colorize = (color: string | undefined, text: string): string =>
     hasColors && color !== undefined ? `${color}${text}${RESET}` : text;
-  const member = paint(NAME_COLORS[index % NAME_COLORS.length], name);
+  const member = colorize(NAME_COLORS[index % NAME_COLORS.length], name);
   const [, time, level = "", caller = "", rest = ""] =
     /^\S+T(\S+?)\d{3}Z\t(\w+)\t([^\t]*)\t([\s\S]*)\n$/.exec(line) ?? [];
   if (time === undefined) return `${member} ${line}`;
   const [message = "", ...fields] = rest.split("\t");
-  const source = paint(DIM, caller);
-  const text = [paint(LEVEL_COLORS[level], `${level.padEnd(5)} ${message}`), ...fields].join("  ");
-  return `${member} ${paint(DIM, time)} ${text}  ${source}\n`;
+  const source = colorize(DIM, caller);
+  const text = [colorize(LEVEL_COLORS[level], `${level.padEnd(5)} ${message}`), ...fields].join("  ");
+  return `${member} ${colorize(DIM, time)} ${text}  ${source}\n`;
 }

@@ -9,8 +9,8 @@ import type { LogFormat, LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { configInput } from "./config-input.ts";
-import { freePorts } from "../env/free-ports.ts";
+import { loadConfigInput } from "./config-input.ts";
+import { findFreePorts } from "../env/free-ports.ts";
 
 export interface MemberOptions {
   /** Default: `default`, or `m1`, `m2`, … in a cluster. */
@@ -46,7 +46,7 @@ export interface RunningMember {
 }
 
 /** The ports and the directory of a member that is not running yet. */
-interface Plan {
+interface MemberPlan {
   readonly name: string;
   readonly clientPort: number;
   readonly peerPort: number;
@@ -68,19 +68,19 @@ export async function startMember(options: MemberOptions = {}): Promise<RunningM
 export async function startCluster(
   members: readonly MemberOptions[],
 ): Promise<readonly RunningMember[]> {
-  const ports = await freePorts(members.length * 2);
-  const plans: Plan[] = [];
-  for (const [at, options] of members.entries()) {
+  const ports = await findFreePorts(members.length * 2);
+  const plans: MemberPlan[] = [];
+  for (const [index, options] of members.entries()) {
     plans.push({
-      name: options.name ?? `m${at + 1}`,
-      clientPort: options.clientPort ?? ports[at * 2]!,
-      peerPort: options.peerPort ?? ports[at * 2 + 1]!,
+      name: options.name ?? `m${index + 1}`,
+      clientPort: options.clientPort ?? ports[index * 2]!,
+      peerPort: options.peerPort ?? ports[index * 2 + 1]!,
       dataDir: resolve(options.dataDir ?? (await mkdtemp(join(tmpdir(), "kvorum-")))),
       isTemporary: options.dataDir === undefined,
       options,
     });
   }
-  const initialCluster = plans.map((plan) => `${plan.name}=${urlOf(plan.peerPort)}`).join(",");
+  const initialCluster = plans.map((plan) => `${plan.name}=${loopbackUrl(plan.peerPort)}`).join(",");
   const starts = plans.map((plan) => start(plan, initialCluster));
   const results = await Promise.allSettled(starts);
   const failed = results.find((result) => result.status === "rejected");
@@ -92,7 +92,7 @@ export async function startCluster(
   throw failed.reason;
 }
 
-async function start(plan: Plan, initialCluster: string): Promise<RunningMember> {
+async function start(plan: MemberPlan, initialCluster: string): Promise<RunningMember> {
   const { name, dataDir, isTemporary, options } = plan;
   const ended = createDeferred<Error | undefined>();
   let daemon: Daemon | undefined;
@@ -101,7 +101,7 @@ async function start(plan: Plan, initialCluster: string): Promise<RunningMember>
     if (isTemporary) await rm(dataDir, { recursive: true, force: true });
   };
   try {
-    const config = await configOf(plan, initialCluster);
+    const config = await createConfig(plan, initialCluster);
     const env = createNodeEnv({
       logLevel: config.logLevel as LogLevel,
       logFormat: config.logFormat as LogFormat,
@@ -117,8 +117,8 @@ async function start(plan: Plan, initialCluster: string): Promise<RunningMember>
   return {
     name,
     endpoint: `127.0.0.1:${plan.clientPort}`,
-    clientUrl: urlOf(plan.clientPort),
-    peerUrl: urlOf(plan.peerPort),
+    clientUrl: loopbackUrl(plan.clientPort),
+    peerUrl: loopbackUrl(plan.peerPort),
     dataDir,
     ended: ended.promise,
     stop: () => (stopping ??= stop()),
@@ -129,9 +129,9 @@ function failStart(failure: Error | undefined): never {
   throw failure ?? new Error("the member was removed from its cluster");
 }
 
-async function configOf(plan: Plan, initialCluster: string): Promise<Config> {
-  const clientUrl = urlOf(plan.clientPort);
-  const peerUrl = urlOf(plan.peerPort);
+async function createConfig(plan: MemberPlan, initialCluster: string): Promise<Config> {
+  const clientUrl = loopbackUrl(plan.clientPort);
+  const peerUrl = loopbackUrl(plan.peerPort);
   const flags = {
     name: plan.name,
     "data-dir": plan.dataDir,
@@ -143,12 +143,12 @@ async function configOf(plan: Plan, initialCluster: string): Promise<Config> {
     ...plan.options.flags,
   };
   const argv = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-  const result = parseConfig(await configInput(argv, {}));
+  const result = parseConfig(await loadConfigInput(argv, {}));
   if (result.kind === "run") return result.config;
   const reason = result.notices.at(-1)?.fields["error"];
   throw new ValueError(typeof reason === "string" ? reason : result.stderr.split("\n", 1)[0]!);
 }
 
-function urlOf(port: number): string {
+function loopbackUrl(port: number): string {
   return `http://127.0.0.1:${port}`;
 }

@@ -42,7 +42,7 @@ function reserveBytes(space: DiskSpace): number {
 }
 
 /** True if more space is free than any single operation of a member needs. */
-function hasPlenty({ freeBytes, totalBytes }: DiskSpace): boolean {
+function hasAmpleSpace({ freeBytes, totalBytes }: DiskSpace): boolean {
   return freeBytes >= Math.min(GIB, totalBytes / 4);
 }
 
@@ -161,16 +161,16 @@ export class DiskSpaceMonitor {
 
   async #retry<T>(
     attempt: () => Promise<T>,
-    first: unknown,
+    firstError: unknown,
     spuriousErrorsMax: number,
   ): Promise<T> {
     const { clock, log } = this.#options.env;
-    let error = first;
+    let error = firstError;
     let isReported = false;
     for (let spuriousErrors = 0; ; ) {
       const space = await this.#querySpace();
       const isSpurious =
-        space !== undefined && hasPlenty(space) && !(error instanceof OutOfSpaceError);
+        space !== undefined && hasAmpleSpace(space) && !(error instanceof OutOfSpaceError);
       spuriousErrors = isSpurious ? spuriousErrors + 1 : 0;
       const canWait = space !== undefined || this.#isUnmeasurable;
       if (!canWait || spuriousErrors > spuriousErrorsMax || this.#isStopped) throw error;

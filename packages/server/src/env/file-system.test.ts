@@ -14,7 +14,7 @@ import { nodeClock } from "./node-env.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
 import { fileSystemConformance } from "./testing/file-system-conformance.ts";
 
-const nothing = (): Promise<void> => Promise.resolve();
+const noop = (): Promise<void> => Promise.resolve();
 
 /** Unlike the real clock's timers, these keep the process alive, so that pending file operations can complete. */
 const clock: Clock = {
@@ -29,7 +29,7 @@ fileSystemConformance("memory", () =>
   Promise.resolve({
     fs: new MemoryFileSystem({ clock, latencyMs: () => 0 }),
     root: "",
-    cleanUp: nothing,
+    cleanUp: noop,
   }),
 );
 
@@ -37,7 +37,7 @@ fileSystemConformance("fault", () =>
   Promise.resolve({
     fs: new FaultFileSystem(new MemoryFileSystem({ clock: nodeClock })),
     root: ".",
-    cleanUp: nothing,
+    cleanUp: noop,
   }),
 );
 
@@ -46,22 +46,22 @@ fileSystemConformance("node", async () => {
   return { fs: new NodeFileSystem(), root, cleanUp: () => rm(root, { recursive: true }) };
 });
 
-const writable = { access: "read-write", create: "may" } as const;
-const full = (byte: number, length = 512): Uint8Array => new Uint8Array(length).fill(byte);
+const writable = { access: "read-write", create: "if-missing" } as const;
+const filled = (byte: number, length = 512): Uint8Array => new Uint8Array(length).fill(byte);
 
 /** Creates a file of 8 durable sectors filled with ones. */
-async function durableFile(fs: MemoryFileSystem): Promise<File> {
+async function createDurableFile(fs: MemoryFileSystem): Promise<File> {
   const file = await fs.open("f", writable);
-  await file.write(full(1, 4096), 0);
+  await file.write(filled(1, 4096), 0);
   await file.datasync();
   await fs.syncDirectory("");
   return file;
 }
 
-async function sectorsAfter(fs: MemoryFileSystem): Promise<number[]> {
+async function readSectors(fs: MemoryFileSystem): Promise<number[]> {
   const content = await readFile(fs, "f");
-  return Array.from({ length: content.length / 512 }, (_, at) => {
-    const sector = content.subarray(at * 512, (at + 1) * 512);
+  return Array.from({ length: content.length / 512 }, (_, index) => {
+    const sector = content.subarray(index * 512, (index + 1) * 512);
     assert.ok(sector.every((byte) => byte === sector[0]));
     return sector[0]!;
   });
@@ -71,10 +71,10 @@ test("a crash keeps, loses or zeroes each unsynced sector independently", async 
   const seen = new Set<string>();
   for (let seed = 0; seed < 40; seed++) {
     const fs = new MemoryFileSystem({ clock: nodeClock });
-    const file = await durableFile(fs);
-    await file.write(full(2, 1536), 1024);
+    const file = await createDurableFile(fs);
+    await file.write(filled(2, 1536), 1024);
     fs.crash("random", new Prng(seed));
-    const sectors = await sectorsAfter(fs);
+    const sectors = await readSectors(fs);
     assert.deepEqual([...sectors.slice(0, 2), ...sectors.slice(5)], [1, 1, 1, 1, 1]);
     seen.add(sectors.slice(2, 5).join(""));
   }
@@ -92,40 +92,40 @@ test("a crash can be configured to lose or keep all unsynced data", async () => 
   ];
   for (const [outcome, expected] of outcomes) {
     const fs = new MemoryFileSystem({ clock: nodeClock });
-    const file = await durableFile(fs);
-    await file.write(full(2), 0);
+    const file = await createDurableFile(fs);
+    await file.write(filled(2), 0);
     fs.crash(outcome, new Prng(1));
-    assert.equal((await sectorsAfter(fs))[0], expected);
+    assert.equal((await readSectors(fs))[0], expected);
   }
 });
 
 test("a completed sync covers the writes made before it was called", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
-  const file = await durableFile(fs);
-  await file.write(full(2), 0);
+  const file = await createDurableFile(fs);
+  await file.write(filled(2), 0);
   await file.datasync();
-  await file.write(full(3), 512);
+  await file.write(filled(3), 512);
   void file.datasync();
   fs.crash("lost", new Prng(1));
-  assert.deepEqual((await sectorsAfter(fs)).slice(0, 3), [2, 1, 1]);
+  assert.deepEqual((await readSectors(fs)).slice(0, 3), [2, 1, 1]);
 });
 
 test("a write to a file opened for durable writes is durable when it completes", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
-  await (await durableFile(fs)).close();
+  await (await createDurableFile(fs)).close();
   const file = await fs.open("f", { access: "read-write", dataSync: true });
-  await file.write(full(5), 1024);
+  await file.write(filled(5), 1024);
   fs.crash("lost", new Prng(1));
-  assert.equal((await sectorsAfter(fs))[2], 5);
+  assert.equal((await readSectors(fs))[2], 5);
 });
 
 test("directory entries are durable after a directory sync, and a rename is atomic", async () => {
   const seen = new Set<string>();
   for (let seed = 0; seed < 30; seed++) {
     const fs = new MemoryFileSystem({ clock: nodeClock });
-    await replaceFile(fs, "", "pointer", full(1));
+    await replaceFile(fs, "", "pointer", filled(1));
     const file = await fs.open("next", writable);
-    await file.write(full(2), 0);
+    await file.write(filled(2), 0);
     await file.sync();
     await fs.rename("next", "pointer");
     fs.crash("random", new Prng(seed));
@@ -137,19 +137,19 @@ test("directory entries are durable after a directory sync, and a rename is atom
 
 test("a crash invalidates open files and in-flight calls", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
-  const file = await durableFile(fs);
+  const file = await createDurableFile(fs);
   let settled = 0;
   const count = (): void => {
     settled += 1;
   };
-  file.write(full(2), 0).then(count, count);
+  file.write(filled(2), 0).then(count, count);
   fs.crash("kept", new Prng(1));
-  file.write(full(3), 0).then(count, count);
+  file.write(filled(3), 0).then(count, count);
   await new Promise((resolve) => {
     setImmediate(resolve);
   });
   assert.equal(settled, 0);
-  assert.equal((await sectorsAfter(fs))[0], 2);
+  assert.equal((await readSectors(fs))[0], 2);
 });
 
 test("a fault is injected only at the n-th matching operation", async () => {
@@ -160,8 +160,8 @@ test("a fault is injected only at the n-th matching operation", async () => {
   await assert.rejects(file.datasync(), { code: "EIO" });
   await file.datasync();
   fs.decide = faultAt(0, { kind: "short", bytes: 3 }, ({ kind, path }) => kind + path === "writef");
-  assert.equal(await file.write(full(7), 0), 3);
+  assert.equal(await file.write(filled(7), 0), 3);
   fs.decide = faultAt(0, { kind: "short", bytes: 3 }, ({ kind }) => kind === "write");
-  await writeFully(file, full(7), 0);
-  assert.deepEqual(await readFile(fs, "f"), full(7));
+  await writeFully(file, filled(7), 0);
+  assert.deepEqual(await readFile(fs, "f"), filled(7));
 });

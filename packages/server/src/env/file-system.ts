@@ -19,7 +19,7 @@ export interface OpenOptions {
   /** Default `read`. */
   readonly access?: "read" | "read-write";
   /** `must` fails with `EEXIST` if the file exists; `may` creates it if needed. Default: never create. */
-  readonly create?: "must" | "may";
+  readonly create?: "exclusive" | "if-missing";
   /** Truncates an existing file to length 0. */
   readonly truncate?: boolean;
   /** Permission bits of a created file. Default `0o600`. */
@@ -77,7 +77,7 @@ export interface FileSystem {
   rename(from: string, to: string): Promise<void>;
   /**
    * Creates a hard link, which is durable once its directory is synced. Rejects with `EEXIST` if `to` exists,
-   * or with a code in `noLinkCodes` if the file system does not support hard links.
+   * or with a code in `LINK_UNSUPPORTED_CODES` if the file system does not support hard links.
    */
   link(from: string, to: string): Promise<void>;
   unlink(path: string): Promise<void>;
@@ -92,13 +92,13 @@ export interface FileSystem {
    * Changes the owner of a directory and its files to the owner of `referencePath`. This covers files created by other
    * code, such as the storage engine. Undefined if all files always belong to the current user.
    */
-  matchOwner?(directory: string, like?: string): Promise<void>;
+  matchOwner?(directory: string, referencePath?: string): Promise<void>;
   /** When resolved, creations, renames and removals of entries of this directory are durable. */
   syncDirectory(path: string): Promise<void>;
 }
 
 /** The error codes of file systems that do not support hard links. */
-export const noLinkCodes: ReadonlySet<string | undefined> = new Set([
+export const LINK_UNSUPPORTED_CODES: ReadonlySet<string | undefined> = new Set([
   "EPERM",
   "ENOSYS",
   "ENOTSUP",

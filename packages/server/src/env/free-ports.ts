@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 
 /** Returns free ports on 127.0.0.1. All are bound at the same time, so they are distinct. */
-export async function freePorts(count: number): Promise<number[]> {
+export async function findFreePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer());
   try {
     const listening = servers.map((server) => once(server, "listening"));
@@ -14,7 +14,7 @@ export async function freePorts(count: number): Promise<number[]> {
   }
 }
 
-export async function isFree(port: number, host = "127.0.0.1"): Promise<boolean> {
+export async function isPortFree(port: number, host = "127.0.0.1"): Promise<boolean> {
   const server = createServer();
   try {
     server.listen(port, host);

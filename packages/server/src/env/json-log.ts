@@ -35,44 +35,44 @@ export class JsonLog implements Log {
   }
 
   debug(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#line("debug", msg, fields, site);
+    this.#writeLine("debug", msg, fields, site);
   }
 
   info(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#line("info", msg, fields, site);
+    this.#writeLine("info", msg, fields, site);
   }
 
   warn(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#line("warn", msg, fields, site);
+    this.#writeLine("warn", msg, fields, site);
   }
 
   error(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#line("error", msg, fields, site);
+    this.#writeLine("error", msg, fields, site);
   }
 
   fatal(msg: string, fields?: LogFields, site?: CallSite): void {
-    this.#line("fatal", msg, fields, site);
+    this.#writeLine("fatal", msg, fields, site);
   }
 
   enabled(level: LogLevel): boolean {
     return SEVERITY[level] >= SEVERITY[this.#options.level];
   }
 
-  #line(level: LogLevel, msg: string, fields?: LogFields, site?: CallSite): void {
+  #writeLine(level: LogLevel, msg: string, fields?: LogFields, site?: CallSite): void {
     if (!this.enabled(level)) return;
     const ts = formatTimestamp(this.#options.clock.wallMs());
     // Skip two stack frames: this method and the public one.
     const caller = formatCaller(site ?? captureCallSite(2));
     const line =
       this.#options.format === "console"
-        ? [ts, level, caller, msg].join("\t") + context(fields)
-        : JSON.stringify({ level, ts, caller, msg, ...fields }, printable);
+        ? [ts, level, caller, msg].join("\t") + formatConsoleFields(fields)
+        : JSON.stringify({ level, ts, caller, msg, ...fields }, jsonReplacer);
     this.#options.write(`${line}\n`);
   }
 }
 
 /** A stack trace keeps its line breaks, because the console format is for human readers. */
-function context(fields: LogFields = {}): string {
+function formatConsoleFields(fields: LogFields = {}): string {
   const { stacktrace, ...others } = fields;
   const json = Object.keys(others).length === 0 ? "" : `\t${spacedJson(others)}`;
   return typeof stacktrace === "string" ? `${json}\n${stacktrace}` : json;
@@ -80,22 +80,22 @@ function context(fields: LogFields = {}): string {
 
 /** One line with a space after each colon and comma; line breaks within strings are escaped. */
 function spacedJson(value: unknown): string {
-  return JSON.stringify(value, printable, 1).replaceAll(/,\n */g, ", ").replaceAll(/\n */g, "");
+  return JSON.stringify(value, jsonReplacer, 1).replaceAll(/,\n */g, ", ").replaceAll(/\n */g, "");
 }
 
 /**
  * A `JSON.stringify` replacer. It reads bytes from `this[name]`, because `toJSON` has already turned a `Buffer` into a
  * list of numbers in `value`.
  */
-function printable(this: Record<string, unknown>, name: string, value: unknown): unknown {
+function jsonReplacer(this: Record<string, unknown>, name: string, value: unknown): unknown {
   if (typeof value === "bigint") return value.toString();
   if (value instanceof Error) {
-    return value.cause === undefined ? value.message : `${value.message}: ${text(value.cause)}`;
+    return value.cause === undefined ? value.message : `${value.message}: ${formatCause(value.cause)}`;
   }
   const raw = this[name];
   return raw instanceof Uint8Array ? Buffer.from(raw).toString("base64") : value;
 }
 
-function text(cause: unknown): string {
+function formatCause(cause: unknown): string {
   return cause instanceof Error ? cause.message : String(cause);
 }

@@ -166,7 +166,7 @@ export class MemoryFileSystem implements FileSystem {
     const { parent, name } = this.#locate(path, "open");
     const found = parent.entries.get(name);
     if (found === undefined) return this.#createNode(path, parent, name, options);
-    if (options.create === "must") throw new FileSystemError("EEXIST", "open", path);
+    if (options.create === "exclusive") throw new FileSystemError("EEXIST", "open", path);
     if (found.kind === "directory") throw new FileSystemError("EISDIR", "open", path);
     if (options.truncate === true) found.truncate(0);
     return found;
@@ -181,7 +181,7 @@ export class MemoryFileSystem implements FileSystem {
 
   #find(path: string, operation: string): Node {
     let node: Node = this.#root;
-    for (const name of partsOf(path)) {
+    for (const name of splitPath(path)) {
       if (node.kind !== "directory") throw new FileSystemError("ENOTDIR", operation, path);
       const next: Node | undefined = node.entries.get(name);
       if (next === undefined) throw new FileSystemError("ENOENT", operation, path);
@@ -197,14 +197,14 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   #locate(path: string, operation: string): { parent: DirectoryNode; name: string } {
-    const parts = partsOf(path);
+    const parts = splitPath(path);
     const name = parts.pop();
     if (name === undefined) throw new FileSystemError("EINVAL", operation, path);
     return { parent: this.#directory(parts.join("/"), operation), name };
   }
 }
 
-function partsOf(path: string): string[] {
+function splitPath(path: string): string[] {
   return path.split("/").filter((part) => part !== "" && part !== ".");
 }
 
@@ -243,10 +243,10 @@ export class MemoryFile implements File {
   async writev(parts: readonly Uint8Array[], position: number): Promise<number> {
     const finish = await this.#run("write", () => {
       this.#assertWritable();
-      let at = position;
+      let offset = position;
       for (const part of parts) {
-        this.#node.write(part, at);
-        at += part.length;
+        this.#node.write(part, offset);
+        offset += part.length;
       }
       return this.#options.dataSync === true ? this.#node.beginSync() : undefined;
     });

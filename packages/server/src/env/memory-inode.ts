@@ -57,10 +57,10 @@ export class FileNode {
 
   /** Starts a sync of the currently dirty sectors. The returned function completes it and makes them durable. */
   beginSync(): () => void {
-    const upTo = this.#writes;
+    const lastWrite = this.#writes;
     const size = this.size;
     return () => {
-      this.#persist(upTo, size);
+      this.#persist(lastWrite, size);
     };
   }
 
@@ -98,34 +98,34 @@ export class FileNode {
     }
   }
 
-  #persist(upTo: number, size: number): void {
+  #persist(lastWrite: number, size: number): void {
     for (const [sector, write] of this.#dirty) {
       const start = sector * SECTOR_BYTES;
       this.#reserveDurable(start + SECTOR_BYTES);
       this.content.copy(this.#durable, start, start, start + SECTOR_BYTES);
-      if (write <= upTo) this.#dirty.delete(sector);
+      if (write <= lastWrite) this.#dirty.delete(sector);
     }
     this.#durableSize = size;
   }
 
   #markDirty(start: number, end: number): void {
     this.#writes += 1;
-    for (let at = Math.floor(start / SECTOR_BYTES); at * SECTOR_BYTES < end; at++) {
-      this.#dirty.set(at, this.#writes);
+    for (let sector = Math.floor(start / SECTOR_BYTES); sector * SECTOR_BYTES < end; sector++) {
+      this.#dirty.set(sector, this.#writes);
     }
   }
 
   #reserve(size: number): void {
-    this.content = grown(this.content, size);
+    this.content = growBuffer(this.content, size);
   }
 
   #reserveDurable(size: number): void {
-    this.#durable = grown(this.#durable, size);
+    this.#durable = growBuffer(this.#durable, size);
   }
 }
 
 /** Returns a buffer of at least `size` bytes with the same content, padded with zeros. Grows by doubling. */
-function grown(buffer: Buffer, size: number): Buffer {
+function growBuffer(buffer: Buffer, size: number): Buffer {
   if (size <= buffer.length) return buffer;
   const result = Buffer.alloc(Math.max(size, buffer.length * 2, SECTOR_BYTES));
   buffer.copy(result);
@@ -166,8 +166,8 @@ export class DirectoryNode {
 
   crash(outcome: CrashOutcome, prng: Prng): void {
     const count = this.#changes.length;
-    const kept = outcome === "random" ? prng.nextInt(count + 1) : outcome === "kept" ? count : 0;
-    for (const change of this.#changes.slice(0, kept)) {
+    const survivingCount = outcome === "random" ? prng.nextInt(count + 1) : outcome === "kept" ? count : 0;
+    for (const change of this.#changes.slice(0, survivingCount)) {
       applyChange(this.#durable, change);
     }
     this.#changes = [];

@@ -5,7 +5,7 @@ import { JsonLog } from "./json-log.ts";
 import { createNodeEnv, nodeClock, nodeRandom } from "./node-env.ts";
 import { formatFileStamp, formatTimestamp } from "./timestamp.ts";
 
-function logTo(lines: string[], level: LogLevel): JsonLog {
+function createLog(lines: string[], level: LogLevel): JsonLog {
   const write = (line: string): void => {
     lines.push(line);
   };
@@ -17,7 +17,7 @@ const withoutCaller = (line: string): string =>
 
 test("a line is one JSON object with level, ts, caller and msg first", () => {
   const lines: string[] = [];
-  const log = logTo(lines, "info");
+  const log = createLog(lines, "info");
   log.info("hello", { id: 0xffff_ffff_ffff_ffffn, error: new Error("bad"), data: Buffer.of(1, 2) });
   assert.equal(
     withoutCaller(lines[0]!),
@@ -45,7 +45,7 @@ test("a console line has tab-separated columns, followed by its fields as JSON",
 
 test("a log at level dpanic still writes fatal lines", () => {
   const lines: string[] = [];
-  const log = logTo(lines, "dpanic");
+  const log = createLog(lines, "dpanic");
   log.error("a");
   log.fatal("b");
   assert.equal(lines.length, 1);
@@ -53,7 +53,7 @@ test("a log at level dpanic still writes fatal lines", () => {
 
 test("lines below the level are dropped", () => {
   const lines: string[] = [];
-  const log = logTo(lines, "error");
+  const log = createLog(lines, "error");
   log.debug("a");
   log.info("b");
   log.warn("c");
@@ -69,7 +69,7 @@ test("lines below the level are dropped", () => {
 
 test("an error is logged with its cause", () => {
   const lines: string[] = [];
-  logTo(lines, "info").error("x", { error: new Error("outer", { cause: new Error("inner") }) });
+  createLog(lines, "info").error("x", { error: new Error("outer", { cause: new Error("inner") }) });
   assert.match(lines[0]!, /"error":"outer: inner"/);
 });
 
@@ -105,7 +105,7 @@ test("a canceled timer does not fire, and a deferred call runs after the current
 });
 
 test("random numbers stay in their range", () => {
-  for (let at = 0; at < 100; at++) {
+  for (let i = 0; i < 100; i++) {
     assert.ok(nodeRandom.nextInt(3) < 3);
   }
   assert.equal(nodeRandom.bytes(7).length, 7);
@@ -125,7 +125,7 @@ test("the real environment writes its log to the configured sink", () => {
 test("random words do not repeat, and use all their bits", () => {
   const words = Array.from({ length: 2000 }, () => nodeRandom.nextUint64());
   assert.equal(new Set(words).size, words.length);
-  const seen = words.reduce((bits, word) => bits | word, 0n);
-  const always = words.reduce((bits, word) => bits & word, 0xffff_ffff_ffff_ffffn);
-  assert.deepEqual([seen, always], [0xffff_ffff_ffff_ffffn, 0n]);
+  const everSet = words.reduce((bits, word) => bits | word, 0n);
+  const alwaysSet = words.reduce((bits, word) => bits & word, 0xffff_ffff_ffff_ffffn);
+  assert.deepEqual([everSet, alwaysSet], [0xffff_ffff_ffff_ffffn, 0n]);
 });

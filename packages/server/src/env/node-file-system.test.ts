@@ -36,7 +36,7 @@ for (const platform of ["darwin", "win32"] as const) {
   test(`on ${platform} a durable write succeeds only if an explicit sync does`, async (t) => {
     const path = join(injectResult(t, "fdatasync", failure("EIO")), "file");
     const disk = new NodeFileSystem(platform);
-    const plain = await disk.open(path, { access: "read-write", create: "may" });
+    const plain = await disk.open(path, { access: "read-write", create: "if-missing" });
     const durable = await disk.open(path, { access: "read-write", dataSync: true });
     t.after(() => Promise.all([plain.close(), durable.close()]));
     assert.equal(await plain.write(Buffer.of(1), 0), 1);

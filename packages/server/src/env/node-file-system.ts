@@ -17,10 +17,10 @@ const MODE_BITS = process.platform === "win32" ? 0o700 : 0o7777;
 const USUAL_BLOCK_BYTES = 4096;
 const STAT_TIMEOUT_MS = 5_000;
 
-type Failure = NodeJS.ErrnoException | null;
-type Settle<T> = (error: Failure, value: T) => void;
+type FsError = NodeJS.ErrnoException | null;
+type FsCallback<T> = (error: FsError, value: T) => void;
 
-function call<T>(start: (done: Settle<T>) => void): Promise<T> {
+function call<T>(start: (done: FsCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     start((error, value) => {
       if (error === null) {
@@ -32,7 +32,7 @@ function call<T>(start: (done: Settle<T>) => void): Promise<T> {
   });
 }
 
-function callVoid(start: (done: (error: Failure) => void) => void): Promise<void> {
+function callVoid(start: (done: (error: FsError) => void) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     start((error) => {
       if (error === null || error === undefined) {
@@ -52,7 +52,7 @@ function toFileStat(stats: fs.Stats): FileStat {
 function toFlags(options: OpenOptions): number {
   const { O_CREAT, O_DSYNC, O_EXCL, O_RDONLY, O_RDWR, O_TRUNC } = fs.constants;
   let flags = options.access === "read-write" ? O_RDWR : O_RDONLY;
-  if (options.create !== undefined) flags |= options.create === "must" ? O_CREAT | O_EXCL : O_CREAT;
+  if (options.create !== undefined) flags |= options.create === "exclusive" ? O_CREAT | O_EXCL : O_CREAT;
   if (options.truncate === true) flags |= O_TRUNC;
   if (options.dataSync === true) flags |= O_DSYNC;
   return flags;

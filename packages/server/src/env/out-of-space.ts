@@ -1,11 +1,11 @@
 import { errorCode } from "../lib/error-code.ts";
 
-const CODES: ReadonlySet<string | undefined> = new Set(["ENOSPC", "EDQUOT"]);
+const OUT_OF_SPACE_CODES: ReadonlySet<string | undefined> = new Set(["ENOSPC", "EDQUOT"]);
 /** Some libraries propagate only the system's error message, without its code. */
-const TEXT = /No space left on device|Disk quota exceeded/;
+const OUT_OF_SPACE_MESSAGE = /No space left on device|Disk quota exceeded/;
 
 /** Reports whether the error, or its cause, was raised because the disk is full. */
 export function isOutOfSpace(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  return CODES.has(errorCode(error)) || TEXT.test(error.message) || isOutOfSpace(error.cause);
+  return OUT_OF_SPACE_CODES.has(errorCode(error)) || OUT_OF_SPACE_MESSAGE.test(error.message) || isOutOfSpace(error.cause);
 }

@@ -4,7 +4,7 @@ import { Prng } from "../lib/prng.ts";
 import type { Log } from "./env.ts";
 import { MemoryFileSystem } from "./memory-file-system.ts";
 import { nodeClock } from "./node-env.ts";
-import { createPrivateDirectory, ensurePrivateDirectory, parentOf } from "./private-directory.ts";
+import { createPrivateDirectory, ensurePrivateDirectory, parentDirectory } from "./private-directory.ts";
 import { silentLog } from "./testing/silent-log.ts";
 
 const newFileSystem = () => new MemoryFileSystem({ clock: nodeClock });
@@ -16,9 +16,9 @@ test("private directories are created durably, with their parents", async () => 
   assert.equal(await ensurePrivateDirectory(fs, "/a/b/c"), false);
   fs.crash("lost", new Prng(1));
   assert.equal((await fs.stat("/a/b/c")).mode, 0o700);
-  await (await fs.open("/file", { access: "read-write", create: "must" })).close();
+  await (await fs.open("/file", { access: "read-write", create: "exclusive" })).close();
   await assert.rejects(ensurePrivateDirectory(fs, "/file"), /not a directory/);
-  assert.deepEqual(["/a/b", "/a", "a", "a/b/"].map(parentOf), ["/a", "/", ".", "a"]);
+  assert.deepEqual(["/a/b", "/a", "a", "a/b/"].map(parentDirectory), ["/a", "/", ".", "a"]);
 });
 
 test("a directory that other users can access causes a warning", async () => {

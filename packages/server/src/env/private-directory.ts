@@ -25,7 +25,7 @@ export async function createPrivateDirectory(fs: FileSystem, path: string): Prom
     if (stat.kind !== "directory") throw new DirectoryAccessError(`${path} is not a directory`);
     return false;
   }
-  const parent = parentOf(path);
+  const parent = parentDirectory(path);
   // A root is its own parent. On Windows, a root can be missing, for example an unknown drive or share.
   if (parent !== path) await createPrivateDirectory(fs, parent);
   let isCreated = true;
@@ -85,12 +85,12 @@ export async function ensurePrivateDirectory(
 /** An earlier run may have created `path` and exited before its directory entry was durable. */
 async function syncEntry(fs: FileSystem, path: string): Promise<void> {
   try {
-    await fs.syncDirectory(parentOf(path));
+    await fs.syncDirectory(parentDirectory(path));
   } catch (error) {
     if (!UNSYNCABLE.has(errorCode(error))) throw error;
   }
 }
 
-export function parentOf(path: string): string {
+export function parentDirectory(path: string): string {
   return dirname(path);
 }

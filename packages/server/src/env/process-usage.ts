@@ -86,11 +86,11 @@ function readMemoryUsage(): Omit<NodeJS.MemoryUsage, "arrayBuffers"> {
 function readSystemUsage(): SystemUsage | undefined {
   try {
     const status = readFileSync("/proc/self/status", "latin1");
-    const bytesOf = (name: string): number =>
+    const readBytesField = (name: string): number =>
       Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(status)?.[1]) * 1024;
     return {
-      virtualBytes: bytesOf("VmSize"),
-      anonymousBytes: bytesOf("RssAnon"),
+      virtualBytes: readBytesField("VmSize"),
+      anonymousBytes: readBytesField("RssAnon"),
       memoryBytesMax: memoryBytesMax(),
       openFiles: readdirSync("/proc/self/fd").length,
       openFilesMax: openFilesMax(),

@@ -31,7 +31,7 @@ export class ReserveFile {
   async grow(bytes: number, steps: number): Promise<void> {
     let size = await this.size();
     if (size >= bytes) return;
-    const options = { access: "read-write", create: "may", dataSync: true } as const;
+    const options = { access: "read-write", create: "if-missing", dataSync: true } as const;
     const file = await this.#fs.open(this.#path, options);
     try {
       for (let step = 0; step < steps && size < bytes; step++) {

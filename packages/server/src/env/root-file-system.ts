@@ -5,7 +5,7 @@
 import { lchown, readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { errorCode } from "../lib/error-code.ts";
-import { type File, type FileStat, noLinkCodes, type OpenOptions } from "./file-system.ts";
+import { type File, type FileStat, LINK_UNSUPPORTED_CODES, type OpenOptions } from "./file-system.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
 
 async function inheritOwner(path: string): Promise<void> {
@@ -30,8 +30,8 @@ export class RootFileSystem extends NodeFileSystem {
     await inheritOwner(path);
   }
 
-  async matchOwner(directory: string, like: string = directory): Promise<void> {
-    const { uid, gid } = await stat(like);
+  async matchOwner(directory: string, referencePath: string = directory): Promise<void> {
+    const { uid, gid } = await stat(referencePath);
     const names = await readdir(directory);
     for (const path of [directory, ...names.map((name) => join(directory, name))]) {
       await lchown(path, uid, gid);
@@ -46,7 +46,7 @@ export class RootFileSystem extends NodeFileSystem {
     try {
       await super.link(from, to);
     } catch (error) {
-      if (!noLinkCodes.has(errorCode(error))) throw error;
+      if (!LINK_UNSUPPORTED_CODES.has(errorCode(error))) throw error;
       const { uid } = await super.stat(from);
       // A store owned by root needs no change of owner. On Windows, every file has uid 0.
       if (uid === this.uid) throw error;

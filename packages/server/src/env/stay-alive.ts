@@ -1,11 +1,11 @@
-const LONG_MS = 2 ** 30;
+const IDLE_INTERVAL_MS = 2 ** 30;
 
 /**
  * Keeps the process alive until `work` settles. `Clock` timers do not, so a process that waits on one before
  * it starts serving would otherwise exit silently.
  */
 export async function stayAlive(work: Promise<void>): Promise<void> {
-  const timer = setInterval(() => undefined, LONG_MS);
+  const timer = setInterval(() => undefined, IDLE_INTERVAL_MS);
   try {
     await work;
   } finally {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { type AccessRules, withAccess } from "./access.ts";
+import { type AccessRules, withHostAndCorsChecks } from "./access.ts";
 
 /** Sends a request with these headers and returns the response status and the allowed origin. */
 async function send(
@@ -10,7 +10,7 @@ async function send(
   headers: Record<string, string>,
   method = "POST",
 ): Promise<[status: number | undefined, origin: string | undefined]> {
-  const listener = withAccess((_request, response) => response.writeHead(204).end(), {
+  const listener = withHostAndCorsChecks((_request, response) => response.writeHead(204).end(), {
     hosts: ["*"],
     origins: ["*"],
     ...rules,

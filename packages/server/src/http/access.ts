@@ -4,7 +4,7 @@
  * (CORS).
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
-import { clientOf } from "../rpc/client.ts";
+import { getClient } from "../rpc/client.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 
 const ANY = "*";
@@ -23,19 +23,19 @@ export interface AccessRules {
   readonly origins: readonly string[];
 }
 
-const allows = (names: readonly string[], name: string): boolean =>
+const isAllowed = (names: readonly string[], name: string): boolean =>
   names.length === 0 || names.includes(ANY) || names.includes(name);
 
 /** The requested host without its port, and without the brackets of an IPv6 address. */
-function hostOf({ headers }: IncomingMessage): string {
+function getRequestHost({ headers }: IncomingMessage): string {
   return (headers.host ?? "").replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
 }
 
 /** Passes a request to `listener` only if the rules allow it. */
-export function withAccess(listener: RequestListener, rules: AccessRules): RequestListener {
+export function withHostAndCorsChecks(listener: RequestListener, rules: AccessRules): RequestListener {
   return (request, response) => {
-    const host = hostOf(request);
-    if (!allows(rules.hosts, host) && !clientOf(request.socket).isSecure) {
+    const host = getRequestHost(request);
+    if (!isAllowed(rules.hosts, host) && !getClient(request.socket).isSecure) {
       request.resume();
       const text = `host ${JSON.stringify(host)} is not allowed on this server; see --host-whitelist\n`;
       sendResponse(response, 421, { "content-type": "text/plain; charset=utf-8" }, text);
@@ -56,8 +56,8 @@ function addCorsHeaders(
   response: ServerResponse,
   { origins }: AccessRules,
 ): void {
-  const origin = allows(origins, ANY) ? ANY : headers.origin;
-  if (origin === undefined || !allows(origins, origin)) return;
+  const origin = isAllowed(origins, ANY) ? ANY : headers.origin;
+  if (origin === undefined || !isAllowed(origins, origin)) return;
   for (const [name, value] of Object.entries(CORS_HEADERS)) response.setHeader(name, value);
   response.setHeader("access-control-allow-origin", origin);
 }

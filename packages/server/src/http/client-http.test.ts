@@ -11,7 +11,7 @@ import {
   RangeResponse,
 } from "@kvorum/proto";
 import { JsonLog } from "../env/json-log.ts";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
 import { createClientHttp, createMonitoringHttp } from "./client-http.ts";
 import { HealthCounts } from "./health-counts.ts";
@@ -25,7 +25,7 @@ interface State {
 }
 
 /** A stub with only the parts of a member that health checks use. */
-function stubMember(state: State): MemberPort {
+function stubMember(state: State): MemberInterface {
   const alarms = state.alarm === undefined ? [] : [AlarmMember.create({ alarm: state.alarm })];
   return {
     leaderId: state.leaderId ?? 1n,
@@ -36,7 +36,7 @@ function stubMember(state: State): MemberPort {
       state.readFails === true && !serializable
         ? Promise.reject(EtcdError.from(EtcdErrors.timeout))
         : RangeResponse.create(),
-  } as unknown as MemberPort;
+  } as unknown as MemberInterface;
 }
 
 interface HttpResult {
@@ -47,7 +47,7 @@ interface HttpResult {
   readonly encoding: string | null;
 }
 
-async function ask(
+async function sendRequest(
   state: State,
   path: string,
   method = "GET",
@@ -95,51 +95,51 @@ test("/health responds like etcd", async () => {
     ],
   ];
   for (const [state, path, status, body] of cases) {
-    const reply = await ask(state, path);
+    const reply = await sendRequest(state, path);
     assert.deepEqual([reply.status, reply.body], [status, body], path);
   }
 });
 
 test("livez and readyz list failed checks, or all checks with verbose", async () => {
-  assert.deepEqual((await ask({}, "/livez")).body, "ok\n");
-  const verbose = await ask({}, "/readyz?verbose");
+  assert.deepEqual((await sendRequest({}, "/livez")).body, "ok\n");
+  const verbose = await sendRequest({}, "/readyz?verbose");
   assert.equal(verbose.status, 200);
   assert.match(verbose.body, /^\[\+\]data_corruption ok\n.*\[\+\]non_learner ok\nok\n$/s);
-  const failed = await ask({ readFails: true }, "/readyz");
+  const failed = await sendRequest({ readFails: true }, "/readyz");
   assert.equal(failed.status, 503);
   assert.match(failed.body, /\[-\]linearizable_read failed: etcdserver: request timed out\n/);
-  assert.equal((await ask({ readFails: true }, "/readyz?exclude=linearizable_read")).status, 200);
-  assert.equal((await ask({ isLearner: true }, "/readyz/non_learner")).status, 503);
+  assert.equal((await sendRequest({ readFails: true }, "/readyz?exclude=linearizable_read")).status, 200);
+  assert.equal((await sendRequest({ isLearner: true }, "/readyz/non_learner")).status, 503);
 });
 
 test("readyz fails at once with the reason for unavailability, and livez ignores it", async () => {
   const state = { unavailableReason: "the disk is slow" };
-  const { status, body } = await ask(state, "/readyz?verbose");
+  const { status, body } = await sendRequest(state, "/readyz?verbose");
   assert.equal(status, 503);
   assert.match(
     body,
     /\[\+\]serializable_read ok\n\[-\]linearizable_read failed: the disk is slow\n/,
   );
-  for (const trouble of [
+  for (const unhealthyState of [
     state,
     { leaderId: 0n },
     { alarm: AlarmType.CORRUPT },
     { readFails: true },
   ]) {
-    assert.equal((await ask(trouble, "/livez")).status, 200);
+    assert.equal((await sendRequest(unhealthyState, "/livez")).status, 200);
   }
 });
 
 test("methods other than GET get 405, and unknown paths get 404", async () => {
-  const posted = await ask({}, "/health", "POST");
+  const posted = await sendRequest({}, "/health", "POST");
   assert.deepEqual([posted.status, posted.allow], [405, "GET"]);
-  assert.equal((await ask({}, "/nothing")).status, 404);
-  assert.match((await ask({}, "/version")).body, /"etcdserver":"3\.7\.1","etcdcluster":"3\.7\.0"/);
-  assert.match((await ask({}, "/version")).body, /"kvorum":"[\d.]+","kvorumcluster":"0\.1\.0"\}$/);
+  assert.equal((await sendRequest({}, "/nothing")).status, 404);
+  assert.match((await sendRequest({}, "/version")).body, /"etcdserver":"3\.7\.1","etcdcluster":"3\.7\.0"/);
+  assert.match((await sendRequest({}, "/version")).body, /"kvorum":"[\d.]+","kvorumcluster":"0\.1\.0"\}$/);
 });
 
 test("/metrics is compressed on request and accepts any method", async () => {
-  const ofHealth = /etcd_server_health_success 0/;
+  const healthMetric = /etcd_server_health_success 0/;
   for (const [accepted, encoding] of [
     ["gzip", "gzip"],
     ["deflate, GZIP;q=0.5", "gzip"],
@@ -148,23 +148,23 @@ test("/metrics is compressed on request and accepts any method", async () => {
     ["identity", null],
   ] as const) {
     const headers = { "accept-encoding": accepted };
-    const reply = await ask({}, "/metrics", "GET", { headers });
+    const reply = await sendRequest({}, "/metrics", "GET", { headers });
     assert.equal(reply.encoding, encoding, accepted);
-    assert.match(reply.body, ofHealth);
+    assert.match(reply.body, healthMetric);
   }
-  const head = await ask({}, "/metrics", "HEAD");
+  const head = await sendRequest({}, "/metrics", "HEAD");
   assert.deepEqual([head.status, head.body], [200, ""]);
-  assert.match((await ask({}, "/metrics", "POST")).body, ofHealth);
+  assert.match((await sendRequest({}, "/metrics", "POST")).body, healthMetric);
 });
 
 test("metrics count the results of health checks", async () => {
   const health = new HealthCounts();
   const options = { health };
-  await ask({}, "/health", "GET", options);
-  await ask({ leaderId: 0n }, "/health", "GET", options);
-  await ask({}, "/readyz/linearizable_read", "GET", options);
-  await ask({ readFails: true }, "/readyz/linearizable_read", "GET", options);
-  const { type, body } = await ask({}, "/metrics", "GET", options);
+  await sendRequest({}, "/health", "GET", options);
+  await sendRequest({ leaderId: 0n }, "/health", "GET", options);
+  await sendRequest({}, "/readyz/linearizable_read", "GET", options);
+  await sendRequest({ readFails: true }, "/readyz/linearizable_read", "GET", options);
+  const { type, body } = await sendRequest({}, "/metrics", "GET", options);
   assert.equal(type, "text/plain; version=0.0.4; charset=utf-8");
   const samples = body.split("\n").filter((line) => line !== "" && !line.startsWith("#"));
   const check = 'type="readyz",name="linearizable_read"';
@@ -181,7 +181,7 @@ test("monitoring ports serve only health and metrics", async () => {
   const options = { create: createMonitoringHttp };
   const statuses = new Map<string, number>();
   for (const path of ["/metrics", "/health", "/livez", "/readyz", "/version"]) {
-    statuses.set(path, (await ask({}, path, "GET", options)).status);
+    statuses.set(path, (await sendRequest({}, path, "GET", options)).status);
   }
   assert.deepEqual([...statuses.values()], [200, 200, 200, 200, 404]);
 });

@@ -3,16 +3,16 @@ import type { IncomingMessage, RequestListener, ServerResponse } from "node:http
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Log } from "../env/env.ts";
-import { versionDocument } from "../lib/version.ts";
-import type { MemberPort } from "../member/ports.ts";
-import { TEXT_FORMAT } from "../metrics/text-format.ts";
+import { formatVersionResponse } from "../lib/version.ts";
+import type { MemberInterface } from "../member/ports.ts";
+import { PROMETHEUS_CONTENT_TYPE } from "../metrics/text-format.ts";
 import type { HealthCounts } from "./health-counts.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 import { type Checks, checkHealth, LIVEZ, READYZ, runChecks } from "./health.ts";
 
 /** Handles a set of paths, for any HTTP method. */
 export interface PathHandler {
-  owns(path: string): boolean;
+  handles(path: string): boolean;
   serve(path: string, request: IncomingMessage, response: ServerResponse): void;
   /** Closes long-running responses, such as watches. */
   stop(): void;
@@ -29,7 +29,7 @@ export interface HttpDocument {
 export type DocumentSource = (query: URLSearchParams) => HttpDocument | Promise<HttpDocument>;
 
 export interface ClientHttpOptions {
-  readonly member: MemberPort;
+  readonly member: MemberInterface;
   /** Cluster version, e.g. `3.7.0`; undefined until decided. */
   readonly clusterVersion: () => string | undefined;
   /** The lowest Kvorum release among the members. */
@@ -49,13 +49,13 @@ const METRICS = "/metrics";
 /** Compresses on the thread pool, off the event loop. */
 const gzipAsync = promisify(gzip);
 
-const TEXT = {
+const TEXT_HEADERS = {
   "content-type": "text/plain; charset=utf-8",
   "x-content-type-options": "nosniff",
 };
 
 function sendText(response: ServerResponse, status: number, text: string): void {
-  sendResponse(response, status, TEXT, text);
+  sendResponse(response, status, TEXT_HEADERS, text);
 }
 
 async function health(
@@ -99,8 +99,8 @@ async function checks(
 
 /** Prometheus accepts gzip, which shrinks the body about tenfold. */
 async function sendMetrics(response: ServerResponse, text: string): Promise<void> {
-  if (!acceptsGzip(response.req)) return sendDocument(response, TEXT_FORMAT, text);
-  const headers = { "content-type": TEXT_FORMAT, "content-encoding": "gzip" };
+  if (!acceptsGzip(response.req)) return sendDocument(response, PROMETHEUS_CONTENT_TYPE, text);
+  const headers = { "content-type": PROMETHEUS_CONTENT_TYPE, "content-encoding": "gzip" };
   sendResponse(response, 200, headers, await gzipAsync(text));
 }
 
@@ -114,13 +114,13 @@ function monitoringRoutes(options: ClientHttpOptions): Map<string, Route> {
     ["/health", (response, query) => health(options, response, query)],
     [METRICS, (response) => sendMetrics(response, options.metrics())],
   ]);
-  for (const [type, all] of Object.entries({ livez: LIVEZ, readyz: READYZ })) {
+  for (const [type, allChecks] of Object.entries({ livez: LIVEZ, readyz: READYZ })) {
     const serve = (path: string, selected: Checks): void => {
       const selection = { type, checks: selected };
       routes.set(path, (response, query) => checks(options, selection, response, query));
     };
-    serve(`/${type}`, all);
-    for (const [name, check] of Object.entries(all)) serve(`/${type}/${name}`, { [name]: check });
+    serve(`/${type}`, allChecks);
+    for (const [name, check] of Object.entries(allChecks)) serve(`/${type}/${name}`, { [name]: check });
   }
   return routes;
 }
@@ -129,9 +129,9 @@ function sendDocument(response: ServerResponse, type: string, body: string): voi
   sendResponse(response, 200, { "content-type": type }, body);
 }
 
-function rejectRequest(request: IncomingMessage, response: ServerResponse, known: boolean): void {
+function rejectRequest(request: IncomingMessage, response: ServerResponse, isKnownPath: boolean): void {
   request.resume();
-  if (!known) return sendText(response, 404, "404 page not found\n");
+  if (!isKnownPath) return sendText(response, 404, "404 page not found\n");
   response.setHeader("allow", "GET");
   sendText(response, 405, "Method Not Allowed\n");
 }
@@ -149,7 +149,7 @@ export function createClientHttp(
     sendDocument(
       response,
       "application/json",
-      versionDocument(options.clusterVersion(), options.clusterRelease()),
+      formatVersionResponse(options.clusterVersion(), options.clusterRelease()),
     );
   });
   for (const [path, build] of options.documents) {
@@ -158,27 +158,27 @@ export function createClientHttp(
       sendResponse(response, status, { "content-type": type }, body);
     });
   }
-  const listener = listenerOf(routes, options.log);
+  const listener = createListener(routes, options.log);
   return (request, response) => {
-    const path = pathOf(request);
-    const handler = handlers.find((one) => one.owns(path));
+    const path = getRequestPath(request);
+    const handler = handlers.find((one) => one.handles(path));
     if (handler === undefined) listener(request, response);
     else handler.serve(path, request, response);
   };
 }
 
 /** Returns the request path, with etcd's legacy `/v3beta/` prefix mapped to `/v3/`. */
-function pathOf({ url = "/" }: IncomingMessage): string {
+function getRequestPath({ url = "/" }: IncomingMessage): string {
   return url.split("?", 1)[0]!.replace(/^\/v3beta\//, "/v3/");
 }
 
 /** Creates the listener for ports that serve only health and metrics. */
 export function createMonitoringHttp(options: ClientHttpOptions): RequestListener {
-  return listenerOf(monitoringRoutes(options), options.log);
+  return createListener(monitoringRoutes(options), options.log);
 }
 
 /** A request listener that never throws. */
-function listenerOf(routes: ReadonlyMap<string, Route>, log: Log): RequestListener {
+function createListener(routes: ReadonlyMap<string, Route>, log: Log): RequestListener {
   return (request, response) => {
     const [path = "/", search = ""] = (request.url ?? "/").split("?");
     const route = routes.get(path);

@@ -1,5 +1,5 @@
 /** Health check results, counted only for metrics. */
-import { counter, type Family, gauge, labels } from "../metrics/family.ts";
+import { counter, type MetricFamily, gauge, labels } from "../metrics/family.ts";
 
 interface CheckCounts {
   /** `livez` or `readyz`. */
@@ -36,7 +36,7 @@ export class HealthCounts {
     this.#checks.set(path, counts);
   }
 
-  metrics(): Family[] {
+  metrics(): MetricFamily[] {
     const checks = [...this.#checks.values()];
     return [
       counter(

@@ -3,7 +3,7 @@
  * checks for orchestrators. Every check queries the member; results are never cached.
  */
 import { AlarmRequest, AlarmType, RangeRequest } from "@kvorum/proto";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 
 export interface HealthReport {
   readonly health: "true" | "false";
@@ -21,13 +21,13 @@ const ALARM_NAMES: Readonly<Record<number, string>> = {
   [AlarmType.CORRUPT]: "CORRUPT",
 };
 
-async function activeAlarms(member: MemberPort): Promise<string[]> {
+async function activeAlarms(member: MemberInterface): Promise<string[]> {
   const { alarms } = await member.alarm(AlarmRequest.create());
   return alarms.map(({ alarm }) => ALARM_NAMES[alarm] ?? "UNKNOWN");
 }
 
 /** Performs a minimal range request and rejects if it fails. */
-async function read(member: MemberPort, serializable: boolean): Promise<void> {
+async function probeRead(member: MemberInterface, serializable: boolean): Promise<void> {
   const key = Buffer.from("health");
   await member.range(RangeRequest.create({ key, keysOnly: true, limit: 1, serializable }));
 }
@@ -36,9 +36,9 @@ async function read(member: MemberPort, serializable: boolean): Promise<void> {
  * Fails immediately if the member is known to be unable to serve, so that a probe does not wait for the read
  * to fail.
  */
-async function checkLinearizableRead(member: MemberPort): Promise<void> {
+async function checkLinearizableRead(member: MemberInterface): Promise<void> {
   if (member.unavailableReason !== undefined) throw new Error(member.unavailableReason);
-  await read(member, false);
+  await probeRead(member, false);
 }
 
 /**
@@ -46,7 +46,7 @@ async function checkLinearizableRead(member: MemberPort): Promise<void> {
  * succeeds.
  */
 export async function checkHealth(
-  member: MemberPort,
+  member: MemberInterface,
   options: { readonly serializable: boolean; readonly excludedAlarms: readonly string[] },
 ): Promise<HealthReport> {
   const { serializable, excludedAlarms } = options;
@@ -54,7 +54,7 @@ export async function checkHealth(
   if (alarm !== undefined) return unhealthy(`ALARM ${alarm}`);
   if (!serializable && member.leaderId === 0n) return unhealthy("RAFT NO LEADER");
   try {
-    await read(member, serializable);
+    await probeRead(member, serializable);
   } catch (error) {
     return unhealthy(`RANGE ERROR:${error instanceof Error ? error.message : String(error)}`);
   }
@@ -62,24 +62,24 @@ export async function checkHealth(
 }
 
 /** A single check. Rejects with the reason if it fails. */
-export type Check = (member: MemberPort) => Promise<void>;
+export type Check = (member: MemberInterface) => Promise<void>;
 
 export type Checks = Readonly<Record<string, Check>>;
 
-async function checkNoCorruption(member: MemberPort): Promise<void> {
+async function checkNoCorruption(member: MemberInterface): Promise<void> {
   if ((await activeAlarms(member)).includes("CORRUPT")) throw new Error("alarm activated: CORRUPT");
 }
 
-async function checkNotLearner(member: MemberPort): Promise<void> {
+async function checkNotLearner(member: MemberInterface): Promise<void> {
   await Promise.resolve();
   if (member.isLearner) throw new Error("not supported for learner");
 }
 
-export const LIVEZ: Checks = { serializable_read: (member) => read(member, true) };
+export const LIVEZ: Checks = { serializable_read: (member) => probeRead(member, true) };
 
 export const READYZ: Checks = {
   data_corruption: checkNoCorruption,
-  serializable_read: (member) => read(member, true),
+  serializable_read: (member) => probeRead(member, true),
   linearizable_read: checkLinearizableRead,
   non_learner: checkNotLearner,
 };
@@ -92,7 +92,7 @@ export interface CheckReport {
 
 /** Runs the checks in order and calls `onResult` with the result of each. */
 export async function runChecks(
-  member: MemberPort,
+  member: MemberInterface,
   checks: Checks,
   onResult: (name: string, isOk: boolean) => void,
 ): Promise<CheckReport> {

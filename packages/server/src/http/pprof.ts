@@ -9,7 +9,7 @@ import { cpuSamples, type Frame, heapSamples, type StackSample } from "./stack-s
 
 const SECONDS_DEFAULT = 30;
 const SECONDS_MAX = 600;
-const TEXT = "text/plain; charset=utf-8";
+const TEXT_TYPE = "text/plain; charset=utf-8";
 
 const INDEX = `profile?seconds=${SECONDS_DEFAULT}  CPU time of the main thread
 heap  memory in use, by the function that allocated it
@@ -18,7 +18,7 @@ heap  memory in use, by the function that allocated it
 export function pprofDocuments(clock: Clock): [path: string, source: DocumentSource][] {
   const profiler = new Profiler(clock);
   return [
-    ["/debug/pprof/", () => ({ type: TEXT, body: INDEX })],
+    ["/debug/pprof/", () => ({ type: TEXT_TYPE, body: INDEX })],
     ["/debug/pprof/profile", (query) => cpuDocument(profiler, clock, query)],
     ["/debug/pprof/heap", () => heapDocument(profiler, clock)],
   ];
@@ -34,16 +34,16 @@ async function cpuDocument(
   const startedAtMs = clock.wallMs();
   const profile = await profiler.cpu(seconds * 1_000);
   if (profile === undefined) {
-    return { type: TEXT, status: 500, body: "Could not enable CPU profiling: it is in use\n" };
+    return { type: TEXT_TYPE, status: 500, body: "Could not enable CPU profiling: it is in use\n" };
   }
-  const period = { type: "cpu", unit: "nanoseconds", every: CPU_PERIOD_MICROSECONDS * 1_000 };
+  const period = { type: "cpu", unit: "nanoseconds", interval: CPU_PERIOD_MICROSECONDS * 1_000 };
   const types = [{ type: "samples", unit: "count" }, period];
   const durationMs = seconds * 1_000;
   return pprofDocument({ types, period, startedAtMs, durationMs, samples: cpuSamples(profile) });
 }
 
 async function heapDocument(profiler: Profiler, clock: Clock): Promise<HttpDocument> {
-  const period = { type: "inuse_space", unit: "bytes", every: HEAP_PERIOD_BYTES };
+  const period = { type: "inuse_space", unit: "bytes", interval: HEAP_PERIOD_BYTES };
   const samples = heapSamples(await profiler.heap());
   const startedAtMs = clock.wallMs();
   return pprofDocument({ types: [period], period, startedAtMs, durationMs: 0, samples });
@@ -57,7 +57,7 @@ interface ValueType {
 export interface ProfileData {
   /** Types of the values in each sample. */
   readonly types: readonly ValueType[];
-  readonly period: ValueType & { readonly every: number };
+  readonly period: ValueType & { readonly interval: number };
   readonly startedAtMs: number;
   readonly durationMs: number;
   readonly samples: readonly StackSample[];
@@ -74,8 +74,8 @@ class Interner {
 
   /** Returns the id of `name`. Calls `onNew` if the id was just assigned. */
   intern(name: string, onNew: (number: number) => void = () => undefined): number {
-    const known = this.#ids.get(name);
-    if (known !== undefined) return known;
+    const mappingFlags = this.#ids.get(name);
+    if (mappingFlags !== undefined) return mappingFlags;
     const number = this.#ids.size + 1;
     this.#ids.set(name, number);
     onNew(number);
@@ -93,26 +93,26 @@ function toProfile({ types, period, startedAtMs, durationMs, samples }: ProfileD
   const strings = new Interner();
   const locations = new Interner();
   const profile = Profile.create();
-  const typeOf = ({ type, unit }: ValueType) => ({
+  const toValueType = ({ type, unit }: ValueType) => ({
     type: strings.intern(type),
     unit: strings.intern(unit),
   });
-  const locationOf = ({ functionName, url, lineNumber }: Frame): number =>
+  const internLocation = ({ functionName, url, lineNumber }: Frame): number =>
     locations.intern(`${url}:${lineNumber}:${functionName}`, (id) => {
       const [name, filename] = [strings.intern(functionName || "(anonymous)"), strings.intern(url)];
       const line = lineNumber + 1;
       profile.function.push({ id, name, filename, startLine: line });
       profile.location.push({ id, mappingId: MAPPING_ID, line: [{ functionId: id, line }] });
     });
-  profile.sampleType = types.map(typeOf);
-  profile.periodType = typeOf(period);
-  profile.period = period.every;
+  profile.sampleType = types.map(toValueType);
+  profile.periodType = toValueType(period);
+  profile.period = period.interval;
   profile.timeNanos = BigInt(Math.round(startedAtMs)) * 1_000_000n;
   profile.durationNanos = durationMs * 1e6;
-  const known = { hasFunctions: true, hasFilenames: true, hasLineNumbers: true };
-  profile.mapping = [{ id: MAPPING_ID, filename: strings.intern("kvorum"), ...known }];
+  const mappingFlags = { hasFunctions: true, hasFilenames: true, hasLineNumbers: true };
+  profile.mapping = [{ id: MAPPING_ID, filename: strings.intern("kvorum"), ...mappingFlags }];
   profile.sample = samples.map(({ frames, values }) => ({
-    locationId: frames.map(locationOf),
+    locationId: frames.map(internLocation),
     value: [...values],
   }));
   profile.stringTable = ["", ...strings.names];

@@ -26,7 +26,7 @@ interface CallRecord {
 }
 
 /** The RPCs of one service. */
-interface Family {
+interface ServiceCalls {
   /** In-flight RPCs, with their monotonic start times. */
   readonly active: Map<Call, number>;
   /** The most recent RPCs for each of `BUCKETS_MS`, followed by the failed ones. */
@@ -40,18 +40,18 @@ const BUCKET_NAMES = [...BUCKETS_MS.map((ms) => `>=${ms / 1000}s`), "errors"];
 
 export class RecentRequests implements Interceptor {
   readonly #clock: Clock;
-  readonly #families = new Map<string, Family>();
+  readonly #services = new Map<string, ServiceCalls>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   begin(call: Call): void {
-    this.#familyOf(call).active.set(call, this.#clock.monotonicMs());
+    this.#getService(call).active.set(call, this.#clock.monotonicMs());
   }
 
   end(call: Call, code: number, _message: string, durationMs: number): void {
-    const { active, finished } = this.#familyOf(call);
+    const { active, finished } = this.#getService(call);
     active.delete(call);
     const { path, peer } = call;
     // Do not retain the call itself, because it references the request.
@@ -74,26 +74,26 @@ export class RecentRequests implements Interceptor {
    * counts per service.
    */
   read(query: URLSearchParams): HttpDocument {
-    const family = this.#families.get(query.get("fam") ?? "");
-    const lines = family === undefined ? this.#overview() : this.#calls(family, query.get("b"));
+    const service = this.#services.get(query.get("fam") ?? "");
+    const lines = service === undefined ? this.#formatOverview() : this.#formatCalls(service, query.get("b"));
     return { type: "text/plain; charset=utf-8", body: `${lines.join("\n")}\n` };
   }
 
-  #familyOf({ path }: Call): Family {
+  #getService({ path }: Call): ServiceCalls {
     const name = `grpc.Recv.${path.slice(1, path.lastIndexOf("/"))}`;
-    let family = this.#families.get(name);
-    if (family === undefined) {
-      family = { active: new Map(), finished: BUCKET_NAMES.map(() => []) };
-      this.#families.set(name, family);
+    let service = this.#services.get(name);
+    if (service === undefined) {
+      service = { active: new Map(), finished: BUCKET_NAMES.map(() => []) };
+      this.#services.set(name, service);
     }
-    return family;
+    return service;
   }
 
-  #overview(): string[] {
-    const families = [...this.#families].sort(([a], [b]) => (a < b ? -1 : 1));
+  #formatOverview(): string[] {
+    const services = [...this.#services].sort(([a], [b]) => (a < b ? -1 : 1));
     return [
       `Recorded RPCs per service. List them with ?fam=SERVICE&b=BUCKET; use b=${ACTIVE} for active RPCs.`,
-      ...families.map(([name, { active, finished }]) => {
+      ...services.map(([name, { active, finished }]) => {
         const counts = finished.map(
           ({ length }, index) => `${index}[${BUCKET_NAMES[index]}]=${length}`,
         );
@@ -102,18 +102,18 @@ export class RecentRequests implements Interceptor {
     ];
   }
 
-  #calls({ active, finished }: Family, bucket: string | null): string[] {
+  #formatCalls({ active, finished }: ServiceCalls, bucket: string | null): string[] {
     const index = Number(bucket ?? 0);
-    if (index !== ACTIVE) return (finished[index] ?? []).toReversed().map(describe);
+    if (index !== ACTIVE) return (finished[index] ?? []).toReversed().map(formatCall);
     const now = { wallMs: this.#clock.wallMs(), monotonicMs: this.#clock.monotonicMs() };
-    return [...active].slice(0, ACTIVE_LISTED_MAX).map(([call, since]) => {
-      const durationMs = now.monotonicMs - since;
-      return describe({ call, code: undefined, durationMs, startedAtMs: now.wallMs - durationMs });
+    return [...active].slice(0, ACTIVE_LISTED_MAX).map(([call, startMs]) => {
+      const durationMs = now.monotonicMs - startMs;
+      return formatCall({ call, code: undefined, durationMs, startedAtMs: now.wallMs - durationMs });
     });
   }
 }
 
-function describe({ call, code, durationMs, startedAtMs }: CallRecord): string {
+function formatCall({ call, code, durationMs, startedAtMs }: CallRecord): string {
   const duration = `${(durationMs / 1000).toFixed(6)}s`;
   const outcome = code === undefined ? "active" : grpcCodeName(code);
   return [formatTimestamp(startedAtMs), duration, outcome, call.path, call.peer].join(" ");

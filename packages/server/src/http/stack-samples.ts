@@ -28,7 +28,7 @@ export function cpuSamples({ nodes, samples = [], timeDeltas = [] }: CpuProfile)
   const parents = new Map(
     nodes.flatMap((node) => (node.children ?? []).map((child) => [child, node] as const)),
   );
-  const framesOf = (id: number, leaf: Frame): Frame[] => {
+  const getStack = (id: number, leaf: Frame): Frame[] => {
     const frames = [leaf];
     for (let node = parents.get(id); node !== undefined; node = parents.get(node.id)) {
       frames.push(node.callFrame);
@@ -38,21 +38,21 @@ export function cpuSamples({ nodes, samples = [], timeDeltas = [] }: CpuProfile)
   return nodes
     .filter(({ id, callFrame }) => isRealFrame(callFrame) && microseconds.has(id))
     .map(({ id, callFrame, hitCount = 0 }) => ({
-      frames: framesOf(id, callFrame),
+      frames: getStack(id, callFrame),
       values: [hitCount, (microseconds.get(id) ?? 0) * 1_000],
     }));
 }
 
 /** Returns the in-use bytes allocated by each stack. */
 export function heapSamples({ head }: HeapProfile): StackSample[] {
-  const found: StackSample[] = [];
+  const samples: StackSample[] = [];
   const visit = (node: HeapProfile["head"], callers: readonly Frame[]): void => {
     const frames = isRealFrame(node.callFrame) ? [node.callFrame, ...callers] : callers;
-    if (node.selfSize > 0) found.push({ frames, values: [node.selfSize] });
+    if (node.selfSize > 0) samples.push({ frames, values: [node.selfSize] });
     for (const child of node.children) visit(child, frames);
   };
   visit(head, []);
-  return found;
+  return samples;
 }
 
 function isRealFrame({ functionName }: Frame): boolean {

@@ -5,7 +5,7 @@ import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { MemoryEngines } from "../storage/memory.ts";
 import { openBackend } from "../storage/open-backend.ts";
-import { hashSecret, Invitations, isSecretOf } from "./invitations.ts";
+import { hashSecret, Invitations, matchesSecret } from "./invitations.ts";
 
 const DAY_MS = 24 * 3_600_000;
 const secret = Buffer.from("secret");
@@ -27,10 +27,10 @@ test("an invitation is single-use, even after a restart", async () => {
   change({ id: "a", memberId: 7n, time: 5 });
   change({ id: "a", memberId: 7n, time: 6 });
   assert.throws(() => change({ id: "a", memberId: 8n, time: 7 }), /has already been used/);
-  const known = new Invitations(backend).get("a");
-  assert.deepEqual([known?.name, known?.memberId], ["m2", 7n]);
-  assert.ok(known !== undefined && isSecretOf(known, secret));
-  assert.ok(!isSecretOf(known, Buffer.from("guess")));
+  const reloaded = new Invitations(backend).get("a");
+  assert.deepEqual([reloaded?.name, reloaded?.memberId], ["m2", 7n]);
+  assert.ok(reloaded !== undefined && matchesSecret(reloaded, secret));
+  assert.ok(!matchesSecret(reloaded, Buffer.from("guess")));
 });
 
 test("expired invitations are discarded, unless their member is still joining", async () => {

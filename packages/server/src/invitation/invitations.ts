@@ -47,26 +47,26 @@ export class Invitations {
   change(change: InvitationChange, isLearner: (id: bigint) => boolean): void {
     const { id, time, memberId } = change;
     const existing = this.get(id);
-    if (existing?.memberId !== undefined && existing.memberId !== memberId) throw alreadyUsed();
+    if (existing?.memberId !== undefined && existing.memberId !== memberId) throw alreadyUsedError();
     const { name, expires: expiresMs, secretHash } = change;
     const others = this.#all.filter((other) => {
       const isJoining = other.memberId !== undefined && isLearner(other.memberId);
       return other.id !== id && (isJoining || other.expiresMs + RETENTION_MS > time);
     });
-    if (memberId === 0n && others.length >= COUNT_MAX) throw tooMany();
+    if (memberId === 0n && others.length >= COUNT_MAX) throw tooManyError();
     const invitation = existing ?? { id, name, expiresMs, secretHash };
     this.#all = [...others, { ...invitation, memberId: memberId === 0n ? undefined : memberId }];
     this.#backend.put(buckets.meta, KEY, encode(this.#all));
   }
 }
 
-export function alreadyUsed(): EtcdError {
+export function alreadyUsedError(): EtcdError {
   const reason =
     "the invitation has already been used: create another with kvorumctl member invite";
   return new EtcdError(GrpcCode.FailedPrecondition, reason);
 }
 
-function tooMany(): EtcdError {
+function tooManyError(): EtcdError {
   const reason =
     `the cluster has ${COUNT_MAX} invitations and retains each for a day after it expires: ` +
     "try again later, and use a shorter --ttl";
@@ -74,13 +74,13 @@ function tooMany(): EtcdError {
 }
 
 /** The JSON form of an invitation, with bytes and IDs in hexadecimal. */
-interface Stored extends Omit<Invitation, "secretHash" | "memberId"> {
+interface StoredInvitation extends Omit<Invitation, "secretHash" | "memberId"> {
   readonly secretHash: string;
   readonly memberId?: string | undefined;
 }
 
 function encode(all: readonly Invitation[]): Uint8Array {
-  const stored = all.map(({ secretHash, memberId, ...others }): Stored => {
+  const stored = all.map(({ secretHash, memberId, ...others }): StoredInvitation => {
     const hash = Buffer.from(secretHash).toString("hex");
     return { ...others, secretHash: hash, memberId: memberId?.toString(16) };
   });
@@ -88,7 +88,7 @@ function encode(all: readonly Invitation[]): Uint8Array {
 }
 
 function decode(bytes: Uint8Array): Invitation[] {
-  const stored = JSON.parse(Buffer.from(bytes).toString()) as readonly Stored[];
+  const stored = JSON.parse(Buffer.from(bytes).toString()) as readonly StoredInvitation[];
   return stored.map(({ secretHash, memberId, ...others }) => ({
     ...others,
     secretHash: Buffer.from(secretHash, "hex"),
@@ -100,6 +100,6 @@ export function hashSecret(secret: Uint8Array): Buffer {
   return createHash("sha256").update(secret).digest();
 }
 
-export function isSecretOf({ secretHash }: Invitation, secret: Uint8Array): boolean {
+export function matchesSecret({ secretHash }: Invitation, secret: Uint8Array): boolean {
   return secretHash.length === 32 && timingSafeEqual(secretHash, hashSecret(secret));
 }

@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { Auth } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { clientOf } from "../rpc/client.ts";
+import { getClient } from "../rpc/client.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { ReadAdmission } from "../rpc/read-admission.ts";
@@ -18,12 +18,12 @@ import type {
 } from "../rpc/service.ts";
 import { RpcError, StatusCode } from "../rpc/status.ts";
 import { HttpCall } from "./http-call.ts";
-import { errorBody, httpStatusOf } from "./http-status.ts";
+import { errorBody, toHttpStatus } from "./http-status.ts";
 import { readRequest } from "./json-request.ts";
 import { JSON_TYPE, JsonSink } from "./json-sink.ts";
 import { JsonSplitter } from "./json-splitter.ts";
 import { isSpace } from "./json-syntax.ts";
-import { type AnyMethod, methodAt } from "./routes.ts";
+import { type AnyMethod, findMethod } from "./routes.ts";
 
 const NOT_FOUND = 5;
 const INVALID_ARGUMENT = 3;
@@ -67,12 +67,12 @@ export class Gateway {
   }
 
   /** Reports whether the gateway handles `path`, even if only by returning an error. */
-  owns(path: string): boolean {
+  handles(path: string): boolean {
     return path.startsWith("/v3/");
   }
 
   serve(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const method = methodAt(path);
+    const method = findMethod(path);
     const registration = this.#registrations.get(method?.path ?? "");
     if (method === undefined || registration === undefined) {
       return rejectRequest(request, response, new RpcError(NOT_FOUND, "Not Found"));
@@ -106,7 +106,7 @@ export class Gateway {
     const sink: JsonSink = new JsonSink(response, method, {
       clock,
       onMessage: (bytes) => call.sending(bytes),
-      onEnd: (status) => call.ended(status),
+      onEnd: (status) => call.markEnded(status),
     });
     const call = new HttpCall({
       registration,
@@ -129,9 +129,9 @@ export class Gateway {
     const { call, request, sink } = exchange;
     const work = async (): Promise<void> => {
       call.intercept();
-      if (registration.kind === "unary") await this.#unary(registration, exchange);
-      else if (registration.kind === "bidi") await this.#bidi(registration, exchange);
-      else await this.#stream(registration, exchange);
+      if (registration.kind === "unary") await this.#serveUnary(registration, exchange);
+      else if (registration.kind === "bidi") await this.#serveBidi(registration, exchange);
+      else await this.#serveStream(registration, exchange);
     };
     work().catch((error: unknown) => {
       // The client disconnected before it finished sending the request.
@@ -143,7 +143,7 @@ export class Gateway {
     });
   }
 
-  async #unary({ handler, complete, method }: UnaryRegistration, exchange: Exchange) {
+  async #serveUnary({ handler, complete, method }: UnaryRegistration, exchange: Exchange) {
     const { call, sink } = exchange;
     const request = await this.#readOne(exchange);
     call.exchange = { request, response: undefined, responseBytes: 0 };
@@ -155,15 +155,15 @@ export class Gateway {
     if (call.isOpen) sink.respond(encoded);
   }
 
-  async #stream({ handler }: ServerStreamRegistration, exchange: Exchange): Promise<void> {
+  async #serveStream({ handler }: ServerStreamRegistration, exchange: Exchange): Promise<void> {
     const { call, sink } = exchange;
     await handler(await this.#readOne(exchange), call, sink);
   }
 
-  async #bidi({ handler }: BidiRegistration, exchange: Exchange): Promise<void> {
+  async #serveBidi({ handler }: BidiRegistration, exchange: Exchange): Promise<void> {
     const { call, sink, method } = exchange;
     const receiver = handler(call, sink);
-    for await (const json of this.#messages(exchange)) {
+    for await (const json of this.#readMessages(exchange)) {
       if (!call.isOpen) return;
       await receiver.onMessage(parse(method, json, call));
     }
@@ -173,7 +173,7 @@ export class Gateway {
   /** Reads the single message of a body. An empty body is an empty message. */
   async #readOne(exchange: Exchange): Promise<unknown> {
     const messages: Buffer[] = [];
-    for await (const json of this.#messages(exchange)) messages.push(json);
+    for await (const json of this.#readMessages(exchange)) messages.push(json);
     // etcd silently ignores extra messages; this gateway rejects them.
     if (messages.length > 1) {
       throw new ValueError("the method accepts one message, but the request body contains more");
@@ -182,7 +182,7 @@ export class Gateway {
   }
 
   /** Yields each message in the body, then any trailing bytes other than whitespace. */
-  async *#messages({ request }: Exchange): AsyncGenerator<Buffer> {
+  async *#readMessages({ request }: Exchange): AsyncGenerator<Buffer> {
     const splitter = new JsonSplitter();
     for await (const chunk of request) {
       yield* splitter.push(chunk as Buffer);
@@ -206,7 +206,7 @@ export class Gateway {
  */
 function reliesOnCertificate({ socket, headers }: IncomingMessage, method: AnyMethod): boolean {
   if (headers.authorization !== undefined || method.path === Auth.authenticate.path) return false;
-  return clientOf(socket).certificateName !== undefined;
+  return getClient(socket).certificateName !== undefined;
 }
 
 /** Parses a request message and passes it to the call's `onRequest` hook. */
@@ -218,5 +218,5 @@ function parse(method: AnyMethod, json: Buffer, call: HttpCall): unknown {
 
 function rejectRequest(request: IncomingMessage, response: ServerResponse, status: RpcError): void {
   request.resume();
-  sendResponse(response, httpStatusOf(status), JSON_TYPE, JSON.stringify(errorBody(status)));
+  sendResponse(response, toHttpStatus(status), JSON_TYPE, JSON.stringify(errorBody(status)));
 }

@@ -45,7 +45,7 @@ function setUp(headers: Record<string, string>) {
   const sink = new JsonSink(
     response as unknown as ServerResponse,
     Watch.watch as unknown as AnyMethod,
-    { clock, onMessage: (bytes) => call.sending(bytes), onEnd: (status) => call.ended(status) },
+    { clock, onMessage: (bytes) => call.sending(bytes), onEnd: (status) => call.markEnded(status) },
   );
   call.intercept();
   return { call, sink, clock, response, ended };

@@ -3,15 +3,15 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { Timer } from "../env/env.ts";
 import { type BaseCallContext, BaseCall } from "../rpc/base-call.ts";
-import { clientOf } from "../rpc/client.ts";
+import { getClient } from "../rpc/client.ts";
 import type { Delivery, ReadAdmission, Reservation } from "../rpc/read-admission.ts";
 import type { CallClient, Exchange, MethodRegistration } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { parseTimeoutMs } from "../rpc/timeout.ts";
 
-const METADATA = "grpc-metadata-";
+const METADATA_PREFIX = "grpc-metadata-";
 /** A response is held in memory three times: as records, in wire format, and decoded. */
-const COPIES = 3;
+const RESPONSE_COPIES = 3;
 
 export interface HttpCallOptions extends BaseCallContext {
   readonly registration: MethodRegistration;
@@ -53,7 +53,7 @@ export class HttpCall extends BaseCall {
   }
 
   get peer(): string {
-    return clientOf(this.#socket).address;
+    return getClient(this.#socket).address;
   }
 
   get client(): CallClient {
@@ -62,7 +62,7 @@ export class HttpCall extends BaseCall {
 
   get(key: string): string | undefined {
     const { headers } = this.context.request;
-    const value = headers[METADATA + key] ?? (key === "authorization" ? headers[key] : undefined);
+    const value = headers[METADATA_PREFIX + key] ?? (key === "authorization" ? headers[key] : undefined);
     return typeof value === "string" ? value : value?.[0];
   }
 
@@ -83,16 +83,16 @@ export class HttpCall extends BaseCall {
   }
 
   override get readBytesMax(): number {
-    return super.readBytesMax / COPIES;
+    return super.readBytesMax / RESPONSE_COPIES;
   }
 
   override reserve(bytes: number, certainBytes = 0): void {
-    super.reserve(bytes * COPIES, certainBytes * COPIES);
+    super.reserve(bytes * RESPONSE_COPIES, certainBytes * RESPONSE_COPIES);
   }
 
   /** Called with the wire size of each message before the message is written. */
   sending(bytes: number): void {
-    if (this.isOpen) this.reservation?.sending(bytes * COPIES);
+    if (this.isOpen) this.reservation?.markSending(bytes * RESPONSE_COPIES);
   }
 
   /** Called when the response is complete or its connection has closed. */
@@ -102,10 +102,10 @@ export class HttpCall extends BaseCall {
   }
 
   protected openReservation(reads: ReadAdmission): Reservation {
-    return reads.open(clientOf(this.#socket), this.context.delivery, this.isStream);
+    return reads.open(getClient(this.#socket), this.context.delivery, this.isStream);
   }
 
-  protected closed(): void {
+  protected onClosed(): void {
     this.#deadline?.cancel();
   }
 }

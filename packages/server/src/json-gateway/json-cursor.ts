@@ -83,11 +83,11 @@ export class JsonCursor {
   }
 
   #endOfLiteral(from: number): number {
-    let at = from;
-    for (let byte = this.#bytes[at]; byte !== undefined; byte = this.#bytes[++at]) {
+    let offset = from;
+    for (let byte = this.#bytes[offset]; byte !== undefined; byte = this.#bytes[++offset]) {
       if (isSpace(byte) || byte === COMMA || byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) break;
     }
-    return at;
+    return offset;
   }
 
   /** Skips a value. Strings inside it are still validated. */
@@ -95,24 +95,24 @@ export class JsonCursor {
     let depth = 0;
     do {
       const token = this.next();
-      if (token.kind === "string") this.stringOf(token);
+      if (token.kind === "string") this.decodeString(token);
       else if (token.kind === "{" || token.kind === "[") depth++;
       else if (token.kind === "}" || token.kind === "]") depth--;
     } while (depth > 0);
   }
 
-  stringOf(token: Token): string {
+  decodeString(token: Token): string {
     const bytes = this.#bytes.subarray(token.start + 1, token.end - 1);
     if (!isUtf8(bytes)) throw this.syntaxError(token, "invalid UTF-8 in string");
     const raw = bytes.toString();
     if (!raw.includes("\\")) return raw;
     const text = JSON.parse(`"${raw}"`) as string;
     if (!LONE_SURROGATE.test(text)) return text;
-    throw this.syntaxError(token, `invalid escape code in string ${this.rawOf(token)}`);
+    throw this.syntaxError(token, `invalid escape code in string ${this.rawText(token)}`);
   }
 
   /** Returns the source text of a token, truncated if it is long. */
-  rawOf({ start, end }: Token): string {
+  rawText({ start, end }: Token): string {
     const text = this.#bytes.toString("utf8", start, Math.min(end, start + EXCERPT_BYTES_MAX));
     return end - start > EXCERPT_BYTES_MAX ? `${text}…` : text;
   }

@@ -14,7 +14,7 @@ import { readRequest } from "./json-request.ts";
 import { JsonSplitter } from "./json-splitter.ts";
 
 /** Generates arbitrary messages of the given type, nested up to `depth`. */
-function messageOf(type: MessageType<unknown>, depth = 3): fc.Arbitrary<unknown> {
+function arbitraryMessage(type: MessageType<unknown>, depth = 3): fc.Arbitrary<unknown> {
   const fields = type.fields().map(({ localName, ...field }) => {
     const one: fc.Arbitrary<unknown> = {
       bool: fc.boolean(),
@@ -30,7 +30,7 @@ function messageOf(type: MessageType<unknown>, depth = 3): fc.Arbitrary<unknown>
       message:
         field.messageType === undefined || depth === 0
           ? fc.constant(undefined)
-          : messageOf(field.messageType, depth - 1),
+          : arbitraryMessage(field.messageType, depth - 1),
     }[field.kind];
     const isOptional = field.kind === "message" || field.oneof !== undefined;
     if (field.repeated) {
@@ -39,28 +39,28 @@ function messageOf(type: MessageType<unknown>, depth = 3): fc.Arbitrary<unknown>
     }
     return [localName, isOptional ? fc.option(one, { nil: undefined }) : one] as const;
   });
-  return fc.record(Object.fromEntries(fields)).map((message) => oneOfEach(type, message));
+  return fc.record(Object.fromEntries(fields)).map((message) => keepFirstOfEachOneof(type, message));
 }
 
 /** Keeps only the first field of each oneof. */
-function oneOfEach(type: MessageType<unknown>, message: Record<string, unknown>): unknown {
-  const chosen = new Set<string>();
+function keepFirstOfEachOneof(type: MessageType<unknown>, message: Record<string, unknown>): unknown {
+  const seenOneofs = new Set<string>();
   const kept = type.fields().filter(({ localName, oneof }) => {
     if (oneof === undefined) return true;
-    if (message[localName] === undefined || chosen.has(oneof)) return false;
-    chosen.add(oneof);
+    if (message[localName] === undefined || seenOneofs.has(oneof)) return false;
+    seenOneofs.add(oneof);
     return true;
   });
   return Object.fromEntries(kept.map(({ localName }) => [localName, message[localName]]));
 }
 
 for (const type of [PutRequest, TxnRequest, RangeResponse, AlarmRequest, InternalRaftRequest]) {
-  const any = type as MessageType<unknown>;
+  const anyType = type as MessageType<unknown>;
   test(`json: a ${type.typeName} round-trips through encoding and decoding`, () => {
     fc.assert(
-      fc.property(messageOf(any), (message) => {
-        const json = Buffer.from(JSON.stringify(toJson(any, message)));
-        assert.deepEqual(any.encode(readRequest(any, json)), any.encode(message));
+      fc.property(arbitraryMessage(anyType), (message) => {
+        const json = Buffer.from(JSON.stringify(toJson(anyType, message)));
+        assert.deepEqual(anyType.encode(readRequest(anyType, json)), anyType.encode(message));
       }),
       { numRuns: 200 },
     );
@@ -78,8 +78,8 @@ test("json: objects are extracted from a stream regardless of chunk boundaries",
       const bytes = Buffer.from(expected.join(" \n"));
       const splitter = new JsonSplitter();
       const found: Buffer[] = [];
-      for (let at = 0; at < bytes.length; at += size) {
-        found.push(...splitter.push(bytes.subarray(at, at + size)));
+      for (let offset = 0; offset < bytes.length; offset += size) {
+        found.push(...splitter.push(bytes.subarray(offset, offset + size)));
       }
       assert.deepEqual(
         found.map((one) => one.toString().trim()),

@@ -9,7 +9,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Cached because `fields()` builds a new schema on every call, and a range response has one message per key. */
 const schemas = new Map<MessageType<unknown>, readonly FieldInfo[]>();
 
-export function schemaOf(type: MessageType<unknown>): readonly FieldInfo[] {
+export function getSchema(type: MessageType<unknown>): readonly FieldInfo[] {
   const schema = schemas.get(type) ?? type.fields();
   schemas.set(type, schema);
   return schema;
@@ -18,11 +18,11 @@ export function schemaOf(type: MessageType<unknown>): readonly FieldInfo[] {
 export function toJson(type: MessageType<unknown>, message: unknown): Fields {
   const fields = message as Fields;
   const json: Record<string, unknown> = {};
-  for (const field of schemaOf(type)) {
+  for (const field of getSchema(type)) {
     const value = fields[field.localName];
     if (!shouldEmit(field, value)) continue;
     json[field.name] = field.repeated
-      ? (value as readonly unknown[]).map((one) => valueToJson(field, one))
+      ? (value as readonly unknown[]).map((element) => valueToJson(field, element))
       : valueToJson(field, value);
   }
   return json;
@@ -30,7 +30,7 @@ export function toJson(type: MessageType<unknown>, message: unknown): Fields {
 
 /** Yields the serialized form of `toJson` in chunks of at most one key-value pair each. */
 export function* jsonChunks(type: MessageType<unknown>, message: unknown): Generator<string> {
-  const schema = schemaOf(type);
+  const schema = getSchema(type);
   if (schema.every(({ kind }) => kind !== "message")) {
     yield JSON.stringify(toJson(type, message));
     return;
@@ -42,10 +42,10 @@ export function* jsonChunks(type: MessageType<unknown>, message: unknown): Gener
     if (!shouldEmit(field, value)) continue;
     yield `${separator}"${field.name}":${field.repeated ? "[" : ""}`;
     separator = ",";
-    for (const [index, one] of (field.repeated ? (value as unknown[]) : [value]).entries()) {
+    for (const [index, element] of (field.repeated ? (value as unknown[]) : [value]).entries()) {
       if (index > 0) yield ",";
-      if (field.kind === "message") yield* jsonChunks(field.messageType!, one);
-      else yield JSON.stringify(valueToJson(field, one));
+      if (field.kind === "message") yield* jsonChunks(field.messageType!, element);
+      else yield JSON.stringify(valueToJson(field, element));
     }
     if (field.repeated) yield "]";
   }

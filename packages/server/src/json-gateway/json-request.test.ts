@@ -17,7 +17,7 @@ function read<T>(type: MessageType<T>, json: string | Buffer): T {
   return readRequest(type as MessageType<unknown>, Buffer.from(json)) as T;
 }
 
-function rejection<T>(type: MessageType<T>, json: string | Buffer): string {
+function getErrorMessage<T>(type: MessageType<T>, json: string | Buffer): string {
   try {
     return JSON.stringify(read(type, json));
   } catch (error) {
@@ -52,7 +52,7 @@ test("json: bytes must be base64 in a single alphabet", () => {
     const text = `{"value":"${json}"}`;
     if (bytes === undefined) {
       const expected = `proto: (line 1:10): invalid value for bytes field value: "${json}"`;
-      assert.equal(rejection(PutRequest, text), expected);
+      assert.equal(getErrorMessage(PutRequest, text), expected);
     } else {
       assert.equal(Buffer.from(read(PutRequest, text).value).toString("latin1"), bytes, json);
     }
@@ -75,7 +75,7 @@ test("json: integers may use any notation with an integral value and lose no pre
   const huge = `1${"0".repeat(1_000_000)}`;
   for (const json of ["1.5", "1e-1", "9223372036854775808", "1e300", `${huge}1`, "true", '"007"']) {
     assert.match(
-      rejection(LeaseGrantRequest, `{"ID":${json}}`),
+      getErrorMessage(LeaseGrantRequest, `{"ID":${json}}`),
       /invalid value for int64 field ID/,
     );
   }
@@ -83,10 +83,10 @@ test("json: integers may use any notation with an integral value and lose no pre
 
 test("json: duplicate fields and oneofs are rejected", () => {
   const twice = '{"key":"YQ==", "prev_kv":true,\n "prevKv":true}';
-  assert.equal(rejection(PutRequest, twice), 'proto: (line 2:2): duplicate field "prevKv"');
+  assert.equal(getErrorMessage(PutRequest, twice), 'proto: (line 2:2): duplicate field "prevKv"');
   const both = '{"success":[{"request_put":{},"requestRange":{}}]}';
   assert.equal(
-    rejection(TxnRequest, both),
+    getErrorMessage(TxnRequest, both),
     'proto: (line 1:31): error parsing "requestRange", oneof etcdserverpb.RequestOp.request is already set',
   );
   const one = '{"success":[{"request_put":null,"request_range":{}}]}';
@@ -98,19 +98,19 @@ test("json: an unknown enum name is treated as unset, but is rejected in a compa
   assert.equal(read(RangeRequest, '{"sort_order":"toString"}').sortOrder, 0);
   assert.deepEqual(read(WatchCreateRequest, '{"filters":["NO","NODELETE"]}').filters, [1]);
   assert.match(
-    rejection(AlarmRequest, '{"alarm":4294967297}'),
+    getErrorMessage(AlarmRequest, '{"alarm":4294967297}'),
     /invalid value for enum field alarm/,
   );
   const compare = '{"compare":[{"result":"greater"}]}';
-  assert.match(rejection(TxnRequest, compare), /invalid value for enum field result: "greater"/);
+  assert.match(getErrorMessage(TxnRequest, compare), /invalid value for enum field result: "greater"/);
 });
 
 test("json: strings must be valid Unicode, even in unknown fields", () => {
   assert.equal(read(AuthUserAddRequest, '{"name":"\\ud83d\\ude00"}').name, "\u{1f600}");
   for (const name of ["name", "unknown"]) {
-    assert.match(rejection(AuthUserAddRequest, `{"${name}":"a\\ud800"}`), /invalid escape code/);
+    assert.match(getErrorMessage(AuthUserAddRequest, `{"${name}":"a\\ud800"}`), /invalid escape code/);
     const bytes = Buffer.from(`{"${name}":"\xff"}`, "latin1");
-    assert.match(rejection(AuthUserAddRequest, bytes), /invalid UTF-8 in string/);
+    assert.match(getErrorMessage(AuthUserAddRequest, bytes), /invalid UTF-8 in string/);
   }
 });
 
@@ -126,14 +126,14 @@ test("json: malformed JSON is rejected with Go's error messages", () => {
     null: "proto: syntax error (line 1:1): unexpected token null",
   };
   for (const [json, reason] of Object.entries(rejected)) {
-    assert.equal(rejection(PutRequest, json), reason);
+    assert.equal(getErrorMessage(PutRequest, json), reason);
   }
 });
 
 test("json: nesting depth is limited, with a higher limit in unknown fields", () => {
   const lists = (depth: number): string => `{"unknown":${"[".repeat(depth)}${"]".repeat(depth)}}`;
   assert.equal(read(PutRequest, lists(9_999)).key.length, 0);
-  assert.equal(rejection(PutRequest, lists(10_000)), "exceeded max depth");
+  assert.equal(getErrorMessage(PutRequest, lists(10_000)), "exceeded max depth");
   const txns = `${'{"success":[{"request_txn":'.repeat(60)}{}${"}]}".repeat(60)}`;
-  assert.equal(rejection(TxnRequest, txns), "proto: exceeded max recursion depth");
+  assert.equal(getErrorMessage(TxnRequest, txns), "proto: exceeded max recursion depth");
 });

@@ -5,7 +5,7 @@
 import { Compare, type FieldInfo, MESSAGE_DEPTH_MAX, type MessageType } from "@kvorum/proto";
 import { ValueError } from "../lib/value-error.ts";
 import { JsonCursor, type Token } from "./json-cursor.ts";
-import { schemaOf } from "./json-message.ts";
+import { getSchema } from "./json-message.ts";
 import { parseBase64, parseInteger } from "./json-scalars.ts";
 import { checkJson } from "./json-syntax.ts";
 
@@ -20,19 +20,19 @@ const STRICT_ENUM_TYPES: ReadonlySet<AnyType> = new Set([Compare as AnyType]);
 const fieldsByName = new Map<AnyType, ReadonlyMap<string, FieldInfo>>();
 
 /** Returns the fields indexed by both their .proto name and their JSON name. */
-function fieldsOf(type: AnyType): ReadonlyMap<string, FieldInfo> {
+function getFieldsByName(type: AnyType): ReadonlyMap<string, FieldInfo> {
   const cached = fieldsByName.get(type);
   if (cached !== undefined) return cached;
-  const fields = schemaOf(type);
+  const fields = getSchema(type);
   const byName = new Map([
     ...fields.map((field) => [field.name, field] as const),
-    ...fields.map((field) => [jsonNameOf(field), field] as const),
+    ...fields.map((field) => [toJsonName(field), field] as const),
   ]);
   fieldsByName.set(type, byName);
   return byName;
 }
 
-function jsonNameOf({ name }: FieldInfo): string {
+function toJsonName({ name }: FieldInfo): string {
   return name.replaceAll(/_+(.?)/g, (_all, next: string) => next.toUpperCase());
 }
 
@@ -52,12 +52,12 @@ class RequestReader {
   message(type: AnyType, depth: number): unknown {
     if (depth > MESSAGE_DEPTH_MAX) throw new ValueError("proto: exceeded max recursion depth");
     this.#open("{");
-    const fields = fieldsOf(type);
+    const fields = getFieldsByName(type);
     const seen = new Set<FieldInfo>();
     const init: Record<string, unknown> = {};
     const setOneofs = new Set<string>();
     for (let name = this.#json.next(); name.kind !== "}"; name = this.#json.next()) {
-      const field = fields.get(this.#json.stringOf(name));
+      const field = fields.get(this.#json.decodeString(name));
       if (field === undefined) {
         this.#json.skip();
         continue;
@@ -67,7 +67,7 @@ class RequestReader {
       if (this.#skipNull()) continue;
       if (field.oneof !== undefined && setOneofs.has(field.oneof)) {
         const oneof = `oneof ${type.typeName}.${field.oneof} is already set`;
-        throw this.#json.error(name, `error parsing ${this.#json.rawOf(name)}, ${oneof}`);
+        throw this.#json.error(name, `error parsing ${this.#json.rawText(name)}, ${oneof}`);
       }
       if (field.oneof !== undefined) setOneofs.add(field.oneof);
       const value = field.repeated
@@ -79,19 +79,19 @@ class RequestReader {
   }
 
   #tokenError(token: Token, what: string): ValueError {
-    return this.#json.error(token, `${what} ${this.#json.rawOf(token)}`);
+    return this.#json.error(token, `${what} ${this.#json.rawText(token)}`);
   }
 
   #open(bracket: "{" | "["): void {
     const token = this.#json.next();
     if (token.kind === bracket) return;
-    throw this.#json.syntaxError(token, `unexpected token ${this.#json.rawOf(token)}`);
+    throw this.#json.syntaxError(token, `unexpected token ${this.#json.rawText(token)}`);
   }
 
   /** Skips a `null`, which leaves a field unset. */
   #skipNull(): boolean {
     const token = this.#json.peek();
-    const isNull = token.kind === "literal" && this.#json.rawOf(token) === "null";
+    const isNull = token.kind === "literal" && this.#json.rawText(token) === "null";
     if (isNull) this.#json.next();
     return isNull;
   }
@@ -112,16 +112,16 @@ class RequestReader {
     if (field.kind === "message") return this.message(field.messageType!, depth + 1);
     const token = this.#json.next();
     if (field.kind === "enum" && token.kind === "string" && !STRICT_ENUM_TYPES.has(type)) {
-      return numberOf(field, this.#json.stringOf(token));
+      return getEnumValue(field, this.#json.decodeString(token));
     }
     const value = this.#scalar(field, token);
     if (value !== undefined) return value;
-    const what = `${field.kind} field ${jsonNameOf(field)}`;
+    const what = `${field.kind} field ${toJsonName(field)}`;
     throw this.#tokenError(token, `invalid value for ${what}:`);
   }
 
   #scalar(field: FieldInfo, token: Token): unknown {
-    const text = token.kind === "string" ? this.#json.stringOf(token) : undefined;
+    const text = token.kind === "string" ? this.#json.decodeString(token) : undefined;
     switch (field.kind) {
       case "message":
         return undefined;
@@ -130,9 +130,9 @@ class RequestReader {
       case "bytes":
         return text === undefined ? undefined : parseBase64(text);
       case "bool":
-        return token.kind === "literal" ? BOOLEANS[this.#json.rawOf(token)] : undefined;
+        return token.kind === "literal" ? BOOLEANS[this.#json.rawText(token)] : undefined;
       case "enum":
-        if (text !== undefined) return numberOf(field, text);
+        if (text !== undefined) return getEnumValue(field, text);
         return this.#integer({ ...field, kind: "int32", bigint: false }, token);
       default:
         return this.#integer(field, token);
@@ -141,13 +141,13 @@ class RequestReader {
 
   /** Reads an integer written as either a number or a string. */
   #integer({ kind, bigint }: FieldInfo, token: Token): number | bigint | undefined {
-    const text = token.kind === "string" ? this.#json.stringOf(token) : this.#json.rawOf(token);
+    const text = token.kind === "string" ? this.#json.decodeString(token) : this.#json.rawText(token);
     const integer = parseInteger(text, kind);
     return integer === undefined || bigint ? integer : Number(integer);
   }
 }
 
-function numberOf({ enumType }: FieldInfo, name: string): number | undefined {
+function getEnumValue({ enumType }: FieldInfo, name: string): number | undefined {
   return enumType !== undefined && Object.hasOwn(enumType, name) ? enumType[name] : undefined;
 }
 

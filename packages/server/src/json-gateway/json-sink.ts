@@ -1,11 +1,11 @@
 import type { ServerResponse } from "node:http";
 import type { Clock } from "../env/env.ts";
-import { bytesOf, type LongMessage } from "../lib/long-message.ts";
+import { toBytes, type LongMessage } from "../lib/long-message.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
-import { errorBody, httpStatusOf } from "./http-status.ts";
+import { errorBody, toHttpStatus } from "./http-status.ts";
 import { jsonChunks, toJson } from "./json-message.ts";
 import type { AnyMethod } from "./routes.ts";
 
@@ -31,14 +31,14 @@ export class JsonSink implements ResponseSink<unknown> {
   readonly #response: ServerResponse;
   readonly #method: AnyMethod;
   readonly #options: JsonSinkOptions;
-  #drained: (() => void) | undefined = undefined;
+  #drainListener: (() => void) | undefined = undefined;
 
   constructor(response: ServerResponse, method: AnyMethod, options: JsonSinkOptions) {
     this.#response = response;
     this.delivery = new Http1Delivery(response, options.clock);
     this.#method = method;
     this.#options = options;
-    response.on("drain", () => this.#drained?.());
+    response.on("drain", () => this.#drainListener?.());
   }
 
   get bufferedBytes(): number {
@@ -55,18 +55,18 @@ export class JsonSink implements ResponseSink<unknown> {
 
   writeEncoded(message: Uint8Array | LongMessage): boolean {
     this.#options.onMessage(message.length);
-    return this.write(this.#method.responseType.decode(bytesOf(message)));
+    return this.write(this.#method.responseType.decode(toBytes(message)));
   }
 
   onDrain(listener: () => void): void {
-    this.#drained = listener;
+    this.#drainListener = listener;
   }
 
   end(status?: RpcError): void {
     if (this.#response.writableEnded) return;
     this.#options.onEnd(status);
     if (status !== undefined) {
-      if (!this.#response.headersSent) this.#response.writeHead(httpStatusOf(status), JSON_TYPE);
+      if (!this.#response.headersSent) this.#response.writeHead(toHttpStatus(status), JSON_TYPE);
       this.#writeLine({ error: errorBody(status) });
     }
     this.#response.end();
@@ -75,7 +75,7 @@ export class JsonSink implements ResponseSink<unknown> {
   /** Sends the response to a unary call. `message` is in wire format. */
   respond(message: Uint8Array | LongMessage): void {
     const { responseType } = this.#method;
-    const decoded = responseType.decode(bytesOf(message));
+    const decoded = responseType.decode(toBytes(message));
     this.#options.onMessage(message.length);
     if (message.length <= UNCHUNKED_BYTES_MAX) {
       this.#send(200, toJson(responseType, decoded), undefined);
@@ -87,7 +87,7 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   reject(status: RpcError): void {
-    this.#send(httpStatusOf(status), errorBody(status), status);
+    this.#send(toHttpStatus(status), errorBody(status), status);
   }
 
   #send(httpStatus: number, body: object, status: RpcError | undefined): void {

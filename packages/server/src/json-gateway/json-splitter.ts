@@ -22,14 +22,14 @@ export class JsonSplitter {
     const objects: Buffer[] = [];
     const characters = chunk.toString("latin1");
     let start = 0;
-    let at = this.#skipString(characters, 0);
-    while (at < chunk.length) {
-      const isEnd = this.#consume(chunk[at]!);
-      at = this.#skipString(characters, at + 1);
+    let offset = this.#skipString(characters, 0);
+    while (offset < chunk.length) {
+      const isEnd = this.#consume(chunk[offset]!);
+      offset = this.#skipString(characters, offset + 1);
       if (!isEnd) continue;
-      this.#pending.push(chunk.subarray(start, at));
+      this.#pending.push(chunk.subarray(start, offset));
       objects.push(this.takePending());
-      start = at;
+      start = offset;
     }
     if (start < chunk.length) {
       this.#pending.push(chunk.subarray(start));
@@ -49,16 +49,16 @@ export class JsonSplitter {
 
   /** If inside a string, skips to the end of the string or of the chunk. */
   #skipString(characters: string, from: number): number {
-    let at = from;
-    while (this.#isInString && at < characters.length) {
-      STRING_SPECIALS.lastIndex = at;
+    let offset = from;
+    while (this.#isInString && offset < characters.length) {
+      STRING_SPECIALS.lastIndex = offset;
       const found = this.#isEscaped ? undefined : STRING_SPECIALS.exec(characters);
       if (found === null) return characters.length;
-      at = (found?.index ?? at) + 1;
+      offset = (found?.index ?? offset) + 1;
       this.#isEscaped = found?.[0] === "\\";
       this.#isInString = found?.[0] !== '"';
     }
-    return at;
+    return offset;
   }
 
   /** Consumes a byte outside a string. Returns true if it completes an object. */

@@ -57,7 +57,7 @@ class SyntaxChecker {
   readonly #bytes: Buffer;
   /** The input as Latin-1 (one character per byte), for fast scanning with regular expressions. */
   readonly #characters: string;
-  readonly #open: number[] = [];
+  readonly #stack: number[] = [];
   #offset = 0;
 
   constructor(bytes: Buffer) {
@@ -89,7 +89,7 @@ class SyntaxChecker {
       const byte = this.#peek();
       if (byte !== OPEN_OBJECT && byte !== OPEN_ARRAY) return this.#scalar(byte);
       this.#offset++;
-      if (this.#open.push(byte) > DEPTH_MAX) throw new ValueError("exceeded max depth");
+      if (this.#stack.push(byte) > DEPTH_MAX) throw new ValueError("exceeded max depth");
       const next = this.#peek();
       // `#hasNextValue` closes an empty object or array.
       if (next === (byte === OPEN_ARRAY ? CLOSE_ARRAY : CLOSE_OBJECT)) return;
@@ -107,8 +107,8 @@ class SyntaxChecker {
 
   /** Closes the objects and arrays that end here. Returns true if a comma and another value follow. */
   #hasNextValue(): boolean {
-    for (let within = this.#open.at(-1); within !== undefined; within = this.#open.at(-1)) {
-      const isArray = within === OPEN_ARRAY;
+    for (let bracket = this.#stack.at(-1); bracket !== undefined; bracket = this.#stack.at(-1)) {
+      const isArray = bracket === OPEN_ARRAY;
       const byte = this.#peek();
       if (byte === COMMA) {
         this.#offset++;
@@ -119,7 +119,7 @@ class SyntaxChecker {
         throw this.#unexpected(isArray ? "after array element" : "after object key:value pair");
       }
       this.#offset++;
-      this.#open.pop();
+      this.#stack.pop();
     }
     return false;
   }

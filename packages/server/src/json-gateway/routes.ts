@@ -79,6 +79,6 @@ const ROUTES: Readonly<Record<string, unknown>> = {
   "/v3/kvorum/settings/list": Settings.list,
 };
 
-export function methodAt(path: string): AnyMethod | undefined {
+export function findMethod(path: string): AnyMethod | undefined {
   return Object.hasOwn(ROUTES, path) ? (ROUTES[path] as AnyMethod) : undefined;
 }

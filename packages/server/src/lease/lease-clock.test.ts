@@ -8,25 +8,25 @@ function setUp() {
   const leaseClock = new LeaseClock({ clock, minTtlSeconds: 2 });
   const startMs = leaseClock.monotonicMs();
   return {
-    passed: () => leaseClock.monotonicMs() - startMs,
+    elapsed: () => leaseClock.monotonicMs() - startMs,
     run: (ms: number) => {
       for (let left = ms; left > 0; left -= 100) {
         clock.advance(100);
         leaseClock.tick();
       }
     },
-    stand: (ms: number) => clock.advance(ms),
+    stall: (ms: number) => clock.advance(ms),
   };
 }
 
 test("the clock advances while the process runs, whether or not it is read", () => {
-  const { passed: elapsed, run } = setUp();
+  const { elapsed, run } = setUp();
   run(5_000);
   assert.equal(elapsed(), 5_000);
 });
 
 test("a stall and the grace period after it are excluded", () => {
-  const { passed: elapsed, run, stand: stall } = setUp();
+  const { elapsed, run, stall } = setUp();
   run(1_000);
   stall(60_000);
   assert.equal(elapsed(), 1_000);
@@ -37,7 +37,7 @@ test("a stall and the grace period after it are excluded", () => {
 });
 
 test("back-to-back stalls do not move the clock backward", () => {
-  const { passed: elapsed, run, stand: stall } = setUp();
+  const { elapsed, run, stall } = setUp();
   run(1_000);
   stall(10_000);
   run(500);

@@ -11,9 +11,9 @@ export interface LeaseClockOptions {
 }
 
 /** A gap between clock reads counts as a stall if it exceeds this fraction of the minimum TTL. */
-const STALL_THRESHOLD = 1 / 4;
+const STALL_FRACTION = 1 / 4;
 /** The grace period after a stall, as a fraction of the minimum TTL. */
-const GRACE = 1 / 2;
+const GRACE_FRACTION = 1 / 2;
 
 export class LeaseClock implements Pick<Clock, "monotonicMs" | "defer"> {
   readonly #clock: Clock;
@@ -41,8 +41,8 @@ export class LeaseClock implements Pick<Clock, "monotonicMs" | "defer"> {
     const readMs = this.#clock.monotonicMs();
     const elapsedMs = readMs - this.#lastReadMs;
     this.#lastReadMs = readMs;
-    if (elapsedMs > this.#minTtlMs * STALL_THRESHOLD) {
-      this.#excludedMs = readMs - this.#nowMs + this.#minTtlMs * GRACE;
+    if (elapsedMs > this.#minTtlMs * STALL_FRACTION) {
+      this.#excludedMs = readMs - this.#nowMs + this.#minTtlMs * GRACE_FRACTION;
     }
     this.#nowMs = Math.max(this.#nowMs, readMs - this.#excludedMs);
     return this.#nowMs;

@@ -1,4 +1,4 @@
-import type { Due } from "../lib/due-queue.ts";
+import type { DueEntry } from "../lib/due-queue.ts";
 
 /** A lease: a TTL and the keys that are deleted with it. Times are monotonic milliseconds. */
 export class Lease {
@@ -14,8 +14,8 @@ export class Lease {
   /** The lessor's promotion count when `expiryMs` was set, or 0 if it was never set. */
   epoch = 0;
   /** The lease's entries, if any, in the primary's expiry and checkpoint queues. */
-  expiryDue: Due<Lease> | undefined = undefined;
-  checkpointDue: Due<Lease> | undefined = undefined;
+  expiryEntry: DueEntry<Lease> | undefined = undefined;
+  checkpointEntry: DueEntry<Lease> | undefined = undefined;
   /**
    * Attached keys, as latin1 strings. Allocated lazily, because most leases in a burst of grants have no keys
    * yet.

@@ -48,7 +48,7 @@ class TestLessor {
   }
 }
 
-function isStatus(status: EtcdStatus): (error: unknown) => boolean {
+function hasStatus(status: EtcdStatus): (error: unknown) => boolean {
   return (error) => error instanceof EtcdError && error.is(status);
 }
 
@@ -56,9 +56,9 @@ test("grant raises short TTLs and rejects duplicate IDs, ID 0 and oversized TTLs
   const { lessor } = await TestLessor.open();
   assert.equal(lessor.grant(1n, 10).ttlSeconds, 10);
   assert.equal(lessor.grant(2n, -5).ttlSeconds, 2);
-  assert.throws(() => lessor.grant(1n, 10), isStatus(EtcdErrors.leaseExists));
-  assert.throws(() => lessor.grant(0n, 10), isStatus(EtcdErrors.leaseNotFound));
-  assert.throws(() => lessor.grant(3n, 9_000_000_001), isStatus(EtcdErrors.leaseTtlTooLarge));
+  assert.throws(() => lessor.grant(1n, 10), hasStatus(EtcdErrors.leaseExists));
+  assert.throws(() => lessor.grant(0n, 10), hasStatus(EtcdErrors.leaseNotFound));
+  assert.throws(() => lessor.grant(3n, 9_000_000_001), hasStatus(EtcdErrors.leaseTtlTooLarge));
 });
 
 test("only the primary tracks expiry", async () => {
@@ -66,7 +66,7 @@ test("only the primary tracks expiry", async () => {
   t.lessor.grant(1n, 10);
   t.nowMs = 1e9;
   assert.deepEqual(t.lessor.expired(), []);
-  assert.throws(() => t.lessor.renew(1n), isStatus(EtcdErrors.notPrimaryLessor));
+  assert.throws(() => t.lessor.renew(1n), hasStatus(EtcdErrors.notPrimaryLessor));
   assert.equal(t.lessor.remainingSeconds(1n), undefined);
   t.lessor.promote(0);
   assert.equal(t.lessor.remainingSeconds(1n), 10);
@@ -87,7 +87,7 @@ test("a renewal resets the TTL, but fails after expiry", async () => {
   t.nowMs = 18_999;
   assert.deepEqual(t.lessor.expired(), []);
   t.nowMs = 19_000;
-  assert.throws(() => t.lessor.renew(1n), isStatus(EtcdErrors.leaseNotFound));
+  assert.throws(() => t.lessor.renew(1n), hasStatus(EtcdErrors.leaseNotFound));
   assert.deepEqual(t.lessor.expired(), [1n]);
 });
 
@@ -114,12 +114,12 @@ test("expired() returns at most the given number of leases", async () => {
     t.lessor.grant(id, 10);
   }
   t.nowMs = 10_000;
-  const sizes = [t.lessor.expired(10), t.lessor.expired(10), t.lessor.expired(10)];
+  const batches = [t.lessor.expired(10), t.lessor.expired(10), t.lessor.expired(10)];
   assert.deepEqual(
-    sizes.map((ids) => ids.length),
+    batches.map((ids) => ids.length),
     [10, 10, 5],
   );
-  assert.equal(new Set(sizes.flat()).size, 25);
+  assert.equal(new Set(batches.flat()).size, 25);
 });
 
 test("a revocation returns the keys in byte order", async () => {
@@ -131,7 +131,7 @@ test("a revocation returns the keys in byte order", async () => {
   lessor.detach(1n, "aa");
   const keys = lessor.revoke(1n).map((key) => Buffer.from(key).toString("latin1"));
   assert.deepEqual(keys, ["B", "a", "b", "\u00ff"]);
-  assert.throws(() => lessor.revoke(1n), isStatus(EtcdErrors.leaseNotFound));
+  assert.throws(() => lessor.revoke(1n), hasStatus(EtcdErrors.leaseNotFound));
 });
 
 test("no lease expires early after a restart: each gets its full TTL", async () => {
@@ -206,7 +206,7 @@ test("a regularly renewed lease is checkpointed only when part of its TTL has el
   assert.deepEqual(t.lessor.dueCheckpoints(10), [{ id: 1n, remainingTtlSeconds: 700 }]);
 });
 
-async function iterations(count: number): Promise<void> {
+async function waitForIterations(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -216,7 +216,7 @@ test("a new primary spreads out the expiry of thousands of leases", async () => 
     t.lessor.grant(id, 10);
   }
   t.lessor.promote(0);
-  await iterations(2);
+  await waitForIterations(2);
   let total = 0;
   for (let second = 1; total < 3000; second++) {
     t.nowMs = 9_000 + second * 1000;
@@ -239,7 +239,7 @@ test("a new primary refreshes thousands of leases in batches, and renewed ones i
   assert.ok(!t.lessor.expired(10_000).includes(5000n));
   assert.equal(t.lessor.renew(5000n), 10);
   t.lessor.grant(9999n, 10);
-  await iterations(3);
+  await waitForIterations(3);
   t.nowMs = 39_999;
   const early = t.lessor.expired(10_000);
   assert.ok(early.includes(2n) && early.includes(4000n));
@@ -258,7 +258,7 @@ test("an interrupted promotion leaves no lease queued for the next one", async (
   t.lessor.demote();
   t.nowMs = 5_000;
   t.lessor.promote(0);
-  await iterations(4);
+  await waitForIterations(4);
   t.nowMs = 14_999;
   assert.deepEqual(t.lessor.expired(), []);
   t.nowMs = 60_000;
@@ -293,16 +293,16 @@ test("a lease never expires within its TTL of the last grant, renewal or promoti
     } else if (action === 9 && prng.chance(0.1)) {
       t.lessor.demote();
       t.lessor.promote(500);
-      for (const { id: each, ttlSeconds } of t.lessor.list()) {
-        aliveUntil.set(each, t.nowMs + 500 + ttlSeconds * 1000);
+      for (const { id: leaseId, ttlSeconds } of t.lessor.list()) {
+        aliveUntil.set(leaseId, t.nowMs + 500 + ttlSeconds * 1000);
       }
     }
-    for (const each of t.lessor.expired()) {
-      assert.ok(t.nowMs >= aliveUntil.get(each)!, `lease ${each} expired early`);
-      t.lessor.revoke(each);
+    for (const leaseId of t.lessor.expired()) {
+      assert.ok(t.nowMs >= aliveUntil.get(leaseId)!, `lease ${leaseId} expired early`);
+      t.lessor.revoke(leaseId);
     }
-    for (const [each, until] of aliveUntil) {
-      assert.ok(until > t.nowMs || !t.lessor.has(each), `lease ${each} outlived its TTL`);
+    for (const [leaseId, until] of aliveUntil) {
+      assert.ok(until > t.nowMs || !t.lessor.has(leaseId), `lease ${leaseId} outlived its TTL`);
     }
   }
 });
@@ -314,12 +314,12 @@ test("revoked leases are dequeued regardless of their TTL", async () => {
   for (let id = 1001n; id <= 3000n; id++) {
     t.lessor.grant(id, 1_000_000 + Number(id % 7n));
     t.lessor.revoke(id);
-    assert.equal(t.lessor.queued, 200);
+    assert.equal(t.lessor.queuedCount, 200);
   }
   t.lessor.demote();
   t.lessor.revoke(1n);
   t.lessor.promote(0);
-  assert.equal(t.lessor.queued, 198);
+  assert.equal(t.lessor.queuedCount, 198);
 });
 
 test("a lease has at most one checkpoint queue entry, however often it is checkpointed", async () => {
@@ -327,24 +327,24 @@ test("a lease has at most one checkpoint queue entry, however often it is checkp
   t.lessor.promote(0);
   t.lessor.grant(1n, 10_000);
   for (let i = 0; i < 10; i++) t.lessor.checkpoint(1n, i % 2 === 0 ? 9000 : 0);
-  assert.equal(t.lessor.queued, 2);
+  assert.equal(t.lessor.queuedCount, 2);
   t.nowMs = 5 * 60 * 1000;
   assert.deepEqual(t.lessor.dueCheckpoints(10), [{ id: 1n, remainingTtlSeconds: 9700 }]);
   t.lessor.checkpoint(1n, 100);
-  assert.equal(t.lessor.queued, 1, "the lease expires before its next checkpoint");
+  assert.equal(t.lessor.queuedCount, 1, "the lease expires before its next checkpoint");
 });
 
 test("renewals do not change the queue", async () => {
   const t = await TestLessor.open();
   t.lessor.promote(0);
   const lease = t.lessor.grant(1n, 10);
-  const due = lease.expiryDue;
+  const due = lease.expiryEntry;
   for (t.nowMs = 0; t.nowMs < 9000; t.nowMs += 1000) t.lessor.renew(1n);
-  assert.equal(lease.expiryDue, due);
-  assert.equal(due?.atMs, 10_000);
+  assert.equal(lease.expiryEntry, due);
+  assert.equal(due?.dueMs, 10_000);
   t.nowMs = 10_000;
   assert.deepEqual(t.lessor.expired(), []);
-  assert.equal(lease.expiryDue?.atMs, 18_000);
+  assert.equal(lease.expiryEntry?.dueMs, 18_000);
 });
 
 const leaseIds = fc.bigInt(1n, 30n);
@@ -353,7 +353,7 @@ const leaseSteps = fc.array(
     { weight: 4, arbitrary: fc.record({ grant: leaseIds, ttl: fc.integer({ min: 2, max: 30 }) }) },
     { weight: 2, arbitrary: fc.record({ revoke: leaseIds }) },
     { weight: 2, arbitrary: fc.record({ renew: leaseIds }) },
-    { weight: 4, arbitrary: fc.record({ passMs: fc.integer({ min: 1, max: 5000 }) }) },
+    { weight: 4, arbitrary: fc.record({ advanceMs: fc.integer({ min: 1, max: 5000 }) }) },
     { weight: 1, arbitrary: fc.constant({ promote: true } as const) },
   ),
   { maxLength: 100 },
@@ -376,8 +376,8 @@ test("expired leases match a reference model under random revocations and renewa
           t.lessor.revoke(step.revoke);
         } else if ("renew" in step && (model.get(step.renew)?.expiryMs ?? 0) > t.nowMs) {
           start(step.renew, t.lessor.renew(step.renew) * 1000);
-        } else if ("passMs" in step) {
-          t.nowMs += step.passMs;
+        } else if ("advanceMs" in step) {
+          t.nowMs += step.advanceMs;
         } else if ("promote" in step) {
           t.lessor.promote(0);
           for (const [id, { ttlMs }] of model) start(id, ttlMs);
@@ -389,7 +389,7 @@ test("expired leases match a reference model under random revocations and renewa
           t.lessor.expired().sort((a, b) => Number(a - b)),
           ids,
         );
-        assert.equal(t.lessor.queued, model.size);
+        assert.equal(t.lessor.queuedCount, model.size);
       }
     }),
     { numRuns: 60 },

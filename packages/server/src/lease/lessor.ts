@@ -25,7 +25,7 @@ const EXPIRED_RETRY_MS = 3000;
 const REVOKE_RATE = 1000;
 const CHECKPOINT_INTERVAL_MS = 5 * 60 * 1000;
 /** The number of leases that a new primary refreshes per event-loop iteration, which takes a few milliseconds. */
-const SLICE_LEASES = 2048;
+const REFRESH_BATCH_SIZE = 2048;
 
 export interface LessorOptions {
   readonly backend: Backend;
@@ -37,7 +37,7 @@ export interface LessorOptions {
   readonly checkpointIntervalMs?: number;
 }
 
-export interface LeaseCheckpointDue {
+export interface DueCheckpoint {
   readonly id: bigint;
   readonly remainingTtlSeconds: number;
 }
@@ -65,9 +65,9 @@ export class Lessor {
    * a keep-alive costs no heap operation. A renewed lease is requeued with its new expiry when it reaches the
    * front.
    */
-  readonly #expiry = new DueQueue<Lease>();
+  readonly #expiryQueue = new DueQueue<Lease>();
   /** Leases ordered by their next checkpoint, each present at most once. */
-  readonly #checkpoints = new DueQueue<Lease>();
+  readonly #checkpointQueue = new DueQueue<Lease>();
   #backend: Backend;
   #leases = new Map<bigint, Lease>();
   #isPrimary = false;
@@ -101,8 +101,8 @@ export class Lessor {
     }
     this.#backend = backend;
     this.#leases = leases;
-    this.#expiry.clear();
-    this.#checkpoints.clear();
+    this.#expiryQueue.clear();
+    this.#checkpointQueue.clear();
     if (this.#isPrimary) this.promote(0);
   }
 
@@ -115,8 +115,8 @@ export class Lessor {
   }
 
   /** Total number of entries in the two queues. */
-  get queued(): number {
-    return this.#expiry.size + this.#checkpoints.size;
+  get queuedCount(): number {
+    return this.#expiryQueue.size + this.#checkpointQueue.size;
   }
 
   has(id: bigint): boolean {
@@ -236,18 +236,18 @@ export class Lessor {
   promote(extendMs: number): void {
     this.#isPrimary = true;
     this.#epoch++;
-    this.#expiry.clear();
-    this.#checkpoints.clear();
-    const isMany = this.#leases.size >= REVOKE_RATE;
-    const spread = isMany ? new ExpirySpread((REVOKE_RATE * 3) / 4) : undefined;
+    this.#expiryQueue.clear();
+    this.#checkpointQueue.clear();
+    const shouldSpread = this.#leases.size >= REVOKE_RATE;
+    const spread = shouldSpread ? new ExpirySpread((REVOKE_RATE * 3) / 4) : undefined;
     this.#refreshBatch(this.#leases.values(), { epoch: this.#epoch, extendMs, spread });
   }
 
   /** Stops tracking expiry. */
   demote(): void {
     this.#isPrimary = false;
-    this.#expiry.clear();
-    this.#checkpoints.clear();
+    this.#expiryQueue.clear();
+    this.#checkpointQueue.clear();
   }
 
   /**
@@ -259,27 +259,27 @@ export class Lessor {
     if (!this.#isPrimary) return due;
     const nowMs = this.#clock.monotonicMs();
     while (due.length < limit) {
-      const lease = this.#expiry.takeDue(nowMs);
+      const lease = this.#expiryQueue.takeDue(nowMs);
       if (lease === undefined) break;
       const isExpired = lease.expiryMs <= nowMs;
       if (isExpired) due.push(lease.id);
       const nextMs = isExpired ? nowMs + EXPIRED_RETRY_MS : lease.expiryMs;
-      lease.expiryDue = this.#expiry.add(lease, nextMs);
+      lease.expiryEntry = this.#expiryQueue.add(lease, nextMs);
     }
     return due;
   }
 
   /** True if `expired` has leases to check. */
   get isAnyDue(): boolean {
-    return this.#isPrimary && this.#expiry.isDue(this.#clock.monotonicMs());
+    return this.#isPrimary && this.#expiryQueue.hasDue(this.#clock.monotonicMs());
   }
 
   /** Returns up to `limit` lease checkpoints for the primary to propose. */
-  dueCheckpoints(limit: number): LeaseCheckpointDue[] {
-    const due: LeaseCheckpointDue[] = [];
+  dueCheckpoints(limit: number): DueCheckpoint[] {
+    const due: DueCheckpoint[] = [];
     const nowMs = this.#clock.monotonicMs();
     while (due.length < limit) {
-      const lease = this.#checkpoints.takeDue(nowMs);
+      const lease = this.#checkpointQueue.takeDue(nowMs);
       if (lease === undefined) break;
       const remainingTtlSeconds = Math.ceil(lease.remainingMs(nowMs) / 1000);
       if (remainingTtlSeconds <= 0) continue;
@@ -314,7 +314,7 @@ export class Lessor {
   #refreshBatch(remaining: Iterator<Lease>, promotion: Promotion): void {
     const { epoch, extendMs, spread } = promotion;
     if (!this.#isPrimary || this.#epoch !== epoch) return;
-    for (let count = 0; count < SLICE_LEASES; count++) {
+    for (let count = 0; count < REFRESH_BATCH_SIZE; count++) {
       const { value: lease, done } = remaining.next();
       if (done === true) return;
       if (lease.epoch !== epoch) this.#refresh(lease, extendMs, spread);
@@ -328,14 +328,14 @@ export class Lessor {
     lease.refresh(this.#clock.monotonicMs(), extendMs);
     lease.expiryMs = spread?.schedule(lease.expiryMs) ?? lease.expiryMs;
     lease.epoch = this.#epoch;
-    lease.expiryDue = this.#expiry.add(lease, lease.expiryMs);
+    lease.expiryEntry = this.#expiryQueue.add(lease, lease.expiryMs);
     this.#scheduleCheckpoint(lease);
   }
 
   /** Dequeues a revoked lease, which would otherwise stay in memory with its keys until its expiry time. */
-  #dequeue({ expiryDue, checkpointDue }: Lease): void {
-    if (expiryDue !== undefined) this.#expiry.delete(expiryDue);
-    if (checkpointDue !== undefined) this.#checkpoints.delete(checkpointDue);
+  #dequeue({ expiryEntry, checkpointEntry }: Lease): void {
+    if (expiryEntry !== undefined) this.#expiryQueue.delete(expiryEntry);
+    if (checkpointEntry !== undefined) this.#checkpointQueue.delete(checkpointEntry);
   }
 
   /**
@@ -348,12 +348,12 @@ export class Lessor {
 
   #scheduleCheckpoint(lease: Lease): void {
     if (this.#options.checkpoints !== true) return;
-    if (lease.checkpointDue !== undefined) this.#checkpoints.delete(lease.checkpointDue);
+    if (lease.checkpointEntry !== undefined) this.#checkpointQueue.delete(lease.checkpointEntry);
     const intervalMs = this.#options.checkpointIntervalMs ?? CHECKPOINT_INTERVAL_MS;
     const seconds = lease.remainingTtlSeconds > 0 ? lease.remainingTtlSeconds : lease.ttlSeconds;
     if (seconds * 1000 > intervalMs) {
       const atMs = this.#clock.monotonicMs() + intervalMs;
-      lease.checkpointDue = this.#checkpoints.add(lease, atMs);
+      lease.checkpointEntry = this.#checkpointQueue.add(lease, atMs);
     }
   }
 }

@@ -35,7 +35,7 @@ interface Split<V> {
 }
 
 export class BPlusTree<V> {
-  #root: Node<V> = leafOf([], []);
+  #root: Node<V> = createLeaf([], []);
   #size = 0;
 
   get size(): number {
@@ -47,18 +47,18 @@ export class BPlusTree<V> {
     while (!node.leaf) {
       node = node.children[upperBound(node.keys, key)] as Node<V>;
     }
-    const at = lowerBound(node.keys, key);
-    return node.keys[at] === key ? node.values[at] : undefined;
+    const index = lowerBound(node.keys, key);
+    return node.keys[index] === key ? node.values[index] : undefined;
   }
 
   /** The value of the highest key ≤ `key`. */
   floor(key: string): V | undefined {
-    return floorOf(this.#root, key);
+    return findFloor(this.#root, key);
   }
 
   /** The value of the lowest key > `key`. */
   higher(key: string): V | undefined {
-    return higherOf(this.#root, key);
+    return findHigher(this.#root, key);
   }
 
   set(key: string, value: V): void {
@@ -91,61 +91,61 @@ export class BPlusTree<V> {
 
   #set(node: Node<V>, key: string, value: V): Split<V> | undefined {
     if (node.leaf) return this.#setInLeaf(node, key, value);
-    const at = upperBound(node.keys, key);
-    return insertSplit(node, at, this.#set(node.children[at] as Node<V>, key, value));
+    const index = upperBound(node.keys, key);
+    return insertSplit(node, index, this.#set(node.children[index] as Node<V>, key, value));
   }
 
   #setInLeaf(leaf: Leaf<V>, key: string, value: V): Split<V> | undefined {
-    const at = lowerBound(leaf.keys, key);
-    if (leaf.keys[at] === key) {
-      leaf.values[at] = value;
+    const index = lowerBound(leaf.keys, key);
+    if (leaf.keys[index] === key) {
+      leaf.values[index] = value;
       return undefined;
     }
     this.#size++;
-    if (at === leaf.keys.length && at === NODE_SIZE_MAX) {
-      return { key, right: leafOf([key], [value]) };
+    if (index === leaf.keys.length && index === NODE_SIZE_MAX) {
+      return { key, right: createLeaf([key], [value]) };
     }
-    insertAt(leaf.keys, at, key);
-    insertAt(leaf.values, at, value);
+    insertAt(leaf.keys, index, key);
+    insertAt(leaf.values, index, value);
     return leaf.keys.length > NODE_SIZE_MAX ? splitLeaf(leaf) : undefined;
   }
 
   #delete(node: Node<V>, key: string): void {
     if (node.leaf) {
-      const at = lowerBound(node.keys, key);
-      if (node.keys[at] === key) {
-        removeAt(node.keys, at);
-        removeAt(node.values, at);
+      const index = lowerBound(node.keys, key);
+      if (node.keys[index] === key) {
+        removeAt(node.keys, index);
+        removeAt(node.values, index);
         this.#size--;
       }
       return;
     }
-    const at = upperBound(node.keys, key);
-    this.#delete(node.children[at] as Node<V>, key);
-    shrinkChild(node, at);
+    const index = upperBound(node.keys, key);
+    this.#delete(node.children[index] as Node<V>, key);
+    shrinkChild(node, index);
   }
 }
 
-function leafOf<V>(keys: string[], values: V[]): Leaf<V> {
+function createLeaf<V>(keys: string[], values: V[]): Leaf<V> {
   return { leaf: true, keys, values };
 }
 
-function floorOf<V>(node: Node<V>, key: string): V | undefined {
-  let at = upperBound(node.keys, key);
-  if (node.leaf) return at === 0 ? undefined : node.values[at - 1];
+function findFloor<V>(node: Node<V>, key: string): V | undefined {
+  let index = upperBound(node.keys, key);
+  if (node.leaf) return index === 0 ? undefined : node.values[index - 1];
   // After removals, all keys of a child may be greater than its separator key.
-  for (; at >= 0; at--) {
-    const found = floorOf(node.children[at] as Node<V>, key);
+  for (; index >= 0; index--) {
+    const found = findFloor(node.children[index] as Node<V>, key);
     if (found !== undefined) return found;
   }
   return undefined;
 }
 
-function higherOf<V>(node: Node<V>, key: string): V | undefined {
-  let at = upperBound(node.keys, key);
-  if (node.leaf) return node.values[at];
-  for (; at < node.children.length; at++) {
-    const found = higherOf(node.children[at] as Node<V>, key);
+function findHigher<V>(node: Node<V>, key: string): V | undefined {
+  let index = upperBound(node.keys, key);
+  if (node.leaf) return node.values[index];
+  for (; index < node.children.length; index++) {
+    const found = findHigher(node.children[index] as Node<V>, key);
     if (found !== undefined) return found;
   }
   return undefined;
@@ -154,12 +154,12 @@ function higherOf<V>(node: Node<V>, key: string): V | undefined {
 /** Inserts the new sibling that resulted from splitting the child at `index`. */
 function insertSplit<V>(
   parent: Inner<V>,
-  at: number,
+  index: number,
   split: Split<V> | undefined,
 ): Split<V> | undefined {
   if (split === undefined) return undefined;
-  insertAt(parent.keys, at, split.key);
-  insertAt(parent.children, at + 1, split.right);
+  insertAt(parent.keys, index, split.key);
+  insertAt(parent.children, index + 1, split.right);
   return parent.children.length > NODE_SIZE_MAX ? splitInner(parent) : undefined;
 }
 
@@ -175,9 +175,9 @@ function visitNode<V>(node: Node<V>, visit: Visit<V>, isInside: boolean): boolea
   const { start, end } = visit;
   const first = isInside ? 0 : upperBound(node.keys, start);
   for (let i = first; i < node.children.length; i++) {
-    const isBeyond = end !== undefined && i > first && (node.keys[i - 1] as string) >= end;
+    const isPastEnd = end !== undefined && i > first && (node.keys[i - 1] as string) >= end;
     const child = node.children[i] as Node<V>;
-    if (isBeyond || !visitNode(child, visit, isInside || i > first)) return false;
+    if (isPastEnd || !visitNode(child, visit, isInside || i > first)) return false;
   }
   return true;
 }
@@ -192,7 +192,7 @@ function visitLeaf<V>({ keys, values }: Leaf<V>, { start, end, visit }: Visit<V>
 
 function splitLeaf<V>(leaf: Leaf<V>): Split<V> {
   const half = leaf.keys.length >>> 1;
-  const right = leafOf(leaf.keys.slice(half), leaf.values.slice(half));
+  const right = createLeaf(leaf.keys.slice(half), leaf.values.slice(half));
   leaf.keys = leaf.keys.slice(0, half);
   leaf.values = leaf.values.slice(0, half);
   return { key: right.keys[0] as string, right };
@@ -216,33 +216,33 @@ function nodeSize<V>(node: Node<V>): number {
 }
 
 /** Removes the child at `index` if it is empty, or merges it with a sibling if both are small. */
-function shrinkChild<V>(parent: Inner<V>, at: number): void {
-  const size = nodeSize(parent.children[at] as Node<V>);
+function shrinkChild<V>(parent: Inner<V>, index: number): void {
+  const size = nodeSize(parent.children[index] as Node<V>);
   if (parent.children.length === 1 || size > MERGED_SIZE_MAX) return;
   if (size === 0) {
-    removeAt(parent.children, at);
-    removeAt(parent.keys, Math.max(at - 1, 0));
+    removeAt(parent.children, index);
+    removeAt(parent.keys, Math.max(index - 1, 0));
     return;
   }
-  const left = at > 0 ? at - 1 : at;
-  const sibling = at > 0 ? at - 1 : at + 1;
+  const left = index > 0 ? index - 1 : index;
+  const sibling = index > 0 ? index - 1 : index + 1;
   if (size + nodeSize(parent.children[sibling] as Node<V>) <= MERGED_SIZE_MAX) {
     mergeWithRight(parent, left);
   }
 }
 
-function mergeWithRight<V>(parent: Inner<V>, at: number): void {
-  const left = parent.children[at] as Node<V>;
-  const right = parent.children[at + 1] as Node<V>;
+function mergeWithRight<V>(parent: Inner<V>, index: number): void {
+  const left = parent.children[index] as Node<V>;
+  const right = parent.children[index + 1] as Node<V>;
   if (left.leaf && right.leaf) {
     left.keys = left.keys.concat(right.keys);
     left.values = left.values.concat(right.values);
   } else if (!left.leaf && !right.leaf) {
-    left.keys = left.keys.concat([parent.keys[at] as string], right.keys);
+    left.keys = left.keys.concat([parent.keys[index] as string], right.keys);
     left.children = left.children.concat(right.children);
   }
-  removeAt(parent.children, at + 1);
-  removeAt(parent.keys, at);
+  removeAt(parent.children, index + 1);
+  removeAt(parent.keys, index);
 }
 
 /** The first position whose key is ≥ `key`. */
@@ -275,16 +275,16 @@ function upperBound(keys: string[], key: string): number {
   return low;
 }
 
-function insertAt<T>(array: T[], at: number, item: T): void {
+function insertAt<T>(array: T[], index: number, item: T): void {
   array.push(item);
-  for (let i = array.length - 1; i > at; i--) {
+  for (let i = array.length - 1; i > index; i--) {
     array[i] = array[i - 1] as T;
   }
-  array[at] = item;
+  array[index] = item;
 }
 
-function removeAt<T>(array: T[], at: number): void {
-  for (let i = at + 1; i < array.length; i++) {
+function removeAt<T>(array: T[], index: number): void {
+  for (let i = index + 1; i < array.length; i++) {
     array[i - 1] = array[i] as T;
   }
   array.pop();

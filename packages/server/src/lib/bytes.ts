@@ -11,54 +11,54 @@ const TWO_32 = 0x1_0000_0000;
  */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const common = Math.min(a.length, b.length);
-  for (let at = 0; at < common; at++) {
-    const difference = a[at]! - b[at]!;
+  for (let offset = 0; offset < common; offset++) {
+    const difference = a[offset]! - b[offset]!;
     if (difference !== 0) return difference;
   }
   return a.length - b.length;
 }
 
-export function putUint32(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value >>> 24;
-  bytes[at + 1] = value >>> 16;
-  bytes[at + 2] = value >>> 8;
-  bytes[at + 3] = value;
+export function putUint32(bytes: Uint8Array, offset: number, value: number): void {
+  bytes[offset] = value >>> 24;
+  bytes[offset + 1] = value >>> 16;
+  bytes[offset + 2] = value >>> 8;
+  bytes[offset + 3] = value;
 }
 
-export function getUint32(bytes: Uint8Array, at: number): number {
+export function getUint32(bytes: Uint8Array, offset: number): number {
   return (
-    bytes[at]! * 0x100_0000 + ((bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!)
+    bytes[offset]! * 0x100_0000 + ((bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!)
   );
 }
 
 /** Writes eight big-endian bytes, so that byte order matches numeric order. */
-export function putUint64(bytes: Uint8Array, at: number, value: number): void {
+export function putUint64(bytes: Uint8Array, offset: number, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) fail(`not an unsigned safe integer: ${value}`);
-  putUint32(bytes, at, Math.floor(value / TWO_32));
-  putUint32(bytes, at + 4, value % TWO_32);
+  putUint32(bytes, offset, Math.floor(value / TWO_32));
+  putUint32(bytes, offset + 4, value % TWO_32);
 }
 
 /**
  * The inverse of `putUint64`. Returns `undefined` for a value above 2^53 - 1, which only corruption can
  * cause.
  */
-export function tryGetUint64(bytes: Uint8Array, at: number): number | undefined {
-  const value = getUint32(bytes, at) * TWO_32 + getUint32(bytes, at + 4);
+export function tryGetUint64(bytes: Uint8Array, offset: number): number | undefined {
+  const value = getUint32(bytes, offset) * TWO_32 + getUint32(bytes, offset + 4);
   return value <= Number.MAX_SAFE_INTEGER ? value : undefined;
 }
 
 /** Like `tryGetUint64`, for bytes that are known to be valid. */
-export function getUint64(bytes: Uint8Array, at: number): number {
-  return tryGetUint64(bytes, at) ?? fail(`not a safe integer at offset ${at}`);
+export function getUint64(bytes: Uint8Array, offset: number): number {
+  return tryGetUint64(bytes, offset) ?? fail(`not a safe integer at offset ${offset}`);
 }
 
-export function putBigUint64(bytes: Uint8Array, at: number, value: bigint): void {
-  putUint32(bytes, at, Number((value >> 32n) & 0xffff_ffffn));
-  putUint32(bytes, at + 4, Number(value & 0xffff_ffffn));
+export function putBigUint64(bytes: Uint8Array, offset: number, value: bigint): void {
+  putUint32(bytes, offset, Number((value >> 32n) & 0xffff_ffffn));
+  putUint32(bytes, offset + 4, Number(value & 0xffff_ffffn));
 }
 
-export function getBigUint64(bytes: Uint8Array, at: number): bigint {
-  return (BigInt(getUint32(bytes, at)) << 32n) | BigInt(getUint32(bytes, at + 4));
+export function getBigUint64(bytes: Uint8Array, offset: number): bigint {
+  return (BigInt(getUint32(bytes, offset)) << 32n) | BigInt(getUint32(bytes, offset + 4));
 }
 
 /** Converts bytes to a latin1 string for use as a `Map` key. The strings compare in the same order as the bytes. */

@@ -1,4 +1,4 @@
-const CHUNK = 8192;
+const CHUNK_SIZE = 8192;
 
 /**
  * An append-only list for millions of items. A plain array copies all of its items when it grows, which
@@ -18,7 +18,7 @@ export class ChunkedList<T> {
   }
 
   push(item: T): void {
-    const offset = this.#length % CHUNK;
+    const offset = this.#length % CHUNK_SIZE;
     if (offset === 0) this.#chunks.push(this.#newChunk());
     this.#chunks.at(-1)![offset] = item;
     this.#length++;
@@ -26,13 +26,13 @@ export class ChunkedList<T> {
 
   /** Returns the item at `position`, which must be less than `length`. */
   at(position: number): T {
-    return this.#chunks[Math.floor(position / CHUNK)]![position % CHUNK]!;
+    return this.#chunks[Math.floor(position / CHUNK_SIZE)]![position % CHUNK_SIZE]!;
   }
 }
 
 /** A chunked list of numbers, stored in typed arrays that the garbage collector does not scan. */
 export class ChunkedNumberList extends ChunkedList<number> {
   constructor() {
-    super(() => new Float64Array(CHUNK));
+    super(() => new Float64Array(CHUNK_SIZE));
   }
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { crc32c } from "./crc32c.ts";
-import { Crc32cParts, combineCrc32c } from "./crc32c-parts.ts";
+import { Crc32cRanges, combineCrc32c } from "./crc32c-parts.ts";
 import { Prng } from "./prng.ts";
 
 test("the checksum of a subrange equals the checksum computed directly", () => {
@@ -9,11 +9,11 @@ test("the checksum of a subrange equals the checksum computed directly", () => {
   for (let round = 0; round < 200; round++) {
     const bytes = prng.bytes(1 + prng.nextInt(5000));
     const first = prng.nextInt(bytes.length);
-    const parts = new Crc32cParts(bytes, first);
+    const ranges = new Crc32cRanges(bytes, first);
     const start = first + prng.nextInt(bytes.length - first + 1);
     const end = start + prng.nextInt(bytes.length - start + 1);
-    assert.equal(parts.of(start, end), crc32c(bytes, 0, start, end));
-    const joined = combineCrc32c(crc32c(bytes, 0, 0, start), parts.of(start, end), end - start);
+    assert.equal(ranges.checksum(start, end), crc32c(bytes, 0, start, end));
+    const joined = combineCrc32c(crc32c(bytes, 0, 0, start), ranges.checksum(start, end), end - start);
     assert.equal(joined, crc32c(bytes, 0, 0, end));
   }
 });

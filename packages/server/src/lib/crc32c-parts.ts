@@ -39,13 +39,13 @@ function multiply(a: number, b: number): number {
  */
 export function combineCrc32c(first: number, second: number, bytes: number): number {
   let power = ONE;
-  for (let left = bytes, at = 3; left > 0; left = Math.floor(left / 2), at++) {
-    if (left % 2 === 1) power = multiply(power, squares[at]!);
+  for (let remaining = bytes, exponent = 3; remaining > 0; remaining = Math.floor(remaining / 2), exponent++) {
+    if (remaining % 2 === 1) power = multiply(power, squares[exponent]!);
   }
   return (multiply(first, power) ^ second) >>> 0;
 }
 
-export class Crc32cParts {
+export class Crc32cRanges {
   readonly #bytes: Uint8Array;
   readonly #start: number;
   readonly #crc: typeof crc32c;
@@ -65,11 +65,11 @@ export class Crc32cParts {
   }
 
   /** Like `crc32c(bytes, 0, start, end)`. */
-  of(start: number, end: number): number {
-    return combineCrc32c(this.#upTo(start), this.#upTo(end), end - start);
+  checksum(start: number, end: number): number {
+    return combineCrc32c(this.#prefixChecksum(start), this.#prefixChecksum(end), end - start);
   }
 
-  #upTo(end: number): number {
+  #prefixChecksum(end: number): number {
     const step = Math.floor((end - this.#start) / STEP_BYTES);
     return this.#crc(this.#bytes, this.#sums[step], this.#start + step * STEP_BYTES, end);
   }

@@ -20,13 +20,13 @@ const CACHED_VIEW_BYTES_MAX = 1024 * 1024;
 const table: Int32Array = buildTable();
 let native: NativeCrc32c | undefined = undefined;
 
-const NOTHING: Uint8Array = new Uint8Array(0);
+const EMPTY: Uint8Array = new Uint8Array(0);
 /**
  * The last input and a cached view of its `ArrayBuffer`. Reading `bytes.buffer` takes as long as checksumming
  * a short record, and consecutive records usually share a buffer.
  */
-let lastBytes: Uint8Array = NOTHING;
-let lastView: DataView = new DataView(NOTHING.buffer);
+let lastBytes: Uint8Array = EMPTY;
+let lastView: DataView = new DataView(EMPTY.buffer);
 /** The offset of `lastBytes` in `lastView`. */
 let lastOffset = 0;
 
@@ -47,13 +47,13 @@ function buildTable(): Int32Array {
 }
 
 /** Uses `candidate` for long inputs, provided that its results match this implementation on a sample. */
-export function setNativeCrc32c(faster: NativeCrc32c): void {
+export function setNativeCrc32c(candidate: NativeCrc32c): void {
   native = undefined;
-  const sample = Uint8Array.from({ length: 4099 }, (_none, at) => (at * 167) >>> 3);
+  const sample = Uint8Array.from({ length: 4099 }, (_none, offset) => (offset * 167) >>> 3);
   const isCorrect = [0, 1, 0xffff_ffff].every(
-    (seed) => faster(sample, seed) === crc32c(sample, seed),
+    (seed) => candidate(sample, seed) === crc32c(sample, seed),
   );
-  if (isCorrect) native = faster;
+  if (isCorrect) native = candidate;
 }
 
 /**
@@ -66,15 +66,15 @@ export function crc32c(
   start: number = 0,
   end: number = bytes.length,
 ): number {
-  if (end - start < DATA_VIEW_BYTES_MIN) return ofBytes(bytes, seed, start, end);
+  if (end - start < DATA_VIEW_BYTES_MIN) return updateBytes(bytes, seed, start, end);
   if (native !== undefined && end - start >= NATIVE_BYTES_MIN) {
     return native(bytes.subarray(start, end), seed);
   }
   const wordsEnd = end - ((end - start) % 16);
   if (lastBytes !== bytes) cacheView(bytes);
-  const crc = ofWords(lastView, seed, lastOffset + start, lastOffset + wordsEnd);
-  if (lastView.byteLength > CACHED_VIEW_BYTES_MAX) cacheView(NOTHING);
-  return ofBytes(bytes, crc, wordsEnd, end);
+  const crc = updateWords(lastView, seed, lastOffset + start, lastOffset + wordsEnd);
+  if (lastView.byteLength > CACHED_VIEW_BYTES_MAX) cacheView(EMPTY);
+  return updateBytes(bytes, crc, wordsEnd, end);
 }
 
 function cacheView(bytes: Uint8Array): void {
@@ -85,14 +85,14 @@ function cacheView(bytes: Uint8Array): void {
 }
 
 /** The length must be a multiple of sixteen bytes. */
-function ofWords(view: DataView, seed: number, start: number, end: number): number {
+function updateWords(view: DataView, seed: number, start: number, end: number): number {
   const t = table;
   let crc = ~seed;
-  for (let at = start; at < end; at += 16) {
-    const a = crc ^ view.getInt32(at, true);
-    const b = view.getInt32(at + 4, true);
-    const c = view.getInt32(at + 8, true);
-    const d = view.getInt32(at + 12, true);
+  for (let offset = start; offset < end; offset += 16) {
+    const a = crc ^ view.getInt32(offset, true);
+    const b = view.getInt32(offset + 4, true);
+    const c = view.getInt32(offset + 8, true);
+    const d = view.getInt32(offset + 12, true);
     crc =
       t[3840 + (a & 255)]! ^
       t[3584 + ((a >>> 8) & 255)]! ^
@@ -114,31 +114,31 @@ function ofWords(view: DataView, seed: number, start: number, end: number): numb
   return ~crc >>> 0;
 }
 
-function ofBytes(bytes: Uint8Array, seed: number, start: number, end: number): number {
+function updateBytes(bytes: Uint8Array, seed: number, start: number, end: number): number {
   const t = table;
   let crc = ~seed;
-  let at = start;
-  for (const stepsEnd = end - 15; at < stepsEnd; at += 16) {
+  let offset = start;
+  for (const stepsEnd = end - 15; offset < stepsEnd; offset += 16) {
     crc =
-      t[3840 + ((crc ^ bytes[at]!) & 255)]! ^
-      t[3584 + (((crc >>> 8) ^ bytes[at + 1]!) & 255)]! ^
-      t[3328 + (((crc >>> 16) ^ bytes[at + 2]!) & 255)]! ^
-      t[3072 + ((crc >>> 24) ^ bytes[at + 3]!)]! ^
-      t[2816 + bytes[at + 4]!]! ^
-      t[2560 + bytes[at + 5]!]! ^
-      t[2304 + bytes[at + 6]!]! ^
-      t[2048 + bytes[at + 7]!]! ^
-      t[1792 + bytes[at + 8]!]! ^
-      t[1536 + bytes[at + 9]!]! ^
-      t[1280 + bytes[at + 10]!]! ^
-      t[1024 + bytes[at + 11]!]! ^
-      t[768 + bytes[at + 12]!]! ^
-      t[512 + bytes[at + 13]!]! ^
-      t[256 + bytes[at + 14]!]! ^
-      t[bytes[at + 15]!]!;
+      t[3840 + ((crc ^ bytes[offset]!) & 255)]! ^
+      t[3584 + (((crc >>> 8) ^ bytes[offset + 1]!) & 255)]! ^
+      t[3328 + (((crc >>> 16) ^ bytes[offset + 2]!) & 255)]! ^
+      t[3072 + ((crc >>> 24) ^ bytes[offset + 3]!)]! ^
+      t[2816 + bytes[offset + 4]!]! ^
+      t[2560 + bytes[offset + 5]!]! ^
+      t[2304 + bytes[offset + 6]!]! ^
+      t[2048 + bytes[offset + 7]!]! ^
+      t[1792 + bytes[offset + 8]!]! ^
+      t[1536 + bytes[offset + 9]!]! ^
+      t[1280 + bytes[offset + 10]!]! ^
+      t[1024 + bytes[offset + 11]!]! ^
+      t[768 + bytes[offset + 12]!]! ^
+      t[512 + bytes[offset + 13]!]! ^
+      t[256 + bytes[offset + 14]!]! ^
+      t[bytes[offset + 15]!]!;
   }
-  for (; at < end; at++) {
-    crc = (crc >>> 8) ^ t[(crc ^ bytes[at]!) & 255]!;
+  for (; offset < end; offset++) {
+    crc = (crc >>> 8) ^ t[(crc ^ bytes[offset]!) & 255]!;
   }
   return ~crc >>> 0;
 }

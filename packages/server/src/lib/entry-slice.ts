@@ -48,17 +48,17 @@ export class EntrySlice {
     const { bytes: a, start: startA } = this;
     const { bytes: b, start: startB } = other;
     const common = Math.min(this.keyLength, other.keyLength);
-    for (let at = 0; at < common; at++) {
-      const difference = a[startA + at]! - b[startB + at]!;
+    for (let offset = 0; offset < common; offset++) {
+      const difference = a[startA + offset]! - b[startB + offset]!;
       if (difference !== 0) return difference;
     }
     return this.keyLength - other.keyLength;
   }
 
   /** Copies the key and value to `target` at `offset`, and returns the offset after them. */
-  copyTo(into: Uint8Array, at: number): number {
-    into.set(this.bytes.subarray(this.start, this.end), at);
-    return at + this.end - this.start;
+  copyTo(target: Uint8Array, offset: number): number {
+    target.set(this.bytes.subarray(this.start, this.end), offset);
+    return offset + this.end - this.start;
   }
 }
 

@@ -12,7 +12,7 @@ class Item implements QueueItem {
   }
 }
 
-const inOrder = (queue: FifoQueue<Item>): number[] => {
+const toIds = (queue: FifoQueue<Item>): number[] => {
   const ids: number[] = [];
   queue.forEach(({ id }) => ids.push(id));
   return ids;
@@ -21,7 +21,7 @@ const inOrder = (queue: FifoQueue<Item>): number[] => {
 test("a queue behaves like a set as items are added, removed and added again", () => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.record({ push: fc.nat(60) }) },
-    { weight: 3, arbitrary: fc.record({ leave: fc.nat(60) }) },
+    { weight: 3, arbitrary: fc.record({ remove: fc.nat(60) }) },
     { weight: 2, arbitrary: fc.record({ shift: fc.integer({ min: 1, max: 40 }) }) },
   );
   fc.assert(
@@ -29,23 +29,23 @@ test("a queue behaves like a set as items are added, removed and added again", (
       const items = Array.from({ length: 61 }, (_none, id) => new Item(id));
       const queue = new FifoQueue<Item>();
       const model = new Set<number>();
-      for (const taken of steps) {
-        if ("push" in taken) {
-          if (model.has(taken.push)) continue;
-          queue.push(items[taken.push]!);
-          model.add(taken.push);
-        } else if ("leave" in taken) {
-          queue.delete(items[taken.leave]!);
-          model.delete(taken.leave);
+      for (const action of steps) {
+        if ("push" in action) {
+          if (model.has(action.push)) continue;
+          queue.push(items[action.push]!);
+          model.add(action.push);
+        } else if ("remove" in action) {
+          queue.delete(items[action.remove]!);
+          model.delete(action.remove);
         } else {
-          for (let count = 0; count < taken.shift; count++) {
+          for (let count = 0; count < action.shift; count++) {
             const [first] = model;
             assert.equal(queue.shift()?.id, first);
             if (first !== undefined) model.delete(first);
           }
         }
         assert.equal(queue.size, model.size);
-        assert.deepEqual(inOrder(queue), [...model]);
+        assert.deepEqual(toIds(queue), [...model]);
       }
     }),
     { numRuns: 100 },
@@ -58,7 +58,7 @@ test("deleting an item of another queue changes nothing", () => {
   queueA.push(first);
   queueB.push(second);
   queueA.delete(second);
-  assert.deepEqual([inOrder(queueA), inOrder(queueB)], [[1], [2]]);
+  assert.deepEqual([toIds(queueA), toIds(queueB)], [[1], [2]]);
 });
 
 test("forEach allows the visited item to be deleted", () => {

@@ -66,10 +66,10 @@ export class IntervalTree<V> {
     }
     if (order < 0) {
       node.left = this.#set(node.left, start, end, value);
-      return node.left.priority < node.priority ? rotateRight(node, node.left) : updated(node);
+      return node.left.priority < node.priority ? rotateRight(node, node.left) : updateEndMax(node);
     }
     node.right = this.#set(node.right, start, end, value);
-    return node.right.priority < node.priority ? rotateLeft(node, node.right) : updated(node);
+    return node.right.priority < node.priority ? rotateLeft(node, node.right) : updateEndMax(node);
   }
 
   #delete(node: Node<V> | undefined, start: string, end: string | undefined): Node<V> | undefined {
@@ -84,7 +84,7 @@ export class IntervalTree<V> {
     } else {
       node.right = this.#delete(node.right, start, end);
     }
-    return updated(node);
+    return updateEndMax(node);
   }
 }
 
@@ -105,31 +105,31 @@ function isBelowEnd(point: string, end: string | undefined): boolean {
 function compareTo<V>(node: Node<V>, start: string, end: string | undefined): number {
   if (start !== node.start) return start < node.start ? -1 : 1;
   if (end === node.end) return 0;
-  return isLower(end, node.end) ? -1 : 1;
+  return isEndBefore(end, node.end) ? -1 : 1;
 }
 
-function isLower(a: string | undefined, b: string | undefined): boolean {
+function isEndBefore(a: string | undefined, b: string | undefined): boolean {
   return a !== undefined && (b === undefined || a < b);
 }
 
-function updated<V>(node: Node<V>): Node<V> {
+function updateEndMax<V>(node: Node<V>): Node<V> {
   let endMax = node.end;
-  if (node.left !== undefined && isLower(endMax, node.left.endMax)) endMax = node.left.endMax;
-  if (node.right !== undefined && isLower(endMax, node.right.endMax)) endMax = node.right.endMax;
+  if (node.left !== undefined && isEndBefore(endMax, node.left.endMax)) endMax = node.left.endMax;
+  if (node.right !== undefined && isEndBefore(endMax, node.right.endMax)) endMax = node.right.endMax;
   node.endMax = endMax;
   return node;
 }
 
 function rotateRight<V>(node: Node<V>, left: Node<V>): Node<V> {
   node.left = left.right;
-  left.right = updated(node);
-  return updated(left);
+  left.right = updateEndMax(node);
+  return updateEndMax(left);
 }
 
 function rotateLeft<V>(node: Node<V>, right: Node<V>): Node<V> {
   node.right = right.left;
-  right.left = updated(node);
-  return updated(right);
+  right.left = updateEndMax(node);
+  return updateEndMax(right);
 }
 
 /** Every interval in `left` must sort before every interval in `right`. */
@@ -137,8 +137,8 @@ function merge<V>(left: Node<V> | undefined, right: Node<V> | undefined): Node<V
   if (left === undefined || right === undefined) return left ?? right;
   if (left.priority < right.priority) {
     left.right = merge(left.right, right);
-    return updated(left);
+    return updateEndMax(left);
   }
   right.left = merge(left, right.left);
-  return updated(right);
+  return updateEndMax(right);
 }

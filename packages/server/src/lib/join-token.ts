@@ -25,7 +25,7 @@ export interface JoinToken {
 const PREFIX = "kvorum1_";
 
 /** The serialized form. Field names are short because users copy the token by hand. */
-interface Packed {
+interface SerializedToken {
   readonly e: readonly string[];
   readonly c: string;
   readonly i: string;
@@ -41,7 +41,7 @@ export function isJoinToken(text: string): boolean {
 }
 
 export function encodeJoinToken(token: JoinToken): string {
-  const packed: Packed = {
+  const serialized: SerializedToken = {
     e: token.endpoints,
     c: token.clusterId.toString(16),
     i: token.invitation,
@@ -53,23 +53,23 @@ export function encodeJoinToken(token: JoinToken): string {
       t: Buffer.from(token.certificate).toString("base64url"),
     }),
   };
-  return PREFIX + Buffer.from(JSON.stringify(packed)).toString("base64url");
+  return PREFIX + Buffer.from(JSON.stringify(serialized)).toString("base64url");
 }
 
 /** Throws `ValueError` if the text is truncated or malformed. */
 export function parseJoinToken(text: string): JoinToken {
   try {
     const bytes = Buffer.from(text.slice(PREFIX.length), "base64url");
-    const packed = JSON.parse(bytes.toString()) as Packed;
+    const serialized = JSON.parse(bytes.toString()) as SerializedToken;
     return {
-      endpoints: packed.e.map(String),
-      clusterId: BigInt(`0x${packed.c}`),
-      invitation: String(packed.i),
-      secret: Buffer.from(packed.s, "base64url"),
-      expiresMs: packed.x * 1000,
-      name: String(packed.n),
-      caFingerprint: packed.a ?? "",
-      certificate: Buffer.from(packed.t ?? "", "base64url"),
+      endpoints: serialized.e.map(String),
+      clusterId: BigInt(`0x${serialized.c}`),
+      invitation: String(serialized.i),
+      secret: Buffer.from(serialized.s, "base64url"),
+      expiresMs: serialized.x * 1000,
+      name: String(serialized.n),
+      caFingerprint: serialized.a ?? "",
+      certificate: Buffer.from(serialized.t ?? "", "base64url"),
     };
   } catch (cause) {
     const start = quote(`${text.slice(0, 16)}…`);

@@ -2,38 +2,38 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { bytesToKey } from "./bytes.ts";
-import { keyOrder } from "./key-order.ts";
+import { sortKeyIndexes } from "./key-order.ts";
 import type { PackedKeys } from "./run-sorter.ts";
 import { Prng } from "./prng.ts";
 
-const noPause = (): Promise<void> => Promise.resolve();
+const noYield = (): Promise<void> => Promise.resolve();
 
 function pack(keys: readonly string[]): PackedKeys {
   const bytes = Buffer.from(keys.join(""), "latin1");
   let end = 0;
   const ends = Uint32Array.from(keys, (key) => (end += key.length));
-  return { bytes, starts: ends.map((at, i) => at - keys[i]!.length), ends };
+  return { bytes, starts: ends.map((index, i) => index - keys[i]!.length), ends };
 }
 
 async function sorted(keys: readonly string[]): Promise<string[]> {
-  return Array.from(await keyOrder(pack(keys), noPause), (at) => keys[at]!);
+  return Array.from(await sortKeyIndexes(pack(keys), noYield), (index) => keys[index]!);
 }
 
 test("the sort is stable for any number and length of equal keys", async () => {
   for (const length of [1, 5000]) {
-    const keys = Array.from({ length: 200 }, (_none, at) =>
-      (at % 3 === 0 ? "b" : "a").repeat(length),
+    const keys = Array.from({ length: 200 }, (_none, index) =>
+      (index % 3 === 0 ? "b" : "a").repeat(length),
     );
-    const positions = keys.map((_key, at) => at);
+    const positions = keys.map((_key, index) => index);
     const expected = [1, 2].flatMap((round) =>
-      positions.filter((at) => (at % 3 === 0) === (round === 2)),
+      positions.filter((index) => (index % 3 === 0) === (round === 2)),
     );
-    assert.deepEqual([...(await keyOrder(pack(keys), noPause))], expected);
+    assert.deepEqual([...(await sortKeyIndexes(pack(keys), noYield))], expected);
   }
   const many = Array.from({ length: 40_000 }, () => "same");
   assert.deepEqual(
-    [...(await keyOrder(pack(many), noPause))],
-    many.map((_key, at) => at),
+    [...(await sortKeyIndexes(pack(many), noYield))],
+    many.map((_key, index) => index),
   );
 });
 
@@ -50,28 +50,28 @@ test("keys are sorted in byte order", async () => {
 });
 
 test("a long chain of keys that are prefixes of each other is sorted", async () => {
-  const keys = Array.from({ length: 7000 }, (_none, at) => Buffer.alloc(at + 1, "a"));
+  const keys = Array.from({ length: 7000 }, (_none, index) => Buffer.alloc(index + 1, "a"));
   const bytes = Buffer.concat(keys.toReversed());
   let end = 0;
-  const ends = Uint32Array.from(keys, (_key, at) => (end += keys.length - at));
-  const starts = ends.map((at, i) => at - (keys.length - i));
-  let pauses = 0;
-  const order = await keyOrder({ bytes, starts, ends }, () => {
-    pauses++;
+  const ends = Uint32Array.from(keys, (_key, index) => (end += keys.length - index));
+  const starts = ends.map((index, i) => index - (keys.length - i));
+  let yields = 0;
+  const order = await sortKeyIndexes({ bytes, starts, ends }, () => {
+    yields++;
     return Promise.resolve();
   });
   assert.deepEqual(
     [...order],
-    keys.map((_key, at) => keys.length - 1 - at),
+    keys.map((_key, index) => keys.length - 1 - index),
   );
-  assert.ok(pauses > 100, `${pauses} yields`);
+  assert.ok(yields > 100, `${yields} yields`);
 });
 
 test("the memory needed for sorting does not depend on key length", async () => {
   const packed = pack(Array.from({ length: 20_000 }, () => "k".repeat(2000)));
   const bytesBefore = process.memoryUsage().arrayBuffers;
   let bytes = 0;
-  await keyOrder(packed, () => {
+  await sortKeyIndexes(packed, () => {
     bytes = Math.max(bytes, process.memoryUsage().arrayBuffers - bytesBefore);
     return Promise.resolve();
   });
@@ -79,17 +79,17 @@ test("the memory needed for sorting does not depend on key length", async () => 
 });
 
 test("inputs larger than one chunk are sorted, yielding in between", async () => {
-  const keys = Array.from({ length: 50_000 }, (_none, at) => `k${(at * 2_654_435_761) % 2 ** 32}`);
-  let pauses = 0;
-  const order = await keyOrder(pack(keys), () => {
-    pauses++;
+  const keys = Array.from({ length: 50_000 }, (_none, index) => `k${(index * 2_654_435_761) % 2 ** 32}`);
+  let yields = 0;
+  const order = await sortKeyIndexes(pack(keys), () => {
+    yields++;
     return Promise.resolve();
   });
   assert.deepEqual(
-    Array.from(order, (at) => keys[at]),
+    Array.from(order, (index) => keys[index]),
     [...keys].sort(),
   );
-  assert.ok(pauses > 4, `${pauses} yields`);
+  assert.ok(yields > 4, `${yields} yields`);
 });
 
 test("many duplicates of a few keys are sorted stably among the other keys", async () => {
@@ -98,7 +98,7 @@ test("many duplicates of a few keys are sorted stably among the other keys", asy
   const keys = Array.from({ length: 120_000 }, () =>
     prng.chance(0.8) ? common[prng.nextInt(common.length)]! : `ab${prng.nextInt(30_000)}`,
   );
-  const expected = keys.map((_key, at) => at);
+  const expected = keys.map((_key, index) => index);
   expected.sort((a, b) => (keys[a] === keys[b] ? a - b : keys[a]! < keys[b]! ? -1 : 1));
-  assert.deepEqual([...(await keyOrder(pack(keys), noPause))], expected);
+  assert.deepEqual([...(await sortKeyIndexes(pack(keys), noYield))], expected);
 });

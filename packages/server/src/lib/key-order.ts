@@ -9,7 +9,7 @@
 import { COMMON_PREFIX_BYTES_MAX, type PackedKeys, type Run, RunSorter } from "./run-sorter.ts";
 
 /** Yields to the event loop once the current time slice is used up. */
-export type Pause = () => Promise<void>;
+export type MaybeYield = () => Promise<void>;
 
 /** At each offset, a key either has one of 256 byte values or has ended. */
 const RADIX = 257;
@@ -19,107 +19,107 @@ const BUCKETS = RADIX * RADIX;
 const CHUNK_KEYS = 16_384;
 
 /** Returns the key indexes in ascending key order. The sort is stable. */
-export async function keyOrder(keys: PackedKeys, pause: Pause): Promise<Uint32Array> {
+export async function sortKeyIndexes(keys: PackedKeys, maybeYield: MaybeYield): Promise<Uint32Array> {
   const sorter = new KeySorter(keys);
-  await sorter.sort(pause);
+  await sorter.sort(maybeYield);
   return sorter.order;
 }
 
 class KeySorter {
   readonly order: Uint32Array;
   readonly #keys: PackedKeys;
-  readonly #spare: Uint32Array;
-  readonly #runs: RunSorter;
+  readonly #scratch: Uint32Array;
+  readonly #runSorter: RunSorter;
 
   constructor(keys: PackedKeys) {
     this.#keys = keys;
     this.order = new Uint32Array(keys.starts.length);
-    this.#spare = new Uint32Array(keys.starts.length);
-    this.#runs = new RunSorter(keys, this.order, Math.min(CHUNK_KEYS, keys.starts.length));
+    this.#scratch = new Uint32Array(keys.starts.length);
+    this.#runSorter = new RunSorter(keys, this.order, Math.min(CHUNK_KEYS, keys.starts.length));
   }
 
-  async sort(pause: Pause): Promise<void> {
+  async sort(maybeYield: MaybeYield): Promise<void> {
     const { order } = this;
     const all: Run = { start: 0, end: order.length, depth: 0 };
-    await inChunks(all, pause, (start, end) => {
+    await forEachChunk(all, maybeYield, (start, end) => {
       for (let slot = start; slot < end; slot++) order[slot] = slot;
     });
     const runs = [all];
     let sorted = 0;
     for (let run = runs.pop(); run !== undefined; run = runs.pop()) {
       if (run.end - run.start > CHUNK_KEYS) {
-        await this.#distribute(run, runs, pause);
+        await this.#distribute(run, runs, maybeYield);
         continue;
       }
-      this.#runs.sort(run, runs);
+      this.#runSorter.sort(run, runs);
       sorted += run.end - run.start;
       if (sorted < CHUNK_KEYS) continue;
       sorted = 0;
-      await pause();
+      await maybeYield();
     }
-    await pause();
+    await maybeYield();
   }
 
   /** Runs one radix pass: groups the keys by their next two bytes and pushes the groups onto `runs`. */
-  async #distribute(run: Run, runs: Run[], pause: Pause): Promise<void> {
+  async #distribute(run: Run, runs: Run[], maybeYield: MaybeYield): Promise<void> {
     const { start, end, depth } = run;
     const ends = new Uint32Array(BUCKETS);
-    await inChunks(run, pause, (from, to) => this.#count(from, to, depth, ends));
-    const first = this.#bucketOf(this.order[start]!, depth);
+    await forEachChunk(run, maybeYield, (from, to) => this.#count(from, to, depth, ends));
+    const first = this.#getBucket(this.order[start]!, depth);
     if (ends[first] === end - start) {
-      if (!isEnd(first)) runs.push(await this.#skipCommonPrefix(run, pause));
+      if (!isEnd(first)) runs.push(await this.#skipCommonPrefix(run, maybeYield));
       return;
     }
-    toEnds(ends, start);
+    countsToEnds(ends, start);
     const next = new Uint32Array(BUCKETS);
     next.set(ends.subarray(0, -1), 1);
     next[0] = start;
-    await inChunks(run, pause, (from, to) => this.#move(from, to, depth, next));
-    await inChunks(run, pause, (from, to) => this.order.set(this.#spare.subarray(from, to), from));
+    await forEachChunk(run, maybeYield, (from, to) => this.#move(from, to, depth, next));
+    await forEachChunk(run, maybeYield, (from, to) => this.order.set(this.#scratch.subarray(from, to), from));
     addBuckets(runs, ends, start, depth);
   }
 
   /** Advances `depth` past the bytes that all keys in the run share. Long common prefixes are typical. */
-  async #skipCommonPrefix(run: Run, pause: Pause): Promise<Run> {
+  async #skipCommonPrefix(run: Run, maybeYield: MaybeYield): Promise<Run> {
     const { start, end, depth } = run;
     let common = COMMON_PREFIX_BYTES_MAX;
-    await inChunks(run, pause, (from, to) => {
-      common = this.#runs.commonBytes(start, from, to, depth, common);
+    await forEachChunk(run, maybeYield, (from, to) => {
+      common = this.#runSorter.commonPrefixLength(start, from, to, depth, common);
     });
     // Round down to a multiple of two bytes.
     return { start, end, depth: depth + common - (common % 2) };
   }
 
   #count(start: number, end: number, depth: number, counts: Uint32Array): void {
-    for (let at = start; at < end; at++) {
-      counts[this.#bucketOf(this.order[at]!, depth)]!++;
+    for (let pos = start; pos < end; pos++) {
+      counts[this.#getBucket(this.order[pos]!, depth)]!++;
     }
   }
 
   #move(start: number, end: number, depth: number, next: Uint32Array): void {
-    for (let at = start; at < end; at++) {
-      const position = this.order[at]!;
-      this.#spare[next[this.#bucketOf(position, depth)]!++] = position;
+    for (let pos = start; pos < end; pos++) {
+      const keyIndex = this.order[pos]!;
+      this.#scratch[next[this.#getBucket(keyIndex, depth)]!++] = keyIndex;
     }
   }
 
-  #bucketOf(position: number, depth: number): number {
+  #getBucket(keyIndex: number, depth: number): number {
     const { bytes, starts, ends } = this.#keys;
-    const at = starts[position]! + depth;
-    const left = ends[position]! - at;
-    if (left <= 0) return 0;
-    return (bytes[at]! + 1) * RADIX + (left === 1 ? 0 : bytes[at + 1]! + 1);
+    const pos = starts[keyIndex]! + depth;
+    const remaining = ends[keyIndex]! - pos;
+    if (remaining <= 0) return 0;
+    return (bytes[pos]! + 1) * RADIX + (remaining === 1 ? 0 : bytes[pos + 1]! + 1);
   }
 }
 
-async function inChunks(
+async function forEachChunk(
   { start, end }: Run,
-  pause: Pause,
+  maybeYield: MaybeYield,
   work: (start: number, end: number) => void,
 ): Promise<void> {
   for (let from = start; from < end; from += CHUNK_KEYS) {
     work(from, Math.min(from + CHUNK_KEYS, end));
-    await pause();
+    await maybeYield();
   }
 }
 
@@ -147,7 +147,7 @@ function addBuckets(runs: Run[], ends: Uint32Array, start: number, depth: number
 }
 
 /** Converts bucket counts to end offsets, in place. */
-function toEnds(counts: Uint32Array, start: number): void {
+function countsToEnds(counts: Uint32Array, start: number): void {
   let end = start;
   for (let bucket = 0; bucket < BUCKETS; bucket++) {
     end += counts[bucket]!;

@@ -46,12 +46,12 @@ test("crc32c matches the published check values", () => {
 test("crc32c matches the bitwise definition, incrementally and on subranges", () => {
   const longer = fc.uint8Array({ maxLength: 500, size: "max" });
   fc.assert(
-    fc.property(longer, longer, fc.nat(20), (a, b, cut) => {
-      const whole = Uint8Array.from([...a, ...b]);
-      assert.equal(crc32c(whole), slowCrc32c(whole));
-      assert.equal(crc32c(b, crc32c(a)), crc32c(whole));
-      const end = Math.max(cut, whole.length - cut);
-      assert.equal(crc32c(whole, 7, cut, end), crc32c(whole.subarray(cut, end), 7));
+    fc.property(longer, longer, fc.nat(20), (a, b, start) => {
+      const joined = Uint8Array.from([...a, ...b]);
+      assert.equal(crc32c(joined), slowCrc32c(joined));
+      assert.equal(crc32c(b, crc32c(a)), crc32c(joined));
+      const end = Math.max(start, joined.length - start);
+      assert.equal(crc32c(joined, 7, start, end), crc32c(joined.subarray(start, end), 7));
     }),
   );
 });
@@ -110,7 +110,7 @@ const heapScripts = fc.array(
   fc.oneof(
     fc.integer(),
     fc.constant(undefined),
-    fc.record({ leaves: fc.double({ min: 0, max: 0.999, noNaN: true }) }),
+    fc.record({ deleteAt: fc.double({ min: 0, max: 0.999, noNaN: true }) }),
   ),
   { maxLength: 200 },
 );
@@ -118,36 +118,36 @@ const heapScripts = fc.array(
 test("a heap pops its items in order, except for deleted ones", () => {
   fc.assert(
     fc.property(heapScripts, (script) => {
-      const heap = new Heap<{ of: number; heapIndex: number }>((a, b) => a.of < b.of);
-      const model: { of: number; heapIndex: number }[] = [];
+      const heap = new Heap<{ value: number; heapIndex: number }>((a, b) => a.value < b.value);
+      const model: { value: number; heapIndex: number }[] = [];
       for (const step of script) {
         if (step === undefined) {
           const first = heap.pop();
-          assert.equal(first?.of, model[0]?.of);
+          assert.equal(first?.value, model[0]?.value);
           // Any of several equal items may be the first.
           if (first !== undefined) model.splice(model.indexOf(first), 1);
         } else if (typeof step === "number") {
-          const item = { of: step, heapIndex: 0 };
+          const item = { value: step, heapIndex: 0 };
           heap.push(item);
           model.push(item);
-          model.sort((a, b) => a.of - b.of);
+          model.sort((a, b) => a.value - b.value);
         } else if (model.length > 0) {
-          const [item] = model.splice(Math.floor(step.leaves * model.length), 1);
+          const [item] = model.splice(Math.floor(step.deleteAt * model.length), 1);
           heap.delete(item!);
           heap.delete(item!);
         }
-        assert.equal(heap.peek()?.of, model[0]?.of);
+        assert.equal(heap.peek()?.value, model[0]?.value);
         assert.equal(heap.size, model.length);
       }
-      while (model.length > 0) assert.equal(heap.pop()?.of, model.shift()?.of);
+      while (model.length > 0) assert.equal(heap.pop()?.value, model.shift()?.value);
       assert.equal(heap.pop(), undefined);
     }),
   );
 });
 
 test("deleting an item that is no longer in the heap removes no other item", () => {
-  const heap = new Heap<{ of: number; heapIndex: number }>((a, b) => a.of < b.of);
-  const items = [1, 2, 3].map((of) => ({ of, heapIndex: 0 }));
+  const heap = new Heap<{ value: number; heapIndex: number }>((a, b) => a.value < b.value);
+  const items = [1, 2, 3].map((value) => ({ value, heapIndex: 0 }));
   for (const item of items) heap.push(item);
   const first = heap.pop();
   heap.delete(first!);
@@ -217,7 +217,7 @@ test("the generator produces the same sequence only for the same seed", () => {
 test("the generator is approximately uniform", () => {
   const prng = new Prng(42);
   const counts = new Array<number>(10).fill(0);
-  for (let at = 0; at < 20_000; at++) {
+  for (let offset = 0; offset < 20_000; offset++) {
     counts[prng.nextInt(10)]! += 1;
   }
   assert.ok(
@@ -247,12 +247,12 @@ test("errorCode extracts system error codes, and toError converts any thrown val
 });
 
 test("a native crc32c is used for long inputs, unless its results are wrong", () => {
-  const long = Uint8Array.from({ length: 5000 }, (_none, at) => at);
+  const long = Uint8Array.from({ length: 5000 }, (_none, offset) => offset);
   const expected = crc32c(long, 5, 100, 4900);
   const slow = (bytes: Uint8Array, seed: number): number => {
     calls++;
     let crc = seed;
-    for (let at = 0; at < bytes.length; at += 100) crc = crc32c(bytes.subarray(at, at + 100), crc);
+    for (let offset = 0; offset < bytes.length; offset += 100) crc = crc32c(bytes.subarray(offset, offset + 100), crc);
     return crc;
   };
   let calls = 0;

@@ -24,7 +24,7 @@ export interface LongMessage {
 }
 
 /** Returns the whole message as one buffer. None of it may have been consumed yet. */
-export function bytesOf(message: Uint8Array | LongMessage): Uint8Array {
+export function toBytes(message: Uint8Array | LongMessage): Uint8Array {
   if (message instanceof Uint8Array) return message;
   const bytes = Buffer.allocUnsafe(message.length);
   message.take(bytes, 0, bytes.length);

@@ -49,8 +49,8 @@ export class Prng {
 
   bytes(length: number): Uint8Array {
     const result = new Uint8Array(length);
-    for (let at = 0; at < length; at++) {
-      result[at] = this.nextUint32();
+    for (let i = 0; i < length; i++) {
+      result[i] = this.nextUint32();
     }
     return result;
   }

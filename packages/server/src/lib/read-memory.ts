@@ -33,9 +33,9 @@ export class ReadQueued extends Error {
  * Runs `read`, retrying it after each `ReadQueued`. `read` must have no side effects before its last
  * `reserve`.
  */
-export function whenAdmitted<T>(read: () => AsyncResult<T>): AsyncResult<T>;
-export function whenAdmitted<T>(read: () => T | AsyncResult<T>): T | AsyncResult<T>;
-export function whenAdmitted<T>(read: () => T | AsyncResult<T>): T | AsyncResult<T> {
+export function runWithAdmission<T>(read: () => AsyncResult<T>): AsyncResult<T>;
+export function runWithAdmission<T>(read: () => T | AsyncResult<T>): T | AsyncResult<T>;
+export function runWithAdmission<T>(read: () => T | AsyncResult<T>): T | AsyncResult<T> {
   try {
     const result = read();
     return result instanceof Promise ? result.catch((error) => retry(error, read)) : result;
@@ -46,5 +46,5 @@ export function whenAdmitted<T>(read: () => T | AsyncResult<T>): T | AsyncResult
 
 function retry<T>(error: unknown, read: () => T | AsyncResult<T>): Promise<T> {
   if (!(error instanceof ReadQueued)) throw error;
-  return error.admitted.then(() => whenAdmitted(read));
+  return error.admitted.then(() => runWithAdmission(read));
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { listenTo, Reply } from "./reply.ts";
 
-function recorder() {
+function createRecorder() {
   const seen: unknown[] = [];
   return {
     seen,
@@ -13,7 +13,7 @@ function recorder() {
 
 test("a reply notifies its listener synchronously, exactly once", () => {
   const reply = new Reply<number>();
-  const listener = recorder();
+  const listener = createRecorder();
   reply.listen(listener);
   assert.deepEqual(listener.seen, []);
   reply.resolve(1);
@@ -25,7 +25,7 @@ test("a reply notifies its listener synchronously, exactly once", () => {
 
 test("a settled reply notifies a new listener immediately", () => {
   const error = new Error("rejected");
-  const listener = recorder();
+  const listener = createRecorder();
   Reply.rejected(error).listen(listener);
   assert.deepEqual(listener.seen, [["failure", error]]);
 });
@@ -41,7 +41,7 @@ test("a reply can be awaited repeatedly, before and after it settles", async () 
 });
 
 test("listenTo accepts both a reply and a promise", async () => {
-  const listener = recorder();
+  const listener = createRecorder();
   const reply = new Reply<number>();
   listenTo(reply, listener);
   reply.resolve(1);

@@ -9,7 +9,7 @@ export interface ReplyListener<T> {
  * `then`, which creates a real promise. A rejection without a listener is not reported.
  */
 export class Reply<T> implements PromiseLike<T> {
-  #outcome: "open" | "resolved" | "rejected" = "open";
+  #state: "open" | "resolved" | "rejected" = "open";
   #value: T | undefined = undefined;
   #error: unknown = undefined;
   #listener: ReplyListener<T> | undefined = undefined;
@@ -22,20 +22,20 @@ export class Reply<T> implements PromiseLike<T> {
   }
 
   get isSettled(): boolean {
-    return this.#outcome !== "open";
+    return this.#state !== "open";
   }
 
   /** Only the first outcome takes effect; later ones are ignored. */
   resolve(value: T): void {
     if (this.isSettled) return;
-    this.#outcome = "resolved";
+    this.#state = "resolved";
     this.#value = value;
     this.#notify();
   }
 
   reject(error: unknown): void {
     if (this.isSettled) return;
-    this.#outcome = "rejected";
+    this.#state = "rejected";
     this.#error = error;
     this.#notify();
   }
@@ -64,7 +64,7 @@ export class Reply<T> implements PromiseLike<T> {
     const listener = this.#listener;
     if (listener === undefined) return;
     this.#listener = undefined;
-    if (this.#outcome === "resolved") listener.onReply(this.#value as T);
+    if (this.#state === "resolved") listener.onReply(this.#value as T);
     else listener.onFailure(this.#error);
   }
 }

@@ -48,16 +48,16 @@ export class RunSorter {
   sort({ start, end, depth }: Run, runs: Run[]): void {
     const order = this.#order;
     const halves = this.#halves;
-    for (let slot = start, at = 0; slot < end; slot++, at += 2) {
-      halves[at + HIGH] = this.#wordAt(order[slot]!, depth);
-      halves[at + LOW] = order[slot]!;
+    for (let slot = start, pos = 0; slot < end; slot++, pos += 2) {
+      halves[pos + HIGH] = this.#wordAt(order[slot]!, depth);
+      halves[pos + LOW] = order[slot]!;
     }
     this.#numbers.subarray(0, end - start).sort();
     let first = start;
-    for (let slot = start, at = 0; slot < end; slot++, at += 2) {
-      order[slot] = halves[at + LOW]!;
-      const word = halves[at + HIGH]!;
-      const isLast = slot + 1 === end || halves[at + 2 + HIGH] !== word;
+    for (let slot = start, pos = 0; slot < end; slot++, pos += 2) {
+      order[slot] = halves[pos + LOW]!;
+      const word = halves[pos + HIGH]!;
+      const isLast = slot + 1 === end || halves[pos + 2 + HIGH] !== word;
       if (!isLast) continue;
       const [from, to] = [first, slot + 1];
       first = to;
@@ -68,9 +68,9 @@ export class RunSorter {
         this.#insertionSort(from, to, next);
       } else {
         // Keys that all share a word often share a longer prefix.
-        const isWhole = to - from === end - start;
-        const common = isWhole
-          ? this.commonBytes(start, start, end, next, COMMON_PREFIX_BYTES_MAX)
+        const isEntireRun = to - from === end - start;
+        const common = isEntireRun
+          ? this.commonPrefixLength(start, start, end, next, COMMON_PREFIX_BYTES_MAX)
           : 0;
         runs.push({ start: from, end: to, depth: next + common });
       }
@@ -81,45 +81,45 @@ export class RunSorter {
    * Returns the length of the prefix after `depth` that the keys at [start, end) share with the key at
    * `first`, up to `max`.
    */
-  commonBytes(first: number, start: number, end: number, depth: number, max: number): number {
+  commonPrefixLength(first: number, start: number, end: number, depth: number, max: number): number {
     const { bytes, starts, ends } = this.#keys;
-    const model = this.#order[first]!;
-    const from = starts[model]! + depth;
-    let common = Math.min(max, ends[model]! - from);
+    const reference = this.#order[first]!;
+    const from = starts[reference]! + depth;
+    let common = Math.min(max, ends[reference]! - from);
     for (let slot = start; slot < end && common > 0; slot++) {
-      const position = this.#order[slot]!;
-      const at = starts[position]! + depth;
-      common = Math.min(common, ends[position]! - at);
+      const keyIndex = this.#order[slot]!;
+      const pos = starts[keyIndex]! + depth;
+      common = Math.min(common, ends[keyIndex]! - pos);
       for (let i = 0; i < common; i++) {
-        if (bytes[at + i] !== bytes[from + i]) common = i;
+        if (bytes[pos + i] !== bytes[from + i]) common = i;
       }
     }
     return common;
   }
 
   /** Returns the next bytes of a key as a number with the same sort order. Shorter keys sort first. */
-  #wordAt(position: number, depth: number): number {
+  #wordAt(keyIndex: number, depth: number): number {
     const { bytes, starts, ends } = this.#keys;
-    const at = starts[position]! + depth;
-    const left = ends[position]! - at;
+    const pos = starts[keyIndex]! + depth;
+    const left = ends[keyIndex]! - pos;
     if (left > WORD_BYTES) {
-      return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | (WORD_BYTES + 1);
+      return (bytes[pos]! << 24) | (bytes[pos + 1]! << 16) | (bytes[pos + 2]! << 8) | (WORD_BYTES + 1);
     }
     let word = left;
-    for (let i = 0; i < left; i++) word |= bytes[at + i]! << (24 - 8 * i);
+    for (let i = 0; i < left; i++) word |= bytes[pos + i]! << (24 - 8 * i);
     return word;
   }
 
   #insertionSort(start: number, end: number, depth: number): void {
     const order = this.#order;
-    for (let at = start + 1; at < end; at++) {
-      const position = order[at]!;
-      let slot = at;
-      while (slot > start && this.#isLess(position, order[slot - 1]!, depth)) {
+    for (let pos = start + 1; pos < end; pos++) {
+      const keyIndex = order[pos]!;
+      let slot = pos;
+      while (slot > start && this.#isLess(keyIndex, order[slot - 1]!, depth)) {
         order[slot] = order[slot - 1]!;
         slot--;
       }
-      order[slot] = position;
+      order[slot] = keyIndex;
     }
   }
 
@@ -129,8 +129,8 @@ export class RunSorter {
     const from = starts[left]! + depth;
     const other = starts[right]! + depth;
     const length = Math.min(ends[left]! - from, ends[right]! - other);
-    for (let at = 0; at < length; at++) {
-      const order = bytes[from + at]! - bytes[other + at]!;
+    for (let pos = 0; pos < length; pos++) {
+      const order = bytes[from + pos]! - bytes[other + pos]!;
       if (order !== 0) return order < 0;
     }
     return ends[left]! - from < ends[right]! - other;

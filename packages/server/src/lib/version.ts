@@ -25,8 +25,8 @@ export function lowestVersion(versions: readonly [string, ...string[]]): string 
   const parts = (version: string): number[] => version.split(".").map((part) => parseInt(part, 10));
   return versions.reduce((lowest, version) => {
     const [a, b] = [parts(version), parts(lowest)];
-    const at = a.findIndex((part, index) => part !== b[index]);
-    return at >= 0 && a[at]! < b[at]! ? version : lowest;
+    const diffIndex = a.findIndex((part, index) => part !== b[index]);
+    return diffIndex >= 0 && a[diffIndex]! < b[diffIndex]! ? version : lowest;
   });
 }
 
@@ -35,7 +35,7 @@ export function isReleaseBefore(release: string, other: string): boolean {
 }
 
 /** Builds the response body of `/version`. `release` is the lowest Kvorum release among the members, if known. */
-export function versionDocument(clusterVersion: string | undefined, release?: string): string {
+export function formatVersionResponse(clusterVersion: string | undefined, release?: string): string {
   return JSON.stringify({
     etcdserver: ETCD_VERSION,
     etcdcluster: clusterVersion ?? "not_decided",

@@ -31,9 +31,9 @@ export interface ContinuedLog {
  * installation can leave a WAL with no entry at the applied index, or with one of a different term. The log
  * is then reset to the store's position.
  */
-export function logAfter(content: WalContent, applied: SnapshotMetadata): ContinuedLog {
+export function reconcileLog(content: WalContent, applied: SnapshotMetadata): ContinuedLog {
   const { previous, entries } = content;
-  const hardState = advancedTo(applied, content.hardState);
+  const hardState = advanceHardState(applied, content.hardState);
   assert(
     previous.index <= applied.index,
     `log starts after ${previous.index}, store ends at ${applied.index}`,
@@ -55,7 +55,7 @@ export async function continueLog(
   content: WalContent,
   applied: SnapshotMetadata,
 ): Promise<StableLog> {
-  const { stableLog, needsReset } = logAfter(content, applied);
+  const { stableLog, needsReset } = reconcileLog(content, applied);
   if (needsReset) {
     const { index, term } = applied;
     const { hardState } = stableLog.initialState();
@@ -68,7 +68,7 @@ export async function continueLog(
  * Advances the commit index and term to at least those of the last applied entry, which is known to be
  * committed.
  */
-function advancedTo(applied: LogPosition, stored: HardState): HardState {
+function advanceHardState(applied: LogPosition, stored: HardState): HardState {
   const commit = Math.max(stored.commit, applied.index);
   if (applied.term <= stored.term) return { ...stored, commit };
   return { term: applied.term, vote: NONE, commit };

@@ -20,11 +20,11 @@ export class Measurements {
 /** Runs `work` and records its duration if it succeeds. */
 export async function timed<T>(
   clock: Clock,
-  seconds: Histogram,
+  histogram: Histogram,
   work: () => Promise<T>,
 ): Promise<T> {
   const startMs = clock.monotonicMs();
   const result = await work();
-  seconds.observe((clock.monotonicMs() - startMs) / 1000);
+  histogram.observe((clock.monotonicMs() - startMs) / 1000);
   return result;
 }

@@ -45,31 +45,31 @@ import type {
   ClientConnection,
   Credentials,
   HeaderFields,
-  HistoryPort,
-  InvitationPort,
-  MemberPort,
+  HistoryInterface,
+  InvitationInterface,
+  MemberInterface,
   MemberRelease,
-  SettingsPort,
+  SettingsInterface,
   WatchSink,
-  WatchStreamPort,
+  WatchStreamInterface,
 } from "./ports.ts";
-import type { AuthChangeKind, AuthChanges, Done } from "./raft-request.ts";
+import type { AuthChangeKind, AuthChanges, EmptyResponse } from "./raft-request.ts";
 import { CheckedWatchStream } from "./services/checked-watch-stream.ts";
 
 const NO_CREDENTIALS: Credentials = { token: undefined, certificateName: undefined };
 const PORT = /:\d+$/;
 
 /** The client's IP address; empty if unknown. */
-function hostOf(client: ClientConnection | undefined): string {
+function getClientIp(client: ClientConnection | undefined): string {
   const address = client?.address ?? "";
   return PORT.test(address) ? address.replace(PORT, "").replace(/^\[(.*)\]$/, "$1") : "";
 }
 
-export class MemberApi implements MemberPort {
+export class MemberApi implements MemberInterface {
   readonly #member: Member;
   readonly #credentials: Credentials;
   readonly #getCaller: GetCaller;
-  readonly #byClient = new WeakMap<ClientConnection, MemberPort>();
+  readonly #byClient = new WeakMap<ClientConnection, MemberInterface>();
 
   private constructor(member: Member, credentials: Credentials, getCaller: GetCaller) {
     this.#member = member;
@@ -91,29 +91,29 @@ export class MemberApi implements MemberPort {
     return this.#member.auth.isEnabled;
   }
 
-  as(credentials: Credentials, connection?: ClientConnection): MemberPort {
+  withCredentials(credentials: Credentials, connection?: ClientConnection): MemberInterface {
     const { auth } = this.#member;
-    const client = { address: hostOf(connection), name: "" };
+    const client = { address: getClientIp(connection), name: "" };
     // This runs several times per request, and an object spread would dominate its cost.
     const getCaller = (): Caller => {
-      const { user, authRevision } = auth.callerOf(credentials);
+      const { user, authRevision } = auth.resolveCaller(credentials);
       return { user, authRevision, client };
     };
     return new MemberApi(this.#member, credentials, getCaller);
   }
 
-  from(client: ClientConnection): MemberPort {
+  withClient(client: ClientConnection): MemberInterface {
     let scoped = this.#byClient.get(client);
     if (scoped === undefined) {
       const name = client.certificateName ?? "";
-      const caller = { ...ANONYMOUS, client: { address: hostOf(client), name } };
+      const caller = { ...ANONYMOUS, client: { address: getClientIp(client), name } };
       scoped = new MemberApi(this.#member, NO_CREDENTIALS, () => caller);
       this.#byClient.set(client, scoped);
     }
     return scoped;
   }
 
-  get history(): HistoryPort {
+  get history(): HistoryInterface {
     const service = this.#member.history;
     return {
       changes: (request) => service.changes(request, this.#getCaller),
@@ -124,11 +124,11 @@ export class MemberApi implements MemberPort {
         this.checkRoot();
         return this.#member.erasure.eraseAll(request, this.#getCaller);
       },
-      isExpiry: (revision) => service.isExpiry(revision),
+      isLeaseExpiry: (revision) => service.isExpiry(revision),
     };
   }
 
-  get invitations(): InvitationPort {
+  get invitations(): InvitationInterface {
     const service = this.#member.invitations;
     return {
       create: async (request, issue) => {
@@ -139,7 +139,7 @@ export class MemberApi implements MemberPort {
     };
   }
 
-  get settings(): SettingsPort {
+  get settings(): SettingsInterface {
     const service = this.#member.settings;
     return {
       change: async (request) => {
@@ -242,7 +242,7 @@ export class MemberApi implements MemberPort {
     return this.#member.auth.authenticate(request);
   }
 
-  changeAuth<K extends AuthChangeKind>(kind: K, request: AuthChanges[K]["message"]): Promise<Done> {
+  changeAuth<K extends AuthChangeKind>(kind: K, request: AuthChanges[K]["message"]): Promise<EmptyResponse> {
     return this.#member.auth.change(kind, request, this.#getCaller);
   }
 
@@ -326,7 +326,7 @@ export class MemberApi implements MemberPort {
     return this.#member.maintenance.backup(isPartial);
   }
 
-  openWatchStream(sink: WatchSink): WatchStreamPort {
+  openWatchStream(sink: WatchSink): WatchStreamInterface {
     const stream = this.#member.watches.openStream(sink);
     return new CheckedWatchStream(stream, (request) =>
       this.#member.auth.checkRange(request, this.#getCaller),

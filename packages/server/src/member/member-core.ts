@@ -8,7 +8,7 @@ import { formatGoDuration } from "../lib/go-duration.ts";
 import type { Member as ClusterMember } from "../membership/member.ts";
 import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
-import { ApplyQueue, type LongApply, thenFinish } from "./apply/apply-queue.ts";
+import { ApplyQueue, type LongApply, afterFinish } from "./apply/apply-queue.ts";
 import { EntryApplier } from "./apply/entry-applier.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
@@ -25,7 +25,7 @@ import {
   requestTimeoutMs,
 } from "./member-options.ts";
 import type { OpenedMember } from "./open-member.ts";
-import type { PeerHost, Transport } from "./ports.ts";
+import type { PeerHandler, Transport } from "./ports.ts";
 import { Checkpointer } from "./snapshots/checkpointer.ts";
 import { installSnapshot, SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
 
@@ -35,7 +35,7 @@ export interface MemberContext {
   readonly settings: MemberSettings;
   readonly deps: MemberDeps;
   readonly opened: OpenedMember;
-  readonly host: PeerHost;
+  readonly host: PeerHandler;
   readonly onTick: (nowMs: number) => void;
   readonly onSnapshotApplied: () => void;
   /**
@@ -61,7 +61,7 @@ export class MemberCore {
   readonly snapshots: SnapshotTransfer;
   readonly #context: MemberContext;
   readonly #applier: EntryApplier;
-  readonly #lost: LostProposals;
+  readonly #lostProposals: LostProposals;
 
   constructor(context: MemberContext) {
     this.#context = context;
@@ -71,7 +71,7 @@ export class MemberCore {
     const id = identity.memberId;
     this.ids = new RequestIds(id, clock.wallMs());
     this.proposals = this.#createProposals();
-    this.#lost = new LostProposals(this.proposals);
+    this.#lostProposals = new LostProposals(this.proposals);
     this.reads = new LinearizableReads({
       clock,
       ids: this.ids,
@@ -137,8 +137,8 @@ export class MemberCore {
       clock,
       apply: (entry) => this.#apply(entry),
       onApplied: (index) => {
-        this.reads.applied(index);
-        this.checkpointer.applied();
+        this.reads.onApplied(index);
+        this.checkpointer.onApplied();
       },
       isPaused: () => this.checkpointer.isBehind || this.#context.isApplyThrottled(),
       slowMs,
@@ -184,10 +184,10 @@ export class MemberCore {
       reads: this.reads,
       tickMs: settings.tickMs,
       applyEntries: (entries, done) => this.applyQueue.push(entries, done),
-      onOverwritten: (entries) => this.#lost.overwritten(entries),
-      installSnapshot: (message) => this.#install(message),
+      onOverwritten: (entries) => this.#lostProposals.onOverwritten(entries),
+      installSnapshot: (message) => this.#installSnapshot(message),
       sendSnapshot: (message) => this.#sendSnapshot(message),
-      onLeaderChange: (leader, isLeader) => this.#leaderChanged(leader, isLeader),
+      onLeaderChange: (leader, isLeader) => this.#onLeaderChange(leader, isLeader),
       onTick,
       onFatal,
     });
@@ -195,15 +195,15 @@ export class MemberCore {
 
   #apply(entry: Entry): LongApply | undefined {
     const { observer } = this.#context.deps;
-    this.#lost.applied(entry.term);
-    const long = this.#applier.apply(entry);
-    if (long !== undefined) return thenFinish(long, () => observer?.applied(entry));
+    this.#lostProposals.onApplied(entry.term);
+    const longApply = this.#applier.apply(entry);
+    if (longApply !== undefined) return afterFinish(longApply, () => observer?.applied(entry));
     observer?.applied(entry);
     return undefined;
   }
 
   /** A new leader refreshes every lease, because only the previous leader knew when each was last renewed. */
-  #leaderChanged(leader: bigint, isLeader: boolean): void {
+  #onLeaderChange(leader: bigint, isLeader: boolean): void {
     const { settings, deps, opened } = this.#context;
     const { lessor } = opened.state;
     const { term } = this.driver.basicStatus();
@@ -240,23 +240,23 @@ export class MemberCore {
     );
   }
 
-  async #install(message: Message): Promise<void> {
+  async #installSnapshot(message: Message): Promise<void> {
     const { opened, deps } = this.#context;
     const { log } = deps.env;
     this.applyQueue.skipAll();
     this.checkpointer.suspend();
-    await this.applyQueue.longApplied();
+    await this.applyQueue.waitForLongApply();
     const { state, stableLog } = opened;
     const unapplied = stableLog.entries(
       state.applied.index + 1,
       stableLog.lastIndex() + 1,
       Infinity,
     );
-    this.#lost.replaced(unapplied, message.snapshot?.metadata.index ?? 0);
+    this.#lostProposals.onLogReplaced(unapplied, message.snapshot?.metadata.index ?? 0);
     const metadata = await installSnapshot(message, { ...opened, snapshots: this.snapshots });
     this.checkpointer.reset(metadata.index);
     this.#connectPeers();
-    this.reads.applied(metadata.index);
+    this.reads.onApplied(metadata.index);
     this.#context.onSnapshotApplied();
     log.info("applied snapshot", { index: metadata.index, term: metadata.term });
   }

@@ -5,7 +5,7 @@
 import { AlarmType } from "@kvorum/proto";
 import { ETCD_VERSION } from "../lib/version.ts";
 import { formatId } from "../membership/member.ts";
-import { counter, type Family, gauge, histogram, labels } from "../metrics/family.ts";
+import { counter, type MetricFamily, gauge, histogram, labels } from "../metrics/family.ts";
 import type { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { NONE } from "../raft/messages.ts";
 import type { MemberCore } from "./member-core.ts";
@@ -17,7 +17,7 @@ import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
 import type { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 
-export interface MeteredMember {
+export interface MetricSources {
   readonly opened: OpenedMember;
   readonly core: MemberCore;
   readonly watches: WatchableStore;
@@ -29,7 +29,7 @@ export interface MeteredMember {
   readonly maintenance: MaintenanceService;
 }
 
-export function memberMetrics(member: MeteredMember): Family[] {
+export function memberMetrics(member: MetricSources): MetricFamily[] {
   return [
     ...identityMetrics(member),
     ...raftMetrics(member),
@@ -41,7 +41,7 @@ export function memberMetrics(member: MeteredMember): Family[] {
   ];
 }
 
-function identityMetrics({ opened, membership }: MeteredMember): Family[] {
+function identityMetrics({ opened, membership }: MetricSources): MetricFamily[] {
   const { identity, state } = opened;
   const local = formatId(identity.memberId);
   const minor = state.cluster.version?.replace(/\.\d+$/, "");
@@ -78,7 +78,7 @@ function identityMetrics({ opened, membership }: MeteredMember): Family[] {
   ];
 }
 
-function raftMetrics({ opened, core, leaderTransfer }: MeteredMember): Family[] {
+function raftMetrics({ opened, core, leaderTransfer }: MetricSources): MetricFamily[] {
   const { state, identity } = opened;
   const { driver } = core;
   const isLearner = state.cluster.member(identity.memberId)?.isLearner ?? false;
@@ -131,7 +131,7 @@ function raftMetrics({ opened, core, leaderTransfer }: MeteredMember): Family[] 
   ];
 }
 
-function requestMetrics({ opened, core }: MeteredMember): Family[] {
+function requestMetrics({ opened, core }: MetricSources): MetricFamily[] {
   const { applyQueue, proposals, reads } = core;
   const alarms = opened.state.alarms.list(AlarmType.NONE);
   return [
@@ -175,7 +175,7 @@ function alarmName(alarm: AlarmType): string {
   return Object.entries(AlarmType).find(([, type]) => type === alarm)?.[0] ?? String(alarm);
 }
 
-function storeMetrics({ opened }: MeteredMember): Family[] {
+function storeMetrics({ opened }: MetricSources): MetricFamily[] {
   const { store } = opened.state;
   const { puts, putBytes, deletes, ranges, txns } = store.counts;
   return [
@@ -217,7 +217,7 @@ function storeMetrics({ opened }: MeteredMember): Family[] {
   ];
 }
 
-function watchMetrics({ watches }: MeteredMember): Family[] {
+function watchMetrics({ watches }: MetricSources): MetricFamily[] {
   const { streams, watchers, slowWatchers } = watches.counts;
   return [
     gauge("etcd_debugging_mvcc_watch_stream_total", "Open watch streams.", streams),
@@ -231,7 +231,7 @@ function watchMetrics({ watches }: MeteredMember): Family[] {
   ];
 }
 
-function leaseMetrics({ opened, leaseExpiry }: MeteredMember): Family[] {
+function leaseMetrics({ opened, leaseExpiry }: MetricSources): MetricFamily[] {
   const { granted, renewed, revoked } = opened.state.lessor.counts;
   return [
     counter("etcd_debugging_lease_granted_total", "Leases granted.", granted),
@@ -249,7 +249,7 @@ function leaseMetrics({ opened, leaseExpiry }: MeteredMember): Family[] {
   ];
 }
 
-function diskMetrics(member: MeteredMember): Family[] {
+function diskMetrics(member: MetricSources): MetricFamily[] {
   const { opened, space, disk, maintenance } = member;
   const { quotaBytes } = space;
   const { measurements } = opened;
@@ -317,7 +317,7 @@ function diskMetrics(member: MeteredMember): Family[] {
   ];
 }
 
-function maintenanceMetrics({ measurements }: OpenedMember): Family[] {
+function maintenanceMetrics({ measurements }: OpenedMember): MetricFamily[] {
   const { backupAtMs } = measurements;
   return [
     gauge(

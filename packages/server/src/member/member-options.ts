@@ -1,4 +1,4 @@
-import type { PasswordHashing } from "../auth/passwords.ts";
+import type { PasswordHasher } from "../auth/passwords.ts";
 import type { TokenSigner } from "../auth/signed-token-provider.ts";
 import type { SnapshotStream } from "../backup/snapshot-stream.ts";
 import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
@@ -8,7 +8,7 @@ import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
 import type { BootstrapOptions } from "./bootstrap/bootstrap.ts";
-import type { PeerHost, Transport } from "./ports.ts";
+import type { PeerHandler, Transport } from "./ports.ts";
 import type { AutoCompaction } from "../config/auto-compaction.ts";
 
 export interface MemberSettings {
@@ -40,7 +40,7 @@ export interface MemberSettings {
   /** Interval between cross-member comparisons of compaction hashes. Default 0 (disabled). */
   readonly compactionHashCheckMs?: number;
   /** True to compare this member's data with its peers' before starting Raft. Default false. */
-  readonly checksCorruptionAtStart?: boolean;
+  readonly initialCorruptCheck?: boolean;
   /** True to checkpoint the remaining TTL of long leases, so that it survives a leader change. Default false. */
   readonly leaseCheckpoints?: boolean;
   /** Defragments the store at startup if that would free at least this many bytes. Default 0 (disabled). */
@@ -118,9 +118,9 @@ export interface MemberDeps {
   /** The disks that the member writes to. If unset, ENOSPC is fatal. */
   readonly disks?: MemberDisks;
   /** Called once, before any message is sent. */
-  readonly connect: (identity: Identity, host: PeerHost) => Transport;
+  readonly connect: (identity: Identity, host: PeerHandler) => Transport;
   readonly bootstrap: BootstrapOptions;
-  readonly passwordHashing: PasswordHashing;
+  readonly passwordHashing: PasswordHasher;
   /** Signs tokens. If unset, members use simple tokens, which they keep in memory. */
   readonly tokenSigner?: TokenSigner | undefined;
   /**

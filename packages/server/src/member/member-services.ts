@@ -14,13 +14,13 @@ import { MembershipService } from "./services/membership-service.ts";
 import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
 import { SettingsService } from "./services/settings-service.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
-import { flagsOf } from "./settings/local-flags.ts";
+import { getFlagValues } from "./settings/local-flags.ts";
 import { Eraser } from "./space/eraser.ts";
 import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
 
 /** The components of a member that are created before its services. */
-export interface MemberParts {
+export interface MemberComponents {
   readonly settings: MemberSettings;
   readonly deps: MemberDeps;
   readonly opened: OpenedMember;
@@ -29,7 +29,7 @@ export interface MemberParts {
   readonly disk: LowDiskMonitor;
 }
 
-export function createKv({ settings, opened, core, space }: MemberParts): KvService {
+export function createKv({ settings, opened, core, space }: MemberComponents): KvService {
   const { proposals, reads } = core;
   const { txnOpsMax, requestBytesMax } = settings;
   return new KvService({
@@ -42,7 +42,7 @@ export function createKv({ settings, opened, core, space }: MemberParts): KvServ
   });
 }
 
-export function createLeases({ settings, deps, opened, core, space }: MemberParts): LeaseService {
+export function createLeases({ settings, deps, opened, core, space }: MemberComponents): LeaseService {
   const { driver, proposals, reads, transport } = core;
   const { random, clock } = deps.env;
   return new LeaseService({
@@ -58,7 +58,7 @@ export function createLeases({ settings, deps, opened, core, space }: MemberPart
   });
 }
 
-export function createAuth({ settings, deps, opened, core }: MemberParts): AuthService {
+export function createAuth({ settings, deps, opened, core }: MemberComponents): AuthService {
   const { proposals, reads } = core;
   const { env, passwordHashing, tokenSigner } = deps;
   const { state } = opened;
@@ -71,13 +71,13 @@ export function createAuth({ settings, deps, opened, core }: MemberParts): AuthS
   return new AuthService({ state, proposals, reads, passwords, tokens, usesCertificates });
 }
 
-export function createHistory({ opened, core }: MemberParts): HistoryService {
+export function createHistory({ opened, core }: MemberComponents): HistoryService {
   const { proposals, reads } = core;
   return new HistoryService({ state: opened.state, proposals, reads });
 }
 
 export function createErasure(
-  { deps, opened, core }: MemberParts,
+  { deps, opened, core }: MemberComponents,
   maintenance: MaintenanceService,
 ): ErasureService {
   const { proposals, reads, transport } = core;
@@ -87,7 +87,7 @@ export function createErasure(
   return new ErasureService({ ...parts, memberId: identity.memberId, log: deps.env.log });
 }
 
-export function createMembership({ settings, deps, opened, core }: MemberParts): MembershipService {
+export function createMembership({ settings, deps, opened, core }: MemberComponents): MembershipService {
   const { ids, driver, proposals, reads, transport } = core;
   const { clock } = deps.env;
   const { learnersMax, strictReconfigCheck: strict } = settings;
@@ -99,7 +99,7 @@ export function createMembership({ settings, deps, opened, core }: MemberParts):
 }
 
 export function createInvitations(
-  { deps, opened, core }: MemberParts,
+  { deps, opened, core }: MemberComponents,
   membership: MembershipService,
 ): InvitationService {
   const { state, identity } = opened;
@@ -107,12 +107,12 @@ export function createInvitations(
   return new InvitationService({ identity, state, proposals, reads, membership, env: deps.env });
 }
 
-export function createSettings({ settings, opened, core }: MemberParts): SettingsService {
+export function createSettings({ settings, opened, core }: MemberComponents): SettingsService {
   const { proposals, reads } = core;
-  return new SettingsService({ state: opened.state, proposals, reads, flags: flagsOf(settings) });
+  return new SettingsService({ state: opened.state, proposals, reads, flags: getFlagValues(settings) });
 }
 
-export function createMaintenance(parts: MemberParts): MaintenanceService {
+export function createMaintenance(parts: MemberComponents): MaintenanceService {
   const { settings, deps, opened, core, space, disk } = parts;
   const { state, store, measurements } = opened;
   return new MaintenanceService({

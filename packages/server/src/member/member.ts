@@ -6,7 +6,7 @@ import { EtcdErrors } from "@kvorum/proto";
 import { isOutOfSpace } from "../env/out-of-space.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId } from "../membership/member.ts";
-import type { Family } from "../metrics/family.ts";
+import type { MetricFamily } from "../metrics/family.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { LostEntriesError } from "../raft/errors.ts";
 import { NONE } from "../raft/messages.ts";
@@ -38,7 +38,7 @@ import { AutoCompactor } from "./routines/auto-compactor.ts";
 import type { CorruptionCheck } from "./routines/corruption-check.ts";
 import { maybeDefragment } from "./routines/maybe-defragment.ts";
 import { HistoryBackfill } from "./routines/history-backfill.ts";
-import { LeaderLoss } from "./routines/leader-loss.ts";
+import { LeaderLossMonitor } from "./routines/leader-loss.ts";
 import type { LeaderRoutine } from "./routines/leader-routine.ts";
 import { createCorruptionCheck, createLeaderRoutines } from "./routines/leader-routines.ts";
 import { LeaseExpiry } from "./routines/lease-expiry.ts";
@@ -54,7 +54,7 @@ import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import { PeerService } from "./services/peer-service.ts";
 import type { SettingsService } from "./services/settings-service.ts";
-import { flagsOf, logOverriddenFlags } from "./settings/local-flags.ts";
+import { getFlagValues, logOverriddenFlags } from "./settings/local-flags.ts";
 import { SpaceReclaimer } from "./space/space-reclaimer.ts";
 import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
@@ -73,7 +73,7 @@ export class Member {
   readonly settings: SettingsService;
   readonly maintenance: MaintenanceService;
   readonly watches: WatchableStore;
-  readonly leaderLoss: LeaderLoss;
+  readonly leaderLoss: LeaderLossMonitor;
   readonly leaderTransfer: LeaderTransfer;
   readonly disk: LowDiskMonitor;
   readonly releases: ReleaseTracker;
@@ -90,7 +90,7 @@ export class Member {
   readonly #routines: readonly LeaderRoutine[];
   #stopping: Promise<void> | undefined;
   #isRemoved = false;
-  #failed = false;
+  #hasFailed = false;
   #headerFields: HeaderFields | undefined;
 
   /**
@@ -107,11 +107,11 @@ export class Member {
     const member = new Member(settings, deps, opened, onFatal);
     started.member = member;
     opened.state.startHistory();
-    logOverriddenFlags(flagsOf(settings), opened.state.settings.texts, deps.env.log);
+    logOverriddenFlags(getFlagValues(settings), opened.state.settings.rawValues, deps.env.log);
     // Measure the size before serving any Status request, because etcdctl divides by it.
     await member.#space.measure();
     member.#core.connect();
-    if (settings.checksCorruptionAtStart === true) await member.#corruptionCheck.checkAtStart();
+    if (settings.initialCorruptCheck === true) await member.#corruptionCheck.checkAtStart();
     member.#core.start();
     member.#publisher.start();
     void member.#defragment(settings.defragmentGainBytesMin ?? 0);
@@ -137,14 +137,14 @@ export class Member {
       opened,
       host: this.#createPeerService(),
       onTick: (nowMs) => this.#tick(nowMs),
-      isApplyThrottled: () => this.#space.throttlesApply,
-      onSnapshotApplied: () => this.#publisher.snapshotApplied(),
-      delegateSnapshots: () => !this.#failed && this.leaderTransfer.delegateSnapshots(),
+      isApplyThrottled: () => this.#space.isApplyThrottled,
+      onSnapshotApplied: () => this.#publisher.onSnapshotApplied(),
+      delegateSnapshots: () => !this.#hasFailed && this.leaderTransfer.delegateSnapshots(),
       onRemoved: () => this.#onRemoved(),
       onFatal,
     });
-    this.disk = this.#createDisk();
-    this.#space = this.#createSpace();
+    this.disk = this.#createLowDiskMonitor();
+    this.#space = this.#createSpaceGuard();
     const components = { core: this.#core, space: this.#space, disk: this.disk };
     const parts = { settings, deps, opened, ...components };
     this.kv = createKv(parts);
@@ -166,7 +166,7 @@ export class Member {
       log: deps.env.log,
     });
     this.watches = this.#createWatches(onFatal);
-    this.leaderLoss = new LeaderLoss({
+    this.leaderLoss = new LeaderLossMonitor({
       electionTimeoutMs: electionTimeoutMs(settings),
       hasLeader: () => this.leaderId !== NONE,
     });
@@ -251,7 +251,7 @@ export class Member {
     return this.#headerFields;
   }
 
-  metrics(): Family[] {
+  metrics(): MetricFamily[] {
     return memberMetrics({
       opened: this.#opened,
       core: this.#core,
@@ -267,7 +267,7 @@ export class Member {
 
   /** Transfers leadership if this member is the leader and there is another voter. Never rejects. */
   async transferLeadership(): Promise<void> {
-    if (!this.#failed) await this.leaderTransfer.transferLeadership();
+    if (!this.#hasFailed) await this.leaderTransfer.transferLeadership();
   }
 
   /** Why this member cannot currently serve linearizable requests, or undefined if no reason is known. */
@@ -297,11 +297,11 @@ export class Member {
     proposals.stop();
     reads.stop();
     await transport.close();
-    await driver.installed();
+    await driver.waitForInstall();
     await checkpointer.stop();
     await snapshots.close();
     this.#opened.state.store.close();
-    if (!this.#failed) await ignoreNoSpace(this.#persistState());
+    if (!this.#hasFailed) await ignoreNoSpace(this.#persistState());
     await ignoreNoSpace(this.#opened.wal.close());
     await this.#opened.store.close();
   }
@@ -350,8 +350,8 @@ export class Member {
   }
 
   #fail(error: unknown): void {
-    if (this.#failed) return;
-    this.#failed = true;
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
     // Shutdown does not wait for free disk space.
     if (this.#stopping !== undefined && isOutOfSpace(error)) return;
     this.#stopWith(
@@ -403,7 +403,7 @@ export class Member {
     });
   }
 
-  #createSpace(): SpaceGuard {
+  #createSpaceGuard(): SpaceGuard {
     return new SpaceGuard({
       memberId: this.identity.memberId,
       quotaBytes: this.#settings.quotaBytes,
@@ -415,7 +415,7 @@ export class Member {
     });
   }
 
-  #createDisk(): LowDiskMonitor {
+  #createLowDiskMonitor(): LowDiskMonitor {
     const { disks, env } = this.#deps;
     return new LowDiskMonitor({
       memberId: this.identity.memberId,
@@ -434,7 +434,7 @@ export class Member {
       isAnyDue: () => lessor.isAnyDue,
       expired: (limit) => lessor.expired(limit),
       isLeader: () => this.isLeader,
-      whenConfirmed: (action) => reads.after(action),
+      whenConfirmed: (action) => reads.runLinearizable(action),
       proposals,
       log: this.#deps.env.log,
     });

@@ -23,7 +23,7 @@ import { checkRestoredMembership } from "./bootstrap/restored-membership.ts";
 import { checkNoUnfinishedRestore } from "./bootstrap/unfinished-restore.ts";
 import { StableLog } from "./log/stable-log.ts";
 import { Measurements } from "./measurements.ts";
-import { flagsOf } from "./settings/local-flags.ts";
+import { getFlagValues } from "./settings/local-flags.ts";
 import {
   type Identity,
   leaseTtlSecondsMin,
@@ -63,7 +63,7 @@ export async function openMember(
     // An aborted start closes the store, which makes a resumed compaction fail.
     if (!isAborted) onFatal(error);
   });
-  const opening = openLog(settings, deps, { measurements, store, loading });
+  const opening = openExistingWal(settings, deps, { measurements, store, loading });
   try {
     const [state, log] = await Promise.all([loading, opening]);
     return log === undefined
@@ -83,7 +83,7 @@ function loadState(
   store: MemberStore,
   onFatal: (error: unknown) => void,
 ): Promise<StateMachine> {
-  const { historyRetentionMs: retentionMs, historyBytesMax: bytesMax } = flagsOf(settings);
+  const { historyRetentionMs: retentionMs, historyBytesMax: bytesMax } = getFlagValues(settings);
   return StateMachine.load({
     backend: store.backend,
     clock: env.clock,
@@ -107,7 +107,7 @@ function loadState(
   });
 }
 
-interface Loading {
+interface LoadingMember {
   readonly measurements: Measurements;
   readonly store: MemberStore;
   readonly loading: Promise<StateMachine>;
@@ -117,13 +117,13 @@ interface Loading {
  * Opens the WAL, or returns undefined if there is none yet. Writes nothing until the store and the WAL are
  * known to match.
  */
-async function openLog(
+async function openExistingWal(
   settings: MemberSettings,
   deps: MemberDeps,
-  { measurements, store, loading }: Loading,
+  { measurements, store, loading }: LoadingMember,
 ): Promise<OpenedWal | undefined> {
   const { walDirectory } = settings;
-  const env = logEnv(deps);
+  const env = walEnv(deps);
   if (await hasWal(env.fs, walDirectory)) {
     const beforeWriting = async (content: WalContent): Promise<void> => {
       await checkNotFenced(env.fs, store.dataDirectory);
@@ -142,14 +142,14 @@ async function openLog(
   return undefined;
 }
 
-interface Loaded {
+interface LoadedMember {
   readonly measurements: Measurements;
   readonly store: MemberStore;
   readonly state: StateMachine;
 }
 
 /** Returns an environment in which WAL writes wait for free space when the disk is full. */
-function logEnv({ disks, env }: MemberDeps): Env {
+function walEnv({ disks, env }: MemberDeps): Env {
   return disks === undefined ? env : { ...env, fs: disks.log.files };
 }
 
@@ -168,13 +168,13 @@ function walOptions(settings: MemberSettings, measurements: Measurements): WalOp
 async function start(
   settings: MemberSettings,
   deps: MemberDeps,
-  loaded: Loaded,
+  loaded: LoadedMember,
 ): Promise<OpenedMember> {
   const initial = await bootstrap(deps.bootstrap);
   const { memberId, clusterId, entries, hardState, remotes } = initial;
   const metadata = { nodeId: memberId, clusterId };
   const options = walOptions(settings, loaded.measurements);
-  const wal = await createWal(logEnv(deps), settings.walDirectory, metadata, options);
+  const wal = await createWal(walEnv(deps), settings.walDirectory, metadata, options);
   if (entries.length > 0) await wal.append({ entries, hardState }, { sync: true });
   const stableLog = new StableLog({
     previous: { index: 0, term: 0 },
@@ -190,7 +190,7 @@ async function start(
 async function restart(
   settings: MemberSettings,
   deps: MemberDeps,
-  loaded: Loaded,
+  loaded: LoadedMember,
   { wal, ...content }: OpenedWal,
 ): Promise<OpenedMember> {
   const { nodeId: memberId, clusterId } = content.metadata;
@@ -224,7 +224,7 @@ async function restart(
 function forceOptions(
   settings: MemberSettings,
   { env }: MemberDeps,
-  { store }: Loaded,
+  { store }: LoadedMember,
 ): Omit<ForceOptions, "force"> {
   const directory = `${store.dataDirectory}/member`;
   return { env, isRequested: settings.forceNewCluster === true, directory };

@@ -68,7 +68,7 @@ import type { Member } from "../membership/member.ts";
 import type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 import type { WatchSink } from "../mvcc/watch/watch-stream.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
-import type { AuthChangeKind, AuthChanges, Done } from "./raft-request.ts";
+import type { AuthChangeKind, AuthChanges, EmptyResponse } from "./raft-request.ts";
 
 export type { OfferedSegment } from "../history/archive/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
@@ -76,12 +76,12 @@ export { SUPPORTED_SINCE, type NewRequestKind } from "./supported-since.ts";
 export type { AuthChangeKind, AuthChanges } from "./raft-request.ts";
 
 /** A large range response whose `kvs` are still encoded, so that it can be sent without decoding them. */
-export interface LongRange extends RangeResponse {
+export interface EncodedRangeResponse extends RangeResponse {
   /** Returns the whole encoded message. Call at most once, because it consumes `kvs`. */
   readonly encode: () => LongMessage;
 }
 
-export interface KvPort {
+export interface KvInterface {
   /** A large result may be an `EncodedRangeResponse`. */
   range(request: RangeRequest, memory?: ReadMemory): AsyncResult<RangeResponse> | RangeResponse;
   /** Streams a range at a single revision. Only the last chunk carries `header`, `more` and `count`. */
@@ -92,7 +92,7 @@ export interface KvPort {
   compact(request: CompactionRequest): Promise<CompactionResponse>;
 }
 
-export interface LeasePort {
+export interface LeaseInterface {
   leaseGrant(request: LeaseGrantRequest): AsyncResult<LeaseGrantResponse>;
   leaseRevoke(request: LeaseRevokeRequest): AsyncResult<LeaseRevokeResponse>;
   /** Returns the new TTL in seconds. Rejects with `requested lease not found` for an unknown lease. */
@@ -107,7 +107,7 @@ export interface AddedMember {
   readonly members: MemberMessage[];
 }
 
-export interface ClusterPort {
+export interface ClusterInterface {
   memberAdd(peerURLs: string[], isLearner: boolean): Promise<AddedMember>;
   memberRemove(id: bigint): Promise<MemberMessage[]>;
   memberUpdate(id: bigint, peerURLs: string[]): Promise<MemberMessage[]>;
@@ -115,9 +115,9 @@ export interface ClusterPort {
   memberList(linearizable: boolean): Promise<MemberMessage[]>;
 }
 
-export interface AuthPort {
+export interface AuthInterface {
   authenticate(request: AuthenticateRequest): Promise<AuthenticateResponse>;
-  changeAuth<K extends AuthChangeKind>(kind: K, request: AuthChanges[K]["message"]): Promise<Done>;
+  changeAuth<K extends AuthChangeKind>(kind: K, request: AuthChanges[K]["message"]): Promise<EmptyResponse>;
   authStatus(): Promise<AuthStatusResponse>;
   userGet(name: string): Promise<AuthUserGetResponse>;
   userList(): Promise<AuthUserListResponse>;
@@ -139,7 +139,7 @@ export interface BackupStream {
   release(chunk: Buffer): void;
 }
 
-export interface MaintenancePort {
+export interface MaintenanceInterface {
   status(): StatusResponse;
   alarm(request: AlarmRequest): Promise<AlarmResponse>;
   hash(): Promise<HashResponse>;
@@ -154,7 +154,7 @@ export interface MaintenancePort {
 export { WatchCreateError, type WatchSink } from "../mvcc/watch/watch-stream.ts";
 
 /** The watchers of one Watch RPC. */
-export interface WatchStreamPort {
+export interface WatchStreamInterface {
   /**
    * Creates a watcher and returns its id. `onCreated` is called with it before any event can be sent.
    * Throws `WatchCreateError` if the request cannot be served, and an `EtcdError` if the client may not
@@ -171,21 +171,21 @@ export interface WatchStreamPort {
   close(): void;
 }
 
-export interface WatchPort {
-  openWatchStream(sink: WatchSink): WatchStreamPort;
+export interface WatchInterface {
+  openWatchStream(sink: WatchSink): WatchStreamInterface;
   /** Current store revision, for `created` and `canceled` responses. */
   readonly currentRevision: number;
 }
 
 /** Key history: the `kvorumpb.History` service. */
-export interface HistoryPort {
+export interface HistoryInterface {
   changes(request: ChangesRequest): AsyncIterable<ChangesResponse>;
   rangeAt(request: RangeAtRequest): AsyncIterable<RangeAtResponse>;
   revisionAt(request: RevisionAtRequest): Promise<RevisionAtResponse>;
   purge(request: PurgeRequest): Promise<PurgeResponse>;
   erase(request: EraseRequest): AsyncIterable<EraseResponse>;
   /** Reports whether a lease expiry created the revision. Available until the revision is compacted. */
-  isExpiry(revision: number): boolean;
+  isLeaseExpiry(revision: number): boolean;
 }
 
 /** Creates the credentials of a `JoinToken`, valid until `expiresMs`. */
@@ -194,7 +194,7 @@ export type IssueCredentials = (
 ) => Promise<Pick<JoinToken, "secret" | "caFingerprint" | "certificate">>;
 
 /** Joining members: the `kvorumpb.Invitations` service. */
-export interface InvitationPort {
+export interface InvitationInterface {
   /** `issue` creates the credentials that the joining member authenticates with. */
   create(
     request: InvitationCreateRequest,
@@ -205,7 +205,7 @@ export interface InvitationPort {
 }
 
 /** Cluster-wide settings: the `kvorumpb.Settings` service. */
-export interface SettingsPort {
+export interface SettingsInterface {
   change(request: SettingsChangeRequest): Promise<SettingsChangeResponse>;
   list(): Promise<SettingsListResponse>;
 }
@@ -235,23 +235,23 @@ export interface ClientConnection {
   readonly certificateName: string | undefined;
 }
 
-export interface MemberPort
-  extends KvPort,
-    LeasePort,
-    ClusterPort,
-    AuthPort,
-    MaintenancePort,
-    WatchPort {
+export interface MemberInterface
+  extends KvInterface,
+    LeaseInterface,
+    ClusterInterface,
+    AuthInterface,
+    MaintenanceInterface,
+    WatchInterface {
   readonly isAuthEnabled: boolean;
-  readonly history: HistoryPort;
-  readonly invitations: InvitationPort;
-  readonly settings: SettingsPort;
+  readonly history: HistoryInterface;
+  readonly invitations: InvitationInterface;
+  readonly settings: SettingsInterface;
   /** Returns the other members' releases, after catching up with what they have published. */
   releases(): Promise<readonly MemberRelease[]>;
   /** Returns the member scoped to these credentials. Requests are rejected if they are invalid or expired. */
-  as(credentials: Credentials, client?: ClientConnection): MemberPort;
+  withCredentials(credentials: Credentials, client?: ClientConnection): MemberInterface;
   /** Returns the member scoped to a client that does not need to authenticate. */
-  from(client: ClientConnection): MemberPort;
+  withClient(client: ClientConnection): MemberInterface;
   /** Throws unless the client has the root role. For operations that are handled outside the member. */
   checkRoot(): void;
   /**
@@ -312,7 +312,7 @@ export interface PeerRequests {
 }
 
 /** The member interface used by the peer server. */
-export interface PeerHost extends PeerRequests, TransportReceiver {
+export interface PeerHandler extends PeerRequests, TransportReceiver {
   members(): Member[];
   isRemoved(id: bigint): boolean;
   /**
@@ -325,7 +325,7 @@ export interface PeerHost extends PeerRequests, TransportReceiver {
   /** The oldest release that supports every request in the log. Older members would ignore some of them. */
   readonly neededRelease: string;
   /** Called when the peer `reporterId` reports that this member was removed from the cluster. */
-  removedFromCluster(by: bigint): void;
+  removedFromCluster(reporterId: bigint): void;
   /** Called when a member of another cluster responds at the URL of member `id`, once per such member. */
   reportClusterMismatch(id: bigint, clusterId: bigint): void;
 }

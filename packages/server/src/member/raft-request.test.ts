@@ -26,38 +26,38 @@ const requests: RaftRequest[] = [
 ];
 
 for (const request of requests) {
-  const size = InternalRaftRequest.encode(wide(request)).length;
+  const size = InternalRaftRequest.encode(toInternalRequest(request)).length;
   test(`raft request: ${request.kind} of ${size} bytes encodes as in etcd and round-trips`, () => {
     const data = encodeRaftRequest(ID, request);
-    assert.deepEqual(data, InternalRaftRequest.encode(wide(request)));
-    const { id, request: read } = decodeRaftRequest(data);
+    assert.deepEqual(data, InternalRaftRequest.encode(toInternalRequest(request)));
+    const { id, request: decoded } = decodeRaftRequest(data);
     assert.equal(id, ID);
-    assert.equal(read?.kind, request.kind);
-    assert.deepEqual(read.caller, request.caller);
-    assert.deepEqual(InternalRaftRequest.encode(wide(read)), data);
+    assert.equal(decoded?.kind, request.kind);
+    assert.deepEqual(decoded.caller, request.caller);
+    assert.deepEqual(InternalRaftRequest.encode(toInternalRequest(decoded)), data);
   });
 }
 
 test("raft request: without a header, the ID comes from the legacy field", () => {
   const put = PutRequest.create({ key: bytes("k") });
-  const { id, request } = decodeRaftRequest(InternalRaftRequest.encode(old({ put })));
+  const { id, request } = decodeRaftRequest(InternalRaftRequest.encode(withLegacyId({ put })));
   assert.equal(id, ID);
   assert.equal(request?.kind, "put");
 });
 
 test("raft request: an unknown request decodes as undefined, and truncated data is rejected", () => {
-  const data = InternalRaftRequest.encode(old({ authStatus: {} }));
+  const data = InternalRaftRequest.encode(withLegacyId({ authStatus: {} }));
   assert.deepEqual(decodeRaftRequest(data), { id: ID, request: undefined });
-  const whole = encodeRaftRequest(ID, requests[0]!);
-  assert.throws(() => decodeRaftRequest(whole.subarray(0, -1)), { name: "DecodeError" });
+  const encoded = encodeRaftRequest(ID, requests[0]!);
+  assert.throws(() => decodeRaftRequest(encoded.subarray(0, -1)), { name: "DecodeError" });
 });
 
-function wide({ kind, message, caller }: RaftRequest): InternalRaftRequest {
+function toInternalRequest({ kind, message, caller }: RaftRequest): InternalRaftRequest {
   const { user: username, authRevision } = caller;
   const header = RequestHeader.create({ ID, username, authRevision });
   return InternalRaftRequest.create({ header, [kind]: message });
 }
 
-function old(fields: Partial<InternalRaftRequest>): InternalRaftRequest {
+function withLegacyId(fields: Partial<InternalRaftRequest>): InternalRaftRequest {
   return InternalRaftRequest.create({ ID, ...fields });
 }

@@ -46,19 +46,19 @@ import { ANONYMOUS, type Caller } from "../auth/caller.ts";
 import type { Purge } from "../history/archive/purges.ts";
 import { assert } from "../lib/assert.ts";
 
-export interface Done {
+export interface EmptyResponse {
   readonly header: ResponseHeader;
 }
 
 /** The result of a compaction, which is returned before the revisions are removed in the background. */
-export interface CompactionOutcome {
+export interface CompactionResult {
   readonly header: ResponseHeader;
   /** Resolves when the compacted revisions are removed from the store. */
   readonly removed: Promise<void>;
 }
 
 /** The result of a purge. The member responds once `removed` has resolved. */
-export interface PurgeOutcome {
+export interface PurgeResult {
   readonly header: ResponseHeader;
   /** Resolves to the number of removed versions, once they are gone from this member's disk. */
   readonly removed: Promise<number>;
@@ -69,17 +69,17 @@ export interface PurgeOutcome {
 
 /** Requests that change users and roles, or enable or disable authentication. */
 export interface AuthChanges {
-  authEnable: { message: AuthEnableRequest; response: Done };
-  authDisable: { message: AuthDisableRequest; response: Done };
-  authUserAdd: { message: AuthUserAddRequest; response: Done };
-  authUserDelete: { message: AuthUserDeleteRequest; response: Done };
-  authUserChangePassword: { message: AuthUserChangePasswordRequest; response: Done };
-  authUserGrantRole: { message: AuthUserGrantRoleRequest; response: Done };
-  authUserRevokeRole: { message: AuthUserRevokeRoleRequest; response: Done };
-  authRoleAdd: { message: AuthRoleAddRequest; response: Done };
-  authRoleDelete: { message: AuthRoleDeleteRequest; response: Done };
-  authRoleGrantPermission: { message: AuthRoleGrantPermissionRequest; response: Done };
-  authRoleRevokePermission: { message: AuthRoleRevokePermissionRequest; response: Done };
+  authEnable: { message: AuthEnableRequest; response: EmptyResponse };
+  authDisable: { message: AuthDisableRequest; response: EmptyResponse };
+  authUserAdd: { message: AuthUserAddRequest; response: EmptyResponse };
+  authUserDelete: { message: AuthUserDeleteRequest; response: EmptyResponse };
+  authUserChangePassword: { message: AuthUserChangePasswordRequest; response: EmptyResponse };
+  authUserGrantRole: { message: AuthUserGrantRoleRequest; response: EmptyResponse };
+  authUserRevokeRole: { message: AuthUserRevokeRoleRequest; response: EmptyResponse };
+  authRoleAdd: { message: AuthRoleAddRequest; response: EmptyResponse };
+  authRoleDelete: { message: AuthRoleDeleteRequest; response: EmptyResponse };
+  authRoleGrantPermission: { message: AuthRoleGrantPermissionRequest; response: EmptyResponse };
+  authRoleRevokePermission: { message: AuthRoleRevokePermissionRequest; response: EmptyResponse };
 }
 
 export type AuthChangeKind = keyof AuthChanges;
@@ -89,17 +89,17 @@ export interface RaftRequestKinds extends AuthChanges {
   put: { message: PutRequest; response: PutResponse };
   deleteRange: { message: DeleteRangeRequest; response: DeleteRangeResponse };
   txn: { message: TxnRequest; response: TxnResponse };
-  compaction: { message: CompactionRequest; response: CompactionOutcome };
+  compaction: { message: CompactionRequest; response: CompactionResult };
   leaseGrant: { message: LeaseGrantRequest; response: LeaseGrantResponse };
   leaseRevoke: { message: LeaseRevokeRequest; response: LeaseRevokeResponse };
   leaseCheckpoint: { message: LeaseCheckpointRequest; response: undefined };
   alarm: { message: AlarmRequest; response: AlarmResponse };
   clusterVersionSet: { message: ClusterVersionSetRequest; response: undefined };
   clusterMemberAttrSet: { message: ClusterMemberAttrSetRequest; response: undefined };
-  authenticate: { message: InternalAuthenticateRequest; response: Done };
-  historyPurge: { message: PurgeRequest; response: PurgeOutcome };
-  invitation: { message: InvitationChange; response: Done };
-  settingsChange: { message: SettingsChangeRequest; response: Done };
+  authenticate: { message: InternalAuthenticateRequest; response: EmptyResponse };
+  historyPurge: { message: PurgeRequest; response: PurgeResult };
+  invitation: { message: InvitationChange; response: EmptyResponse };
+  settingsChange: { message: SettingsChangeRequest; response: EmptyResponse };
 }
 
 export type RaftRequestKind = keyof RaftRequestKinds;
@@ -158,7 +158,7 @@ const KINDS: ReadonlySet<string> = new Set<RaftRequestKind>([
 ]);
 const LENGTH_DELIMITED = 2;
 
-function tagOf(number: number, wireType: number): number {
+function makeTag(number: number, wireType: number): number {
   return number * 8 + wireType;
 }
 
@@ -166,13 +166,13 @@ const fields = InternalRaftRequest.fields();
 const requestFields: readonly RequestField[] = fields.flatMap(
   ({ localName, number, messageType: type }) =>
     KINDS.has(localName) && type !== undefined
-      ? [{ kind: localName as RaftRequestKind, type, tag: tagOf(number, LENGTH_DELIMITED) }]
+      ? [{ kind: localName as RaftRequestKind, type, tag: makeTag(number, LENGTH_DELIMITED) }]
       : [],
 );
 const fieldByKind = new Map(requestFields.map((field) => [field.kind, field]));
 const fieldByTag = new Map(requestFields.map((field) => [field.tag, field]));
-const ID_TAG = tagOf(fields.find(({ localName }) => localName === "ID")!.number, 0);
-const HEADER_TAG = tagOf(
+const ID_TAG = makeTag(fields.find(({ localName }) => localName === "ID")!.number, 0);
+const HEADER_TAG = makeTag(
   fields.find(({ localName }) => localName === "header")!.number,
   LENGTH_DELIMITED,
 );
@@ -233,11 +233,11 @@ export function decodeRaftRequest(data: Uint8Array): LoggedRequest {
   reader.expectEnd(reader.end);
   if (header !== undefined) id = header.ID;
   if (kind === undefined) return { id, request: undefined };
-  const request = { kind, message, caller: callerOf(header), timeMs: header?.time ?? 0 };
+  const request = { kind, message, caller: toCaller(header), timeMs: header?.time ?? 0 };
   return { id, request: request as RaftRequest };
 }
 
-function callerOf(header: RequestHeader | undefined): Caller {
+function toCaller(header: RequestHeader | undefined): Caller {
   if (header === undefined) return ANONYMOUS;
   const { username: user, authRevision, clientAddress: address, clientName: name } = header;
   if (address !== "" || name !== "") return { user, authRevision, client: { address, name } };

@@ -17,7 +17,7 @@ export const SUPPORTED_SINCE: Readonly<Record<NewRequestKind, string>> = {
 };
 
 /** Returns undefined for a request that all releases support. */
-export function supportedSince(kind: RaftRequestKind): string | undefined {
+export function getMinRelease(kind: RaftRequestKind): string | undefined {
   const since: Partial<Record<RaftRequestKind, string>> = SUPPORTED_SINCE;
   return since[kind];
 }

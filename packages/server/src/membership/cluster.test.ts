@@ -17,7 +17,7 @@ async function emptyBackend(): Promise<Backend> {
   return openBackend(await new MemoryEngines(fs).open("store"));
 }
 
-function memberOf(id: bigint, isLearner = false): Member {
+function createMember(id: bigint, isLearner = false): Member {
   return { id, name: "", peerURLs: [`http://m${id}:2380`], clientURLs: [], isLearner };
 }
 
@@ -25,7 +25,7 @@ function change(member: Member, isPromote = false): MemberChange {
   return { requestId: 1n, isPromote, member };
 }
 
-const is = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
+const hasStatus = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
 
 const LEARNERS_MAX = 1;
@@ -33,55 +33,55 @@ const LEARNERS_MAX = 1;
 async function setUp(): Promise<{ cluster: Cluster; backend: Backend }> {
   const backend = await emptyBackend();
   const cluster = await Cluster.load(backend);
-  for (const id of [2n, 1n, 0xffffffffffffffffn]) cluster.apply("add", change(memberOf(id)));
+  for (const id of [2n, 1n, 0xffffffffffffffffn]) cluster.apply("add", change(createMember(id)));
   return { cluster, backend };
 }
 
 test("invalid changes are rejected", async () => {
   const { cluster } = await setUp();
-  const rejected = (
+  const assertRejected = (
     kind: MemberChangeKind,
     requested: MemberChange,
-    why: (error: unknown) => boolean,
-  ) => assert.throws(() => cluster.validate(kind, requested, LEARNERS_MAX), why);
-  rejected("add", change(memberOf(2n)), is(EtcdErrors.memberExists));
-  rejected(
+    matches: (error: unknown) => boolean,
+  ) => assert.throws(() => cluster.validate(kind, requested, LEARNERS_MAX), matches);
+  assertRejected("add", change(createMember(2n)), hasStatus(EtcdErrors.memberExists));
+  assertRejected(
     "add",
-    change({ ...memberOf(3n), peerURLs: ["http://m1:2380"] }),
-    is(EtcdErrors.peerUrlExists),
+    change({ ...createMember(3n), peerURLs: ["http://m1:2380"] }),
+    hasStatus(EtcdErrors.peerUrlExists),
   );
-  rejected(
+  assertRejected(
     "update",
-    change({ ...memberOf(2n), peerURLs: ["http://m1:2380"] }),
-    is(EtcdErrors.peerUrlExists),
+    change({ ...createMember(2n), peerURLs: ["http://m1:2380"] }),
+    hasStatus(EtcdErrors.peerUrlExists),
   );
-  cluster.validate("update", change(memberOf(2n)), LEARNERS_MAX);
-  rejected("remove", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
-  rejected("update", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
-  rejected("add", change(memberOf(3n), true), is(EtcdErrors.memberNotFound));
-  rejected("add", change(memberOf(2n), true), is(EtcdErrors.memberNotLearner));
-  cluster.apply("add", change(memberOf(3n, true)));
-  rejected("add", change(memberOf(4n, true)), is(EtcdErrors.tooManyLearners));
-  cluster.validate("add", change(memberOf(3n, true), true), LEARNERS_MAX);
-  cluster.apply("remove", change(memberOf(3n)));
-  rejected("add", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
+  cluster.validate("update", change(createMember(2n)), LEARNERS_MAX);
+  assertRejected("remove", change(createMember(3n)), hasStatus(EtcdErrors.memberNotFound));
+  assertRejected("update", change(createMember(3n)), hasStatus(EtcdErrors.memberNotFound));
+  assertRejected("add", change(createMember(3n), true), hasStatus(EtcdErrors.memberNotFound));
+  assertRejected("add", change(createMember(2n), true), hasStatus(EtcdErrors.memberNotLearner));
+  cluster.apply("add", change(createMember(3n, true)));
+  assertRejected("add", change(createMember(4n, true)), hasStatus(EtcdErrors.tooManyLearners));
+  cluster.validate("add", change(createMember(3n, true), true), LEARNERS_MAX);
+  cluster.apply("remove", change(createMember(3n)));
+  assertRejected("add", change(createMember(3n)), hasStatus(EtcdErrors.memberNotFound));
 });
 
 test("changes, names, removed IDs and the version survive a restart", async () => {
   const { cluster, backend } = await setUp();
-  cluster.apply("add", change(memberOf(5n, true)));
+  cluster.apply("add", change(createMember(5n, true)));
   const five = { name: "five", clientURLs: ["http://five:2379"], release: "0.2.0" };
   cluster.setAttributes(5n, five);
   cluster.setAttributes(99n, { name: "nobody", clientURLs: [], release: "" });
   cluster.setRelease(2n, "0.3.0");
-  cluster.apply("add", change({ ...memberOf(5n), name: "not this" }, true));
-  cluster.apply("update", change({ ...memberOf(2n), name: "nor this", peerURLs: ["http://b:1"] }));
-  cluster.apply("remove", change(memberOf(1n)));
+  cluster.apply("add", change({ ...createMember(5n), name: "not this" }, true));
+  cluster.apply("update", change({ ...createMember(2n), name: "nor this", peerURLs: ["http://b:1"] }));
+  cluster.apply("remove", change(createMember(1n)));
   cluster.setVersion("3.7.0");
   await backend.checkpoint(() => ({ index: 1, term: 1, confState: Buffer.alloc(0) }));
   const reloaded = await Cluster.load(backend);
   assert.deepEqual(reloaded.members(), cluster.members());
-  assert.deepEqual(reloaded.member(5n), { ...memberOf(5n), ...five });
+  assert.deepEqual(reloaded.member(5n), { ...createMember(5n), ...five });
   assert.equal(reloaded.member(2n)?.release, "0.3.0");
   reloaded.setAttributes(5n, { ...five, release: "" });
   assert.equal(reloaded.member(5n)?.release, undefined);
@@ -103,9 +103,9 @@ test("records preserve IDs too large for a double, whatever the names contain", 
     isLearner: true,
   };
   assert.deepEqual(decodeMember(encodeMember(tricky)), tricky);
-  assert.deepEqual(decodeMembers(`[${encodeMember(tricky)},${encodeMember(memberOf(1n))}]`), [
+  assert.deepEqual(decodeMembers(`[${encodeMember(tricky)},${encodeMember(createMember(1n))}]`), [
     tricky,
-    memberOf(1n),
+    createMember(1n),
   ]);
   const promoted = change(tricky, true);
   assert.deepEqual(decodeMemberChange(encodeMemberChange(promoted)), promoted);

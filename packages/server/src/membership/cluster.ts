@@ -48,12 +48,12 @@ export class Cluster {
   /** Loads the membership from the last checkpoint. */
   static async load(backend: Backend): Promise<Cluster> {
     const cluster = new Cluster(backend);
-    await eachRecord(backend, buckets.members, (key, value) => {
+    await forEachRecord(backend, buckets.members, (key, value) => {
       const member = decodeMember(value);
       assert(formatId(member.id) === key, `member record ${key} holds member ${member.id}`);
       cluster.#members.set(member.id, member);
     });
-    await eachRecord(backend, buckets.membersRemoved, (key) => {
+    await forEachRecord(backend, buckets.membersRemoved, (key) => {
       cluster.#removed.add(BigInt(`0x${key}`));
     });
     const version = backend.get(buckets.cluster, VERSION_KEY);
@@ -74,7 +74,7 @@ export class Cluster {
     return this.#members.size;
   }
 
-  get removedSize(): number {
+  get removedCount(): number {
     return this.#removed.size;
   }
 
@@ -211,7 +211,7 @@ function validatePromote(existing: Member | undefined): void {
   if (!existing.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
 }
 
-async function eachRecord(
+async function forEachRecord(
   backend: Backend,
   bucket: typeof buckets.members | typeof buckets.membersRemoved,
   visit: (key: string, value: string) => void,

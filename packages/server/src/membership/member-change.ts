@@ -31,7 +31,7 @@ export function decodeMemberChange(bytes: Uint8Array): MemberChange {
 }
 
 /** Maps a ConfChange type to its effect on the membership records. */
-export function kindOf(type: ConfChangeType): "add" | "remove" | "update" {
+export function toChangeKind(type: ConfChangeType): "add" | "remove" | "update" {
   switch (type) {
     case "ConfChangeAddNode":
     case "ConfChangeAddLearnerNode":

@@ -18,7 +18,7 @@ function stringList(value: unknown): string[] {
   return Array.isArray(value) ? value.map(String) : [];
 }
 
-function memberOf(value: unknown): Member {
+function toMember(value: unknown): Member {
   if (typeof value !== "object" || value === null) throw new SyntaxError("member is not an object");
   const fields = value as Record<string, unknown>;
   if (typeof fields["id"] !== "string") throw new SyntaxError("member has no id");
@@ -39,7 +39,7 @@ function quoteIds(text: string): string {
 
 /** Throws SyntaxError if the text is not a member. */
 export function decodeMember(text: string): Member {
-  return memberOf(JSON.parse(quoteIds(text)));
+  return toMember(JSON.parse(quoteIds(text)));
 }
 
 /** Strips Kvorum-specific fields from a record. */
@@ -52,5 +52,5 @@ export function toEtcdRecord(record: Uint8Array): Uint8Array {
 export function decodeMembers(text: string): Member[] {
   const list: unknown = JSON.parse(quoteIds(text));
   if (!Array.isArray(list)) throw new SyntaxError("members are not a list");
-  return list.map(memberOf);
+  return list.map(toMember);
 }

@@ -18,7 +18,7 @@ export interface Member {
   readonly release?: string;
 }
 
-function idOfDigest(parts: readonly (string | Uint8Array)[]): bigint {
+function hashToId(parts: readonly (string | Uint8Array)[]): bigint {
   const hash = createHash("sha1");
   for (const part of parts) hash.update(part);
   return hash.digest().readBigUInt64BE(0);
@@ -34,7 +34,7 @@ export function computeMemberId(
   unixSeconds?: number,
 ): bigint {
   const time = unixSeconds === undefined ? "" : String(unixSeconds);
-  return idOfDigest([[...peerURLs].sort().join(""), clusterToken, time]);
+  return hashToId([[...peerURLs].sort().join(""), clusterToken, time]);
 }
 
 /** Computes the cluster ID, a digest of the initial members' IDs in ascending order. */
@@ -42,7 +42,7 @@ export function computeClusterId(memberIds: readonly bigint[]): bigint {
   const ascending = [...memberIds].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
   const bytes = Buffer.alloc(8 * ascending.length);
   ascending.forEach((id, position) => bytes.writeBigUInt64BE(id, 8 * position));
-  return idOfDigest([bytes]);
+  return hashToId([bytes]);
 }
 
 /**
@@ -54,7 +54,7 @@ export function computeRestoredClusterId(
   contentDigest: Uint8Array,
   revisionBump: bigint,
 ): bigint {
-  return idOfDigest([contentDigest, `${formatId(clusterId)} ${revisionBump}`]);
+  return hashToId([contentDigest, `${formatId(clusterId)} ${revisionBump}`]);
 }
 
 /** Formats an ID as etcd prints and stores it: hexadecimal without leading zeros. */

@@ -10,7 +10,7 @@ export type Labels = string & { readonly "made by labels()": true };
 export type Samples<T> = readonly (readonly [labels: Labels, value: T])[];
 
 /** A metric with a single value, or one value per label set. */
-export type Family =
+export type MetricFamily =
   | {
       readonly type: "counter" | "gauge";
       readonly name: string;
@@ -41,11 +41,11 @@ function toSamples<T>(value: T | Samples<T>): Samples<T> {
 }
 
 /** A value that never decreases during the lifetime of the process. */
-export function counter(name: string, help: string, value: number | Samples<number>): Family {
+export function counter(name: string, help: string, value: number | Samples<number>): MetricFamily {
   return { type: "counter", name, help, samples: toSamples(value) };
 }
 
-export function gauge(name: string, help: string, value: number | Samples<number>): Family {
+export function gauge(name: string, help: string, value: number | Samples<number>): MetricFamily {
   return { type: "gauge", name, help, samples: toSamples(value) };
 }
 
@@ -53,6 +53,6 @@ export function histogram(
   name: string,
   help: string,
   value: Histogram | Samples<Histogram>,
-): Family {
+): MetricFamily {
   return { type: "histogram", name, help, samples: toSamples(value) };
 }

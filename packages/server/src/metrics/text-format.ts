@@ -1,10 +1,10 @@
-import type { Family, Labels } from "./family.ts";
+import type { MetricFamily, Labels } from "./family.ts";
 import type { Histogram } from "./histogram.ts";
 
-export const TEXT_FORMAT = "text/plain; version=0.0.4; charset=utf-8";
+export const PROMETHEUS_CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 /** Families may be in any order, but must be unique. Families without samples are omitted. */
-export function formatFamilies(families: readonly Family[]): string {
+export function formatFamilies(families: readonly MetricFamily[]): string {
   return families
     .filter(({ samples }) => samples.length > 0)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -12,7 +12,7 @@ export function formatFamilies(families: readonly Family[]): string {
     .join("");
 }
 
-function formatFamily(family: Family): string {
+function formatFamily(family: MetricFamily): string {
   const { name, type } = family;
   const help = family.help.replaceAll("\\", "\\\\").replaceAll("\n", "\\n");
   let text = `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`;

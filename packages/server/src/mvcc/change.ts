@@ -77,13 +77,13 @@ export class Change {
   /** Writes the `mvccpb.Event` and returns the end offset. */
   writeEvent(bytes: Uint8Array, start: number, withPrevious: boolean): number {
     const previous = withPrevious ? this.#previous : undefined;
-    let at = start;
+    let offset = start;
     if (this.type === "delete") {
-      bytes[at++] = TYPE_TAG;
-      bytes[at++] = Event_EventType.DELETE;
+      bytes[offset++] = TYPE_TAG;
+      bytes[offset++] = Event_EventType.DELETE;
     }
-    at = writeLengthDelimited(bytes, at, KV_TAG, this.record);
-    return previous ? writeLengthDelimited(bytes, at, PREV_KV_TAG, previous) : at;
+    offset = writeLengthDelimited(bytes, offset, KV_TAG, this.record);
+    return previous ? writeLengthDelimited(bytes, offset, PREV_KV_TAG, previous) : offset;
   }
 
   toEvent(withPrevious: boolean): Event {
@@ -113,7 +113,7 @@ export function writeLengthDelimited(
   content: Uint8Array,
 ): number {
   bytes[start] = tag;
-  const at = writeVarint(bytes, start + 1, content.length);
-  bytes.set(content, at);
-  return at + content.length;
+  const offset = writeVarint(bytes, start + 1, content.length);
+  bytes.set(content, offset);
+  return offset + content.length;
 }

@@ -9,8 +9,8 @@ import { test } from "node:test";
 import { EtcdError } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { etcdRecordLengths, etcdRecords, importEtcdRecord } from "./records/etcd-records.ts";
-import { toKeyRange } from "./key-range.ts";
-import { historyTarget } from "./testing/history-target.ts";
+import { toKeyInterval } from "./key-range.ts";
+import { createHistoryTarget } from "./testing/history-target.ts";
 import { alwaysYieldClock, TestStore } from "./testing/test-store.ts";
 
 type TxnOp = { delete: string } | { put: string; value: string };
@@ -40,13 +40,13 @@ function write(t: TestStore, step: Step): void {
   if (step.op === "put") {
     txn.put(bytes(step.key), bytes(step.value), BigInt(step.lease));
   } else if (step.op === "delete") {
-    txn.deleteRange(toKeyRange(bytes(step.key), bytes(step.end)));
+    txn.deleteRange(toKeyInterval(bytes(step.key), bytes(step.end)));
   } else if (step.op === "txn") {
     for (const op of step.ops) {
       if ("put" in op) {
         txn.put(bytes(op.put), bytes(op.value), 0n);
       } else {
-        txn.deleteRange(toKeyRange(bytes(op.delete), bytes("")));
+        txn.deleteRange(toKeyInterval(bytes(op.delete), bytes("")));
       }
     }
   }
@@ -85,7 +85,7 @@ async function checkHash(t: TestStore, step: Step & { op: "hash" }): Promise<voi
   });
 }
 
-function recording(name: string): Step[] {
+function loadRecording(name: string): Step[] {
   const path = join(import.meta.dirname, "testdata", name);
   return JSON.parse(readFileSync(path, "utf8")) as Step[];
 }
@@ -93,11 +93,11 @@ function recording(name: string): Step[] {
 for (const name of ["hashkv-etcd-1.json", "hashkv-etcd-2.json"]) {
   test(`HashKV matches etcd: ${name}`, async () => {
     const t = await TestStore.open({ cacheBytesMax: 1000 });
-    for (const [at, step] of recording(name).entries()) {
+    for (const [index, step] of loadRecording(name).entries()) {
       try {
         await replay(t, step);
       } catch (error) {
-        throw new Error(`step ${at}: ${JSON.stringify(step)}`, { cause: error });
+        throw new Error(`step ${index}: ${JSON.stringify(step)}`, { cause: error });
       }
     }
     assert.deepEqual(t.errors, []);
@@ -132,7 +132,7 @@ test("a revision below all others has the empty hash", async () => {
 
 test("export and import in etcd's format round-trip, and precomputed lengths match", async () => {
   const source = await TestStore.open();
-  for (const step of recording("hashkv-etcd-1.json")) {
+  for (const step of loadRecording("hashkv-etcd-1.json")) {
     if (step.op !== "hash" && step.op !== "restart") await replay(source, step);
   }
   const target = await TestStore.open();
@@ -142,11 +142,11 @@ test("export and import in etcd's format round-trip, and precomputed lengths mat
     lengths.push(...batch);
   }
   const found: number[] = [];
-  const filled = historyTarget(target.backend);
+  const importTarget = createHistoryTarget(target.backend);
   for await (const batch of etcdRecords(view)) {
     for (const record of batch) {
       found.push(record.keyLength, record.valueLength);
-      importEtcdRecord(filled, record);
+      importEtcdRecord(importTarget, record);
     }
   }
   await view.close();
@@ -156,8 +156,8 @@ test("export and import in etcd's format round-trip, and precomputed lengths mat
   const { revision, hash } = await target.store.hashByRevision(0);
   assert.equal(revision, source.store.currentRevision);
   // The fresh store has never been compacted, so this hashes all of its contents.
-  const again = await target.store.hashByRevision(revision);
-  assert.equal(again.hash, hash);
+  const rehashed = await target.store.hashByRevision(revision);
+  assert.equal(rehashed.hash, hash);
   assert.deepEqual(target.range("\0", "\0").kvs, source.range("\0", "\0").kvs);
 });
 

@@ -9,7 +9,7 @@
 import type { Clock } from "../env/env.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import type { FrozenView } from "../storage/backend.ts";
-import { readCompactRevision, skippedToKey } from "./compaction/compact-marks.ts";
+import { readCompactRevision, bumpedRevisionKey } from "./compaction/compact-marks.ts";
 import { type KeyedRecord, keyedRecords } from "./records/etcd-records.ts";
 import type { StoreState } from "./store-state.ts";
 import { type Foreground, TimeSlicer } from "./time-slicer.ts";
@@ -59,10 +59,10 @@ export async function hashKeyValues(
   ctx: { readonly clock: Clock; readonly foreground?: Foreground | undefined },
 ): Promise<KeyValueHash> {
   const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
-  const skippedTo = readCompactRevision(view, skippedToKey) ?? Infinity;
-  const countsSkipped = !scope.isPeerHash && skippedTo <= scope.revision;
+  const skippedTo = readCompactRevision(view, bumpedRevisionKey) ?? Infinity;
+  const includesSkipped = !scope.isPeerHash && skippedTo <= scope.revision;
   const isKept =
-    countsSkipped || (await keepsAny(state, scope, slicer))
+    includesSkipped || (await keepsAnyVersion(state, scope, slicer))
       ? (record: KeyedRecord): boolean =>
           isKeptAt(state, record, scope.revision, scope.tombstonesAt)
       : (record: KeyedRecord): boolean => isKeptAt(state, record, scope.compactRevision, undefined);
@@ -73,7 +73,7 @@ export async function hashKeyValues(
       // Yield before skipped records too, because looking up their keys may decode frozen index blocks.
       if (slicer.shouldYield) await slicer.pause();
       const { entry, main, sub, key, isTombstone } = record;
-      if (main === skippedTo && !countsSkipped) continue;
+      if (main === skippedTo && !includesSkipped) continue;
       if (main <= scope.compactRevision) {
         const isOldTombstone = main === scope.compactRevision && isTombstone;
         if (isOldTombstone || !isKept(record)) continue;
@@ -92,10 +92,10 @@ export async function hashForCompaction(
   scope: Omit<HashScope, "isPeerHash">,
   ctx: Parameters<typeof hashKeyValues>[3],
 ): Promise<CompactionHash> {
-  const own = await hashKeyValues(state, view, { ...scope, isPeerHash: false }, ctx);
-  if (readCompactRevision(view, skippedToKey) === undefined) return { ...own, peerHash: own.hash };
+  const result = await hashKeyValues(state, view, { ...scope, isPeerHash: false }, ctx);
+  if (readCompactRevision(view, bumpedRevisionKey) === undefined) return { ...result, peerHash: result.hash };
   const { hash } = await hashKeyValues(state, view, { ...scope, isPeerHash: true }, ctx);
-  return { ...own, peerHash: hash };
+  return { ...result, peerHash: hash };
 }
 
 function isKeptAt(
@@ -112,7 +112,7 @@ function isKeptAt(
 /**
  * Reports whether a compaction at the scope's revision would keep any version. If none is kept, etcd filters nothing.
  */
-async function keepsAny(state: StoreState, scope: HashScope, slicer: TimeSlicer): Promise<boolean> {
+async function keepsAnyVersion(state: StoreState, scope: HashScope, slicer: TimeSlicer): Promise<boolean> {
   let next: string | undefined = "";
   let found = false;
   while (next !== undefined && !found) {

@@ -10,7 +10,7 @@ export interface KeyInterval {
 }
 
 /** Converts a request's range. An empty `rangeEnd` selects one key, and `\0` selects all keys ≥ `key`. */
-export function toKeyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyInterval {
+export function toKeyInterval(key: Uint8Array, rangeEnd: Uint8Array): KeyInterval {
   const start = bytesToKey(key);
   if (rangeEnd.length === 0) return { start, end: `${start}\0`, isPoint: true };
   const isUnbounded = rangeEnd.length === 1 && rangeEnd[0] === 0;

@@ -12,10 +12,10 @@ import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
 import { Prng } from "../lib/prng.ts";
 import { classicLevelOpener } from "../storage/level/classic-level.ts";
-import { cases } from "../testing/cases.ts";
-import { describe, rangeRequest, TestStore } from "./testing/test-store.ts";
+import { caseCount } from "../testing/cases.ts";
+import { formatKvs, rangeRequest, TestStore } from "./testing/test-store.ts";
 
-const ROUNDS = cases(6, 12);
+const ROUNDS = caseCount(6, 12);
 const WRITES = 5_000;
 const KEYS = 3_000;
 const VALUE_BYTES_MAX = 600;
@@ -60,10 +60,10 @@ test("LevelDB and the in-memory engine hold the same data across compactions and
     await Promise.all(stores.map((store) => store.close()));
     await rm(directory, { recursive: true });
   });
-  const both = <T>(work: (store: TestStore) => T | Promise<T>): Promise<T[]> =>
+  const onBothStores = <T>(work: (store: TestStore) => T | Promise<T>): Promise<T[]> =>
     Promise.all(stores.map(work));
   const assertSame = async (what: string, work: (store: TestStore) => Promise<unknown>) => {
-    const [real, inMemory] = await both(work);
+    const [real, inMemory] = await onBothStores(work);
     assert.deepEqual(real, inMemory, what);
   };
 
@@ -71,18 +71,18 @@ test("LevelDB and the in-memory engine hold the same data across compactions and
   for (let round = 0; round < ROUNDS; round++) {
     const seed = BigInt(round);
     for (const store of stores) write(store, new Prng(seed));
-    await both((store) => store.checkpoint());
+    await onBothStores((store) => store.checkpoint());
     const { currentRevision } = stores[0]!.store;
     const compacted = currentRevision - choices.nextInt(RETAINED);
-    await both((store) => compact(store, compacted));
-    if (round % 3 === 2) await both((store) => store.killAndRestart());
+    await onBothStores((store) => compact(store, compacted));
+    if (round % 3 === 2) await onBothStores((store) => store.killAndRestart());
     const historical = compacted + choices.nextInt(currentRevision - compacted + 1);
     for (const revision of [0, historical]) {
       await assertSame(`hash at ${revision} in round ${round}`, (store) =>
         store.store.hashByRevision(revision),
       );
       await assertSame(`keys at ${revision} in round ${round}`, async (store) =>
-        describe((await store.store.range(allAt(revision))).kvs),
+        formatKvs((await store.store.range(allAt(revision))).kvs),
       );
     }
   }

@@ -6,9 +6,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { toKeyRange } from "./key-range.ts";
+import { toKeyInterval } from "./key-range.ts";
 import { MvccModel, type ModelVersion, type ModelWrite } from "./testing/mvcc-model.ts";
-import { describe, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
+import { formatKvs, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
 
 const keyArb = fc.constantFrom("a", "aa", "b", "c", "\u00ff", "k\0");
 const valueArb = fc.constantFrom("", "1", "2", "x".repeat(300));
@@ -24,13 +24,13 @@ type Write = { put: string; value: string; lease: bigint } | { delete: string; r
 
 type Step =
   | { op: "write"; writes: Write[] }
-  | { op: "compact"; share: number; wait: boolean }
+  | { op: "compact"; percent: number; wait: boolean }
   | { op: "checkpoint" }
-  | { op: "restart"; keep: boolean; look: boolean }
-  | { op: "read"; range: [string, string]; share: number; keysOnly: boolean; limit: number }
-  | { op: "hash"; share: number };
+  | { op: "restart"; checkpointFirst: boolean; readAll: boolean }
+  | { op: "read"; range: [string, string]; percent: number; keysOnly: boolean; limit: number }
+  | { op: "hash"; percent: number };
 
-const shareArb = fc.integer({ min: 0, max: 100 });
+const percentArb = fc.integer({ min: 0, max: 100 });
 const stepArb: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 8,
@@ -43,7 +43,7 @@ const stepArb: fc.Arbitrary<Step> = fc.oneof(
     weight: 1,
     arbitrary: fc.record({
       op: fc.constant("compact" as const),
-      share: shareArb,
+      percent: percentArb,
       wait: fc.boolean(),
     }),
   },
@@ -52,8 +52,8 @@ const stepArb: fc.Arbitrary<Step> = fc.oneof(
     weight: 1,
     arbitrary: fc.record({
       op: fc.constant("restart" as const),
-      keep: fc.boolean(),
-      look: fc.boolean(),
+      checkpointFirst: fc.boolean(),
+      readAll: fc.boolean(),
     }),
   },
   {
@@ -61,12 +61,12 @@ const stepArb: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: fc.record({
       op: fc.constant("read" as const),
       range: rangeArb,
-      share: shareArb,
+      percent: percentArb,
       keysOnly: fc.boolean(),
       limit: fc.integer({ min: 0, max: 3 }),
     }),
   },
-  { weight: 1, arbitrary: fc.record({ op: fc.constant("hash" as const), share: shareArb }) },
+  { weight: 1, arbitrary: fc.record({ op: fc.constant("hash" as const), percent: percentArb }) },
 );
 
 function latin1(text: string): Buffer {
@@ -75,7 +75,7 @@ function latin1(text: string): Buffer {
 
 function toModelWrite(write: Write): ModelWrite {
   if ("put" in write) return write;
-  const { start, end } = toKeyRange(latin1(write.delete), latin1(write.rangeEnd));
+  const { start, end } = toKeyInterval(latin1(write.delete), latin1(write.rangeEnd));
   return { delete: start, end };
 }
 
@@ -97,7 +97,7 @@ function indexDump(t: TestStore): string[] {
   return dump;
 }
 
-class Rig {
+class Harness {
   readonly stores: readonly TestStore[];
   model = new MvccModel();
   readonly #checks: Promise<void>[] = [];
@@ -113,7 +113,7 @@ class Rig {
         this.#write(step.writes);
         return;
       case "compact":
-        await this.#compact(step.share, step.wait);
+        await this.#compact(step.percent, step.wait);
         return;
       case "checkpoint":
         await this.#checkpoint();
@@ -125,7 +125,7 @@ class Rig {
         this.#read(step);
         return;
       case "hash":
-        await this.#hash(step.share);
+        await this.#hash(step.percent);
     }
   }
 
@@ -145,7 +145,7 @@ class Rig {
         if ("put" in write) {
           txn.put(latin1(write.put), latin1(write.value), write.lease);
         } else {
-          txn.deleteRange(toKeyRange(latin1(write.delete), latin1(write.rangeEnd)));
+          txn.deleteRange(toKeyInterval(latin1(write.delete), latin1(write.rangeEnd)));
         }
       }
       txn.end();
@@ -153,8 +153,8 @@ class Rig {
     }
   }
 
-  async #compact(share: number, wait: boolean): Promise<void> {
-    const revision = this.#readable(share);
+  async #compact(percent: number, wait: boolean): Promise<void> {
+    const revision = this.#pickRevision(percent);
     if (revision <= this.model.compactRevision) return;
     this.model.compactRevision = revision;
     const done = this.stores.map((t) => t.store.compact(revision));
@@ -167,15 +167,15 @@ class Rig {
   }
 
   /** With `readAll`, all keys are read after the restart, so that no index leaf stays frozen. */
-  async #restart({ keep, look }: Step & { op: "restart" }): Promise<void> {
+  async #restart({ checkpointFirst, readAll }: Step & { op: "restart" }): Promise<void> {
     await this.settle();
     await Promise.all(this.#compactions.splice(0));
     const durables = new Set(this.stores.map(({ durable }) => JSON.stringify(durable)));
-    if (keep || durables.size > 1) {
-      const before = look ? this.stores.map(indexDump) : [];
+    if (checkpointFirst || durables.size > 1) {
+      const before = readAll ? this.stores.map(indexDump) : [];
       await this.#checkpoint();
       await Promise.all(this.stores.map((t) => t.restart()));
-      assert.deepEqual(look ? this.stores.map(indexDump) : [], before);
+      assert.deepEqual(readAll ? this.stores.map(indexDump) : [], before);
     } else {
       this.#dropUndurable();
       await Promise.all(this.stores.map((t) => t.restart()));
@@ -206,14 +206,14 @@ class Rig {
   }
 
   /** Maps a percentage to a readable revision: 0 is the compacted revision and 100 the newest. */
-  #readable(share: number): number {
+  #pickRevision(percent: number): number {
     const lowest = Math.max(this.model.compactRevision, 1);
-    return lowest + Math.round(((this.model.revision - lowest) * share) / 100);
+    return lowest + Math.round(((this.model.revision - lowest) * percent) / 100);
   }
 
-  #read({ range: [key, end], share, keysOnly, limit }: Step & { op: "read" }): void {
-    const revision = this.#readable(share);
-    const { start, end: to } = toKeyRange(latin1(key), latin1(end));
+  #read({ range: [key, end], percent, keysOnly, limit }: Step & { op: "read" }): void {
+    const revision = this.#pickRevision(percent);
+    const { start, end: to } = toKeyInterval(latin1(key), latin1(end));
     const found = this.model
       .at(revision)
       .filter((version) => version.key >= start && (to === undefined || version.key < to));
@@ -233,15 +233,15 @@ class Rig {
       const response = Promise.resolve(t.store.range(request));
       this.#checks.push(
         response.then(({ kvs, count, more, header }) => {
-          const actual = { kvs: describe(kvs), count, more, revision: header?.revision };
+          const actual = { kvs: formatKvs(kvs), count, more, revision: header?.revision };
           assert.deepEqual(actual, expected);
         }),
       );
     }
   }
 
-  async #hash(share: number): Promise<void> {
-    const revision = this.#readable(share);
+  async #hash(percent: number): Promise<void> {
+    const revision = this.#pickRevision(percent);
     if (revision === this.model.compactRevision) {
       // Skip: the hash changes when the compaction finishes, and the test cannot tell when that happens.
       return;
@@ -254,22 +254,22 @@ class Rig {
 }
 
 test("the store matches its model across writes, compactions and restarts, for all options", async () => {
-  let taken = 0;
+  let imageLoads = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(stepArb, { maxLength: 60, size: "max" }), async (steps) => {
-      const rig = new Rig([
+      const harness = new Harness([
         await TestStore.open({ cacheBytesMax: 0, clock: alwaysYieldClock() }),
         await TestStore.open({ cacheBytesMax: 10_000 }),
         await TestStore.open({ cacheBytesMax: 1000, images: true }),
       ]);
       for (const step of steps) {
-        await rig.run(step);
+        await harness.run(step);
       }
-      await rig.run({ op: "restart", keep: true, look: true });
-      await rig.settle();
-      taken += rig.stores[2]!.logged.filter((line) => line.includes("from its image")).length;
+      await harness.run({ op: "restart", checkpointFirst: true, readAll: true });
+      await harness.settle();
+      imageLoads += harness.stores[2]!.logged.filter((line) => line.includes("from its image")).length;
     }),
     { numRuns: 60 },
   );
-  assert.ok(taken > 0, "the persisted index was never loaded");
+  assert.ok(imageLoads > 0, "the persisted index was never loaded");
 });

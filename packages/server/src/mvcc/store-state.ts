@@ -6,7 +6,7 @@ import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { CorruptRecords } from "./records/corrupt-records.ts";
 import { TreeIndex } from "./index/tree-index.ts";
-import { recordSlabs } from "./records/record-buffer.ts";
+import { createRecordSlabPool } from "./records/record-buffer.ts";
 import { ReadPins } from "./range/read-pins.ts";
 import { RecordCache } from "./records/record-cache.ts";
 import { RepeatedReads } from "./range/repeated-reads.ts";
@@ -29,7 +29,7 @@ export class StoreState {
   readonly cache: RecordCache;
   readonly repeatedReads: RepeatedReads;
   readonly pins: ReadPins = new ReadPins();
-  readonly slabs: SlabPool = recordSlabs();
+  readonly slabs: SlabPool = createRecordSlabPool();
   readonly corruptRecords: CorruptRecords;
   /** Revision of the last completed write; 1 in an empty store. */
   currentRevision = 1;

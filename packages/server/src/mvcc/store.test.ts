@@ -7,7 +7,7 @@ import {
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
 } from "@kvorum/proto";
-import { describe, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
+import { formatKvs, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
 
 const { ASCEND, DESCEND, NONE } = RangeRequest_SortOrder;
 
@@ -19,20 +19,20 @@ test("the first write to an empty store creates revision 2", async () => {
   const t = await TestStore.open();
   assert.equal(t.store.currentRevision, 1);
   assert.equal(t.put("a", "1"), 2);
-  assert.deepEqual(describe(t.range("a").kvs), ["a=1@2,2,1"]);
+  assert.deepEqual(formatKvs(t.range("a").kvs), ["a=1@2,2,1"]);
 });
 
 test("putting the same value creates a revision, and a delete starts a new generation", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   t.put("a", "1");
-  assert.deepEqual(describe(t.range("a").kvs), ["a=1@2,3,2"]);
+  assert.deepEqual(formatKvs(t.range("a").kvs), ["a=1@2,3,2"]);
   assert.equal(t.delete("a"), 1);
   assert.equal(t.store.currentRevision, 4);
   assert.deepEqual(t.range("a").kvs, []);
   t.put("a", "2");
-  assert.deepEqual(describe(t.range("a").kvs), ["a=2@5,5,1"]);
-  assert.deepEqual(describe(t.range("a", "", { revision: 3 }).kvs), ["a=1@2,3,2"]);
+  assert.deepEqual(formatKvs(t.range("a").kvs), ["a=2@5,5,1"]);
+  assert.deepEqual(formatKvs(t.range("a", "", { revision: 3 }).kvs), ["a=1@2,3,2"]);
   assert.equal(t.range("a", "", { revision: 3 }).header?.revision, 5);
 });
 
@@ -79,7 +79,7 @@ test("count ignores limit and filters; more reports that the limit truncated the
   assert.deepEqual([exact.kvs.length, exact.count, exact.more], [4, 4, false]);
   const filtered = t.range("a", "z", { minModRevision: 4, limit: 1 });
   assert.deepEqual(
-    [describe(filtered.kvs), filtered.count, filtered.more],
+    [formatKvs(filtered.kvs), filtered.count, filtered.more],
     [["c=c@4,4,1"], 4, true],
   );
   const counted = t.range("a", "z", { countOnly: true });
@@ -89,9 +89,9 @@ test("count ignores limit and filters; more reports that the limit truncated the
 test("keys_only omits the value and lease, but keeps the lease when sorting by value", async () => {
   const t = await TestStore.open();
   t.put("a", "1", 7n);
-  assert.deepEqual(describe(t.range("a", "z", { keysOnly: true }).kvs), ["a=@2,2,1"]);
+  assert.deepEqual(formatKvs(t.range("a", "z", { keysOnly: true }).kvs), ["a=@2,2,1"]);
   const byValue = { keysOnly: true, sortTarget: RangeRequest_SortTarget.VALUE };
-  assert.deepEqual(describe(t.range("a", "z", byValue).kvs), ["a=@2,2,1#7"]);
+  assert.deepEqual(formatKvs(t.range("a", "z", byValue).kvs), ["a=@2,2,1#7"]);
 });
 
 test("sorting works for each target, and order NONE sorts ascending", async () => {
@@ -118,8 +118,8 @@ test("sorting works for each target, and order NONE sorts ascending", async () =
   const descending = { sortTarget: KEY, sortOrder: DESCEND, limit: 1 };
   assert.equal(t.range("a", "z", descending).kvs[0]?.key.toString(), "c");
   // With order NONE the limit is applied before sorting.
-  const quirk = t.range("a", "z", { sortTarget: VALUE, sortOrder: NONE, limit: 1 });
-  assert.deepEqual([quirk.kvs[0]?.key.toString(), quirk.more], ["a", true]);
+  const limitedBeforeSort = t.range("a", "z", { sortTarget: VALUE, sortOrder: NONE, limit: 1 });
+  assert.deepEqual([limitedBeforeSort.kvs[0]?.key.toString(), limitedBeforeSort.more], ["a", true]);
 });
 
 test("future and compacted revisions are rejected, but the compact revision itself is readable", async () => {
@@ -130,7 +130,7 @@ test("future and compacted revisions are rejected, but the compact revision itse
   assert.throws(() => t.range("a", "", { revision: 5 }), isStatus(EtcdErrors.futureRevision));
   await t.store.compact(3);
   assert.throws(() => t.range("a", "", { revision: 2 }), isStatus(EtcdErrors.compacted));
-  assert.deepEqual(describe(t.range("a", "", { revision: 3 }).kvs), ["a=2@2,3,2"]);
+  assert.deepEqual(formatKvs(t.range("a", "", { revision: 3 }).kvs), ["a=2@2,3,2"]);
   assert.throws(() => t.store.compact(3), isStatus(EtcdErrors.compacted));
   assert.throws(() => t.store.compact(9), isStatus(EtcdErrors.futureRevision));
 });
@@ -152,8 +152,8 @@ test("a restart recovers the last checkpoint, including the leases of keys", asy
   t.put("lost", "x");
   await t.restart();
   assert.equal(t.store.currentRevision, 6);
-  assert.deepEqual(describe(t.range("\0", "\0").kvs), ["a=1@2,2,1#5", "c=4@5,6,2"]);
-  assert.deepEqual(describe(t.range("b", "", { revision: 3 }).kvs), ["b=2@3,3,1"]);
+  assert.deepEqual(formatKvs(t.range("\0", "\0").kvs), ["a=1@2,2,1#5", "c=4@5,6,2"]);
+  assert.deepEqual(formatKvs(t.range("b", "", { revision: 3 }).kvs), ["b=2@3,3,1"]);
   assert.deepEqual([...t.leases.keys], [["a", 5n]]);
   assert.equal(t.store.keysTotal, 2);
 });
@@ -211,7 +211,7 @@ test("a key with only a tombstone stays in the index across a restart", async ()
   const keyIndex = t.store.state.index.get("a");
   assert.deepEqual([keyIndex?.main, keyIndex?.isDeleted, keyIndex?.length], [3, true, 1]);
   t.put("a", "2");
-  assert.deepEqual(describe(t.range("a").kvs), ["a=2@4,4,1"]);
+  assert.deepEqual(formatKvs(t.range("a").kvs), ["a=2@4,4,1"]);
 });
 
 test("a long read keeps its revision while all keys are deleted and compacted", async () => {
@@ -220,12 +220,12 @@ test("a long read keeps its revision while all keys are deleted and compacted", 
     t.put(`k${String(i).padStart(5, "0")}`, String(i));
   }
   await t.checkpoint();
-  const reading = t.store.range(rangeRequest("k", "l"));
-  assert.ok(reading instanceof Promise);
+  const pendingRead = t.store.range(rangeRequest("k", "l"));
+  assert.ok(pendingRead instanceof Promise);
   t.delete("k", "l");
   t.put("k1", "new");
   const compacted = t.store.compact(t.store.currentRevision);
-  const response = await reading;
+  const response = await pendingRead;
   assert.equal(response.kvs.length, 3000);
   assert.equal(response.header?.revision, 3001);
   await compacted;
@@ -240,7 +240,7 @@ test("a point read is synchronous if the value is cached and asynchronous otherw
   await t.restart();
   const first = t.store.range(rangeRequest("a"));
   assert.ok(first instanceof Promise);
-  assert.deepEqual(describe((await first).kvs), ["a=1@2,2,1"]);
+  assert.deepEqual(formatKvs((await first).kvs), ["a=1@2,2,1"]);
   assert.ok(!(t.store.range(rangeRequest("a")) instanceof Promise));
 });
 

@@ -124,7 +124,7 @@ export class Store {
   static async open(options: StoreOptions): Promise<Store> {
     const restored = await load(options, options.backend, options.images);
     const store = new Store(options, restored.state);
-    store.#adopt(restored);
+    store.#startBackgroundWork(restored);
     await store.#images?.removeUnreferenced();
     return store;
   }
@@ -270,7 +270,7 @@ export class Store {
     writeCompactRevision(state.backend, scheduledCompactKey, revision);
     state.compactRevision = revision;
     const isHashed = finished === scheduled;
-    return this.#queueCompaction({ revision, previousRevision, isHashed });
+    return this.#enqueueCompaction({ revision, previousRevision, isHashed });
   }
 
   /**
@@ -280,12 +280,12 @@ export class Store {
    * With `forPeerCheck`, returns the hash that a compaction to this revision would compute, because a peer may have
    * compacted to it already. As in etcd, the two hashes differ if the revision deleted the last key.
    */
-  async hashByRevision(revision: number, toCompare = false): Promise<HashResult> {
+  async hashByRevision(revision: number, forPeerCheck = false): Promise<HashResult> {
     const stored = this.#hashes.find((hash) => hash.revision === revision);
     if (stored !== undefined) {
       const { peerHash, ...hash } = stored;
       const { currentRevision } = this;
-      return { ...hash, ...(toCompare && { hash: peerHash }), currentRevision };
+      return { ...hash, ...(forPeerCheck && { hash: peerHash }), currentRevision };
     }
     const state = this.#state;
     const { compactRevision, currentRevision } = state;
@@ -293,27 +293,27 @@ export class Store {
     if (revision > currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);
     const atRevision = revision === 0 ? currentRevision : revision;
     if (atRevision < 0) return { ...emptyHash(atRevision, compactRevision), currentRevision };
-    const tombstonesAt = toCompare ? atRevision : undefined;
+    const tombstonesAt = forPeerCheck ? atRevision : undefined;
     const scope = {
       revision: atRevision,
       compactRevision,
       tombstonesAt,
-      isPeerHash: toCompare,
+      isPeerHash: forPeerCheck,
     };
-    const hash = await this.#hashNow(state, scope).catch(async (error: unknown) => {
+    const hash = await this.#computeHash(state, scope).catch(async (error: unknown) => {
       if (!(error instanceof CorruptionError)) throw error;
       await this.repairPages();
-      return this.#hashNow(state, scope);
+      return this.#computeHash(state, scope);
     });
     // If a restore happened in the meantime, the view may have shown the new contents.
-    if (state !== this.#state) return this.hashByRevision(revision, toCompare);
+    if (state !== this.#state) return this.hashByRevision(revision, forPeerCheck);
     return { ...hash, currentRevision };
   }
 
   /** Repairs corrupt metadata pages. Call this before scanning all metadata on disk. */
   async repairPages(): Promise<void> {
     if (await needsRepair(this.#compactionContext(this.#state))) {
-      await this.#queue((state) => repairPages(state, this.#compactionContext(state)));
+      await this.#enqueue((state) => repairPages(state, this.#compactionContext(state)));
     }
   }
 
@@ -331,7 +331,7 @@ export class Store {
     const restored = await load(this.#options, backend);
     // No await after this point: the caller swaps the backend in the same event-loop iteration.
     this.#state = restored.state;
-    this.#adopt(restored);
+    this.#startBackgroundWork(restored);
     this.#onRestore?.();
   }
 
@@ -372,7 +372,7 @@ export class Store {
   }
 
   /** Starts the background work that a restored state needs. */
-  #adopt({
+  #startBackgroundWork({
     state,
     image,
     isImageUncompacted,
@@ -382,11 +382,11 @@ export class Store {
     this.#images = images && new PeriodicImages(images, state, image);
     const previousRevision = state.compactRevision;
     this.#isImageUncompacted = isImageUncompacted;
-    if (isImageUncompacted) void this.#queue(() => this.#compactIndexTo(state, previousRevision));
+    if (isImageUncompacted) void this.#enqueue(() => this.#compactIndexTo(state, previousRevision));
     if (revision !== undefined) {
       state.compactRevision = revision;
       const job = { revision, previousRevision, isHashed: false, isResumed: true };
-      void this.#queueCompaction(job);
+      void this.#enqueueCompaction(job);
     }
   }
 
@@ -398,7 +398,7 @@ export class Store {
 
   #writeImage(): Promise<void> {
     const images = this.#images;
-    return this.#queue(async (state) => {
+    return this.#enqueue(async (state) => {
       const finished = readCompactRevision(state.backend, finishedCompactKey) ?? -1;
       await images?.write(finished, this.#imageContext(state));
     });
@@ -407,7 +407,7 @@ export class Store {
   #imageContext(state: StoreState): ImageContext {
     const { clock, foreground, freeze } = this.#options;
     const isWriting = (): boolean => this.incrementalWrite !== undefined;
-    return { clock, foreground, freeze, isCanceled: () => this.#isStale(state), isWriting };
+    return { clock, foreground, freeze, isCanceled: () => this.#isStale(state), isIncrementalWriteOpen: isWriting };
   }
 
   /** True if the store is closed or `state` has been replaced. */
@@ -415,23 +415,23 @@ export class Store {
     return state !== this.#state || this.#isClosed;
   }
 
-  #queueCompaction(job: CompactionJob): Promise<void> {
+  #enqueueCompaction(job: CompactionJob): Promise<void> {
     this.#compactionsQueued += 1;
-    return this.#queue((state) =>
-      this.#compactNow(state, job).finally(() => {
+    return this.#enqueue((state) =>
+      this.#runCompaction(state, job).finally(() => {
         this.#compactionsQueued -= 1;
       }),
     );
   }
 
   /** Runs background tasks that modify metadata pages, one at a time. */
-  async #queue(work: (state: StoreState) => Promise<unknown>): Promise<void> {
+  async #enqueue(task: (state: StoreState) => Promise<unknown>): Promise<void> {
     const state = this.#state;
-    const before = this.#compactions;
+    const previous = this.#compactions;
     const run = async (): Promise<void> => {
-      await before;
+      await previous;
       try {
-        await work(state);
+        await task(state);
       } catch (error) {
         // Errors from a closed or replaced backend are ignored.
         if (state === this.#state && !this.#isClosed) this.#options.onFatal(toError(error));
@@ -451,7 +451,7 @@ export class Store {
     return { clock, foreground, freeze, archive, isCanceled, beforeRemoval };
   }
 
-  async #compactNow(state: StoreState, job: CompactionJob): Promise<void> {
+  async #runCompaction(state: StoreState, job: CompactionJob): Promise<void> {
     const ctx = this.#compactionContext(state);
     const { clock, log } = this.#options;
     const startMs = clock.monotonicMs();
@@ -472,7 +472,7 @@ export class Store {
     }
   }
 
-  async #hashNow(state: StoreState, scope: HashScope): Promise<KeyValueHash> {
+  async #computeHash(state: StoreState, scope: HashScope): Promise<KeyValueHash> {
     const { compactRevision } = scope;
     state.pins.pin(compactRevision);
     try {

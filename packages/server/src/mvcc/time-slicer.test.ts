@@ -6,14 +6,14 @@ import { Foreground, yieldToEventLoop, TimeSlicer } from "./time-slicer.ts";
 const ITERATIONS = 10;
 
 /** Pauses a slicer whose slice has expired and tracks whether it has resumed. */
-function atPause(clock: ManualClock, foreground?: Foreground) {
+function pauseSlicer(clock: ManualClock, foreground?: Foreground) {
   const slicer = new TimeSlicer(clock, foreground);
   clock.advance(1);
   let hasResumed = false;
   const paused = slicer.pause().then(() => {
     hasResumed = true;
   });
-  return { paused, goesOn: () => hasResumed };
+  return { paused, isResumed: () => hasResumed };
 }
 
 async function runEventLoop(clock: ManualClock): Promise<void> {
@@ -24,11 +24,11 @@ test("background work resumes in the next event-loop iteration when no request i
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
-  const { goesOn: withoutForeground } = atPause(clock);
+  const { isResumed: hasResumedWithoutForeground } = pauseSlicer(clock);
   await runEventLoop(clock);
-  assert.equal(withoutForeground(), true);
+  assert.equal(hasResumedWithoutForeground(), true);
   foreground.end();
-  const { goesOn: hasResumed } = atPause(clock, foreground);
+  const { isResumed: hasResumed } = pauseSlicer(clock, foreground);
   await runEventLoop(clock);
   assert.equal(hasResumed(), true);
 });
@@ -38,7 +38,7 @@ test("background work waits until the last in-flight request completes", async (
   const foreground = new Foreground();
   foreground.begin();
   foreground.begin();
-  const { paused, goesOn: hasResumed } = atPause(clock, foreground);
+  const { paused, isResumed: hasResumed } = pauseSlicer(clock, foreground);
   await runEventLoop(clock);
   foreground.end();
   await runEventLoop(clock);
@@ -71,7 +71,7 @@ test("background work does not wait forever", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
-  const { paused, goesOn: hasResumed } = atPause(clock, foreground);
+  const { paused, isResumed: hasResumed } = pauseSlicer(clock, foreground);
   await runEventLoop(clock);
   clock.advance(2);
   await runEventLoop(clock);
@@ -84,7 +84,7 @@ test("background work also waits for a request that arrives while responses are 
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
-  const { paused, goesOn: hasResumed } = atPause(clock, foreground);
+  const { paused, isResumed: hasResumed } = pauseSlicer(clock, foreground);
   await runEventLoop(clock);
   foreground.end();
   foreground.begin();
@@ -98,15 +98,15 @@ test("each background task has its own wait timeout, and all resume when the for
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
-  const first = atPause(clock, foreground);
+  const first = pauseSlicer(clock, foreground);
   await runEventLoop(clock);
-  const others = [atPause(clock, foreground), atPause(clock, foreground)];
+  const others = [pauseSlicer(clock, foreground), pauseSlicer(clock, foreground)];
   await runEventLoop(clock);
   clock.advance(2);
   await first.paused;
   await runEventLoop(clock);
   assert.deepEqual(
-    others.map(({ goesOn: hasResumed }) => hasResumed()),
+    others.map(({ isResumed: hasResumed }) => hasResumed()),
     [false, false],
   );
   foreground.end();

@@ -68,8 +68,8 @@ export class Foreground {
    * last one completes, or for about `MAX_WAIT_MS`.
    */
   async waitUntilIdle(clock: Clock): Promise<void> {
-    const endMs = clock.monotonicMs() + MAX_WAIT_MS;
-    while (this.isBusy && clock.monotonicMs() < endMs) {
+    const deadlineMs = clock.monotonicMs() + MAX_WAIT_MS;
+    while (this.isBusy && clock.monotonicMs() < deadlineMs) {
       await this.#idleOrTimeout(clock);
       // Yield once more so that the responses are sent first.
       await yieldToEventLoop(clock);
@@ -94,15 +94,15 @@ export class Foreground {
 export class TimeSlicer {
   readonly #clock: Clock;
   readonly #foreground: Foreground | undefined;
-  readonly #sliceMsMax: number;
+  readonly #maxSliceMs: number;
   #sliceEndMs: number;
   /** The foreground's completed-request count at the last pause. */
   #lastCompleted: number;
 
   /** Omit `foreground` for work that foreground requests wait for, since it must not yield to them. */
-  constructor(clock: Clock, foreground?: Foreground, sliceMsMax: number = SLICE_MS) {
+  constructor(clock: Clock, foreground?: Foreground, maxSliceMs: number = SLICE_MS) {
     this.#clock = clock;
-    this.#sliceMsMax = sliceMsMax;
+    this.#maxSliceMs = maxSliceMs;
     this.#foreground = foreground;
     this.#lastCompleted = foreground?.completed[0] ?? 0;
     this.#sliceEndMs = clock.monotonicMs() + SLICE_MS;
@@ -118,15 +118,15 @@ export class TimeSlicer {
    */
   async pause(): Promise<void> {
     if (this.shouldYield) {
-      const beginMs = this.#clock.monotonicMs();
+      const startMs = this.#clock.monotonicMs();
       await yieldToEventLoop(this.#clock);
       const isCatchingUp = this.#foreground?.hasCompactionDebt === true;
       if (this.#foreground !== undefined && !isCatchingUp) await this.#yieldTo(this.#foreground);
       const nowMs = this.#clock.monotonicMs();
-      const [fraction, longestMs] = isCatchingUp
+      const [fraction, maxMs] = isCatchingUp
         ? [1, CATCH_UP_SLICE_MS]
-        : [SLICE_FRACTION, this.#sliceMsMax];
-      const sliceMs = Math.min(Math.max(SLICE_MS, (nowMs - beginMs) * fraction), longestMs);
+        : [SLICE_FRACTION, this.#maxSliceMs];
+      const sliceMs = Math.min(Math.max(SLICE_MS, (nowMs - startMs) * fraction), maxMs);
       this.#sliceEndMs = nowMs + sliceMs;
     }
   }

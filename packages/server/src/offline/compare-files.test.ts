@@ -3,14 +3,14 @@ import { test } from "node:test";
 import { KeyValue } from "@kvorum/proto";
 import { type BucketEntry, memoryBucket } from "../backup/bolt/bucket-source.ts";
 import { encodeRevisionKey } from "../backup/buckets/key-bucket.ts";
-import { imageOf } from "../backup/testing/images.ts";
+import { buildImage } from "../backup/testing/images.ts";
 import { writeFully } from "../env/file-io.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { compareFiles } from "./compare-files.ts";
 
 /** Returns a version of a key, or a tombstone if there is no value. */
-function version(main: number, key: string, value?: string): BucketEntry {
+function makeEntry(main: number, key: string, value?: string): BucketEntry {
   const pair = { key: Buffer.from(key), value: Buffer.from(value ?? ""), modRevision: main };
   return {
     key: encodeRevisionKey({ main, sub: 0, isTombstone: value === undefined }),
@@ -18,25 +18,25 @@ function version(main: number, key: string, value?: string): BucketEntry {
   };
 }
 
-async function differences(before: BucketEntry[], after: BucketEntry[]): Promise<string[]> {
+async function diff(before: BucketEntry[], after: BucketEntry[]): Promise<string[]> {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   for (const [path, entries] of [["/a.db", before] as const, ["/b.db", after] as const]) {
-    const file = await fs.open(path, { access: "read-write", create: "must" });
-    await writeFully(file, await imageOf([memoryBucket("key", entries)]), 0);
+    const file = await fs.open(path, { access: "read-write", create: "exclusive" });
+    await writeFully(file, await buildImage([memoryBucket("key", entries)]), 0);
     await file.close();
   }
-  const text = (kv: KeyValue | undefined): string =>
+  const formatValue = (kv: KeyValue | undefined): string =>
     kv ? Buffer.from(kv.value).toString() : "none";
-  const found = await compareFiles(fs, "/a.db", "/b.db");
-  return found.map(
-    (one) => `${Buffer.from(one.key).toString()}: ${text(one.before)}, ${text(one.after)}`,
+  const diffs = await compareFiles(fs, "/a.db", "/b.db");
+  return diffs.map(
+    (one) => `${Buffer.from(one.key).toString()}: ${formatValue(one.before)}, ${formatValue(one.after)}`,
   );
 }
 
 test("added, changed and removed keys are reported in key order", async () => {
-  const common = [version(2, "same", "1"), version(3, "gone", "2"), version(4, "b", "3")];
-  const later = [version(5, "gone"), version(6, "b", "4"), version(7, "a", "5")];
-  assert.deepEqual(await differences(common, [...common, ...later]), [
+  const common = [makeEntry(2, "same", "1"), makeEntry(3, "gone", "2"), makeEntry(4, "b", "3")];
+  const later = [makeEntry(5, "gone"), makeEntry(6, "b", "4"), makeEntry(7, "a", "5")];
+  assert.deepEqual(await diff(common, [...common, ...later]), [
     "a: none, 5",
     "b: 3, 4",
     "gone: 2, none",
@@ -45,8 +45,8 @@ test("added, changed and removed keys are reported in key order", async () => {
 
 test("equal values in files from two clusters are not reported", async () => {
   const [one, other] = [
-    [version(2, "a", "1"), version(3, "b", "1")],
-    [version(3, "a", "1"), version(2, "b", "2")],
+    [makeEntry(2, "a", "1"), makeEntry(3, "b", "1")],
+    [makeEntry(3, "a", "1"), makeEntry(2, "b", "2")],
   ];
-  assert.deepEqual(await differences(one, other), ["b: 1, 2"]);
+  assert.deepEqual(await diff(one, other), ["b: 1, 2"]);
 });

@@ -11,7 +11,7 @@ import { bytesToKey, compareBytes, keyToBytes } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { isTombstoneKey } from "../mvcc/revision.ts";
 import { readVerified } from "./verified-snapshot.ts";
-import { walk } from "./walk-file.ts";
+import { walkSnapshot } from "./walk-file.ts";
 
 /** A key and its latest version in each file. A version is undefined if the key does not exist in that file. */
 export interface FileDifference {
@@ -20,48 +20,48 @@ export interface FileDifference {
   readonly after: KeyValue | undefined;
 }
 
-interface Newest {
+interface LatestVersion {
   /** The key of the record, which is its revision. */
-  readonly record: string;
+  readonly revisionKey: string;
   readonly checksum: number;
 }
 
-async function newestVersions(source: RandomAccessSource): Promise<Map<string, Newest>> {
-  const newest = new Map<string, Newest>();
-  await walk(source, (bucket, { key, value }) => {
+async function readLatestVersions(source: RandomAccessSource): Promise<Map<string, LatestVersion>> {
+  const latest = new Map<string, LatestVersion>();
+  await walkSnapshot(source, (bucket, { key, value }) => {
     if (bucket !== BUCKET_NAME.key) return;
     const userKey = bytesToKey(KeyValue.decode(value).key);
-    if (isTombstoneKey(key)) newest.delete(userKey);
-    else newest.set(userKey, { record: bytesToKey(key), checksum: crc32c(value) });
+    if (isTombstoneKey(key)) latest.delete(userKey);
+    else latest.set(userKey, { revisionKey: bytesToKey(key), checksum: crc32c(value) });
   });
-  return newest;
+  return latest;
 }
 
 /** Returns the keys in `latest` that are missing from `other` or have a different version there. */
 function differingKeys(
-  own: ReadonlyMap<string, Newest>,
-  other: ReadonlyMap<string, Newest>,
+  latest: ReadonlyMap<string, LatestVersion>,
+  other: ReadonlyMap<string, LatestVersion>,
 ): string[] {
-  return [...own.keys()].filter((key) => {
-    const [a, b] = [own.get(key), other.get(key)];
-    return a?.record !== b?.record || a?.checksum !== b?.checksum;
+  return [...latest.keys()].filter((key) => {
+    const [a, b] = [latest.get(key), other.get(key)];
+    return a?.revisionKey !== b?.revisionKey || a?.checksum !== b?.checksum;
   });
 }
 
-async function load(
+async function loadVersions(
   source: RandomAccessSource,
-  newest: ReadonlyMap<string, Newest>,
+  latest: ReadonlyMap<string, LatestVersion>,
   keys: readonly string[],
 ): Promise<Map<string, KeyValue>> {
-  const requested = new Set(keys.map((key) => newest.get(key)?.record));
-  const found = new Map<string, KeyValue>();
-  await walk(source, (bucket, { key, value }) => {
+  const requested = new Set(keys.map((key) => latest.get(key)?.revisionKey));
+  const versions = new Map<string, KeyValue>();
+  await walkSnapshot(source, (bucket, { key, value }) => {
     if (bucket !== BUCKET_NAME.key || !requested.has(bytesToKey(key))) return;
     // Copy the value, because the entry's buffer is reused.
     const version = KeyValue.decode(Buffer.from(value));
-    found.set(bytesToKey(version.key), version);
+    versions.set(bytesToKey(version.key), version);
   });
-  return found;
+  return versions;
 }
 
 /** Returns the differences in key order. Only values are compared, not leases or version counts. */
@@ -77,9 +77,9 @@ async function compare(
   before: RandomAccessSource,
   after: RandomAccessSource,
 ): Promise<FileDifference[]> {
-  const [old, now] = [await newestVersions(before), await newestVersions(after)];
+  const [old, now] = [await readLatestVersions(before), await readLatestVersions(after)];
   const [left, right] = [differingKeys(old, now), differingKeys(now, old)];
-  const [a, b] = [await load(before, old, left), await load(after, now, right)];
+  const [a, b] = [await loadVersions(before, old, left), await loadVersions(after, now, right)];
   return [...new Set([...left, ...right])]
     .map((key) => ({ key: keyToBytes(key), before: a.get(key), after: b.get(key) }))
     .filter((one) => {

@@ -3,7 +3,7 @@ import type { Env } from "../env/env.ts";
 import type { Engines } from "../storage/engine.ts";
 import { openStoreDir, requireStore } from "../storage/store-dir.ts";
 
-export interface Defragmented {
+export interface DefragmentResult {
   readonly bytesBefore: number;
   readonly bytesAfter: number;
 }
@@ -15,7 +15,7 @@ export interface Defragmented {
 export async function defragmentStore(
   { env, engines }: { readonly env: Env; readonly engines: Engines },
   dataDir: string,
-): Promise<Defragmented> {
+): Promise<DefragmentResult> {
   await requireStore(env.fs, dataDir);
   const store = await openStoreDir({ env, dataDir, engines });
   const { backend } = store;

@@ -6,34 +6,34 @@ import { gunzipSync } from "node:zlib";
 import { KeyValue } from "@kvorum/proto";
 import { memoryBucket } from "../backup/bolt/bucket-source.ts";
 import { encodeRevisionKey } from "../backup/buckets/key-bucket.ts";
-import { imageOf } from "../backup/testing/images.ts";
+import { buildImage } from "../backup/testing/images.ts";
 import { writeFully } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { readHashKv } from "./hash-kv.ts";
 
-async function diskWith(content: Uint8Array): Promise<FileSystem> {
+async function createDisk(content: Uint8Array): Promise<FileSystem> {
   const fs = new MemoryFileSystem({ clock: nodeClock });
-  const file = await fs.open("/file.db", { access: "read-write", create: "must" });
+  const file = await fs.open("/file.db", { access: "read-write", create: "exclusive" });
   await writeFully(file, content, 0);
   await file.close();
   return fs;
 }
 
-const stored = gunzipSync(
+const etcdSnapshot = gunzipSync(
   readFileSync(join(import.meta.dirname, "../backup/testdata/etcd-3.7.1.db.gz")),
 );
 
 test("the hash of a file saved by etcd 3.7.1 matches the output of etcdutl 3.7.1", async () => {
-  const fs = await diskWith(stored);
+  const fs = await createDisk(etcdSnapshot);
   const expected = { hash: 2_251_919_026, hashRevision: 7, compactRevision: 3 };
   assert.deepEqual(await readHashKv(fs, "/file.db", 0), expected);
   assert.deepEqual(await readHashKv(fs, "/file.db", 7), expected);
 });
 
 test("an unreadable revision is reported with etcd's message", async () => {
-  const fs = await diskWith(stored);
+  const fs = await createDisk(etcdSnapshot);
   await assert.rejects(readHashKv(fs, "/file.db", 2), {
     message: "mvcc: required revision has been compacted",
   });
@@ -52,11 +52,11 @@ test("versions after the revision and compacted versions are not hashed", async 
     key: Buffer.from("finishedCompactRev"),
     value: encodeRevisionKey({ main: 3, sub: 0, isTombstone: false }),
   };
-  const hashOf = async (entries: (typeof old)[], revision: number): Promise<number> => {
+  const hashEntries = async (entries: (typeof old)[], revision: number): Promise<number> => {
     const buckets = [memoryBucket("key", entries), memoryBucket("meta", [mark])];
-    const fs = await diskWith(await imageOf(buckets));
+    const fs = await createDisk(await buildImage(buckets));
     return (await readHashKv(fs, "/file.db", revision)).hash;
   };
-  assert.equal(await hashOf([old, kept, later], 3), await hashOf([kept], 3));
-  assert.notEqual(await hashOf([kept, later], 4), await hashOf([kept], 3));
+  assert.equal(await hashEntries([old, kept, later], 3), await hashEntries([kept], 3));
+  assert.notEqual(await hashEntries([kept, later], 4), await hashEntries([kept], 3));
 });

@@ -11,7 +11,7 @@ import { bytesToKey } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { finishedCompactKey, scheduledCompactKey } from "../mvcc/compaction/compact-marks.ts";
 import { checkRevisionKey, isTombstoneKey, revisionMain } from "../mvcc/revision.ts";
-import { walk } from "./walk-file.ts";
+import { walkSnapshot } from "./walk-file.ts";
 
 export interface FileHash {
   readonly hash: number;
@@ -67,7 +67,7 @@ class LatestVersions {
   }
 
   /** Returns the keys of the records that a compaction keeps. As in etcd, an empty set keeps everything. */
-  kept(): ReadonlySet<string> {
+  retainedKeys(): ReadonlySet<string> {
     return new Set(this.#byKey.values());
   }
 }
@@ -81,28 +81,28 @@ export async function readHashKv(
   const source = await FileSource.open(fs, path);
   try {
     const history = new RevisionRange();
-    await walk(source, (bucket, entry) => history.visit(bucket, entry));
+    await walkSnapshot(source, (bucket, entry) => history.visit(bucket, entry));
     const hashRevision = history.revision(revision);
     const latest = new LatestVersions(hashRevision);
-    await walk(source, (bucket, entry) => latest.visit(bucket, entry));
+    await walkSnapshot(source, (bucket, entry) => latest.visit(bucket, entry));
     const { compactRevision } = history;
-    const hash = await hashOf(source, { hashRevision, compactRevision, kept: latest.kept() });
+    const hash = await computeHash(source, { hashRevision, compactRevision, retainedKeys: latest.retainedKeys() });
     return { hash, hashRevision, compactRevision };
   } finally {
     await source.close();
   }
 }
 
-async function hashOf(
+async function computeHash(
   source: FileSource,
-  scope: Omit<FileHash, "hash"> & { readonly kept: ReadonlySet<string> },
+  scope: Omit<FileHash, "hash"> & { readonly retainedKeys: ReadonlySet<string> },
 ): Promise<number> {
-  const { hashRevision, compactRevision, kept } = scope;
+  const { hashRevision, compactRevision, retainedKeys } = scope;
   let crc = crc32c(Buffer.from(BUCKET_NAME.key));
-  await walk(source, (bucket, { key, value }) => {
+  await walkSnapshot(source, (bucket, { key, value }) => {
     if (bucket !== BUCKET_NAME.key) return;
     const main = revisionMain(key);
-    const isCompacted = main <= compactRevision && kept.size > 0 && !kept.has(bytesToKey(key));
+    const isCompacted = main <= compactRevision && retainedKeys.size > 0 && !retainedKeys.has(bytesToKey(key));
     const isOldTombstone = main === compactRevision && isTombstoneKey(key);
     if (main > hashRevision || isCompacted || isOldTombstone) return;
     crc = crc32c(value, crc32c(key, crc));

@@ -7,7 +7,7 @@ import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
 import type { FileDifference } from "./compare-files.ts";
-import type { Defragmented } from "./defragment.ts";
+import type { DefragmentResult } from "./defragment.ts";
 import type { FileHash } from "./hash-kv.ts";
 import type { RecoverableData } from "./rescue/find-survivors.ts";
 import type { DataLocation, RescueDeps } from "./rescue/opened-directory.ts";
@@ -16,7 +16,7 @@ import type { SnapshotStatus } from "./status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
 export type { FileDifference } from "./compare-files.ts";
-export type { Defragmented } from "./defragment.ts";
+export type { DefragmentResult } from "./defragment.ts";
 export type { FileHash } from "./hash-kv.ts";
 export type { RecoverableData } from "./rescue/find-survivors.ts";
 export type { DataLocation } from "./rescue/opened-directory.ts";
@@ -28,10 +28,10 @@ const ROOT = 0;
 
 /** Files written as root get the owner of their directory, so that the member can still use them. */
 async function createDeps(logLevel: LogLevel): Promise<RescueDeps> {
-  const { classicLevels } = await import("../storage/level/clone.ts");
-  const own = createNodeEnv({ logLevel });
-  const env = own.fs.uid === ROOT ? { ...own, fs: new RootFileSystem() } : own;
-  return { env, engines: classicLevels(env) };
+  const { createLevelEngines } = await import("../storage/level/clone.ts");
+  const nodeEnv = createNodeEnv({ logLevel });
+  const env = nodeEnv.fs.uid === ROOT ? { ...nodeEnv, fs: new RootFileSystem() } : nodeEnv;
+  return { env, engines: createLevelEngines(env) };
 }
 
 /** Throws if the file is missing or is not a valid bbolt database. */
@@ -74,14 +74,14 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
  * Reclaims the disk space of deleted data in a stopped member's data directory. Throws if it is not a
  * member's directory or is in use. Only root may defragment a directory owned by another user.
  */
-export async function defragmentDataDir(dataDir: string): Promise<Defragmented> {
+export async function defragmentDataDir(dataDir: string): Promise<DefragmentResult> {
   const { defragmentStore } = await import("./defragment.ts");
   return defragmentStore(await createDeps("warn"), dataDir);
 }
 
 /** A planned recovery of a cluster that has lost its quorum. */
 export interface Rescue {
-  readonly remains: RecoverableData;
+  readonly recoverable: RecoverableData;
   /**
    * Turns the most up-to-date surviving member into a single-member cluster, and prevents the others from
    * restarting. Can be rerun after an interruption. Rejects if a member is running again or the directory has
@@ -104,6 +104,6 @@ export async function openRescue(
   const deps = await createDeps("error");
   const { cert, key } = certificate;
   const probe = createPeerProbe(() => ({ cert, key }));
-  const remains = await findSurvivors(deps, locations, probe);
-  return { remains, execute: () => rescueNewest(deps, remains, probe) };
+  const recoverable = await findSurvivors(deps, locations, probe);
+  return { recoverable, execute: () => rescueNewest(deps, recoverable, probe) };
 }

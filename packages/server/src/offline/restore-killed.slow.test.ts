@@ -1,29 +1,29 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FaultFileSystem, mutatingKinds } from "../env/testing/fault-file-system.ts";
+import { FaultFileSystem, MUTATING_KINDS } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";
 import { checkNoUnfinishedRestore } from "../member/bootstrap/unfinished-restore.ts";
 import { MemoryEngines } from "../storage/memory.ts";
 import { hasWal, openWal } from "../wal/open-wal.ts";
-import { etcdSnapshot, Machine, restoreDepsOf } from "./testing/restore-machine.ts";
+import { etcdSnapshot, RestoreHost, createRestoreDeps } from "./testing/restore-machine.ts";
 
 /** Yields one host per file system mutation, each with a restore that was killed at that mutation. */
-async function* killedRestores(walDir: string): AsyncGenerator<Machine> {
+async function* killedRestores(walDir: string): AsyncGenerator<RestoreHost> {
   for (let n = 0, isDone = false; !isDone; n++) {
-    const machine = await Machine.with(etcdSnapshot());
-    const { fs } = machine.env;
+    const host = await RestoreHost.withSnapshot(etcdSnapshot());
+    const { fs } = host.env;
     fs.crash("kept", new Prng(0));
-    let changes = 0;
+    let mutations = 0;
     isDone = await new Promise<boolean>((resolve, reject) => {
-      const dying = new FaultFileSystem(fs, ({ kind }) => {
-        const isLast = mutatingKinds.has(kind) && changes++ === n;
+      const faultyFs = new FaultFileSystem(fs, ({ kind }) => {
+        const isLast = MUTATING_KINDS.has(kind) && mutations++ === n;
         return isLast ? { kind: "last", act: () => resolve(false) } : undefined;
       });
-      const deps = restoreDepsOf({ ...machine.env, fs: dying }, new MemoryEngines(dying));
-      machine.restore({ walDir }, deps).then(() => resolve(true), reject);
+      const deps = createRestoreDeps({ ...host.env, fs: faultyFs }, new MemoryEngines(faultyFs));
+      host.restore({ walDir }, deps).then(() => resolve(true), reject);
     });
     fs.kill();
-    yield machine;
+    yield host;
   }
 }
 
@@ -32,8 +32,8 @@ for (const walDir of ["/data/member/wal", "/wal"]) {
     test(`a killed restore is complete or can be rerun (WAL in ${walDir}, unsynced writes ${outcome})`, async () => {
       const prng = new Prng(1);
       const states = new Set<string>();
-      for await (const machine of killedRestores(walDir)) {
-        const { fs } = machine.env;
+      for await (const host of killedRestores(walDir)) {
+        const { fs } = host.env;
         fs.crash(outcome, prng);
         const names = await fs.readdir("/data").catch((): string[] => []);
         const state = names.includes("member")
@@ -43,13 +43,13 @@ for (const walDir of ["/data/member/wal", "/wal"]) {
             : "untouched";
         states.add(state);
         if (state === "unfinished") {
-          await assert.rejects(machine.restore({ walDir, snapshotPath: "/none" }), /ENOENT/);
+          await assert.rejects(host.restore({ walDir, snapshotPath: "/none" }), /ENOENT/);
           await assert.rejects(checkNoUnfinishedRestore(fs, "/data"), /run it again/);
         }
-        if (state === "complete") await assert.rejects(machine.restore({ walDir }), /not empty/);
-        else await machine.restore({ walDir });
+        if (state === "complete") await assert.rejects(host.restore({ walDir }), /not empty/);
+        else await host.restore({ walDir });
         await checkNoUnfinishedRestore(fs, "/data");
-        const { store, log, applied } = await machine.load(walDir);
+        const { store, log, applied } = await host.load(walDir);
         assert.deepEqual([store.keysTotal, log.previous.index, applied.index], [3, 2, 2]);
       }
       assert.ok(states.has("unfinished") && states.has("complete"));
@@ -58,13 +58,13 @@ for (const walDir of ["/data/member/wal", "/wal"]) {
 }
 
 test("a rerun preserves a WAL that a member has written to", async () => {
-  for await (const machine of killedRestores("/wal")) {
-    if (!(await hasWal(machine.env.fs, "/wal"))) continue;
-    const { wal } = await openWal(machine.env, "/wal");
+  for await (const host of killedRestores("/wal")) {
+    if (!(await hasWal(host.env.fs, "/wal"))) continue;
+    const { wal } = await openWal(host.env, "/wal");
     await wal.append({ hardState: { term: 2, vote: 0n, commit: 2 } }, { sync: true });
     await wal.close();
-    await assert.rejects(machine.restore({ walDir: "/wal" }), /wal-dir "\/wal" exists/);
-    assert.ok(await hasWal(machine.env.fs, "/wal"));
+    await assert.rejects(host.restore({ walDir: "/wal" }), /wal-dir "\/wal" exists/);
+    assert.ok(await hasWal(host.env.fs, "/wal"));
     return;
   }
   assert.fail("no restore wrote a WAL");

@@ -17,7 +17,7 @@ import {
   RESTORE_STAGING,
 } from "../member/bootstrap/unfinished-restore.ts";
 import { hasWal } from "../wal/open-wal.ts";
-import { preparedName } from "../wal/segment-allocator.ts";
+import { PREALLOCATED_NAME } from "../wal/segment-allocator.ts";
 import { listSegments } from "../wal/segment-files.ts";
 import { readWal } from "../wal/wal-reader.ts";
 
@@ -33,9 +33,9 @@ export interface Directories {
 }
 
 /** A file in the staging directory that records the path of the separate WAL directory being written. */
-const WAL_RECORD = "WAL-DIR";
+const WAL_PATH_FILE = "WAL-DIR";
 /** A directory that contains only these entries is considered empty. A new ext4 volume has `lost+found`. */
-const IGNORED: ReadonlySet<string> = new Set(["lost+found", RESTORE_LOCK, RESTORE_STAGING]);
+const IGNORED_ENTRIES: ReadonlySet<string> = new Set(["lost+found", RESTORE_LOCK, RESTORE_STAGING]);
 
 export class RestoreTargets {
   readonly #fs: FileSystem;
@@ -52,11 +52,11 @@ export class RestoreTargets {
     this.#tryLock = tryLock;
     this.#dataDir = dataDir;
     const staging = `${dataDir}/${RESTORE_STAGING}`;
-    const inMember = pathWithin(`${dataDir}/member`, walDir);
-    this.#separateWal = inMember === undefined ? walDir : undefined;
+    const pathInMember = pathWithin(`${dataDir}/member`, walDir);
+    this.#separateWal = pathInMember === undefined ? walDir : undefined;
     this.#staged = {
       dataDir: staging,
-      walDir: inMember === undefined ? walDir : [staging, "member", ...inMember].join("/"),
+      walDir: pathInMember === undefined ? walDir : [staging, "member", ...pathInMember].join("/"),
     };
   }
 
@@ -64,7 +64,7 @@ export class RestoreTargets {
    * Runs `write`, which must write durably, and commits its output. Rejects with `ValueError` if a target is
    * locked or not empty.
    */
-  async fill(write: (staged: Directories) => Promise<void>): Promise<void> {
+  async populate(write: (staged: Directories) => Promise<void>): Promise<void> {
     const [dataDir, walDir] = [this.#dataDir, this.#separateWal];
     const isRerun = await hasUnfinishedRestore(this.#fs, dataDir).catch(() => false);
     // Check before locking, so that no lock is created in an existing member's directories.
@@ -89,7 +89,7 @@ export class RestoreTargets {
     try {
       await createPrivateDirectory(fs, staging);
       if (this.#separateWal !== undefined) {
-        await replaceFile(fs, staging, WAL_RECORD, Buffer.from(this.#separateWal));
+        await replaceFile(fs, staging, WAL_PATH_FILE, Buffer.from(this.#separateWal));
       }
       await write(this.#staged);
       await fs.rename(`${staging}/member`, `${this.#dataDir}/member`);
@@ -140,7 +140,7 @@ export class RestoreTargets {
   async #rollBack(): Promise<void> {
     const [fs, staging, walDir] = [this.#fs, this.#staged.dataDir, this.#separateWal];
     if ((await tryStat(fs, `${staging}/member`)) === undefined) return;
-    const record = `${staging}/${WAL_RECORD}`;
+    const record = `${staging}/${WAL_PATH_FILE}`;
     if (walDir !== undefined && (await tryStat(fs, record)) !== undefined) {
       const recorded = Buffer.from(await readFile(fs, record)).toString();
       if (isSamePath(recorded, walDir)) await removeUnusedWal(fs, walDir);
@@ -162,7 +162,7 @@ async function isEmpty(
 ): Promise<boolean> {
   const nested = pathWithin(directory, other)?.[0];
   try {
-    return (await fs.readdir(directory)).every((name) => IGNORED.has(name) || name === nested);
+    return (await fs.readdir(directory)).every((name) => IGNORED_ENTRIES.has(name) || name === nested);
   } catch (error) {
     return errorCode(error) === "ENOENT";
   }
@@ -177,6 +177,6 @@ async function removeUnusedWal(fs: FileSystem, walDir: string): Promise<void> {
     if (entries.length > 0 || hardState.term !== BOOTSTRAP_TERM) return;
   }
   for (const { path } of await listSegments(fs, walDir)) await fs.remove(path);
-  await fs.remove(`${walDir}/${preparedName}`);
+  await fs.remove(`${walDir}/${PREALLOCATED_NAME}`);
   await fs.syncDirectory(walDir);
 }

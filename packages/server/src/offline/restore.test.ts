@@ -13,25 +13,25 @@ import { type HashResult } from "../mvcc/store.ts";
 import { buckets } from "../storage/buckets.ts";
 import { type RestoreOptions } from "./restore.ts";
 import { readStatus } from "./status.ts";
-import { etcdSnapshot, Machine, type Restored, restoreDepsOf } from "./testing/restore-machine.ts";
+import { etcdSnapshot, RestoreHost, type RestoredMember, createRestoreDeps } from "./testing/restore-machine.ts";
 
-function range(state: Restored, key: string): RangeResponse {
+function range(state: RestoredMember, key: string): RangeResponse {
   const all = { key: Buffer.from(key), rangeEnd: Buffer.from([0]) };
   return state.store.rangeSync(RangeRequest.create(all));
 }
 
-function texts({ kvs }: RangeResponse): [key: string, value: string][] {
+function toPairs({ kvs }: RangeResponse): [key: string, value: string][] {
   return kvs.map(({ key, value }) => [Buffer.from(key).toString(), Buffer.from(value).toString()]);
 }
 
 const LEASE_ID = 0x58eea2023e165a07n;
 
 test("an etcd snapshot is restored as a member of a new cluster", async () => {
-  const machine = await Machine.with(etcdSnapshot());
-  await machine.restore();
-  const state = await machine.load();
+  const host = await RestoreHost.withSnapshot(etcdSnapshot());
+  await host.restore();
+  const state = await host.load();
 
-  assert.deepEqual(texts(range(state, "a")), [
+  assert.deepEqual(toPairs(range(state, "a")), [
     ["foo", "bar2"],
     ["l", "x"],
     ["z", "z"],
@@ -57,7 +57,7 @@ test("an etcd snapshot is restored as a member of a new cluster", async () => {
   });
   assert.equal(state.log.metadata.nodeId, members.find(({ name }) => name === "m0")?.id);
   assert.deepEqual(state.log.hardState, { term: 1, vote: 0n, commit: 2 });
-  assert.deepEqual(machine.logged, [
+  assert.deepEqual(host.logged, [
     "restoring snapshot",
     "added member",
     "added member",
@@ -66,9 +66,9 @@ test("an etcd snapshot is restored as a member of a new cluster", async () => {
 });
 
 test("the restored log omits the bootstrap entries, so a new member needs a snapshot", async () => {
-  const machine = await Machine.with(etcdSnapshot());
-  await machine.restore();
-  const { log } = await machine.load();
+  const host = await RestoreHost.withSnapshot(etcdSnapshot());
+  await host.restore();
+  const { log } = await host.load();
   assert.deepEqual(log.previous, { index: 2, term: 1 });
   assert.deepEqual(log.checkpoint, { index: 2, term: 1 });
   assert.deepEqual(log.entries, []);
@@ -81,9 +81,9 @@ test("members restored from one file get distinct member IDs and the same cluste
     ["m0", "http://10.0.0.1:2380"],
     ["m1", "http://10.0.0.2:2380"],
   ] as const) {
-    const machine = await Machine.with(etcdSnapshot());
-    await machine.restore({ name, initialAdvertisePeerUrls: [url], walDir: "/wal" });
-    const { log } = await machine.load("/wal");
+    const host = await RestoreHost.withSnapshot(etcdSnapshot());
+    await host.restore({ name, initialAdvertisePeerUrls: [url], walDir: "/wal" });
+    const { log } = await host.load("/wal");
     ids.add(log.metadata.nodeId);
     clusters.add(log.metadata.clusterId);
   }
@@ -91,22 +91,22 @@ test("members restored from one file get distinct member IDs and the same cluste
 });
 
 test("a bumped revision becomes the store's revision, and all earlier ones are compacted", async () => {
-  const machine = await Machine.with(etcdSnapshot());
-  await machine.restore({ bumpRevision: 1_000_000n, markCompacted: true });
-  const state = await machine.load();
+  const host = await RestoreHost.withSnapshot(etcdSnapshot());
+  await host.restore({ bumpRevision: 1_000_000n, markCompacted: true });
+  const state = await host.load();
   assert.equal(state.store.currentRevision, 1_000_007);
   assert.equal(state.store.compactRevision, 1_000_007);
-  assert.equal(texts(range(state, "a")).length, 3, "the keys are preserved");
+  assert.equal(toPairs(range(state, "a")).length, 3, "the keys are preserved");
 });
 
 /**
- * Returns a snapshot with the record that `etcdutl snapshot restore --bump-revision` writes, plus `more`
+ * Returns a snapshot with the record that `etcdutl snapshot restore --bump-revision` writes, plus `extraBuckets`
  * buckets.
  */
-function bumpedSnapshot(more: readonly BucketSource[] = []): Promise<Buffer> {
+function bumpedSnapshot(extraBuckets: readonly BucketSource[] = []): Promise<Buffer> {
   const revision = encodeRevisionKey({ main: 500, sub: 0, isTombstone: false });
   const sources: BucketSource[] = [
-    ...more,
+    ...extraBuckets,
     memoryBucket("key", [{ key: revision, value: Buffer.alloc(0) }]),
     memoryBucket("meta", [{ key: Buffer.from("scheduledCompactRev"), value: revision }]),
   ];
@@ -114,9 +114,9 @@ function bumpedSnapshot(more: readonly BucketSource[] = []): Promise<Buffer> {
 }
 
 test("etcdutl's revision bump record is not a key, but is included in hashes", async () => {
-  const machine = await Machine.with(await bumpedSnapshot());
-  await machine.restore();
-  const { store } = await machine.load();
+  const host = await RestoreHost.withSnapshot(await bumpedSnapshot());
+  await host.restore();
+  const { store } = await host.load();
   assert.equal(store.currentRevision, 500);
   assert.equal(store.keysTotal, 0);
   const record = encodeRevisionKey({ main: 500, sub: 0, isTombstone: false });
@@ -128,169 +128,169 @@ test("etcdutl's revision bump record is not a key, but is included in hashes", a
   const txn = store.beginWrite();
   txn.put(Buffer.from("k"), Buffer.from("v"), 0n);
   txn.end();
-  const both = async (): Promise<HashResult[]> => [
+  const computeHashes = async (): Promise<HashResult[]> => [
     await store.hashByRevision(501),
     await store.hashByRevision(501, true),
   ];
-  const before = await both();
+  const before = await computeHashes();
   await store.compact(501);
-  assert.deepEqual(await both(), before);
+  assert.deepEqual(await computeHashes(), before);
 });
 
 test("a new cluster decides its own version and ignores a downgrade planned in the file", async () => {
   const downgrade = Buffer.from('{"target-version":"3.6.0","enabled":true}');
-  const ofCluster = memoryBucket("cluster", [
+  const clusterBucket = memoryBucket("cluster", [
     { key: Buffer.from("clusterVersion"), value: Buffer.from("3.6.0") },
     { key: Buffer.from("downgrade"), value: downgrade },
   ]);
-  const machine = await Machine.with(await bumpedSnapshot([ofCluster]));
-  await machine.restore();
-  const { cluster, backend } = await machine.load();
+  const host = await RestoreHost.withSnapshot(await bumpedSnapshot([clusterBucket]));
+  await host.restore();
+  const { cluster, backend } = await host.load();
   assert.equal(cluster.version, undefined);
   assert.equal(backend.get(buckets.cluster, Buffer.from("downgrade")), undefined);
 });
 
 test("cluster-wide settings carry over to the new cluster", async () => {
   const text = '{"quota-backend-bytes":"8GiB"}';
-  const ofCluster = memoryBucket("cluster", [
+  const clusterBucket = memoryBucket("cluster", [
     { key: Buffer.from("clusterVersion"), value: Buffer.from("3.7.0") },
     { key: Buffer.from("kvorumSettings"), value: Buffer.from(text) },
   ]);
-  const machine = await Machine.with(await bumpedSnapshot([ofCluster]));
-  await machine.restore();
-  const { backend } = await machine.load();
+  const host = await RestoreHost.withSnapshot(await bumpedSnapshot([clusterBucket]));
+  await host.restore();
+  const { backend } = await host.load();
   assert.equal(new ClusterSettings(backend).values.quotaBytes, 8 * 1024 ** 3);
 });
 
-const rejections: { what: string; options: Partial<RestoreOptions>; message: string | RegExp }[] = [
+const rejections: { description: string; options: Partial<RestoreOptions>; message: string | RegExp }[] = [
   {
-    what: "a name that is not in the cluster",
+    description: "a name that is not in the cluster",
     options: { name: "m9" },
     message: `couldn't find local name "m9" in the initial cluster configuration`,
   },
   {
-    what: "peer URLs other than those of the cluster",
+    description: "peer URLs other than those of the cluster",
     options: { initialAdvertisePeerUrls: ["http://10.0.0.9:2380"] },
     message: /^--initial-cluster has m0=http:\/\/10.0.0.1:2380 but missing from/,
   },
   {
-    what: "a write-ahead log directory that exists",
+    description: "a write-ahead log directory that exists",
     options: { walDir: "/file.db" },
     message: 'wal-dir "/file.db" exists',
   },
   {
-    what: "a data directory that is a file",
+    description: "a data directory that is a file",
     options: { dataDir: "/file.db" },
     message: 'data-dir "/file.db" not empty or could not be read',
   },
   {
-    what: "a revision beyond what can be counted",
+    description: "a revision beyond what can be counted",
     options: { bumpRevision: 2n ** 63n, markCompacted: true },
     message: /cannot be bumped/,
   },
 ];
 
-for (const { what, options, message } of rejections) {
-  test(`a restore with ${what} is rejected and leaves nothing behind`, async () => {
-    const machine = await Machine.with(etcdSnapshot());
-    await assert.rejects(machine.restore(options), { message });
-    assert.deepEqual(await machine.env.fs.readdir("/"), ["file.db"]);
+for (const { description, options, message } of rejections) {
+  test(`a restore with ${description} is rejected and leaves nothing behind`, async () => {
+    const host = await RestoreHost.withSnapshot(etcdSnapshot());
+    await assert.rejects(host.restore(options), { message });
+    assert.deepEqual(await host.env.fs.readdir("/"), ["file.db"]);
   });
 }
 
 test("an altered file is rejected unless the hash check is skipped", async () => {
   const snapshot = etcdSnapshot();
   snapshot[snapshot.length - 1]! ^= 1;
-  const machine = await Machine.with(snapshot);
-  await assert.rejects(machine.restore(), /expected sha256 \[.*\], got \[.*\]/);
-  assert.deepEqual(await machine.env.fs.readdir("/"), ["file.db"]);
-  await machine.restore({ skipHashCheck: true });
-  assert.equal((await machine.load()).store.currentRevision, 7);
+  const host = await RestoreHost.withSnapshot(snapshot);
+  await assert.rejects(host.restore(), /expected sha256 \[.*\], got \[.*\]/);
+  assert.deepEqual(await host.env.fs.readdir("/"), ["file.db"]);
+  await host.restore({ skipHashCheck: true });
+  assert.equal((await host.load()).store.currentRevision, 7);
 });
 
 test("a file without a hash is rejected unless the hash check is skipped", async () => {
-  const machine = await Machine.with(etcdSnapshot().subarray(0, -32));
-  await assert.rejects(machine.restore(), {
+  const host = await RestoreHost.withSnapshot(etcdSnapshot().subarray(0, -32));
+  await assert.rejects(host.restore(), {
     message: "snapshot missing hash but --skip-hash-check=false",
   });
-  await machine.restore({ skipHashCheck: true });
-  assert.equal((await machine.load()).store.keysTotal, 3);
+  await host.restore({ skipHashCheck: true });
+  assert.equal((await host.load()).store.keysTotal, 3);
 });
 
 test("a truncated file is rejected and leaves nothing behind", async () => {
-  const machine = await Machine.with(etcdSnapshot().subarray(0, 4 * 4096));
-  await machine.env.fs.mkdir("/data", 0o700);
-  await assert.rejects(machine.restore({ skipHashCheck: true }), /truncated/);
-  assert.deepEqual(await machine.env.fs.readdir("/data"), []);
+  const host = await RestoreHost.withSnapshot(etcdSnapshot().subarray(0, 4 * 4096));
+  await host.env.fs.mkdir("/data", 0o700);
+  await assert.rejects(host.restore({ skipHashCheck: true }), /truncated/);
+  assert.deepEqual(await host.env.fs.readdir("/data"), []);
 });
 
 test("a second restore into the same data directory is rejected", async () => {
-  const machine = await Machine.with(etcdSnapshot());
-  await machine.restore();
-  await assert.rejects(machine.restore(), {
+  const host = await RestoreHost.withSnapshot(etcdSnapshot());
+  await host.restore();
+  await assert.rejects(host.restore(), {
     message: 'data-dir "/data" not empty or could not be read',
   });
-  assert.equal((await machine.load()).store.keysTotal, 3);
+  assert.equal((await host.load()).store.keysTotal, 3);
 });
 
 test("the cluster ID depends only on the restored data and the revision bump, not on other file contents", async () => {
-  const idOf = async (snapshot: Buffer, options: Partial<RestoreOptions> = {}) => {
-    const machine = await Machine.with(snapshot);
-    await machine.restore(options);
-    const { log, applied } = await machine.load();
+  const restoreClusterId = async (snapshot: Buffer, options: Partial<RestoreOptions> = {}) => {
+    const host = await RestoreHost.withSnapshot(snapshot);
+    await host.restore(options);
+    const { log, applied } = await host.load();
     assert.notEqual(log.metadata.clusterId, computeClusterId(applied.confState.voters));
     return log.metadata.clusterId;
   };
   const withEntry = (bucket: string, key: string, value: string) =>
     bumpedSnapshot([memoryBucket(bucket, [{ key: Buffer.from(key), value: Buffer.from(value) }])]);
   const ids = [
-    await idOf(etcdSnapshot()),
-    await idOf(await bumpedSnapshot()),
-    await idOf(etcdSnapshot(), { bumpRevision: 1n, markCompacted: true }),
-    await idOf(etcdSnapshot(), { bumpRevision: 2n, markCompacted: true }),
-    await idOf(await withEntry("authUsers", "ab", "c")),
-    await idOf(await withEntry("authUsers", "ab", "d")),
-    await idOf(await withEntry("authUsers", "a", "bc")),
-    await idOf(await withEntry("authRoles", "a", "bc")),
+    await restoreClusterId(etcdSnapshot()),
+    await restoreClusterId(await bumpedSnapshot()),
+    await restoreClusterId(etcdSnapshot(), { bumpRevision: 1n, markCompacted: true }),
+    await restoreClusterId(etcdSnapshot(), { bumpRevision: 2n, markCompacted: true }),
+    await restoreClusterId(await withEntry("authUsers", "ab", "c")),
+    await restoreClusterId(await withEntry("authUsers", "ab", "d")),
+    await restoreClusterId(await withEntry("authUsers", "a", "bc")),
+    await restoreClusterId(await withEntry("authRoles", "a", "bc")),
   ];
   assert.equal(new Set(ids).size, ids.length);
-  assert.equal(await idOf(etcdSnapshot().subarray(0, -32), { skipHashCheck: true }), ids[0]);
-  assert.equal(await idOf(await withEntry("cluster", "clusterVersion", "3.6.0")), ids[1]);
+  assert.equal(await restoreClusterId(etcdSnapshot().subarray(0, -32), { skipHashCheck: true }), ids[0]);
+  assert.equal(await restoreClusterId(await withEntry("cluster", "clusterVersion", "3.6.0")), ids[1]);
 });
 
 test("directories with only lost+found are considered empty, and lost+found is preserved", async () => {
-  const machine = await Machine.with(etcdSnapshot());
-  const { fs } = machine.env;
+  const host = await RestoreHost.withSnapshot(etcdSnapshot());
+  const { fs } = host.env;
   for (const volume of ["/data", "/wal"]) await createPrivateDirectory(fs, `${volume}/lost+found`);
-  await assert.rejects(machine.restore({ walDir: "/wal", snapshotPath: "/none" }), /ENOENT/);
+  await assert.rejects(host.restore({ walDir: "/wal", snapshotPath: "/none" }), /ENOENT/);
   assert.deepEqual(await fs.readdir("/wal"), ["lost+found"]);
-  await machine.restore({ walDir: "/wal" });
+  await host.restore({ walDir: "/wal" });
   assert.deepEqual(await fs.readdir("/data"), ["lost+found", "member"]);
-  assert.equal((await machine.load("/wal")).store.keysTotal, 3);
+  assert.equal((await host.load("/wal")).store.keysTotal, 3);
 });
 
 for (const walDir of ["/data", "/data/wal", "/data/member/wal", "/data/member/logs/wal"]) {
   test(`the WAL can be restored into ${walDir}`, async () => {
-    const machine = await Machine.with(etcdSnapshot());
-    await machine.restore({ walDir });
-    assert.equal((await machine.load(walDir)).log.previous.index, 2);
+    const host = await RestoreHost.withSnapshot(etcdSnapshot());
+    await host.restore({ walDir });
+    assert.equal((await host.load(walDir)).log.previous.index, 2);
   });
 }
 
 for (const dataDir of ["/data", "/other"]) {
   test(`a concurrent restore into ${dataDir} with the same WAL directory is rejected`, async () => {
-    const machine = await Machine.with(etcdSnapshot());
-    const deps = restoreDepsOf(machine.env, machine.engines);
+    const host = await RestoreHost.withSnapshot(etcdSnapshot());
+    const deps = createRestoreDeps(host.env, host.engines);
     await Promise.all([
-      machine.restore({ walDir: "/wal" }, deps),
-      assert.rejects(machine.restore({ dataDir, walDir: "/wal" }, deps), /another restore/),
+      host.restore({ walDir: "/wal" }, deps),
+      assert.rejects(host.restore({ dataDir, walDir: "/wal" }, deps), /another restore/),
     ]);
-    assert.deepEqual(await machine.env.fs.readdir("/"), ["data", "file.db", "wal"]);
-    assert.equal((await machine.load("/wal")).store.keysTotal, 3);
+    assert.deepEqual(await host.env.fs.readdir("/"), ["data", "file.db", "wal"]);
+    assert.equal((await host.load("/wal")).store.keysTotal, 3);
   });
 }
 
 test("the status of a snapshot file can be read", async () => {
-  const { env } = await Machine.with(etcdSnapshot());
+  const { env } = await RestoreHost.withSnapshot(etcdSnapshot());
   assert.equal((await readStatus(env.fs, "/file.db")).hash, 3918859694);
 });

@@ -23,7 +23,7 @@ import { decodeMemberChange, type MemberChange } from "../membership/member-chan
 import { computeRestoredClusterId, formatId } from "../membership/member.ts";
 import {
   scheduledCompactKey,
-  skippedToKey,
+  bumpedRevisionKey,
   writeCompactRevision,
 } from "../mvcc/compaction/compact-marks.ts";
 import { decodeConfChangeV1 } from "../raft/codec.ts";
@@ -34,7 +34,7 @@ import { openBackend } from "../storage/open-backend.ts";
 import { storeName, writePointer } from "../storage/store-pointer.ts";
 import { createWal } from "../wal/open-wal.ts";
 import { RestoreTargets, type TryLock } from "./restore-targets.ts";
-import type { BucketImport, Imported } from "./store-import.ts";
+import type { BucketImport, ImportResult } from "./store-import.ts";
 
 export interface RestoreOptions {
   readonly snapshotPath: string;
@@ -73,7 +73,7 @@ export async function restoreInto(deps: RestoreDeps, options: RestoreOptions): P
   const { dataDir, snapshotPath } = options;
   const walDir = options.walDir || `${dataDir}/member/wal`;
   const fields = { path: snapshotPath, "wal-dir": walDir, "data-dir": dataDir };
-  await new RestoreTargets(fs, deps.tryLock, { dataDir, walDir }).fill(async (staged) => {
+  await new RestoreTargets(fs, deps.tryLock, { dataDir, walDir }).populate(async (staged) => {
     options.log("restoring snapshot", fields);
     const source = await FileSource.open(fs, snapshotPath);
     try {
@@ -151,12 +151,12 @@ async function writeStore(
   return restored;
 }
 
-async function importFile(source: RandomAccessSource, into: BucketImport): Promise<Imported> {
+async function importFile(source: RandomAccessSource, bucketImport: BucketImport): Promise<ImportResult> {
   try {
-    await importBuckets(source, into);
-    return await into.finish();
+    await importBuckets(source, bucketImport);
+    return await bucketImport.finish();
   } finally {
-    await into.close();
+    await bucketImport.close();
   }
 }
 
@@ -174,14 +174,14 @@ async function writeBootstrapState(
   bumpRevision(backend, options, revision);
   for (const change of changes) {
     cluster.apply("add", change);
-    logAdded(options, bootstrap, change);
+    logAddedMember(options, bootstrap, change);
   }
-  const applied = encodeApplied(appliedAfter(bootstrap, changes));
+  const applied = encodeApplied(toAppliedState(bootstrap, changes));
   await backend.checkpoint(() => applied);
 }
 
 /** Returns the log position and membership right after bootstrap. */
-function appliedAfter(
+function toAppliedState(
   { hardState }: BootstrapState,
   changes: readonly MemberChange[],
 ): SnapshotMetadata {
@@ -204,10 +204,10 @@ function bumpRevision(backend: Backend, options: RestoreOptions, latest: number)
   });
   options.log("marking revision compacted", { revision: String(bumped) });
   writeCompactRevision(backend, scheduledCompactKey, Number(bumped));
-  writeCompactRevision(backend, skippedToKey, Number(bumped));
+  writeCompactRevision(backend, bumpedRevisionKey, Number(bumped));
 }
 
-function logAdded(
+function logAddedMember(
   options: RestoreOptions,
   bootstrap: BootstrapState,
   { member }: MemberChange,
@@ -235,13 +235,13 @@ async function writeWal(
  * Passes every entry of a snapshot file to the import, in one pass that also validates the file's structure.
  * Throws `CorruptionError` and the import's errors.
  */
-async function importBuckets(source: RandomAccessSource, to: BucketImport): Promise<void> {
+async function importBuckets(source: RandomAccessSource, bucketImport: BucketImport): Promise<void> {
   const image = await ImageReader.open(source);
-  const use = new PageUsage(image.meta.highWater);
-  for await (const bucket of image.buckets(use)) {
-    for await (const entries of image.entries(bucket, use)) {
-      await to.write(bucket.name, entries);
+  const usage = new PageUsage(image.meta.highWater);
+  for await (const bucket of image.buckets(usage)) {
+    for await (const entries of image.entries(bucket, usage)) {
+      await bucketImport.write(bucket.name, entries);
     }
   }
-  await use.finish(image.pages);
+  await usage.finish(image.pages);
 }

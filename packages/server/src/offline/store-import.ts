@@ -12,7 +12,7 @@ import { clusterSettingsKey } from "../member/settings/cluster-settings.ts";
 import {
   finishedCompactKey,
   scheduledCompactKey,
-  skippedToKey,
+  bumpedRevisionKey,
 } from "../mvcc/compaction/compact-marks.ts";
 import { importEtcdRecord } from "../mvcc/records/etcd-records.ts";
 import { checkRevisionKey, revisionMain } from "../mvcc/revision.ts";
@@ -24,7 +24,7 @@ import { StoreBulkLoader } from "../storage/store-bulk-loader.ts";
 const BATCH_BYTES = 1024 * 1024;
 
 /** Buckets that are copied without changes. */
-const COPIED: Readonly<Record<string, Bucket>> = {
+const COPIED_BUCKETS: Readonly<Record<string, Bucket>> = {
   [BUCKET_NAME.alarm]: buckets.alarm,
   [BUCKET_NAME.auth]: buckets.auth,
   [BUCKET_NAME.authRoles]: buckets.authRoles,
@@ -36,7 +36,7 @@ const COMPACT_MARKS: ReadonlySet<string> = new Set(
   [finishedCompactKey, scheduledCompactKey].map((key) => Buffer.from(key).toString()),
 );
 
-export interface Imported {
+export interface ImportResult {
   /** The main revision of the last write, or 0 if there was none. */
   readonly revision: number;
   /** The digest of the imported entries. Omitted entries are not included. */
@@ -50,7 +50,7 @@ export interface BucketImport {
    */
   write(bucket: string, entries: readonly EntrySlice[]): Promise<void>;
   /** Resolves when everything is durable. */
-  finish(): Promise<Imported>;
+  finish(): Promise<ImportResult>;
   /** Must always be called, even after a failure. */
   close(): Promise<void>;
 }
@@ -62,7 +62,7 @@ export class StoreImport implements BucketImport {
   /** The size of the buffered entries that have not been written to the engine. */
   #bufferedBytes = 0;
   #revision = 0;
-  #skippedTo: Uint8Array | undefined;
+  #bumpedRevision: Uint8Array | undefined;
 
   constructor(engine: EngineBulkLoader) {
     this.#engine = engine;
@@ -73,14 +73,14 @@ export class StoreImport implements BucketImport {
     if (bucket === BUCKET_NAME.key) {
       this.#importKeys(entries);
     } else {
-      this.#importPlain(bucket, entries);
+      this.#importBucket(bucket, entries);
     }
     if (this.#bufferedBytes >= BATCH_BYTES) await this.#flush();
   }
 
-  async finish(): Promise<Imported> {
-    const skippedTo = this.#skippedTo;
-    if (skippedTo !== undefined) this.#store.put(buckets.meta, skippedToKey, skippedTo);
+  async finish(): Promise<ImportResult> {
+    const bumpedRevision = this.#bumpedRevision;
+    if (bumpedRevision !== undefined) this.#store.put(buckets.meta, bumpedRevisionKey, bumpedRevision);
     await this.#flush();
     await this.#engine.finish();
     return { revision: this.#revision, digest: this.#digest.finish() };
@@ -104,7 +104,7 @@ export class StoreImport implements BucketImport {
       } else {
         // `etcdutl snapshot restore --bump-revision` writes a record without a key at the bumped revision, and a
         // compaction mark with the same revision.
-        this.#skippedTo = Buffer.from(entry.key);
+        this.#bumpedRevision = Buffer.from(entry.key);
       }
     }
     this.#digest.add(BUCKET_NAME.key, entries);
@@ -112,10 +112,10 @@ export class StoreImport implements BucketImport {
     if (last !== undefined) this.#revision = revisionMain(last.key);
   }
 
-  #importPlain(name: string, entries: readonly EntrySlice[]): void {
+  #importBucket(name: string, entries: readonly EntrySlice[]): void {
     for (const entry of entries) {
       const { key, value } = entry;
-      const bucket = destinationOf(name, key);
+      const bucket = findTargetBucket(name, key);
       if (bucket === undefined) continue;
       if (bucket === buckets.meta) checkRevisionKey(value);
       this.#bufferedBytes += key.length + value.length;
@@ -126,10 +126,10 @@ export class StoreImport implements BucketImport {
 }
 
 /** Returns the store bucket for an entry of the file's bucket `name`, or undefined if the entry is omitted. */
-function destinationOf(name: string, key: Uint8Array): Bucket | undefined {
+function findTargetBucket(name: string, key: Uint8Array): Bucket | undefined {
   if (name === BUCKET_NAME.cluster && clusterSettingsKey.equals(key)) return buckets.cluster;
   if (name === BUCKET_NAME.meta && COMPACT_MARKS.has(Buffer.from(key).toString())) {
     return buckets.meta;
   }
-  return COPIED[name];
+  return COPIED_BUCKETS[name];
 }

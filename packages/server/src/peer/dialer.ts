@@ -22,12 +22,12 @@ export class Dialer {
     const parsed = parseUrl(url);
     const { hostname: host, port, socketPath } = parsed;
     const localAddress = this.#localAddress;
-    const all = {
+    const requestOptions = {
       ...(isSocketUrl(parsed) ? { socketPath } : { host, port, localAddress }),
       path,
       ...options,
     };
-    if (!isSecureUrl(parsed)) return httpRequest(all);
-    return httpsRequest({ ...this.#secureOptions(), ...all });
+    if (!isSecureUrl(parsed)) return httpRequest(requestOptions);
+    return httpsRequest({ ...this.#secureOptions(), ...requestOptions });
   }
 }

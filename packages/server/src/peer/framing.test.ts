@@ -3,25 +3,25 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { FrameReader, frameHeader, LINK_HEARTBEAT } from "./framing.ts";
 
-function framed(payloads: Uint8Array[]): Buffer {
+function encodeFrames(payloads: Uint8Array[]): Buffer {
   return Buffer.concat(payloads.flatMap((bytes) => [frameHeader(bytes.length), bytes]));
 }
 
 test("any chunking of the same bytes yields the same frames, excluding heartbeats", () => {
   const payloads = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 10 });
-  const cuts = fc.array(fc.nat(500), { maxLength: 20 });
+  const splitPoints = fc.array(fc.nat(500), { maxLength: 20 });
   fc.assert(
-    fc.property(payloads, cuts, (bodies, positions) => {
-      const bytes = Buffer.concat([LINK_HEARTBEAT, framed(bodies), LINK_HEARTBEAT]);
+    fc.property(payloads, splitPoints, (bodies, positions) => {
+      const bytes = Buffer.concat([LINK_HEARTBEAT, encodeFrames(bodies), LINK_HEARTBEAT]);
       const bounds = [...new Set([0, bytes.length, ...positions.map((p) => p % bytes.length)])];
       bounds.sort((a, b) => a - b);
       const reader = new FrameReader();
-      const seen: Buffer[] = [];
+      const frames: Buffer[] = [];
       for (let i = 1; i < bounds.length; i++) {
-        seen.push(...reader.push(bytes.subarray(bounds[i - 1], bounds[i])));
+        frames.push(...reader.push(bytes.subarray(bounds[i - 1], bounds[i])));
       }
       assert.deepEqual(
-        seen.map((frame) => frame.toString("hex")),
+        frames.map((frame) => frame.toString("hex")),
         bodies.map((body) => Buffer.from(body).toString("hex")),
       );
     }),

@@ -14,7 +14,7 @@ export interface IncomingStreamOptions {
   /** Called with the messages from one socket read, in the order they were sent. */
   readonly onMessages: (messages: Message[]) => void;
   /** Called when the stream closes. `reason` is empty if the peer closed it cleanly. */
-  readonly onEnd: (reason: string) => void;
+  readonly onClose: (reason: string) => void;
 }
 
 /**
@@ -62,7 +62,7 @@ export function readIncomingStream(
   heartbeat();
   socket.once("close", () => {
     timer?.cancel();
-    handlers.onEnd(reason);
+    handlers.onClose(reason);
   });
   socket.on("data", onChunk);
   if (head.length > 0) onChunk(head);

@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 import type { Clock } from "../env/env.ts";
 import type { NodeId } from "../raft/messages.ts";
 
-interface Streams {
+interface PeerStreams {
   /** Briefly holds two sockets when the peer redials. */
   readonly sockets: Set<Socket>;
   readonly sinceMs: number;
@@ -14,13 +14,13 @@ interface Streams {
 
 export class IncomingStreams {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #streams = new Map<NodeId, Streams>();
+  readonly #streams = new Map<NodeId, PeerStreams>();
 
   constructor(clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
   }
 
-  opened(id: NodeId, socket: Socket): void {
+  add(id: NodeId, socket: Socket): void {
     const streams = this.#streams.get(id);
     if (streams !== undefined) streams.sockets.add(socket);
     else {
@@ -28,7 +28,7 @@ export class IncomingStreams {
     }
   }
 
-  closed(id: NodeId, socket: Socket): void {
+  remove(id: NodeId, socket: Socket): void {
     const streams = this.#streams.get(id);
     streams?.sockets.delete(socket);
     if (streams?.sockets.size === 0) this.#streams.delete(id);

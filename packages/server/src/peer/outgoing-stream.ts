@@ -47,7 +47,7 @@ export interface OutgoingStreamOptions {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
   /** This member's peer URLs, in case the peer does not know this member yet. */
-  readonly ownUrls: readonly string[];
+  readonly localUrls: readonly string[];
   readonly leaderPriority: number;
   readonly peerId: bigint;
   readonly traffic: Traffic;
@@ -65,8 +65,8 @@ export interface OutgoingStreamOptions {
 
 function rejectionReason({ statusCode, headers }: IncomingMessage): string {
   if (statusCode !== STATUS_TOO_OLD) return `peer rejected the stream with status ${statusCode}`;
-  const needed = String(headers[HEADERS.neededVersion]);
-  return `this member runs Kvorum ${KVORUM_VERSION}, but its cluster needs ${needed} or newer: upgrade it`;
+  const requiredVersion = String(headers[HEADERS.neededVersion]);
+  return `this member runs Kvorum ${KVORUM_VERSION}, but its cluster needs ${requiredVersion} or newer: upgrade it`;
 }
 
 export class OutgoingStream {
@@ -74,7 +74,7 @@ export class OutgoingStream {
   #urls: readonly string[];
   /** The number of dial attempts. Each attempt uses the next URL. */
   #attempt = 0;
-  #dialing: ClientRequest | undefined;
+  #dialRequest: ClientRequest | undefined;
   #socket: Socket | undefined;
   #timer: Timer | undefined;
   /** When the oldest unacknowledged heartbeat was sent. */
@@ -85,8 +85,8 @@ export class OutgoingStream {
    * was opened.
    */
   #isOriginSent = false;
-  #down = false;
-  #closed = false;
+  #isDown = false;
+  #isClosed = false;
 
   constructor(urls: readonly string[], options: OutgoingStreamOptions) {
     this.#urls = urls;
@@ -97,7 +97,7 @@ export class OutgoingStream {
   setUrls(urls: readonly string[]): void {
     this.#urls = urls;
     this.#attempt = 0;
-    this.#dialing?.destroy(new Error("peer URLs changed"));
+    this.#dialRequest?.destroy(new Error("peer URLs changed"));
     this.#socket?.destroy();
   }
 
@@ -117,18 +117,18 @@ export class OutgoingStream {
   }
 
   close(): void {
-    this.#closed = true;
+    this.#isClosed = true;
     this.#timer?.cancel();
-    this.#dialing?.destroy();
+    this.#dialRequest?.destroy();
     this.#socket?.destroy();
   }
 
   #dial(): void {
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     const url = this.#urls[this.#attempt % this.#urls.length];
     this.#attempt++;
     if (url === undefined) return this.#redial("peer has no URL");
-    const { dialer, identity, peerId, ownUrls, leaderPriority } = this.#options;
+    const { dialer, identity, peerId, localUrls, leaderPriority } = this.#options;
     const dial = dialer.request(url, PATHS.stream, {
       agent: false,
       timeout: DIAL_TIMEOUT_MS,
@@ -140,10 +140,10 @@ export class OutgoingStream {
         [HEADERS.to]: formatHex(peerId),
         [HEADERS.version]: KVORUM_VERSION,
         [HEADERS.leaderPriority]: String(leaderPriority),
-        [HEADERS.ownUrls]: ownUrls.join(","),
+        [HEADERS.peerUrls]: localUrls.join(","),
       },
     });
-    this.#dialing = dial;
+    this.#dialRequest = dial;
     this.#isOriginSent = identity.originId?.() !== undefined;
     dial.once("upgrade", (_response: IncomingMessage, socket: Socket) => {
       this.#attach(socket, url);
@@ -172,15 +172,15 @@ export class OutgoingStream {
   }
 
   #attach(socket: Socket, url: string): void {
-    this.#dialing = undefined;
-    if (this.#closed) {
+    this.#dialRequest = undefined;
+    if (this.#isClosed) {
       socket.destroy();
       return;
     }
     const { clock, idleTimeoutMs, traffic } = this.#options;
     this.#socket = socket;
     this.#idle = new IdleDetector(clock, idleTimeoutMs);
-    this.#down = false;
+    this.#isDown = false;
     traffic.isActive = true;
     socket.setNoDelay(true);
     socket.setTimeout(0);
@@ -238,10 +238,10 @@ export class OutgoingStream {
   }
 
   #redial(reason: string, delayMs = REDIAL_DELAY_MS): void {
-    this.#dialing = undefined;
-    if (this.#closed) return;
-    if (!this.#down) {
-      this.#down = true;
+    this.#dialRequest = undefined;
+    if (this.#isClosed) return;
+    if (!this.#isDown) {
+      this.#isDown = true;
       this.#options.onDown(reason);
     }
     this.#timer?.cancel();

@@ -34,7 +34,7 @@ export class StaleConnectionError extends Error {
 }
 
 /** Opens a request. Without an agent, the request uses a dedicated connection. */
-function open(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequest {
+function openRequest(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequest {
   const headers: Record<string, string> = {};
   if (call.identity !== undefined) {
     Object.assign(headers, clusterHeaders(call.identity));
@@ -50,9 +50,9 @@ function open(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequest {
   return request;
 }
 
-function reply(request: ClientRequest): Promise<PeerReply> {
+function readReply(request: ClientRequest): Promise<PeerReply> {
   return new Promise((resolve, reject) => {
-    request.on("error", (error) => reject(isStale(request, error) ? stale(error) : error));
+    request.on("error", (error) => reject(isStale(request, error) ? toStaleError(error) : error));
     request.once("response", (response) => {
       collectBody(response).then(
         (body) => resolve({ status: response.statusCode ?? 0, headers: response.headers, body }),
@@ -67,7 +67,7 @@ function isStale(request: ClientRequest, error: Error): boolean {
   return request.reusedSocket && (code === "ECONNRESET" || code === "EPIPE");
 }
 
-function stale(cause: Error): StaleConnectionError {
+function toStaleError(cause: Error): StaleConnectionError {
   return new StaleConnectionError(cause.message, { cause });
 }
 
@@ -87,8 +87,8 @@ async function collectBody(response: IncomingMessage): Promise<Buffer> {
  * time. A `StaleConnectionError` means that a retry on a new connection may succeed.
  */
 export function callPeer(baseUrl: string, call: PeerCall, agent?: Agent): Promise<PeerReply> {
-  const request = open(baseUrl, call, agent);
-  const pending = reply(request);
+  const request = openRequest(baseUrl, call, agent);
+  const pending = readReply(request);
   request.end(call.body);
   return pending;
 }
@@ -102,8 +102,8 @@ export async function uploadToPeer(
   call: PeerCall,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<PeerReply> {
-  const request = open(baseUrl, call);
-  const pending = reply(request).then((result) => {
+  const request = openRequest(baseUrl, call);
+  const pending = readReply(request).then((result) => {
     // The peer rejected the upload, so stop sending.
     if (result.status !== 200) request.destroy();
     return result;

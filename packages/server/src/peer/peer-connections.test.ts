@@ -16,7 +16,7 @@ const dialer = new Dialer();
 const call: PeerCall = { dialer, method: "GET", path: PATHS.version, timeoutMs: 5_000 };
 const IN_FLIGHT_MAX = 32;
 
-interface Pair {
+interface PeerPair {
   readonly one: PeerFixture;
   readonly two: PeerFixture;
   /** Proxies the peer port of `two`. */
@@ -24,26 +24,26 @@ interface Pair {
 }
 
 /** Starts two members. Requests from the first to the second go through the relay. */
-async function pair(): Promise<Pair> {
+async function pair(): Promise<PeerPair> {
   const [one, two] = [await startPeer({ id: 1n }), await startPeer({ id: 2n })];
   const relay = await Relay.to(two.port);
   one.transport.addPeer(2n, [relay.url]);
   return { one, two, relay };
 }
 
-function peerOf({ one }: Pair): PeerRequests {
+function getPeer({ one }: PeerPair): PeerRequests {
   const peer = one.transport.peer(2n);
   assert.ok(peer !== undefined);
   return peer;
 }
 
-function renewMany(pair: Pair, count: number): Promise<number>[] {
-  return Array.from({ length: count }, (_none, i) => peerOf(pair).leaseRenew(BigInt(i)));
+function renewMany(pair: PeerPair, count: number): Promise<number>[] {
+  return Array.from({ length: count }, (_none, i) => getPeer(pair).leaseRenew(BigInt(i)));
 }
 
 test("many requests share a few connections, and each gets its own response", async () => {
   const two = await pair();
-  for (let i = 0; i < 50; i++) assert.equal(await peerOf(two).leaseRenew(BigInt(i)), i);
+  for (let i = 0; i < 50; i++) assert.equal(await getPeer(two).leaseRenew(BigInt(i)), i);
   // One of the connections carries the Raft stream.
   assert.ok(two.relay.accepted <= 2, `${two.relay.accepted} connections`);
   const responses = await Promise.all(renewMany(two, 500));
@@ -65,31 +65,31 @@ test("no request fails because an idle connection was closed", async () => {
 
 test("a non-idempotent request uses a dedicated connection", async () => {
   const two = await pair();
-  await peerOf(two).leaseRenew(1n);
+  await getPeer(two).leaseRenew(1n);
   const { accepted } = two.relay;
-  await peerOf(two).promoteMember(7n);
+  await getPeer(two).promoteMember(7n);
   assert.equal(two.relay.accepted, accepted + 1);
 });
 
-async function failures(requests: readonly Promise<unknown>[]): Promise<string[]> {
+async function collectFailures(requests: readonly Promise<unknown>[]): Promise<string[]> {
   const settled = await Promise.allSettled(requests);
   return settled.map((each) => (each.status === "rejected" ? String(each.reason) : "responded"));
 }
 
-const removals: Record<string, (pair: Pair) => unknown> = {
+const removals: Record<string, (pair: PeerPair) => unknown> = {
   "a member stops": ({ one }) => one.transport.close(),
   "a peer is removed": ({ one }) => one.transport.removePeer(2n),
   "a peer moves": ({ one, two }) => one.transport.updatePeer(2n, [two.url]),
 };
 
-for (const [name, leave] of Object.entries(removals)) {
+for (const [name, disconnect] of Object.entries(removals)) {
   test(`when ${name}, requests to its old URL fail immediately`, async () => {
     const two = await pair();
-    await peerOf(two).leaseRenew(1n);
+    await getPeer(two).leaseRenew(1n);
     two.relay.isBlackholed = true;
     const requests = renewMany(two, IN_FLIGHT_MAX + 10);
-    await leave(two);
-    for (const reason of await failures(requests)) {
+    await disconnect(two);
+    for (const reason of await collectFailures(requests)) {
       assert.doesNotMatch(reason, /responded|no response|became free/);
     }
   });
@@ -103,11 +103,11 @@ test("a queued request times out, and requests fail after close", async () => {
   const connections = new PeerConnections(clock);
   closeAfterTest(() => connections.close());
   const inFlight = Array.from({ length: IN_FLIGHT_MAX }, () => connections.call(relay.url, call));
-  const waits = connections.call(relay.url, call);
+  const queued = connections.call(relay.url, call);
   clock.advance(call.timeoutMs);
-  await assert.rejects(waits, /became free within 5000 ms/);
+  await assert.rejects(queued, /became free within 5000 ms/);
   connections.close();
-  await failures(inFlight);
+  await collectFailures(inFlight);
   await assert.rejects(connections.call(two.url, call), /closed/);
 });
 

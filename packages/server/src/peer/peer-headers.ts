@@ -6,26 +6,26 @@ import type { IncomingMessage } from "node:http";
 import { FIRST_VERSION } from "../lib/version.ts";
 import { HEADERS } from "./protocol.ts";
 
-type Head = Pick<IncomingMessage, "headers">;
+type HasHeaders = Pick<IncomingMessage, "headers">;
 
 const URLS_MAX = 16;
 
 /** Returns the peer's advertised URLs, omitting any that cannot be dialed. */
-export function peerUrlsOf({ headers }: Head): string[] {
-  const header = headers[HEADERS.ownUrls];
+export function parsePeerUrls({ headers }: HasHeaders): string[] {
+  const header = headers[HEADERS.peerUrls];
   const urls = typeof header === "string" ? header.split(",").slice(0, URLS_MAX) : [];
   return urls.filter((url) => /^https?:/.test(url) && URL.canParse(url));
 }
 
 /** Returns the peer's release. It appears in metrics and errors, so it must be a well-formed version. */
-export function releaseOf({ headers }: Head): string {
+export function parseRelease({ headers }: HasHeaders): string {
   const version = headers[HEADERS.version];
   const isVersion =
     typeof version === "string" && /^\d{1,9}(\.\d{1,9}){2}(-[\w.]{1,20})?$/.test(version);
   return isVersion ? version : FIRST_VERSION;
 }
 
-export function leaderPriorityOf({ headers }: Head): number {
+export function parseLeaderPriority({ headers }: HasHeaders): number {
   const priority = headers[HEADERS.leaderPriority];
   return typeof priority === "string" && /^-?\d{1,16}$/.test(priority) ? Number(priority) : 0;
 }

@@ -4,10 +4,10 @@
  */
 import type { IncomingMessage } from "node:http";
 import type { Clock, Log } from "../env/env.ts";
-import type { PeerHost } from "../member/ports.ts";
+import type { PeerHandler } from "../member/ports.ts";
 import { formatHex, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { HEADERS, STATUS_REMOVED, STATUS_TOO_OLD } from "./protocol.ts";
-import { peerUrlsOf, releaseOf } from "./peer-headers.ts";
+import { parsePeerUrls, parseRelease } from "./peer-headers.ts";
 
 const LOG_INTERVAL_MS = 60_000;
 /** Maximum number of distinct rejections tracked. The map is cleared when it is full. */
@@ -17,7 +17,7 @@ export interface PeerRejectionLogOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly log: Log;
   readonly identity: PeerIdentity;
-  readonly host: Pick<PeerHost, "neededRelease">;
+  readonly host: Pick<PeerHandler, "neededRelease">;
 }
 
 export class PeerRejectionLog {
@@ -53,8 +53,8 @@ export class PeerRejectionLog {
     } else if (status === STATUS_TOO_OLD) {
       log.warn("rejected a member whose release does not support all entries in the log", {
         ...fields,
-        "remote-peer-urls": peerUrlsOf({ headers }),
-        "remote-peer-release": releaseOf({ headers }),
+        "remote-peer-urls": parsePeerUrls({ headers }),
+        "remote-peer-release": parseRelease({ headers }),
         "needed-release": host.neededRelease,
         remedy: `install Kvorum ${host.neededRelease} or newer on that member, and restart it`,
       });

@@ -9,13 +9,13 @@ export class PeerReleases {
   readonly #reported = new Map<NodeId, string>();
   /** The releases of the peers whose last connection attempt was rejected. */
   readonly #rejected = new Map<NodeId, string>();
-  readonly #needed: () => string;
+  readonly #getRequiredRelease: () => string;
   /** Caches the last successful comparison in `supportsLog`. */
-  #sufficient = { needed: "", release: "" };
+  #lastSupported = { needed: "", release: "" };
 
   /** `needed` returns the earliest release that supports every request type in the log. */
   constructor(needed: () => string) {
-    this.#needed = needed;
+    this.#getRequiredRelease = needed;
   }
 
   recordAccepted(id: NodeId, release: string): void {
@@ -39,19 +39,19 @@ export class PeerReleases {
 
   /** An unknown release counts as too old, because the peer may have been downgraded. */
   supportsLog(release: string | undefined): boolean {
-    const needed = this.#needed();
+    const needed = this.#getRequiredRelease();
     if (needed === FIRST_VERSION) return true;
     if (release === undefined) return false;
     // This runs for every message, and comparing releases takes a microsecond.
-    if (this.#sufficient.needed !== needed || this.#sufficient.release !== release) {
+    if (this.#lastSupported.needed !== needed || this.#lastSupported.release !== release) {
       if (isReleaseBefore(release, needed)) return false;
-      this.#sufficient = { needed, release };
+      this.#lastSupported = { needed, release };
     }
     return true;
   }
 
   get rejectedMembers(): RejectedMember[] {
-    const needed = this.#needed();
+    const needed = this.#getRequiredRelease();
     return [...this.#rejected].map(([id, release]) => ({ id: formatHex(id), release, needed }));
   }
 }

@@ -13,7 +13,7 @@ export interface PeerOptions {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
   /** This member's peer URLs, in case the peer does not know this member yet. */
-  readonly ownUrls: readonly string[];
+  readonly localUrls: readonly string[];
   readonly leaderPriority: number;
   readonly requestTimeoutMs: number;
   /** The stream is considered dead if nothing is received for this long. */
@@ -46,12 +46,12 @@ export class Peer {
     this.#options = options;
     this.#connections = new PeerConnections(options.clock);
     this.#requests = this.#createRequests();
-    const { dialer, identity, ownUrls, leaderPriority, streamIdleTimeoutMs, clock, log } = options;
+    const { dialer, identity, localUrls, leaderPriority, streamIdleTimeoutMs, clock, log } = options;
     const { onRemoved, onClusterMismatch, onUp } = options;
     this.#outgoing = new OutgoingStream(urls, {
       dialer,
       identity,
-      ownUrls,
+      localUrls,
       leaderPriority,
       peerId: id,
       traffic: this.traffic,

@@ -35,7 +35,7 @@ export const HEADERS = {
   /** The sender's `--leader-priority`. Not sent by 0.1.0. */
   leaderPriority: "x-leader-priority",
   /** The sender's peer URLs, comma-separated. */
-  ownUrls: "x-peerurls",
+  peerUrls: "x-peerurls",
 } as const;
 
 /** The sender has been removed from the cluster. */

@@ -21,7 +21,7 @@ async function sendWhenUp({ transport }: PeerFixture): Promise<void> {
   }
 }
 
-async function* state(): AsyncIterable<Uint8Array> {
+async function* snapshotChunks(): AsyncIterable<Uint8Array> {
   for (let i = 0; i < 100; i++) yield Buffer.alloc(100_000, "state ");
   await Promise.resolve();
 }
@@ -37,7 +37,7 @@ test("messages, requests and snapshots are sent over TLS, and requests reuse con
     assert.equal(await one.transport.peer(2n)?.leaseRenew(BigInt(i)), i);
   }
   assert.ok(relay.accepted <= 2, `${relay.accepted} connections`);
-  await one.transport.sendSnapshot(createMessage("MsgSnap", 2n), state());
+  await one.transport.sendSnapshot(createMessage("MsgSnap", 2n), snapshotChunks());
   assert.equal((await two.host.snapshots.next()).length, 10_000_000);
   // Wait until `two` has received the URL of `one` and dials it.
   while (two.transport.peer(1n) === undefined) await new Promise((done) => setImmediate(done));

@@ -8,15 +8,15 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
-import type { EraseStep, PeerHost, SegmentChunkRequest } from "../member/ports.ts";
+import type { EraseStep, PeerHandler, SegmentChunkRequest } from "../member/ports.ts";
 import { encodeMember } from "../membership/member-codec.ts";
 import { parseHex } from "./identity.ts";
 import { encodePeerError } from "./peer-error.ts";
 import { HEADERS, PATHS, REQUEST_BYTES_MAX } from "./protocol.ts";
 import { readSnapshotUpload } from "./snapshot-upload.ts";
-import { versionDocument } from "../lib/version.ts";
+import { formatVersionResponse } from "../lib/version.ts";
 
-type Handler = (host: PeerHost, request: IncomingMessage) => Promise<string | Uint8Array>;
+type Handler = (host: PeerHandler, request: IncomingMessage) => Promise<string | Uint8Array>;
 
 async function readBody(request: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
@@ -33,7 +33,7 @@ async function readBody(request: IncomingMessage): Promise<Buffer> {
  * Reads the JSON body of a request that is restricted to current members, because it exposes values or is
  * expensive.
  */
-async function readFromMember(host: PeerHost, request: IncomingMessage): Promise<unknown> {
+async function readMemberRequest(host: PeerHandler, request: IncomingMessage): Promise<unknown> {
   const body = await readBody(request);
   const from = parseHex(request.headers[HEADERS.from]);
   // If the request has a cluster id, the server has already verified it.
@@ -47,7 +47,7 @@ async function readFromMember(host: PeerHost, request: IncomingMessage): Promise
 const handlers: Record<string, Handler> = {
   [`GET ${PATHS.members}`]: (host) =>
     Promise.resolve(`[${host.members().map(encodeMember).join(",")}]\n`),
-  [`GET ${PATHS.version}`]: (host) => Promise.resolve(versionDocument(host.clusterVersion)),
+  [`GET ${PATHS.version}`]: (host) => Promise.resolve(formatVersionResponse(host.clusterVersion)),
   [`POST ${PATHS.leases}`]: async (host, request) => {
     const { ID } = LeaseKeepAliveRequest.decode(await readBody(request));
     const TTL = await host.leaseRenew(ID);
@@ -63,13 +63,13 @@ const handlers: Record<string, Handler> = {
   },
   [`POST ${PATHS.freeSpace}`]: async (host) => String(await host.hasFreeSpace()),
   [`POST ${PATHS.erase}`]: async (host, request) =>
-    String(await host.erase((await readFromMember(host, request)) as EraseStep)),
+    String(await host.erase((await readMemberRequest(host, request)) as EraseStep)),
   [`POST ${PATHS.historySegments}`]: async (host, request) => {
-    const { index } = (await readFromMember(host, request)) as { index: number };
+    const { index } = (await readMemberRequest(host, request)) as { index: number };
     return JSON.stringify(await host.historySegments(index));
   },
   [`POST ${PATHS.historyChunk}`]: async (host, request) =>
-    host.historyChunk((await readFromMember(host, request)) as SegmentChunkRequest),
+    host.historyChunk((await readMemberRequest(host, request)) as SegmentChunkRequest),
   [`POST ${PATHS.snapshot}`]: async (host, request) => {
     const { message, chunks } = await readSnapshotUpload(request);
     await host.receiveSnapshot(message, chunks);
@@ -78,10 +78,10 @@ const handlers: Record<string, Handler> = {
 };
 
 function findHandler(method: string, path: string): Handler | undefined {
-  const promoted = path.startsWith(PATHS.promote) ? path.slice(PATHS.promote.length) : "";
-  if (method !== "POST" || !/^\d{1,20}$/.test(promoted)) return handlers[`${method} ${path}`];
+  const memberId = path.startsWith(PATHS.promote) ? path.slice(PATHS.promote.length) : "";
+  if (method !== "POST" || !/^\d{1,20}$/.test(memberId)) return handlers[`${method} ${path}`];
   return async (host) => {
-    await host.promoteMember(BigInt(promoted));
+    await host.promoteMember(BigInt(memberId));
     return "";
   };
 }
@@ -93,7 +93,7 @@ function findHandler(method: string, path: string): Handler | undefined {
 export async function handlePeerRequest(
   request: IncomingMessage,
   response: ServerResponse,
-  host: PeerHost,
+  host: PeerHandler,
 ): Promise<void> {
   const path = (request.url ?? "/").split("?")[0] ?? "/";
   const handler = findHandler(request.method ?? "GET", path);

@@ -5,9 +5,9 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock, Log, Timer } from "../env/env.ts";
-import type { PeerHost } from "../member/ports.ts";
+import type { PeerHandler } from "../member/ports.ts";
 import { isReleaseBefore } from "../lib/version.ts";
-import { trackRequest, usageOf } from "../rpc/connection-limit.ts";
+import { trackRequest, getConnectionUsage } from "../rpc/connection-limit.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import {
   clusterHeaders,
@@ -31,12 +31,12 @@ import {
 } from "./protocol.ts";
 import { PeerRejectionLog } from "./peer-rejection-log.ts";
 import { handlePeerRequest } from "./server-routes.ts";
-import { leaderPriorityOf, peerUrlsOf, releaseOf } from "./peer-headers.ts";
+import { parseLeaderPriority, parsePeerUrls, parseRelease } from "./peer-headers.ts";
 import type { PeerTransport } from "./transport.ts";
 
 export interface PeerServerOptions {
   readonly identity: PeerIdentity;
-  readonly host: PeerHost;
+  readonly host: PeerHandler;
   readonly transport: PeerTransport;
   readonly log: Log;
   /** An incoming stream is considered dead if nothing is received for this long. */
@@ -67,7 +67,7 @@ function streamRejectionStatus(
   const hasClusterId = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
   const isMember = hasClusterId && parseHex(request.headers[HEADERS.from]) !== undefined;
   if (request.headers.upgrade !== STREAM_PROTOCOL || !isMember) return STATUS_MISMATCH;
-  const isTooOld = isReleaseBefore(releaseOf(request), options.host.neededRelease);
+  const isTooOld = isReleaseBefore(parseRelease(request), options.host.neededRelease);
   return rejectionStatus(request, options) ?? (isTooOld ? STATUS_TOO_OLD : undefined);
 }
 
@@ -92,17 +92,17 @@ function acceptStream(
   if (from === undefined || status !== undefined) {
     const { identity, host, rejections } = options;
     rejections.add(request, status ?? STATUS_MISMATCH);
-    if (status === STATUS_TOO_OLD) options.transport.recordRejection(from!, releaseOf(request));
+    if (status === STATUS_TOO_OLD) options.transport.recordRejection(from!, parseRelease(request));
     const fields = { ...clusterHeaders(identity), [HEADERS.neededVersion]: host.neededRelease };
     return rejectUpgrade(socket, status ?? STATUS_MISMATCH, fields);
   }
   socket.write(
     `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${STREAM_PROTOCOL}\r\n\r\n`,
   );
-  usageOf(socket).isEssential = true;
-  options.transport.incomingOpened(from, peerUrlsOf(request), socket);
-  options.transport.recordRelease(from, releaseOf(request));
-  options.transport.recordLeaderPriority(from, leaderPriorityOf(request));
+  getConnectionUsage(socket).isEssential = true;
+  options.transport.addIncoming(from, parsePeerUrls(request), socket);
+  options.transport.recordRelease(from, parseRelease(request));
+  options.transport.recordLeaderPriority(from, parseLeaderPriority(request));
   readIncomingStream(socket, head, {
     clock: options.clock,
     idleTimeoutMs: options.streamIdleTimeoutMs,
@@ -112,8 +112,8 @@ function acceptStream(
         messages.filter((each) => each.from === from),
         parseHex(request.headers[HEADERS.originId]),
       ),
-    onEnd: (reason) => {
-      options.transport.incomingClosed(from, socket);
+    onClose: (reason) => {
+      options.transport.removeIncoming(from, socket);
       if (reason !== "") {
         options.log.warn("peer stream closed", { "remote-peer-id": formatHex(from), reason });
       }

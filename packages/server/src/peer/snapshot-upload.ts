@@ -14,27 +14,27 @@ export interface SnapshotUpload {
 /** Reads the message; the caller reads the chunks. */
 export async function readSnapshotUpload(body: AsyncIterable<Buffer>): Promise<SnapshotUpload> {
   const source = body[Symbol.asyncIterator]();
-  let read = Buffer.alloc(0);
+  let buffered = Buffer.alloc(0);
   const readUntil = async (bytes: number): Promise<void> => {
-    while (read.length < bytes) {
+    while (buffered.length < bytes) {
       const { done, value } = await source.next();
       if (done === true) {
         throw new Error("snapshot upload ended before its Raft message was complete");
       }
-      read = Buffer.concat([read, value]);
+      buffered = Buffer.concat([buffered, value]);
     }
   };
   await readUntil(HEADER_BYTES);
-  const length = read.readUInt32LE(0);
+  const length = buffered.readUInt32LE(0);
   if (length > SNAPSHOT_MESSAGE_BYTES_MAX) {
     throw new RangeError(`snapshot message of ${length} bytes exceeds the limit`);
   }
   await readUntil(HEADER_BYTES + length);
-  const message = decodeMessage(read.subarray(HEADER_BYTES, HEADER_BYTES + length));
-  return { message, chunks: remainder(read.subarray(HEADER_BYTES + length), source) };
+  const message = decodeMessage(buffered.subarray(HEADER_BYTES, HEADER_BYTES + length));
+  return { message, chunks: remainingChunks(buffered.subarray(HEADER_BYTES + length), source) };
 }
 
-async function* remainder(first: Buffer, source: AsyncIterator<Buffer>): AsyncIterable<Uint8Array> {
+async function* remainingChunks(first: Buffer, source: AsyncIterator<Buffer>): AsyncIterable<Uint8Array> {
   if (first.length > 0) yield first;
   for (let next = await source.next(); next.done !== true; next = await source.next()) {
     yield next.value;

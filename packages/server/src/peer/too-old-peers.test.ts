@@ -5,7 +5,7 @@ import { KVORUM_VERSION } from "../lib/version.ts";
 import { createMessage } from "../raft/messages.ts";
 import { sendRaw, fastClock, startPeer, streamRequest } from "./testing/peer-fixture.ts";
 
-const FUTURE = "999.0.0";
+const FUTURE_RELEASE = "999.0.0";
 
 test("a member that reports no release is rejected once the log has entries that 0.1.0 ignores", async () => {
   const { port, host } = await startPeer({ id: 1n });
@@ -17,14 +17,14 @@ test("a member that reports no release is rejected once the log has entries that
 test("a member that is too old receives neither entries nor snapshots until it is upgraded", async () => {
   const leader = await startPeer({ id: 1n, clock: fastClock });
   const other = await startPeer({ id: 2n, clock: fastClock });
-  leader.host.neededRelease = FUTURE;
+  leader.host.neededRelease = FUTURE_RELEASE;
   leader.transport.addPeer(2n, [other.url]);
   other.transport.addPeer(1n, [leader.url]);
   const send = (type: "MsgApp" | "MsgHeartbeat"): boolean => {
     const message = Object.assign(createMessage(type, 2n), { from: 1n, term: 1 });
     return leader.transport.send([message]).length === 0;
   };
-  const until = async (isDone: () => boolean): Promise<void> => {
+  const waitUntil = async (isDone: () => boolean): Promise<void> => {
     while (!isDone()) await new Promise(setImmediate);
   };
   const snapshot = (): Promise<void> =>
@@ -33,17 +33,17 @@ test("a member that is too old receives neither entries nor snapshots until it i
     yield await Promise.resolve(Buffer.from("all of it"));
   }
 
-  await until(() => send("MsgHeartbeat"));
+  await waitUntil(() => send("MsgHeartbeat"));
   assert.equal(send("MsgApp"), false);
-  await until(() => leader.transport.rejectedMembers.length > 0);
+  await waitUntil(() => leader.transport.rejectedMembers.length > 0);
   assert.deepEqual(leader.transport.rejectedMembers, [
-    { id: "2", release: KVORUM_VERSION, needed: FUTURE },
+    { id: "2", release: KVORUM_VERSION, needed: FUTURE_RELEASE },
   ]);
   await assert.rejects(snapshot(), /the peer's release is too old/);
 
   // To the leader, this looks the same as an upgrade of the other member.
   leader.host.neededRelease = KVORUM_VERSION;
-  await until(() => send("MsgApp"));
+  await waitUntil(() => send("MsgApp"));
   assert.deepEqual(leader.transport.rejectedMembers, []);
   await snapshot();
   assert.equal(await other.host.snapshots.next(), "all of it");

@@ -1,5 +1,5 @@
 /** Traffic statistics for one peer, used for metrics. */
-import { counter, type Family, gauge, histogram, labels } from "../metrics/family.ts";
+import { counter, type MetricFamily, gauge, histogram, labels } from "../metrics/family.ts";
 import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
 import { formatHex } from "./identity.ts";
 
@@ -29,13 +29,13 @@ export interface PeerTraffic {
   readonly receivedBytes: number;
 }
 
-export function trafficMetrics(localId: bigint, peers: readonly PeerTraffic[]): Family[] {
+export function trafficMetrics(localId: bigint, peers: readonly PeerTraffic[]): MetricFamily[] {
   const Local = formatHex(localId);
-  const between = (read: (traffic: Traffic) => number) =>
+  const byLocalAndRemote = (read: (traffic: Traffic) => number) =>
     peers.map(
       ({ id, traffic }) => [labels({ Local, Remote: formatHex(id) }), read(traffic)] as const,
     );
-  const to = <T>(read: (traffic: Traffic) => T) =>
+  const byRecipient = <T>(read: (traffic: Traffic) => T) =>
     peers.map(({ id, traffic }) => [labels({ To: formatHex(id) }), read(traffic)] as const);
   const received = peers.map(
     ({ id, traffic, receivedBytes }) =>
@@ -45,17 +45,17 @@ export function trafficMetrics(localId: bigint, peers: readonly PeerTraffic[]): 
     gauge(
       "etcd_network_active_peers",
       "Whether the stream to a peer is active: 1 if it is, 0 otherwise.",
-      between(({ isActive }) => Number(isActive)),
+      byLocalAndRemote(({ isActive }) => Number(isActive)),
     ),
     counter(
       "etcd_network_disconnected_peers_total",
       "The total number of times the stream to a peer was disconnected.",
-      between(({ disconnects }) => disconnects),
+      byLocalAndRemote(({ disconnects }) => disconnects),
     ),
     counter(
       "etcd_network_peer_sent_bytes_total",
       "The total number of bytes of Raft messages sent to a peer, excluding snapshots.",
-      to(({ sentBytes }) => sentBytes),
+      byRecipient(({ sentBytes }) => sentBytes),
     ),
     counter(
       "etcd_network_peer_received_bytes_total",
@@ -65,12 +65,12 @@ export function trafficMetrics(localId: bigint, peers: readonly PeerTraffic[]): 
     counter(
       "etcd_network_peer_sent_failures_total",
       "The total number of Raft messages dropped because the peer was unreachable.",
-      to(({ unsent }) => unsent),
+      byRecipient(({ unsent }) => unsent),
     ),
     histogram(
       "etcd_network_peer_round_trip_time_seconds",
       "Round-trip time of link heartbeats, which are sent to each peer every second.",
-      to(({ roundTripSeconds }) => roundTripSeconds),
+      byRecipient(({ roundTripSeconds }) => roundTripSeconds),
     ),
   ];
 }

@@ -16,7 +16,7 @@ import {
 } from "./protocol.ts";
 import {
   AsyncQueue,
-  CLUSTER,
+  CLUSTER_ID,
   sendRaw,
   fastClock,
   type PeerFixture,
@@ -43,25 +43,25 @@ async function sendWhenUp({ transport }: PeerFixture, message: Message): Promise
 async function sendUntilReceived(
   one: PeerFixture,
   message: Message,
-  at: PeerFixture,
+  receiver: PeerFixture,
 ): Promise<Message> {
-  let heard: Message | undefined;
-  const arrival = at.host.messages.next().then((arrived) => (heard = arrived));
-  while (heard === undefined) {
+  let received: Message | undefined;
+  const arrival = receiver.host.messages.next().then((arrived) => (received = arrived));
+  while (received === undefined) {
     one.transport.send([message]);
     await new Promise((resolve) => setImmediate(resolve));
   }
   return arrival;
 }
 
-async function pair(): Promise<[PeerFixture, PeerFixture]> {
+async function startPair(): Promise<[PeerFixture, PeerFixture]> {
   const [one, two] = [await startPeer({ id: 1n }), await startPeer({ id: 2n })];
   one.transport.addPeer(2n, [two.url]);
   return [one, two];
 }
 
 test("messages arrive in order, and an unknown member is reached at its advertised URLs", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   await sendWhenUp(one, heartbeat(1n, 2n));
   one.transport.send([{ ...heartbeat(1n, 2n), commit: 1 }]);
   assert.equal((await two.host.messages.next()).commit, 0);
@@ -76,7 +76,7 @@ test("messages arrive in order, and an unknown member is reached at its advertis
 });
 
 test("an unknown member is dropped when it disconnects", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   await sendWhenUp(one, heartbeat(1n, 2n));
   await two.host.messages.next();
   await one.close();
@@ -87,14 +87,14 @@ test("an unknown member is dropped when it disconnects", async () => {
 });
 
 test("messages that claim to be from another member are dropped", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   await sendWhenUp(one, heartbeat(3n, 2n));
   one.transport.send([{ ...heartbeat(1n, 2n), commit: 7 }]);
   assert.equal((await two.host.messages.next()).commit, 7);
 });
 
 test("a removed member is notified of its removal when it dials", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   two.host.removed.add(1n);
   two.transport.removePeer(1n);
   assert.equal(await one.host.removals.next(), 2n);
@@ -114,7 +114,7 @@ test("clusters with the same ID are told apart even if one gets its origin ID la
   one.transport.addPeer(2n, [two.url]);
   await sendWhenUp(one, heartbeat(1n, 2n));
   one.host.originId = 0xbn;
-  assert.deepEqual(await one.host.mismatches.next(), { id: 2n, clusterId: CLUSTER });
+  assert.deepEqual(await one.host.mismatches.next(), { id: 2n, clusterId: CLUSTER_ID });
   assert.equal(one.transport.send([heartbeat(1n, 2n)]).length, 1, "the stream must be closed");
   one.host.originId = 0xan;
   await sendWhenUp(one, heartbeat(1n, 2n));
@@ -147,14 +147,14 @@ test("a server outside the cluster cannot tell a member that it was removed", as
 });
 
 test("a peer whose URL changes is dialed at the new URL", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   await sendWhenUp(one, heartbeat(1n, 2n));
   await two.host.messages.next();
   await two.close();
   const moved = await startPeer({ id: 2n });
   one.transport.updatePeer(2n, [moved.url]);
-  const heard = await sendUntilReceived(one, { ...heartbeat(1n, 2n), commit: 5 }, moved);
-  assert.equal(heard.commit, 5);
+  const received = await sendUntilReceived(one, { ...heartbeat(1n, 2n), commit: 5 }, moved);
+  assert.equal(received.commit, 5);
 });
 
 test("an unresponsive connection is closed and redialed", async () => {
@@ -228,7 +228,7 @@ test("metrics report each peer's traffic and round-trip time", async () => {
 });
 
 test("snapshots are sent to any reachable URL, and only to the intended member", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   one.transport.updatePeer(2n, ["http://127.0.0.1:1", two.url]);
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield Buffer.from("all ");
@@ -245,20 +245,20 @@ test("snapshots are sent to any reachable URL, and only to the intended member",
 });
 
 test("a snapshot chunk is fully sent before the next one is requested", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   const chunk = Buffer.alloc(256 * 1024);
   const letters = Array.from({ length: 78 }, (_none, i) => String.fromCharCode(65 + (i % 26)));
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (const letter of letters) yield await Promise.resolve(chunk.fill(letter));
   }
   await one.transport.sendSnapshot(createMessage("MsgSnap", 2n), chunks());
-  const whole = await two.host.snapshots.next();
-  assert.ok(whole === letters.map((letter) => letter.repeat(chunk.length)).join(""));
+  const snapshot = await two.host.snapshots.next();
+  assert.ok(snapshot === letters.map((letter) => letter.repeat(chunk.length)).join(""));
 });
 
 test("a snapshot that fails at its source or is rejected is aborted on both sides", async () => {
-  const [one, two] = await pair();
-  let ended = 0;
+  const [one, two] = await startPair();
+  let cleanups = 0;
   async function* failing(): AsyncGenerator<Uint8Array> {
     yield await Promise.resolve(Buffer.from("some of it"));
     throw new Error("the store is corrupt");
@@ -267,7 +267,7 @@ test("a snapshot that fails at its source or is rejected is aborted on both side
     try {
       for (;;) yield await Promise.resolve(Buffer.alloc(64 * 1024));
     } finally {
-      ended += 1;
+      cleanups += 1;
     }
   }
   const message = createMessage("MsgSnap", 2n);
@@ -275,14 +275,14 @@ test("a snapshot that fails at its source or is rejected is aborted on both side
   assert.equal(await two.host.snapshots.next(), "cut off");
   two.host.removed.add(1n);
   await assert.rejects(one.transport.sendSnapshot(message, endless()));
-  assert.equal(ended, 1);
+  assert.equal(cleanups, 1);
 });
 
 test("the receiver aborts a snapshot whose sender becomes unresponsive", async () => {
   const two = await startPeer({ id: 2n, idleTimeoutMs: 50 });
   const message = "\x01\0\0\0";
   const head =
-    `POST /raft/snapshot HTTP/1.1\r\nHost: x\r\nx-etcd-cluster-id: ${CLUSTER.toString(16)}\r\n` +
+    `POST /raft/snapshot HTTP/1.1\r\nHost: x\r\nx-etcd-cluster-id: ${CLUSTER_ID.toString(16)}\r\n` +
     `Content-Length: 100\r\n\r\n${message}`;
   await sendRaw(two.port, head).catch(() => "reset");
 });
@@ -300,11 +300,11 @@ test("a connection without a complete request is closed", async () => {
 });
 
 test("malformed data closes only its own connection", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   await sendWhenUp(one, heartbeat(1n, 2n));
   const upgrade =
     `GET /raft/stream HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: ${STREAM_PROTOCOL}\r\n` +
-    `x-server-from: 1\r\nx-etcd-cluster-id: ${CLUSTER.toString(16)}\r\n\r\n`;
+    `x-server-from: 1\r\nx-etcd-cluster-id: ${CLUSTER_ID.toString(16)}\r\n\r\n`;
   const frame = (bytes: string): string =>
     Buffer.from(frameHeader(bytes.length)).toString("latin1") + bytes;
   for (const garbage of ["\xff\xff\xff\xff", frame("\xff\xff\xff"), frame("\0\0")]) {
@@ -319,7 +319,7 @@ test("malformed data closes only its own connection", async () => {
 });
 
 test("peers serve each other's requests, and errors keep their message", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   const peer = one.transport.peer(2n);
   assert.equal(await peer?.leaseRenew(17n), 17);
   assert.equal(await peer?.hasFreeSpace(), true);
@@ -332,7 +332,7 @@ test("peers serve each other's requests, and errors keep their message", async (
 });
 
 test("only members can fetch or erase history", async () => {
-  const [one, two] = await pair();
+  const [one, two] = await startPair();
   const peer = one.transport.peer(2n)!;
   const step = { phase: "erase", index: 1, compactRevision: 0, force: true } as const;
   two.host.members = () => [];
@@ -345,7 +345,7 @@ test("only members can fetch or erase history", async () => {
 
 test("a connected peer's release is tracked, and defaults to the first release", async () => {
   const one = await startPeer({ id: 1n });
-  const releaseOf = async (...version: string[]): Promise<string | undefined> => {
+  const connectWithRelease = async (...version: string[]): Promise<string | undefined> => {
     const socket = connect(one.port, "127.0.0.1");
     socket.write(streamRequest(...version.map((text) => `${HEADERS.version}: ${text}`)));
     assert.match(String((await once(socket, "data"))[0]), /^HTTP\/1\.1 101 /);
@@ -354,8 +354,8 @@ test("a connected peer's release is tracked, and defaults to the first release",
     while (one.transport.release(2n) !== undefined) await new Promise(setImmediate);
     return release;
   };
-  assert.equal(await releaseOf("999.0.0"), "999.0.0");
-  assert.equal(await releaseOf(), FIRST_VERSION);
-  assert.equal(await releaseOf('x"} 1'), FIRST_VERSION);
+  assert.equal(await connectWithRelease("999.0.0"), "999.0.0");
+  assert.equal(await connectWithRelease(), FIRST_VERSION);
+  assert.equal(await connectWithRelease('x"} 1'), FIRST_VERSION);
   await one.close();
 });

@@ -2,9 +2,9 @@
 import type { Socket } from "node:net";
 import type { RejectedMember } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
-import type { PeerHost, PeerRequests, Transport } from "../member/ports.ts";
+import type { PeerHandler, PeerRequests, Transport } from "../member/ports.ts";
 import { encodeMessage } from "../raft/codec.ts";
-import type { Family } from "../metrics/family.ts";
+import type { MetricFamily } from "../metrics/family.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import { frameHeader } from "./framing.ts";
@@ -30,16 +30,16 @@ export interface PeerTransportOptions {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
   /** This member's peer URLs, sent to peers that may not know it yet. */
-  readonly ownUrls: readonly string[];
+  readonly localUrls: readonly string[];
   /** Our `--leader-priority`, advertised to all peers. Defaults to 0. */
   readonly leaderPriority?: number;
   /** Timeout for requests to a peer, other than snapshot uploads. */
   readonly requestTimeoutMs: number;
   /** An outgoing stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
-  readonly receiver: Pick<PeerHost, "reportUnreachable" | "neededRelease">;
+  readonly receiver: Pick<PeerHandler, "reportUnreachable" | "neededRelease">;
   /** Called when a peer reports that this member was removed from the cluster. */
-  readonly onRemoved: (by: NodeId) => void;
+  readonly onRemoved: (reporter: NodeId) => void;
   /** Called when a member of a different cluster responds at the URL of peer `id`. */
   readonly onClusterMismatch: (id: NodeId, clusterId: bigint) => void;
 }
@@ -65,9 +65,9 @@ export class PeerTransport implements Transport {
 
   send(messages: Message[]): Message[] {
     const unsent: Message[] = [];
-    for (const [to, all] of groupByReceiver(messages)) {
-      const withheld = this.#supportsLog(to) ? [] : all.filter(({ type }) => type === "MsgApp");
-      const sendable = withheld.length === 0 ? all : all.filter(({ type }) => type !== "MsgApp");
+    for (const [to, batch] of groupByRecipient(messages)) {
+      const withheld = this.#supportsLog(to) ? [] : batch.filter(({ type }) => type === "MsgApp");
+      const sendable = withheld.length === 0 ? batch : batch.filter(({ type }) => type !== "MsgApp");
       unsent.push(...withheld);
       if (this.#peers.get(to)?.send(sendable) !== true) unsent.push(...sendable);
     }
@@ -95,12 +95,12 @@ export class PeerTransport implements Transport {
   addPeer(id: NodeId, peerURLs: readonly string[]): void {
     this.#unknownPeers.delete(id);
     if (this.#peers.has(id)) return this.updatePeer(id, peerURLs);
-    const { dialer, env, identity, ownUrls, receiver, onRemoved } = this.#options;
+    const { dialer, env, identity, localUrls, receiver, onRemoved } = this.#options;
     const { leaderPriority = 0, requestTimeoutMs, streamIdleTimeoutMs } = this.#options;
     const peer = new Peer(id, peerURLs, {
       dialer,
       identity,
-      ownUrls,
+      localUrls,
       leaderPriority,
       requestTimeoutMs,
       streamIdleTimeoutMs,
@@ -134,8 +134,8 @@ export class PeerTransport implements Transport {
    * stale, and the member may be the leader that has to catch us up, so we connect to the URLs that it
    * advertises.
    */
-  incomingOpened(id: NodeId, urls: readonly string[], socket: Socket): void {
-    this.#incoming.opened(id, socket);
+  addIncoming(id: NodeId, urls: readonly string[], socket: Socket): void {
+    this.#incoming.add(id, socket);
     const isUnknown = !this.#peers.has(id) && id !== this.#options.identity.memberId;
     if (!isUnknown || urls.length === 0 || this.#unknownPeers.size >= UNKNOWN_PEERS_MAX) return;
     this.addPeer(id, urls);
@@ -167,8 +167,8 @@ export class PeerTransport implements Transport {
     return this.activeSince(id) === undefined ? undefined : this.#releases.get(id);
   }
 
-  incomingClosed(id: NodeId, socket: Socket): void {
-    this.#incoming.closed(id, socket);
+  removeIncoming(id: NodeId, socket: Socket): void {
+    this.#incoming.remove(id, socket);
     const traffic = this.#peers.get(id)?.traffic;
     if (traffic !== undefined) traffic.receivedBytes += socket.bytesRead;
     const isDisconnected = this.#incoming.activeSince(id) === undefined;
@@ -183,7 +183,7 @@ export class PeerTransport implements Transport {
     return [...this.#peers.values()].map(({ id, traffic }) => ({ id, traffic }));
   }
 
-  metrics(): Family[] {
+  metrics(): MetricFamily[] {
     const peers = [...this.#peers.values()].map(({ id, traffic }) => {
       return { id, traffic, receivedBytes: this.#incoming.receivedBytes(id) };
     });
@@ -222,7 +222,7 @@ export class PeerTransport implements Transport {
   }
 }
 
-function groupByReceiver(messages: Message[]): Map<NodeId, Message[]> {
+function groupByRecipient(messages: Message[]): Map<NodeId, Message[]> {
   const groups = new Map<NodeId, Message[]>();
   for (const message of messages) {
     const group = groups.get(message.to);

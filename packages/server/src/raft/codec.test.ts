@@ -30,16 +30,16 @@ import {
 } from "./testing/arbitraries.ts";
 
 /** Returns a plain copy that compares equal for equal contents, regardless of the byte array or object type. */
-function canonical(value: unknown): unknown {
+function canonicalize(value: unknown): unknown {
   if (value instanceof Uint8Array) return [...value];
-  if (Array.isArray(value)) return value.map(canonical);
+  if (Array.isArray(value)) return value.map(canonicalize);
   if (typeof value === "object" && value !== null) {
-    return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, canonical(part)]));
+    return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, canonicalize(part)]));
   }
   return value;
 }
 
-function roundTrips<T>(
+function testRoundTrip<T>(
   name: string,
   values: fc.Arbitrary<T>,
   encode: (value: T) => Uint8Array,
@@ -48,16 +48,16 @@ function roundTrips<T>(
   test(`${name} round-trips through encoding`, () => {
     fc.assert(
       fc.property(values, (value) => {
-        assert.deepEqual(canonical(decode(encode(value))), canonical(value));
+        assert.deepEqual(canonicalize(decode(encode(value))), canonicalize(value));
       }),
     );
   });
 
   test(`${name} that is truncated or has trailing bytes is rejected`, () => {
     fc.assert(
-      fc.property(values, fc.nat(), (value, at) => {
+      fc.property(values, fc.nat(), (value, offset) => {
         const bytes = encode(value);
-        assert.throws(() => decode(bytes.subarray(0, at % bytes.length)), CodecError);
+        assert.throws(() => decode(bytes.subarray(0, offset % bytes.length)), CodecError);
         assert.throws(() => decode(Buffer.concat([bytes, Buffer.of(0)])), CodecError);
       }),
     );
@@ -65,9 +65,9 @@ function roundTrips<T>(
 
   test(`decoding random bytes as ${name} yields a value or a CodecError`, () => {
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 64 }), (noise) => {
+      fc.property(fc.uint8Array({ maxLength: 64 }), (input) => {
         try {
-          decode(noise);
+          decode(input);
         } catch (error) {
           assert.ok(error instanceof CodecError, String(error));
         }
@@ -78,9 +78,9 @@ function roundTrips<T>(
 
   test(`${name} with one byte flipped yields a value or a CodecError`, () => {
     fc.assert(
-      fc.property(values, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, at, mask) => {
+      fc.property(values, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, offset, mask) => {
         const bytes = Buffer.from(encode(value));
-        bytes[at % bytes.length]! ^= mask;
+        bytes[offset % bytes.length]! ^= mask;
         try {
           decode(bytes);
         } catch (error) {
@@ -91,18 +91,18 @@ function roundTrips<T>(
   });
 }
 
-roundTrips("an entry", entries, encodeEntry, decodeEntry);
-roundTrips("a hard state", hardStates, encodeHardState, decodeHardState);
-roundTrips("a ConfState", confStates, encodeConfState, decodeConfState);
-roundTrips("snapshot metadata", snapshotMetadata, encodeSnapshotMetadata, decodeSnapshotMetadata);
-roundTrips("a message", peerMessages, encodeMessage, decodeMessage);
+testRoundTrip("an entry", entries, encodeEntry, decodeEntry);
+testRoundTrip("a hard state", hardStates, encodeHardState, decodeHardState);
+testRoundTrip("a ConfState", confStates, encodeConfState, decodeConfState);
+testRoundTrip("snapshot metadata", snapshotMetadata, encodeSnapshotMetadata, decodeSnapshotMetadata);
+testRoundTrip("a message", peerMessages, encodeMessage, decodeMessage);
 
 test("a membership change round-trips through an entry", () => {
   fc.assert(
     fc.property(confChanges, (change) => {
       const { type, data } = encodeConfChange(change);
       const decoded = decodeConfChange({ term: 1, index: 1, type, data });
-      assert.deepEqual(canonical(decoded), canonical(change));
+      assert.deepEqual(canonicalize(decoded), canonicalize(change));
     }),
   );
 });

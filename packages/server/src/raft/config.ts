@@ -129,6 +129,6 @@ function validate(config: ResolvedConfig): void {
     config.checkQuorum, "CheckQuorum must be enabled when ReadOnlyOption is ReadOnlyLeaseBased");
 }
 
-function require(condition: boolean, text: string): void {
-  if (!condition) throw new RaftError("ErrInvalidConfig", text);
+function require(condition: boolean, message: string): void {
+  if (!condition) throw new RaftError("ErrInvalidConfig", message);
 }

@@ -14,7 +14,7 @@ export type RaftErrorCode =
   | "ErrStepPeerNotFound"
   | "ErrInvalidConfig";
 
-const TEXTS: Record<RaftErrorCode, string> = {
+const MESSAGES: Record<RaftErrorCode, string> = {
   ErrProposalDropped: "raft proposal dropped",
   ErrCompacted: "requested index is unavailable due to compaction",
   ErrUnavailable: "requested entry at index is unavailable",
@@ -33,7 +33,7 @@ export class RaftError extends Error {
   override readonly name = "RaftError";
   readonly code: RaftErrorCode;
 
-  constructor(code: RaftErrorCode, message: string = TEXTS[code]) {
+  constructor(code: RaftErrorCode, message: string = MESSAGES[code]) {
     super(message);
     this.code = code;
   }

@@ -4,7 +4,7 @@ import { InvariantError } from "../lib/assert.ts";
 import { type RaftErrorCode, isRaftError } from "./errors.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { createConfState, EMPTY_BYTES, NO_LIMIT } from "./messages.ts";
-import { entriesOf } from "./testing/direct.ts";
+import { makeEntries } from "./testing/direct.ts";
 
 function hasErrorCode(code: RaftErrorCode): (error: unknown) => boolean {
   return (error) => isRaftError(error, code);
@@ -15,11 +15,11 @@ function createStorage(): MemoryStorage {
   const storage = new MemoryStorage();
   const metadata = { index: 3, term: 3, confState: { ...createConfState(), voters: [1n] } };
   storage.applySnapshot({ metadata, data: EMPTY_BYTES });
-  storage.append(entriesOf(4, [4, 5, 6]));
+  storage.append(makeEntries(4, [4, 5, 6]));
   return storage;
 }
 
-function termsOf(storage: MemoryStorage): number[] {
+function getTerms(storage: MemoryStorage): number[] {
   const entries = storage.entries(storage.firstIndex(), storage.lastIndex() + 1, NO_LIMIT);
   return entries.map(({ term }) => term);
 }
@@ -59,16 +59,16 @@ test("an append discards everything from its first index on", () => {
   ];
   for (const { at, terms, expected } of cases) {
     const storage = createStorage();
-    storage.append(entriesOf(at, terms));
-    assert.deepEqual(termsOf(storage), expected, `at ${at}`);
+    storage.append(makeEntries(at, terms));
+    assert.deepEqual(getTerms(storage), expected, `at ${at}`);
   }
-  assert.throws(() => createStorage().append(entriesOf(8, [8])), InvariantError);
+  assert.throws(() => createStorage().append(makeEntries(8, [8])), InvariantError);
 });
 
 test("returned arrays are unaffected by later changes to the log", () => {
   const storage = createStorage();
   const before = storage.entries(4, 7, NO_LIMIT);
-  storage.append(entriesOf(5, [9, 9]));
+  storage.append(makeEntries(5, [9, 9]));
   storage.compact(5);
   assert.deepEqual(
     before.map(({ term }) => term),
@@ -79,7 +79,7 @@ test("returned arrays are unaffected by later changes to the log", () => {
 test("compaction retains the term of the last compacted entry", () => {
   const storage = createStorage();
   storage.compact(5);
-  assert.deepEqual([storage.firstIndex(), storage.term(5), termsOf(storage)], [6, 5, [6]]);
+  assert.deepEqual([storage.firstIndex(), storage.term(5), getTerms(storage)], [6, 5, [6]]);
   assert.throws(() => storage.compact(5), hasErrorCode("ErrCompacted"));
   assert.throws(() => storage.compact(7), InvariantError);
 });
@@ -88,9 +88,9 @@ test("a snapshot must be within the log and newer than the previous one", () => 
   const storage = createStorage();
   const { metadata } = storage.createSnapshot(5, undefined, Buffer.from("x"));
   assert.deepEqual([metadata.index, metadata.term, metadata.confState.voters], [5, 5, [1n]]);
-  assert.deepEqual(termsOf(storage), [4, 5, 6], "the log is unchanged");
-  const old = hasErrorCode("ErrSnapOutOfDate");
-  assert.throws(() => storage.createSnapshot(5, undefined, EMPTY_BYTES), old);
-  assert.throws(() => storage.applySnapshot({ metadata, data: EMPTY_BYTES }), old);
+  assert.deepEqual(getTerms(storage), [4, 5, 6], "the log is unchanged");
+  const isOutOfDate = hasErrorCode("ErrSnapOutOfDate");
+  assert.throws(() => storage.createSnapshot(5, undefined, EMPTY_BYTES), isOutOfDate);
+  assert.throws(() => storage.applySnapshot({ metadata, data: EMPTY_BYTES }), isOutOfDate);
   assert.throws(() => storage.createSnapshot(9, undefined, EMPTY_BYTES), InvariantError);
 });

@@ -110,9 +110,9 @@ export class MemoryStorage implements LogStorage {
       fail(`compact ${index} is out of bound lastindex(${this.lastIndex()})`);
     }
     const term = this.term(index);
-    const kept = this.#entries.slice(index - offset);
-    kept[0] = placeholder(index, term);
-    this.#entries = kept;
+    const retained = this.#entries.slice(index - offset);
+    retained[0] = placeholder(index, term);
+    this.#entries = retained;
   }
 
   /**
@@ -124,12 +124,12 @@ export class MemoryStorage implements LogStorage {
     if (first === undefined) return;
     const offset = this.#offset();
     const skipped = Math.max(0, offset + 1 - first.index);
-    const at = first.index + skipped - offset;
-    if (at > this.#entries.length) {
+    const position = first.index + skipped - offset;
+    if (position > this.#entries.length) {
       fail(`missing log entry [last: ${this.lastIndex()}, append at: ${first.index}]`);
     }
     if (skipped >= entries.length) return;
-    this.#entries.length = at;
+    this.#entries.length = position;
     for (let i = skipped; i < entries.length; i++) {
       this.#entries.push(entries[i]!);
     }

@@ -4,16 +4,16 @@ import { test } from "node:test";
 import { InvariantError } from "../lib/assert.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { createMessage, type Message } from "./messages.ts";
-import { drain, entriesOf, exchange, logTerms, messageFrom } from "./testing/direct.ts";
+import { drain, makeEntries, exchange, logTerms, messageFrom } from "./testing/direct.ts";
 import {
-  leadOf,
+  getLeaderId,
   type Member,
   restartMember,
   startMember,
   TestCluster,
 } from "./testing/test-cluster.ts";
 
-const THREE = {
+const THREE_VOTERS = {
   voters: [1n, 2n, 3n],
   learners: [],
   votersOutgoing: [],
@@ -28,15 +28,15 @@ const THREE = {
 function memberWithLog(terms: readonly number[], term = terms.at(-1) ?? 1): Member {
   const storage = new MemoryStorage();
   storage.applySnapshot({
-    metadata: { index: 1, term: 1, confState: THREE },
+    metadata: { index: 1, term: 1, confState: THREE_VOTERS },
     data: new Uint8Array(0),
   });
-  storage.append(entriesOf(2, terms));
+  storage.append(makeEntries(2, terms));
   storage.setHardState({ term, vote: 0n, commit: 1 });
   return restartMember(1n, storage);
 }
 
-function typesOf(messages: readonly Message[]): string[] {
+function formatMessages(messages: readonly Message[]): string[] {
   return messages.map(({ type, to }) => `${type} to ${to}`).sort();
 }
 
@@ -60,7 +60,7 @@ test("§5.1: requests from an earlier term change nothing", () => {
   const member = memberWithLog([1, 2], 5);
   exchange(
     member,
-    messageFrom(2, "MsgApp", 4, { index: 3, logTerm: 2, entries: entriesOf(4, [4]) }),
+    messageFrom(2, "MsgApp", 4, { index: 3, logTerm: 2, entries: makeEntries(4, [4]) }),
   );
   exchange(member, messageFrom(2, "MsgVote", 4, { index: 9, logTerm: 4 }));
   const { term, vote, lead } = member.raw.basicStatus();
@@ -69,22 +69,22 @@ test("§5.1: requests from an earlier term change nothing", () => {
 });
 
 test("§5.2: a follower starts an election after a timeout, but not while it receives heartbeats", () => {
-  const silent = startMember(1n, THREE);
+  const withoutLeader = startMember(1n, THREE_VOTERS);
   for (let i = 0; i < 20; i++) {
-    silent.raw.tick();
+    withoutLeader.raw.tick();
   }
-  assert.deepEqual(typesOf(drain(silent)), ["MsgVote to 2", "MsgVote to 3"]);
+  assert.deepEqual(formatMessages(drain(withoutLeader)), ["MsgVote to 2", "MsgVote to 3"]);
 
-  const heard = startMember(1n, THREE);
+  const withLeader = startMember(1n, THREE_VOTERS);
   for (let i = 0; i < 100; i++) {
-    heard.raw.tick();
-    exchange(heard, messageFrom(2, "MsgHeartbeat", 1));
+    withLeader.raw.tick();
+    exchange(withLeader, messageFrom(2, "MsgHeartbeat", 1));
   }
-  assert.equal(heard.raw.basicStatus().raftState, "StateFollower");
+  assert.equal(withLeader.raw.basicStatus().raftState, "StateFollower");
 });
 
 test("§5.2: a candidate enters the next term and votes for itself", () => {
-  const member = startMember(1n, THREE);
+  const member = startMember(1n, THREE_VOTERS);
   member.raw.campaign();
   drain(member);
   const { term, vote, raftState } = member.raw.basicStatus();
@@ -101,7 +101,7 @@ test("§5.2: a candidate becomes leader on a majority of votes, and follower on 
     { votes: { 2: true, 3: false, 4: false, 5: true }, state: "StateLeader" },
   ];
   for (const { votes, state } of cases) {
-    const member = startMember(1n, { ...THREE, voters: [1n, 2n, 3n, 4n, 5n] });
+    const member = startMember(1n, { ...THREE_VOTERS, voters: [1n, 2n, 3n, 4n, 5n] });
     member.raw.campaign();
     drain(member);
     for (const [from, granted] of Object.entries(votes)) {
@@ -112,18 +112,18 @@ test("§5.2: a candidate becomes leader on a majority of votes, and follower on 
 });
 
 test("§5.2: a member votes once per term, and repeats its vote on a duplicate request", () => {
-  const member = startMember(1n, THREE);
-  const ask = (from: number): boolean[] =>
+  const member = startMember(1n, THREE_VOTERS);
+  const requestVote = (from: number): boolean[] =>
     exchange(member, messageFrom(from, "MsgVote", 1, { index: 1, logTerm: 1 })).map(
       ({ reject }) => reject,
     );
-  assert.deepEqual(ask(2), [false]);
-  assert.deepEqual(ask(3), [true]);
-  assert.deepEqual(ask(2), [false]);
+  assert.deepEqual(requestVote(2), [false]);
+  assert.deepEqual(requestVote(3), [true]);
+  assert.deepEqual(requestVote(2), [false]);
 });
 
 test("§5.2: a vote survives a restart", () => {
-  const member = startMember(1n, THREE);
+  const member = startMember(1n, THREE_VOTERS);
   exchange(member, messageFrom(2, "MsgVote", 1, { index: 1, logTerm: 1 }));
   const restarted = restartMember(1n, member.storage);
   const [response] = exchange(restarted, messageFrom(3, "MsgVote", 1, { index: 1, logTerm: 1 }));
@@ -132,17 +132,17 @@ test("§5.2: a vote survives a restart", () => {
 
 test("§5.2: a candidate steps down for a leader of its term", () => {
   for (const type of ["MsgApp", "MsgHeartbeat"] as const) {
-    const member = startMember(1n, THREE);
+    const member = startMember(1n, THREE_VOTERS);
     member.raw.campaign();
     drain(member);
     exchange(member, messageFrom(2, type, 1, { index: 1, logTerm: 1 }));
     assert.equal(member.raw.basicStatus().raftState, "StateFollower");
-    assert.equal(leadOf(member), 2);
+    assert.equal(getLeaderId(member), 2);
   }
 });
 
 test("§5.2: election timeouts are randomized for each election", () => {
-  const member = startMember(1n, THREE);
+  const member = startMember(1n, THREE_VOTERS);
   const timeouts = new Set<number>();
   for (let i = 0; i < 200; i++) {
     member.raw.campaign();
@@ -196,7 +196,7 @@ test("§5.3: a conflicting tail is replaced, and a matching tail survives a dela
   ];
   for (const { prev, prevTerm, terms, expected } of cases) {
     const member = memberWithLog([1, 2]);
-    const entries = entriesOf(prev + 1, terms);
+    const entries = makeEntries(prev + 1, terms);
     exchange(member, messageFrom(2, "MsgApp", 5, { index: prev, logTerm: prevTerm, entries }));
     assert.deepEqual(logTerms(member), expected);
     const stored = member.storage.entries(2, member.storage.lastIndex() + 1, Infinity);
@@ -211,7 +211,7 @@ test("§5.3: a conflicting tail is replaced, and a matching tail survives a dela
 test("§5.3: a conflict with a committed entry is reported, never overwritten", () => {
   const member = memberWithLog([1, 2]);
   exchange(member, messageFrom(2, "MsgHeartbeat", 3, { commit: 3 }));
-  const entries = entriesOf(2, [1, 3]);
+  const entries = makeEntries(2, [1, 3]);
   // Entries below the commit index are not compared.
   exchange(member, messageFrom(2, "MsgApp", 3, { index: 1, logTerm: 1, entries }));
   assert.deepEqual(logTerms(member), [1, 2]);
@@ -311,10 +311,10 @@ test("a commit index beyond the log stops the member, because its log was lost",
 
 test("an append with non-consecutive entries is ignored", () => {
   const cases = [
-    entriesOf(9, [3]),
-    [...entriesOf(4, [3]), ...entriesOf(6, [3])],
-    entriesOf(4, [3, 2]),
-    entriesOf(4, [9]),
+    makeEntries(9, [3]),
+    [...makeEntries(4, [3]), ...makeEntries(6, [3])],
+    makeEntries(4, [3, 2]),
+    makeEntries(4, [9]),
   ];
   for (const entries of cases) {
     const member = memberWithLog([1, 2]);

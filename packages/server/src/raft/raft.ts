@@ -225,10 +225,10 @@ export class Raft {
     this.#reset(this.term);
     this.lead = this.id;
     this.state = "StateLeader";
-    const own = this.tracker.get(this.id);
-    assert(own !== undefined, `leader(${this.id}) is not in its configuration`);
-    own.becomeReplicate();
-    own.recentActive = true;
+    const selfProgress = this.tracker.get(this.id);
+    assert(selfProgress !== undefined, `leader(${this.id}) is not in its configuration`);
+    selfProgress.becomeReplicate();
+    selfProgress.recentActive = true;
     // The tail may hold a membership change. Waiting for the whole tail is cheaper than searching it.
     this.pendingConfIndex = this.log.lastIndex();
     const accepted = appendEntries(this, [
@@ -262,8 +262,8 @@ export class Raft {
 
   /** Reports whether this member can become leader: it is a voter and has no pending snapshot. */
   promotable(): boolean {
-    const own = this.tracker.get(this.id);
-    return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined;
+    const selfProgress = this.tracker.get(this.id);
+    return selfProgress !== undefined && !selfProgress.isLearner && this.log.unstable.snapshot === undefined;
   }
 
   /** Until this is true, `log.committed` may not cover everything that earlier terms committed. */

@@ -19,7 +19,7 @@ import { exchange, messageFrom } from "./testing/direct.ts";
 import { createPrng } from "./testing/prng.ts";
 import { type Member, startMember, TestCluster } from "./testing/test-cluster.ts";
 
-function confStateOf(...voters: bigint[]) {
+function makeConfState(...voters: bigint[]) {
   return { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 }
 
@@ -29,11 +29,11 @@ function hasErrorCode(code: RaftErrorCode): (error: unknown) => boolean {
 
 /** Starts a single-voter leader with no outstanding storage work. */
 function startAsyncLeader(): Member {
-  const member = startMember(1n, confStateOf(1n), { asyncStorageWrites: true });
+  const member = startMember(1n, makeConfState(1n), { asyncStorageWrites: true });
   member.raw.campaign();
   while (member.raw.hasReady()) {
     for (const message of member.raw.ready().messages) {
-      finish(member, message);
+      completeStorageWork(member, message);
     }
   }
   assert.equal(member.raw.basicStatus().raftState, "StateLeader");
@@ -41,17 +41,17 @@ function startAsyncLeader(): Member {
 }
 
 /** Performs a storage message's work and delivers its responses. */
-function finish({ raw, storage }: Member, message: Message): void {
+function completeStorageWork({ raw, storage }: Member, message: Message): void {
   if (message.to === LOCAL_APPEND_THREAD) storage.append(message.entries);
   for (const response of message.responses) {
     raw.step(response);
   }
 }
 
-function only(messages: readonly Message[], to: bigint): Message {
-  const found = messages.filter((message) => message.to === to);
-  assert.equal(found.length, 1);
-  return found[0]!;
+function singleMessageTo(messages: readonly Message[], to: bigint): Message {
+  const matches = messages.filter((message) => message.to === to);
+  assert.equal(matches.length, 1);
+  return matches[0]!;
 }
 
 test("an invalid configuration is rejected with a reason", () => {
@@ -72,22 +72,22 @@ test("an invalid configuration is rejected with a reason", () => {
     { maxInflightBytes: 10, maxSizePerMsg: 11 },
     { readOnlyOption: "ReadOnlyLeaseBased" as const },
   ];
-  for (const wrong of cases) {
-    const config = { ...valid, ...wrong };
+  for (const invalid of cases) {
+    const config = { ...valid, ...invalid };
     assert.throws(() => new RawNode(config), hasErrorCode("ErrInvalidConfig"));
   }
   assert.equal(new RawNode(valid).hasReady(), false);
 });
 
 test("peers may not send local messages", () => {
-  const { raw } = startMember(1n, confStateOf(1n, 2n));
+  const { raw } = startMember(1n, makeConfState(1n, 2n));
   for (const type of MESSAGE_TYPES.filter(isLocalMessage)) {
     assert.throws(() => raw.step(messageFrom(2, type, 1)), hasErrorCode("ErrStepLocalMsg"), type);
   }
 });
 
 test("responses from unknown members are rejected", () => {
-  const { raw } = startMember(1n, confStateOf(1n, 2n));
+  const { raw } = startMember(1n, makeConfState(1n, 2n));
   const types = MESSAGE_TYPES.filter((type) => isResponseMessage(type) && !isLocalMessage(type));
   assert.ok(types.length > 0);
   for (const type of types) {
@@ -100,7 +100,7 @@ test("responses from unknown members are rejected", () => {
 });
 
 test("a proposal without a leader or without entries is rejected", () => {
-  const { raw } = startMember(1n, confStateOf(1n, 2n));
+  const { raw } = startMember(1n, makeConfState(1n, 2n));
   assert.throws(() => raw.propose([Buffer.from("x")]), hasErrorCode("ErrProposalDropped"));
   raw.campaign();
   assert.throws(() => raw.propose([Buffer.from("x")]), hasErrorCode("ErrProposalDropped"));
@@ -130,11 +130,11 @@ test("entries proposed together are consecutive", () => {
 });
 
 test("a vote response waits for the disk, and a granted vote sets mustSync", () => {
-  const { raw } = startMember(1n, confStateOf(1n, 2n), { asyncStorageWrites: true });
+  const { raw } = startMember(1n, makeConfState(1n, 2n), { asyncStorageWrites: true });
   raw.step(messageFrom(2, "MsgVote", 3, { index: 1, logTerm: 1 }));
   const ready = raw.ready();
   assert.equal(ready.mustSync, true);
-  const append = only(ready.messages, LOCAL_APPEND_THREAD);
+  const append = singleMessageTo(ready.messages, LOCAL_APPEND_THREAD);
   assert.equal(ready.messages.length, 1, "no response is sent alongside the write");
   assert.deepEqual([append.term, append.vote, append.commit], [3, 2n, 1]);
   assert.deepEqual(
@@ -166,17 +166,17 @@ test("a leader counts itself toward the quorum only after its own write complete
   const { raw } = member;
   const before = raw.basicStatus().commit;
   raw.propose([Buffer.from("x")]);
-  const write = only(raw.ready().messages, LOCAL_APPEND_THREAD);
+  const write = singleMessageTo(raw.ready().messages, LOCAL_APPEND_THREAD);
   assert.equal(raw.basicStatus().commit, before);
-  finish(member, write);
+  completeStorageWork(member, write);
   assert.equal(raw.basicStatus().commit, before + 1);
-  const apply = only(raw.ready().messages, LOCAL_APPLY_THREAD);
+  const apply = singleMessageTo(raw.ready().messages, LOCAL_APPLY_THREAD);
   assert.deepEqual(
     apply.entries.map(({ data }) => String(data)),
     ["x"],
   );
   assert.equal(raw.basicStatus().applied, before);
-  finish(member, apply);
+  completeStorageWork(member, apply);
   assert.equal(raw.basicStatus().applied, before + 1);
 });
 
@@ -186,50 +186,50 @@ test("appends can overlap, and each acknowledgment commits its own entries", () 
   const base = raw.basicStatus().commit;
   const writes = ["a", "b", "c"].map((payload) => {
     raw.propose([Buffer.from(payload)]);
-    return only(raw.ready().messages, LOCAL_APPEND_THREAD);
+    return singleMessageTo(raw.ready().messages, LOCAL_APPEND_THREAD);
   });
   assert.deepEqual(
     writes.map(({ entries }) => entries.length),
     [1, 1, 1],
   );
-  for (const [at, write] of writes.entries()) {
-    finish(member, write);
-    assert.equal(raw.basicStatus().commit, base + at + 1);
+  for (const [i, write] of writes.entries()) {
+    completeStorageWork(member, write);
+    assert.equal(raw.basicStatus().commit, base + i + 1);
   }
 });
 
 test("an acknowledgment from an earlier term releases no unstable entries", () => {
-  const member = startMember(1n, confStateOf(1n, 2n, 3n), { asyncStorageWrites: true });
+  const member = startMember(1n, makeConfState(1n, 2n, 3n), { asyncStorageWrites: true });
   const { raw } = member;
   const entries: Entry[] = [{ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("x") }];
   raw.step(messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
-  const write = only(raw.ready().messages, LOCAL_APPEND_THREAD);
+  const write = singleMessageTo(raw.ready().messages, LOCAL_APPEND_THREAD);
   raw.step(messageFrom(3, "MsgHeartbeat", 2));
-  finish(member, { ...write, responses: write.responses.filter(({ to }) => to === 1n) });
+  completeStorageWork(member, { ...write, responses: write.responses.filter(({ to }) => to === 1n) });
   assert.equal(
     raw.raft.log.unstable.length,
     1,
     "entries stay unstable until acknowledged in the current term",
   );
-  const again = only(raw.ready().messages, LOCAL_APPEND_THREAD);
-  finish(member, { ...again, responses: again.responses.filter(({ to }) => to === 1n) });
+  const retry = singleMessageTo(raw.ready().messages, LOCAL_APPEND_THREAD);
+  completeStorageWork(member, { ...retry, responses: retry.responses.filter(({ to }) => to === 1n) });
   assert.equal(raw.raft.log.unstable.length, 0);
 });
 
 test("in asynchronous mode, entries are applied only once they are locally durable", () => {
-  const member = startMember(1n, confStateOf(1n, 2n, 3n), { asyncStorageWrites: true });
+  const member = startMember(1n, makeConfState(1n, 2n, 3n), { asyncStorageWrites: true });
   const { raw } = member;
   const entries: Entry[] = [{ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("x") }];
   raw.step(messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries, commit: 2 }));
   const { messages, committedEntries } = raw.ready();
   assert.equal(committedEntries.length, 0);
-  const write = only(messages, LOCAL_APPEND_THREAD);
-  finish(member, { ...write, responses: write.responses.filter(({ to }) => to === 1n) });
+  const write = singleMessageTo(messages, LOCAL_APPEND_THREAD);
+  completeStorageWork(member, { ...write, responses: write.responses.filter(({ to }) => to === 1n) });
   assert.equal(raw.ready().committedEntries.length, 1);
 });
 
 test("unacknowledged committed entries stay within their byte limit", () => {
-  const member = startMember(1n, confStateOf(1n), {
+  const member = startMember(1n, makeConfState(1n), {
     asyncStorageWrites: true,
     maxCommittedSizePerReady: 250,
   });
@@ -242,13 +242,13 @@ test("unacknowledged committed entries stay within their byte limit", () => {
         if (message.to === LOCAL_APPLY_THREAD) {
           returned.push(message);
         } else {
-          finish(member, message);
+          completeStorageWork(member, message);
         }
       }
     }
   };
   pump();
-  finish(member, returned.shift()!);
+  completeStorageWork(member, returned.shift()!);
   raw.propose(Array.from({ length: 10 }, () => Buffer.alloc(100)));
   pump();
   assert.deepEqual(
@@ -256,7 +256,7 @@ test("unacknowledged committed entries stay within their byte limit", () => {
     [2],
   );
   while (returned.length > 0) {
-    finish(member, returned.shift()!);
+    completeStorageWork(member, returned.shift()!);
     pump();
     assert.ok(returned.every(({ entries }) => entries.length <= 2));
   }
@@ -264,10 +264,10 @@ test("unacknowledged committed entries stay within their byte limit", () => {
 });
 
 test("synchronous mode requires advance, and asynchronous mode forbids it", () => {
-  const plain = startMember(1n, confStateOf(1n));
-  plain.raw.campaign();
-  plain.raw.ready();
-  assert.throws(() => plain.raw.ready(), InvariantError);
+  const syncMember = startMember(1n, makeConfState(1n));
+  syncMember.raw.campaign();
+  syncMember.raw.ready();
+  assert.throws(() => syncMember.raw.ready(), InvariantError);
   const { raw } = startAsyncLeader();
   assert.throws(() => raw.advance(), InvariantError);
 });
@@ -287,7 +287,7 @@ test("a Ready is returned only once, and none remains after its work is done", (
 });
 
 test("entries in a Ready are not modified by later operations", () => {
-  const member = startMember(1n, confStateOf(1n, 2n, 3n), { asyncStorageWrites: true });
+  const member = startMember(1n, makeConfState(1n, 2n, 3n), { asyncStorageWrites: true });
   const { raw } = member;
   const first: Entry[] = [{ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("x") }];
   raw.step(messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries: first }));

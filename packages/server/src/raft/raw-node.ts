@@ -24,7 +24,7 @@ import {
   storageApplyMessage,
   storageApplyResponse,
 } from "./ready.ts";
-import { type BasicStatus, basicStatusOf, type Status, statusOf } from "./status.ts";
+import { type BasicStatus, getBasicStatus, type Status, getStatus } from "./status.ts";
 
 /** The outcome of sending a snapshot to a follower. */
 export type SnapshotStatus = "SnapshotFinish" | "SnapshotFailure";
@@ -256,11 +256,11 @@ export class RawNode {
   }
 
   basicStatus(): BasicStatus {
-    return basicStatusOf(this.raft);
+    return getBasicStatus(this.raft);
   }
 
   status(): Status {
-    return statusOf(this.raft);
+    return getStatus(this.raft);
   }
 
   #softStateChanged(): boolean {

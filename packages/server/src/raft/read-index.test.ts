@@ -11,7 +11,7 @@ import { restartMember, startMember, TestCluster } from "./testing/test-cluster.
 
 const context = (text: string): Uint8Array => Buffer.from(text);
 
-function readsOf(cluster: TestCluster, id: number): [string, number][] {
+function getReads(cluster: TestCluster, id: number): [string, number][] {
   return cluster
     .get(id)
     .reads.map(({ context: bytes, index }) => [Buffer.from(bytes).toString(), index]);
@@ -33,7 +33,7 @@ test("a read is confirmed at the commit index, on the leader, a follower and a l
   for (const id of [1, 2, 4]) {
     cluster.get(id).raw.readIndex(context(`from ${id}`));
     cluster.settle();
-    assert.deepEqual(readsOf(cluster, id), [[`from ${id}`, 3]]);
+    assert.deepEqual(getReads(cluster, id), [[`from ${id}`, 3]]);
   }
 });
 
@@ -48,12 +48,12 @@ test("a partitioned leader confirms no reads", () => {
   cluster.tick(1, 5);
   cluster.settle();
   assert.deepEqual(cluster.leaders(), [1, 2]);
-  assert.deepEqual(readsOf(cluster, 1), []);
+  assert.deepEqual(getReads(cluster, 1), []);
   cluster.heal();
   cluster.tick(1, 1);
   cluster.tick(2, 1);
   cluster.settle();
-  assert.deepEqual(readsOf(cluster, 1), [], "the read is not confirmed after the partition heals");
+  assert.deepEqual(getReads(cluster, 1), [], "the read is not confirmed after the partition heals");
 });
 
 test("the leader postpones reads until the first commit of its term", () => {
@@ -82,15 +82,15 @@ test("the leader postpones reads until the first commit of its term", () => {
 });
 
 test("a single voter also postpones reads until the first commit of its term", () => {
-  const alone = startMember(1n, { ...VOTERS, voters: [1n] });
-  alone.raw.campaign();
-  drain(alone);
-  alone.raw.propose([Buffer.from("acknowledged")]);
-  drain(alone);
-  assert.deepEqual(alone.applied, ["acknowledged"]);
+  const singleVoter = startMember(1n, { ...VOTERS, voters: [1n] });
+  singleVoter.raw.campaign();
+  drain(singleVoter);
+  singleVoter.raw.propose([Buffer.from("acknowledged")]);
+  drain(singleVoter);
+  assert.deepEqual(singleVoter.applied, ["acknowledged"]);
   // Its commit index may not have been persisted before the crash.
-  alone.storage.setHardState({ term: 1, vote: 1n, commit: 1 });
-  const restarted = restartMember(1n, alone.storage);
+  singleVoter.storage.setHardState({ term: 1, vote: 1n, commit: 1 });
+  const restarted = restartMember(1n, singleVoter.storage);
   restarted.raw.campaign();
   restarted.raw.ready();
   restarted.raw.advance();
@@ -109,13 +109,13 @@ test("many reads share one round of heartbeats", () => {
     cluster.get(1).raw.readIndex(context(String(i)));
   }
   cluster.isolate();
-  cluster.work();
+  cluster.processReadies();
   cluster.drop = ({ type, context: position }) =>
     type === "MsgHeartbeat" && Buffer.from(position).readDoubleBE() < 20;
   cluster.deliver();
   cluster.settle();
   assert.deepEqual(
-    readsOf(cluster, 1).map(([text]) => text),
+    getReads(cluster, 1).map(([text]) => text),
     Array.from({ length: 20 }, (_, i) => String(i)),
   );
 });
@@ -124,7 +124,7 @@ test("a read without a leader gets no response", () => {
   const cluster = new TestCluster(3);
   cluster.get(1).raw.readIndex(context("x"));
   cluster.settle();
-  assert.deepEqual(readsOf(cluster, 1), []);
+  assert.deepEqual(getReads(cluster, 1), []);
 });
 
 test("reads beyond the limit are dropped, and the earlier ones are served", () => {
@@ -135,7 +135,7 @@ test("reads beyond the limit are dropped, and the earlier ones are served", () =
   }
   cluster.settle();
   assert.deepEqual(
-    readsOf(cluster, 1).map(([text]) => text),
+    getReads(cluster, 1).map(([text]) => text),
     ["a", "b"],
   );
 });
@@ -146,7 +146,7 @@ test("lease-based reads are served without a round of heartbeats", () => {
   cluster.isolate(1);
   cluster.get(1).raw.readIndex(context("x"));
   cluster.settle();
-  assert.deepEqual(readsOf(cluster, 1), [["x", 2]]);
+  assert.deepEqual(getReads(cluster, 1), [["x", 2]]);
 });
 
 test("pending reads are served when the last other voter is removed", () => {
@@ -162,7 +162,7 @@ test("pending reads are served when the last other voter is removed", () => {
   cluster.get(1).raw.readIndex(context("x"));
   cluster.settle();
   assert.deepEqual(
-    readsOf(cluster, 1).map(([text]) => text),
+    getReads(cluster, 1).map(([text]) => text),
     ["x"],
   );
 });

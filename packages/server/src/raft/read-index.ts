@@ -41,16 +41,16 @@ export class ReadIndexQueue implements AckedIndexer {
   heartbeatContext(): Uint8Array | undefined {
     if (this.#waiting.length === 0) return undefined;
     const context = new Uint8Array(CONTEXT_BYTES);
-    viewOf(context).setFloat64(0, this.#latest());
+    toDataView(context).setFloat64(0, this.#latest());
     return context;
   }
 
   /** Records a member's acknowledgment. Ignores a request number that has not been sent in any heartbeat. */
   acknowledge(from: NodeId, context: Uint8Array): void {
     if (context.length !== CONTEXT_BYTES) return;
-    const position = viewOf(context).getFloat64(0);
-    const known = this.#acked.get(from) ?? 0;
-    if (Number.isSafeInteger(position) && position > known && position <= this.#latest()) {
+    const position = toDataView(context).getFloat64(0);
+    const previous = this.#acked.get(from) ?? 0;
+    if (Number.isSafeInteger(position) && position > previous && position <= this.#latest()) {
       this.#acked.set(from, position);
     }
   }
@@ -63,9 +63,9 @@ export class ReadIndexQueue implements AckedIndexer {
   takeConfirmed(voters: JointConfig): ReadIndexRequest[] {
     const confirmed = Math.min(jointCommittedIndex(voters, this), this.#latest());
     if (confirmed <= this.#confirmed) return [];
-    const taken = this.#waiting.splice(0, confirmed - this.#confirmed);
+    const requests = this.#waiting.splice(0, confirmed - this.#confirmed);
     this.#confirmed = confirmed;
-    return taken;
+    return requests;
   }
 
   /** Drops all reads. The term has ended, so they must not get a response. */
@@ -80,6 +80,6 @@ export class ReadIndexQueue implements AckedIndexer {
   }
 }
 
-function viewOf(bytes: Uint8Array): DataView {
+function toDataView(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -38,7 +38,7 @@ export interface Status extends BasicStatus {
   progress: ReadonlyMap<NodeId, ProgressStatus>;
 }
 
-export function basicStatusOf(raft: Raft): BasicStatus {
+export function getBasicStatus(raft: Raft): BasicStatus {
   return {
     id: raft.id,
     lead: raft.lead,
@@ -52,7 +52,7 @@ export function basicStatusOf(raft: Raft): BasicStatus {
   };
 }
 
-export function statusOf(raft: Raft): Status {
+export function getStatus(raft: Raft): Status {
   const progress = new Map<NodeId, ProgressStatus>();
   if (raft.state === "StateLeader") {
     for (const peer of raft.tracker.ordered) {
@@ -69,5 +69,5 @@ export function statusOf(raft: Raft): Status {
       });
     }
   }
-  return { ...basicStatusOf(raft), config: raft.tracker.config, progress };
+  return { ...getBasicStatus(raft), config: raft.tracker.config, progress };
 }

@@ -8,22 +8,22 @@ import fc from "fast-check";
 import { InvariantError } from "../lib/assert.ts";
 import { RaftError } from "./errors.ts";
 import { createConfState, isLocalMessage, MESSAGE_TYPES } from "./messages.ts";
-import { messagesOf, peerMessages } from "./testing/arbitraries.ts";
+import { messageArb, peerMessages } from "./testing/arbitraries.ts";
 import { handleReady, type Member, startMember } from "./testing/test-cluster.ts";
 
-const small = messagesOf(
+const smallMessages = messageArb(
   MESSAGE_TYPES.filter((type) => !isLocalMessage(type)),
   fc.nat({ max: 6 }),
   fc.bigInt({ min: 1n, max: 4n }),
 );
 
-function start(lead: boolean): Member {
+function start(isLeader: boolean): Member {
   const member = startMember(
     1n,
-    { ...createConfState(), voters: lead ? [1n] : [1n, 2n, 3n] },
+    { ...createConfState(), voters: isLeader ? [1n] : [1n, 2n, 3n] },
     { preVote: true, checkQuorum: true },
   );
-  if (lead) {
+  if (isLeader) {
     member.raw.campaign();
     handleReady(member);
   }
@@ -31,9 +31,9 @@ function start(lead: boolean): Member {
 }
 
 /** Returns false if the member stopped with an InvariantError. */
-function survives(work: () => void): boolean {
+function survives(fn: () => void): boolean {
   try {
-    work();
+    fn();
     return true;
   } catch (error) {
     if (error instanceof RaftError) return true;
@@ -42,12 +42,12 @@ function survives(work: () => void): boolean {
   }
 }
 
-for (const lead of [false, true]) {
-  test(`a ${lead ? "leader" : "follower"} handles any sequence of messages`, () => {
-    const messages = fc.array(fc.oneof(small, small, small, peerMessages), { maxLength: 12 });
+for (const isLeader of [false, true]) {
+  test(`a ${isLeader ? "leader" : "follower"} handles any sequence of messages`, () => {
+    const messages = fc.array(fc.oneof(smallMessages, smallMessages, smallMessages, peerMessages), { maxLength: 12 });
     fc.assert(
       fc.property(messages, (sequence) => {
-        const member = start(lead);
+        const member = start(isLeader);
         for (const message of sequence) {
           const alive = survives(() => {
             member.raw.step(message);

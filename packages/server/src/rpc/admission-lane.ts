@@ -168,10 +168,10 @@ export class Lane {
     );
     const holders = [...this.#holders.keys()];
     // A client that reads its responses sequentially will free its own quota.
-    const reading = new Set(holders.filter((one) => !one.isStalled).map((one) => one.client));
+    const readingClients = new Set(holders.filter((one) => !one.isStalled).map((one) => one.client));
     for (const holder of holders) {
       const { client } = holder;
-      const blocksClient = this.#queues.has(client) && !reading.has(client);
+      const blocksClient = this.#queues.has(client) && !readingClients.has(client);
       if (!holder.isStalled || !(isLaneFull || blocksClient)) continue;
       this.#options.onRejection("unread_response", client.address);
       holder.cancel();

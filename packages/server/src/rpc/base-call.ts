@@ -1,10 +1,10 @@
 /** The transport-independent lifecycle of a call: it is open until its handler ends it or it is canceled. */
 import type { Clock } from "../env/env.ts";
-import { whenAdmitted } from "../lib/read-memory.ts";
+import { runWithAdmission } from "../lib/read-memory.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type { MethodCounts } from "./method-counts.ts";
 import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
-import type { Call, CallClient, Exchange, LongCall } from "./service.ts";
+import type { Call, CallClient, Exchange, LongCallKind } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
 const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
@@ -49,7 +49,7 @@ export abstract class BaseCall implements Call {
   abstract sendInitialMetadata(): void;
   abstract abort(status: RpcError): void;
   /** Releases the call's resources. Runs whether the call completed or was canceled. */
-  protected abstract closed(durationMs: number): void;
+  protected abstract onClosed(durationMs: number): void;
   /** The transport releases the reservation once it has sent or discarded the response. */
   protected abstract openReservation(reads: ReadAdmission): Reservation;
 
@@ -86,14 +86,14 @@ export abstract class BaseCall implements Call {
 
   reserve(bytes: number, certainBytes?: number): void {
     if (bytes <= SMALL_READ_BYTES && this.reservation === undefined) return;
-    this.#reservation()?.reserve(bytes, certainBytes);
+    this.#ensureReservation()?.reserve(bytes, certainBytes);
   }
 
-  async hold(kind: LongCall, bytes: number): Promise<void> {
-    await whenAdmitted(() => this.#reservation()?.hold(kind, bytes));
+  async hold(kind: LongCallKind, bytes: number): Promise<void> {
+    await runWithAdmission(() => this.#ensureReservation()?.hold(kind, bytes));
   }
 
-  #reservation(): Reservation | undefined {
+  #ensureReservation(): Reservation | undefined {
     const { reads } = this.context;
     if (reads === undefined) return undefined;
     if (!this.isOpen) throw CANCELED;
@@ -119,7 +119,7 @@ export abstract class BaseCall implements Call {
   }
 
   /** Called when the handler ends the call. The status is OK if `error` is omitted. Idempotent. */
-  ended(error?: RpcError): void {
+  markEnded(error?: RpcError): void {
     if (this.#state === "open") {
       this.#close("ended", error?.code ?? StatusCode.OK, error?.message ?? "");
     }
@@ -140,7 +140,7 @@ export abstract class BaseCall implements Call {
     const { clock, interceptors } = this.context;
     const durationMs = clock.monotonicMs() - this.startedMs;
     this.reservation?.callEnded();
-    this.closed(durationMs);
+    this.onClosed(durationMs);
     this.counts.handled[code]! += 1;
     this.counts.onHandled?.(durationMs / 1000);
     for (let index = 0; index < this.#acceptedBy; index++) {

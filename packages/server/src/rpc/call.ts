@@ -1,7 +1,7 @@
 /** A gRPC call over HTTP/2: the parts that unary and streaming calls share. */
-import { bytesOf, type LongMessage } from "../lib/long-message.ts";
+import { toBytes, type LongMessage } from "../lib/long-message.ts";
 import { BaseCall, type BaseCallContext } from "./base-call.ts";
-import { gzipMessage, isWorthGzip } from "./compression.ts";
+import { gzipMessage, shouldGzip } from "./compression.ts";
 import type { Deadlines, Expiring } from "./deadlines.ts";
 import type { Http2Connection } from "./http2/connection.ts";
 import { RAPID_RESET_MS } from "./http2/limits.ts";
@@ -32,7 +32,7 @@ export interface CallContext extends BaseCallContext {
   openCalls: number;
 }
 
-export interface CallParts {
+export interface ServerCallOptions {
   readonly stream: Http2Stream;
   readonly connection: Http2Connection;
   readonly request: GrpcRequest;
@@ -48,7 +48,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   heapIndex: number = -1;
   #hasSentHeaders = false;
   /** The number of this call's handlers whose promises have not settled. */
-  #running = 0;
+  #runningHandlers = 0;
   /**
    * True if the call ended within `RAPID_RESET_MS` while handlers were still running. Those handlers count as
    * abandoned.
@@ -57,14 +57,14 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   #headers: Fields;
   #trailers: Fields | undefined = undefined;
 
-  constructor(counts: MethodCounts, parts: CallParts) {
+  constructor(counts: MethodCounts, options: ServerCallOptions) {
     super(counts);
-    this.path = parts.request.head.path;
-    this.stream = parts.stream;
-    this.connection = parts.connection;
-    this.request = parts.request;
-    this.context = parts.context;
-    this.#headers = parts.request.responseHeaders;
+    this.path = options.request.head.path;
+    this.stream = options.stream;
+    this.connection = options.connection;
+    this.request = options.request;
+    this.context = options.context;
+    this.#headers = options.request.responseHeaders;
   }
 
   get peer(): string {
@@ -123,28 +123,28 @@ export abstract class ServerCall extends BaseCall implements Expiring {
       this.intercept();
       return true;
     } catch (error) {
-      this.endWith(error);
+      this.finishWithError(error);
       return false;
     }
   }
 
   /** Counts a fully received request message. */
-  protected received(bytes: number): void {
+  protected countRequest(bytes: number): void {
     this.counts.requests += 1;
     this.counts.requestBytes += bytes;
   }
 
   /** Called when a handler returns a promise. `bytes` is the size of its request. */
   protected handlerStarted(bytes: number): void {
-    this.#running += 1;
+    this.#runningHandlers += 1;
     this.connection.load.handlerStarted(bytes, this.isOpenEnded);
   }
 
   /** Called when the handler's promise settles. */
   protected handlerSettled(bytes: number): void {
-    this.#running -= 1;
+    this.#runningHandlers -= 1;
     const { load } = this.connection;
-    if (this.#isAbandoned) load.abandoned(-1);
+    if (this.#isAbandoned) load.addAbandonedHandlers(-1);
     load.handlerSettled(bytes, this.isOpenEnded, !this.isOpen);
   }
 
@@ -153,18 +153,18 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     if (!this.#hasSentHeaders) this.sendInitialMetadata();
     this.counts.responses += 1;
     this.counts.responseBytes += message.length;
-    if (this.request.isGzip && isWorthGzip(message)) {
-      this.stream.host.sendBody(this.stream, gzipMessage(bytesOf(message)));
+    if (this.request.isGzip && shouldGzip(message)) {
+      this.stream.host.sendBody(this.stream, gzipMessage(toBytes(message)));
     } else {
       this.stream.host.sendMessage(this.stream, message);
     }
-    this.reservation?.sending(this.stream.retainedBytes);
+    this.reservation?.markSending(this.stream.retainedBytes);
   }
 
   protected openReservation(reads: ReadAdmission): Reservation {
     this.stream.reservation = reads.open(
       this.client,
-      this.connection.deliveryOf(this.stream),
+      this.connection.createDelivery(this.stream),
       this.isStream,
     );
     return this.stream.reservation;
@@ -174,11 +174,11 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   protected finish(error?: RpcError): void {
     if (!this.isOpen) return;
     this.#sendStatus(error);
-    this.ended(error);
+    this.markEnded(error);
   }
 
   /** Ends the call with the status that `errorToStatus` returns for `error`. */
-  protected endWith(error: unknown): void {
+  protected finishWithError(error: unknown): void {
     if (this.isOpen) this.finish(this.context.errorToStatus(error));
   }
 
@@ -201,13 +201,13 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     host.sendTrailers(this.stream, trailers);
   }
 
-  protected closed(durationMs: number): void {
+  protected onClosed(durationMs: number): void {
     this.context.openCalls -= 1;
     this.context.deadlines.remove(this);
     this.releaseRequest();
-    if (this.#running === 0 || durationMs >= RAPID_RESET_MS) return;
+    if (this.#runningHandlers === 0 || durationMs >= RAPID_RESET_MS) return;
     this.#isAbandoned = true;
-    this.connection.load.abandoned(this.#running);
+    this.connection.load.addAbandonedHandlers(this.#runningHandlers);
   }
 
   /** Called when the call ends, to free the memory held for its request. */

@@ -29,7 +29,7 @@ export class Client {
 
   /** The common name in the client's certificate; undefined without a verified certificate. */
   get certificateName(): string | undefined {
-    this.#certificateName ??= commonNameOf(this.#socket);
+    this.#certificateName ??= getCommonName(this.#socket);
     return this.#certificateName === "" ? undefined : this.#certificateName;
   }
 }
@@ -37,7 +37,7 @@ export class Client {
 const CLIENTS = new WeakMap<Duplex, Client>();
 
 /** Returns the client of an HTTP/1 request, given the request's socket. */
-export function clientOf(socket: Duplex): Client {
+export function getClient(socket: Duplex): Client {
   let client = CLIENTS.get(socket);
   if (client === undefined) {
     client = new Client(socket as Socket);
@@ -51,7 +51,7 @@ export function assignClient(client: Client, socket: Duplex): void {
   CLIENTS.set(socket, client);
 }
 
-function commonNameOf(socket: Socket): string {
+function getCommonName(socket: Socket): string {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return "";
   // Node returns null for a closed socket, although the declared type excludes it.
   const certificate = socket.getPeerCertificate() as Partial<PeerCertificate> | null;

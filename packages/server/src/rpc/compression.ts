@@ -22,7 +22,7 @@ export function isKnownEncoding(encoding: string): boolean {
 }
 
 /** True if a response is worth compressing for a client that uses gzip. */
-export function isWorthGzip(bytes: { readonly length: number }): boolean {
+export function shouldGzip(bytes: { readonly length: number }): boolean {
   return bytes.length >= GZIP_BYTES_MIN && bytes.length <= GZIP_BYTES_MAX;
 }
 
@@ -35,7 +35,7 @@ export function gzipMessage(bytes: Uint8Array): Buffer {
   return Buffer.concat([prefix, gzipped]);
 }
 
-function codeOf(error: unknown): unknown {
+function getErrorCode(error: unknown): unknown {
   return error instanceof Error && "code" in error ? error.code : undefined;
 }
 
@@ -59,9 +59,9 @@ export function inflate(bytes: Uint8Array, bytesMax: number): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: Math.max(1, bytesMax) });
   } catch (error) {
-    if (codeOf(error) === "ERR_BUFFER_TOO_LARGE") {
-      const text = `grpc: received message after decompression larger than max ${bytesMax}`;
-      throw new RpcError(StatusCode.ResourceExhausted, text, { cause: error });
+    if (getErrorCode(error) === "ERR_BUFFER_TOO_LARGE") {
+      const message = `grpc: received message after decompression larger than max ${bytesMax}`;
+      throw new RpcError(StatusCode.ResourceExhausted, message, { cause: error });
     }
     throw new RpcError(StatusCode.Internal, gzipErrorMessage(bytes, error), { cause: error });
   }

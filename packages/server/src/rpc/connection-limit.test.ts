@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { test } from "node:test";
-import { ConnectionLimit, type ConnectionUsage, usageOf } from "./connection-limit.ts";
+import { ConnectionLimit, type ConnectionUsage, getConnectionUsage } from "./connection-limit.ts";
 
 test("unused connections are closed first, then idle ones, then those of the busiest host", () => {
   const closed: string[] = [];
   const limit = new ConnectionLimit(8, (address) => closed.push(address.split(":")[0]!));
   const open = (host: string, usage: Partial<ConnectionUsage>): void => {
     const socket = Object.defineProperty(new Socket(), "remoteAddress", { value: host });
-    Object.assign(usageOf(socket), usage);
+    Object.assign(getConnectionUsage(socket), usage);
     limit.add(socket);
   };
   open("established", { lastRequestMs: 1 });

@@ -6,7 +6,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { clientAddress, clientHost } from "./client-address.ts";
-import { rawSocketOf } from "./tls.ts";
+import { getRawSocket } from "./tls.ts";
 
 /**
  * The newest quarter of the connections is never evicted, so that they have time to handshake. The oldest quarter is
@@ -28,8 +28,8 @@ export class ConnectionUsage {
 const USAGES = new WeakMap<Socket, ConnectionUsage>();
 
 /** `socket` may be plain or TLS. */
-export function usageOf(socket: Socket): ConnectionUsage {
-  const raw = rawSocketOf(socket);
+export function getConnectionUsage(socket: Socket): ConnectionUsage {
+  const raw = getRawSocket(socket);
   const usage = USAGES.get(raw) ?? new ConnectionUsage();
   USAGES.set(raw, usage);
   return usage;
@@ -41,14 +41,14 @@ export function trackRequest(
   response: ServerResponse,
   nowMs: number,
 ): void {
-  const usage = usageOf(request.socket);
+  const usage = getConnectionUsage(request.socket);
   usage.lastRequestMs = nowMs;
   usage.openRequests += 1;
   response.once("close", () => (usage.openRequests -= 1));
 }
 
 /** Connections with a lower rank are evicted first. */
-function rankOf(usage: ConnectionUsage, isOld: boolean): number {
+function evictionRank(usage: ConnectionUsage, isOld: boolean): number {
   if (usage.isEssential) return 4;
   if (usage.lastRequestMs === 0) return 0;
   if (isOld) return 3;
@@ -84,11 +84,11 @@ export class ConnectionLimit {
     const candidates = [...this.#sockets]
       .slice(0, this.max - protectedCount)
       .map(([socket, host], index) => {
-        const usage = usageOf(socket);
-        const rank = rankOf(usage, index < protectedCount);
-        return { socket, rank, siblings: perHost.get(host)!, usedMs: usage.lastRequestMs };
+        const usage = getConnectionUsage(socket);
+        const rank = evictionRank(usage, index < protectedCount);
+        return { socket, rank, hostConnections: perHost.get(host)!, usedMs: usage.lastRequestMs };
       })
-      .sort((a, b) => a.rank - b.rank || b.siblings - a.siblings || a.usedMs - b.usedMs);
+      .sort((a, b) => a.rank - b.rank || b.hostConnections - a.hostConnections || a.usedMs - b.usedMs);
     for (const { socket } of candidates.slice(0, Math.ceil(this.max * BATCH_FRACTION))) {
       this.#onEvicted(clientAddress(socket));
       this.#sockets.delete(socket);

@@ -16,16 +16,16 @@ test("when many connections have output, the oldest are flushed early and all ar
   const openStream = (): never => assert.fail("unexpected stream");
   const connections = new Connections({ clock, connection, onHttp1: undefined, openStream });
   const events: string[] = [];
-  const writing = Array.from({ length: 10 }, (_none, id) => {
+  const writers = Array.from({ length: 10 }, (_none, id) => {
     const flush = (): void => void events.push(`end ${id}`);
     const flushEarly = (): void => void events.push(`early ${id}`);
     return { flush, flushEarly } as unknown as Http2Connection;
   });
-  const all = writing.map((_one, id) => `end ${id}`);
-  for (let nextIteration = 0; nextIteration < 2; nextIteration++) {
-    for (const one of writing) connections.requestFlush(one);
+  const finalFlushes = writers.map((_one, id) => `end ${id}`);
+  for (let iteration = 0; iteration < 2; iteration++) {
+    for (const one of writers) connections.requestFlush(one);
     assert.deepEqual(events.splice(0), ["early 0", "early 1"]);
     await new Promise((resolve) => setImmediate(resolve));
-    assert.deepEqual(events.splice(0), all);
+    assert.deepEqual(events.splice(0), finalFlushes);
   }
 });

@@ -20,7 +20,7 @@ import {
 import { PREFACE } from "./http2/frames.ts";
 import { PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS, SERVER_BYTES_MAX } from "./http2/limits.ts";
 import { MemoryBudget } from "./http2/memory-budget.ts";
-import { outputSlabs } from "./http2/output.ts";
+import { createOutputSlabPool } from "./http2/output.ts";
 import type { RequestHead } from "./http2/request-head.ts";
 import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
 import type { ReadAdmission } from "./read-admission.ts";
@@ -49,11 +49,11 @@ export interface ConnectionsOptions {
  */
 const UNFLUSHED_MAX = 8;
 /** Flush delay for non-urgent frames, such as PING acks. Roughly the response time of a busy server. */
-const SOON_MS = 50;
+const LAZY_FLUSH_DELAY_MS = 50;
 
 export class Connections implements ConnectionServer {
   readonly clock: Clock;
-  readonly slabs: SlabPool = outputSlabs();
+  readonly slabs: SlabPool = createOutputSlabPool();
   readonly memory: MemoryBudget;
   readonly reads: ReadAdmission | undefined;
   readonly onRejection: OnRejection | undefined;
@@ -101,7 +101,7 @@ export class Connections implements ConnectionServer {
       timer.cancel();
       this.#pending.delete(socket);
       this.#sockets.delete(socket);
-      this.#checkEmpty();
+      this.#notifyIfEmpty();
     });
     const onProtocolDetected = (): void => {
       timer.cancel();
@@ -143,11 +143,11 @@ export class Connections implements ConnectionServer {
   }
 
   /**
-   * Flushes the connection after `SOON_MS`. Do not call again for the same connection until its `flushLate`
+   * Flushes the connection after `LAZY_FLUSH_DELAY_MS`. Do not call again for the same connection until its `flushLate`
    * has run.
    */
   requestFlushSoon(connection: Http2Connection): void {
-    if (this.#toFlushSoon.length === 0) this.clock.setTimer(SOON_MS, this.#flushLate);
+    if (this.#toFlushSoon.length === 0) this.clock.setTimer(LAZY_FLUSH_DELAY_MS, this.#flushLate);
     this.#toFlushSoon.push(connection);
   }
 
@@ -177,7 +177,7 @@ export class Connections implements ConnectionServer {
     this.#http1?.close();
     return new Promise((resolve) => {
       this.#onEmpty = resolve;
-      this.#checkEmpty();
+      this.#notifyIfEmpty();
     });
   }
 
@@ -223,7 +223,7 @@ export class Connections implements ConnectionServer {
     for (let index = 0; index < connections.length; index++) connections[index]!.flush();
   }
 
-  #checkEmpty(): void {
+  #notifyIfEmpty(): void {
     if (this.#sockets.size === 0) this.#onEmpty?.();
   }
 }

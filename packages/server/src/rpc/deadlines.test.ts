@@ -36,10 +36,10 @@ test("entries expire in order and on time, unless removed", () => {
       }
       clock.advance(250);
       clock.advance(250);
-      const kept = plan.filter(({ removed }) => !removed).map(({ delay }) => delay);
+      const expected = plan.filter(({ removed }) => !removed).map(({ delay }) => delay);
       assert.deepEqual(
         expired,
-        kept.sort((a, b) => a - b),
+        expected.sort((a, b) => a - b),
       );
       assert.equal(deadlines.size, 0);
     }),

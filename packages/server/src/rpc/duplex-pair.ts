@@ -1,8 +1,8 @@
 /** Two connected in-process streams. Node.js 21 and 22.0 to 22.5 lack `stream.duplexPair`. */
 import { Duplex } from "node:stream";
 
-class Side extends Duplex {
-  peer: Side = this;
+class PipeEnd extends Duplex {
+  peer: PipeEnd = this;
   /** Mirrors `Socket.bytesRead`. */
   bytesRead = 0;
   /** Completes the peer's pending write once this side's reader wants more data. */
@@ -29,8 +29,8 @@ class Side extends Duplex {
 
 /** Each stream reads what is written to the other, with backpressure. */
 export function duplexPair(): [Duplex, Duplex] {
-  const near = new Side();
-  const far = new Side();
+  const near = new PipeEnd();
+  const far = new PipeEnd();
   near.peer = far;
   far.peer = near;
   return [near, far];

@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 import type { Clock } from "../env/env.ts";
-import { countUnsent } from "./http1-memory.ts";
+import { trackUnsentBytes } from "./http1-memory.ts";
 import type { Delivery } from "./read-admission.ts";
 
 /** The number of characters written per event-loop iteration. */
@@ -27,7 +27,7 @@ export class Http1Delivery implements Delivery {
       this.#progress += length;
       onSent?.();
     });
-    if (!isWritable) countUnsent(this.#response);
+    if (!isWritable) trackUnsentBytes(this.#response);
     return isWritable;
   }
 

@@ -4,8 +4,8 @@
  */
 import type { RequestListener, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
-import { whenAdmitted } from "../lib/read-memory.ts";
-import { clientOf } from "./client.ts";
+import { runWithAdmission } from "../lib/read-memory.ts";
+import { getClient } from "./client.ts";
 import type { MemoryAccount, MemoryBudget } from "./http2/memory-budget.ts";
 import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
 import type { OnRejection } from "./rejections.ts";
@@ -26,7 +26,7 @@ const ACCOUNTS = new WeakMap<Duplex, MemoryAccount>();
  */
 export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: OnRejection): void {
   const close = (): void => {
-    if (!socket.destroyed) onRejection?.("unread_response", clientOf(socket).address);
+    if (!socket.destroyed) onRejection?.("unread_response", getClient(socket).address);
     socket.destroy();
     account.set(0, 0);
   };
@@ -40,7 +40,7 @@ export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: 
 }
 
 /** Charges the response's unsent bytes to the memory budget. Call it after any write that may be large. */
-export function countUnsent({ socket }: ServerResponse): void {
+export function trackUnsentBytes({ socket }: ServerResponse): void {
   // Without a later `drain` or `close` event, the bytes would never be released.
   if (socket?.writableNeedDrain !== true) return;
   ACCOUNTS.get(socket)?.set(socket.writableLength, socket.writableLength);
@@ -59,7 +59,7 @@ export function withBodyAdmission(
     if (bytes <= SMALL_READ_BYTES) return listener(request, response);
     const { socket } = request;
     let readBefore = 0;
-    const reservation: Reservation = reads.open(clientOf(socket), {
+    const reservation: Reservation = reads.open(getClient(socket), {
       progress() {
         // A streaming response, such as a watch, outlives its request. No event signals its start, so poll
         // for it here.
@@ -73,7 +73,7 @@ export function withBodyAdmission(
     });
     response.once("close", () => reservation.release());
     const admit = async (): Promise<void> =>
-      whenAdmitted(() => {
+      runWithAdmission(() => {
         if (socket.destroyed) return;
         reservation.hold("upload", Math.min(bytes, BODY_BYTES_MAX) * BODY_COPIES);
       });

@@ -1,5 +1,5 @@
 import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
-import { countUnsent } from "./http1-memory.ts";
+import { trackUnsentBytes } from "./http1-memory.ts";
 
 /**
  * Sends a complete response. Without `content-length`, Node would use chunked encoding, which HTTP/1.0 does
@@ -13,5 +13,5 @@ export function sendResponse(
 ): void {
   const length = typeof body === "string" ? Buffer.byteLength(body) : body.length;
   response.writeHead(status, { ...headers, "content-length": length }).end(body);
-  countUnsent(response);
+  trackUnsentBytes(response);
 }

@@ -12,12 +12,12 @@ const echoTarget: RequestListener = ({ url, headers }, response) => {
 };
 
 /** Runs `body` against a server on an ephemeral port. `open` returns a new client connection. */
-async function serve(
+async function withServer(
   body: (open: () => Promise<Socket>, close: () => void) => Promise<void>,
   listener = echoTarget,
-  limits: Partial<Http1ServerOptions> = {},
+  options: Partial<Http1ServerOptions> = {},
 ): Promise<void> {
-  const http1 = createHttp1Server(listener, { clock: nodeClock, ...limits });
+  const http1 = createHttp1Server(listener, { clock: nodeClock, ...options });
   const server = createServer((socket) => void http1.emit("connection", socket));
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -49,7 +49,7 @@ async function readAll(socket: Socket): Promise<string> {
 }
 
 test("an absolute-form request target is accepted and overrides the Host header", () =>
-  serve(async (open) => {
+  withServer(async (open) => {
     for (const [target, parsed] of [
       [
         "http://db.example:2379/health?serializable=true",
@@ -67,7 +67,7 @@ test("an absolute-form request target is accepted and overrides the Host header"
   }));
 
 test("an oversized header gets 431, no matter how much data follows", () =>
-  serve(async (open) => {
+  withServer(async (open) => {
     const socket = await open();
     const reply = readAll(socket);
     socket.write(`GET / HTTP/1.1\r\nhost: a\r\nx-long: ${"x".repeat(20_000)}`);
@@ -77,14 +77,14 @@ test("an oversized header gets 431, no matter how much data follows", () =>
   }));
 
 test("a malformed HTTP/1.1 request gets 400", () =>
-  serve(async (open) => {
+  withServer(async (open) => {
     const socket = await open();
     socket.write("GET / HTTP/1.1\r\nhost: a\r\ncontent-length: many\r\n\r\n");
     assert.match(await readAll(socket), /^HTTP\/1\.1 400 Bad Request\r\n/);
   }));
 
 test("incomplete request headers get 408 after the timeout", () =>
-  serve(
+  withServer(
     async (open) => {
       const socket = await open();
       socket.write("GET / HTTP/1.1\r\nhost: a\r\n");
@@ -95,26 +95,26 @@ test("incomplete request headers get 408 after the timeout", () =>
   ));
 
 test("a connection with an unread response is closed, but one with an idle response stays open", () => {
-  const lines: (() => void)[] = [];
-  return serve(
+  const callbacks: (() => void)[] = [];
+  return withServer(
     async (open) => {
-      const [silent, unread] = [await open(), await open()];
-      silent.write("GET /silent HTTP/1.1\r\nhost: a\r\n\r\n");
-      await once(silent, "data");
+      const [idle, unread] = [await open(), await open()];
+      idle.write("GET /silent HTTP/1.1\r\nhost: a\r\n\r\n");
+      await once(idle, "data");
       unread.pause();
       unread.write("GET /long HTTP/1.1\r\nhost: a\r\n\r\n");
-      await new Promise<void>((resolve) => lines.push(resolve));
-      const more = once(silent, "data");
-      lines[0]!();
+      await new Promise<void>((resolve) => callbacks.push(resolve));
+      const more = once(idle, "data");
+      callbacks[0]!();
       assert.match(String((await more)[0]), /more/);
     },
     (request, response) => {
       if (request.url === "/silent") {
         response.write("begun");
-        lines.push(() => void response.write("more"));
+        callbacks.push(() => void response.write("more"));
         return;
       }
-      response.once("close", () => lines.at(-1)!());
+      response.once("close", () => callbacks.at(-1)!());
       response.end(Buffer.alloc(64 * 1024 * 1024));
     },
     { unreadTimeoutMs: 100 },
@@ -122,7 +122,7 @@ test("a connection with an unread response is closed, but one with an idle respo
 });
 
 test("idle connections close with the server", () =>
-  serve(async (open, close) => {
+  withServer(async (open, close) => {
     const socket = await open();
     socket.write("GET / HTTP/1.1\r\nhost: a\r\n\r\n");
     await once(socket, "data");
@@ -134,7 +134,7 @@ test("idle connections close with the server", () =>
 test("a pipelined response is closed when its client disconnects", async () => {
   const responses: ServerResponse[] = [];
   const received = createDeferred<void>();
-  await serve(
+  await withServer(
     async (open) => {
       const socket = await open();
       socket.write("GET / HTTP/1.1\r\nhost: a\r\n\r\n".repeat(2));

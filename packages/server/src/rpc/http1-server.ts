@@ -31,7 +31,7 @@ const CLIENT_ERRORS: Readonly<Record<string, readonly [status: string, text: str
 const MALFORMED = ["400 Bad Request", "malformed HTTP/1.1 request"] as const;
 
 /** Returns the response in progress, which Node stores in a private field. */
-function responseOn(socket: Duplex): ServerResponse | undefined {
+function getCurrentResponse(socket: Duplex): ServerResponse | undefined {
   return (socket as { _httpMessage?: ServerResponse | null })._httpMessage ?? undefined;
 }
 
@@ -41,7 +41,7 @@ function responseOn(socket: Duplex): ServerResponse | undefined {
  */
 function handleClientError(error: NodeJS.ErrnoException, socket: Duplex, clock: Clock): void {
   if (socket.writableEnded) return;
-  if (!socket.writable || responseOn(socket)?.headersSent === true) {
+  if (!socket.writable || getCurrentResponse(socket)?.headersSent === true) {
     socket.destroy();
     return;
   }
@@ -56,7 +56,7 @@ function handleClientError(error: NodeJS.ErrnoException, socket: Duplex, clock: 
  * Handles an absolute-form request target, as clients send to proxies: the URL is reduced to its path and
  * query, and its host replaces the `Host` header (RFC 9112, section 3.2.2).
  */
-function readAbsoluteForm(request: IncomingMessage): void {
+function normalizeAbsoluteForm(request: IncomingMessage): void {
   const { url = "/" } = request;
   if (url.startsWith("/") || !URL.canParse(url)) return;
   const { host, pathname, search } = new URL(url);
@@ -70,7 +70,7 @@ function readAbsoluteForm(request: IncomingMessage): void {
  * reading its response. A watch with no events stays open.
  */
 function handleTimeout(socket: Socket): void {
-  if (responseOn(socket) === undefined || socket.writableLength > 0) socket.destroy();
+  if (getCurrentResponse(socket) === undefined || socket.writableLength > 0) socket.destroy();
 }
 
 /** The pipelined responses of each connection that are queued behind another response. */
@@ -116,7 +116,7 @@ export function createHttp1Server(
   const server = createServer(options, (request, response) => {
     trackRequest(request, response, clock.monotonicMs());
     if (response.socket === null) closeWithSocket(response, request.socket);
-    readAbsoluteForm(request);
+    normalizeAbsoluteForm(request);
     listener(request, response);
   });
   server.timeout = unreadTimeoutMs;

@@ -17,7 +17,7 @@ const KEEP_ALIVE = "02";
 const TICK_MS = 10;
 
 /** Returns the kind and remaining time of the timer on the connection between two local ports. */
-function timerOf(local: number, remote: number): readonly [kind: string, leftMs: number] {
+function readSocketTimer(local: number, remote: number): readonly [kind: string, leftMs: number] {
   const port = (number: number): string => number.toString(16).toUpperCase().padStart(4, "0");
   const lines = readFileSync("/proc/net/tcp", "utf8").split("\n");
   const line = lines.find((one) => new RegExp(`:${port(local)} \\w+:${port(remote)} `).test(one));
@@ -35,7 +35,7 @@ test("accepted connections use TCP keep-alive", { skip }, async () => {
   await once(client, "connect");
   const accepted = await promise;
   closeAfterTest(() => accepted.destroy());
-  const [kind, leftMs] = timerOf(listener.port, client.localPort!);
+  const [kind, remainingMs] = readSocketTimer(listener.port, client.localPort!);
   assert.equal(kind, KEEP_ALIVE);
-  assert.ok(leftMs <= TCP_KEEP_ALIVE.keepAliveInitialDelay, `${leftMs} ms`);
+  assert.ok(remainingMs <= TCP_KEEP_ALIVE.keepAliveInitialDelay, `${remainingMs} ms`);
 });

@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
 import type { ConnectionLimit } from "./connection-limit.ts";
 import type { OnRejection } from "./rejections.ts";
-import { type SecurePort, TlsAcceptor } from "./tls.ts";
+import { type TlsListenerConfig, TlsAcceptor } from "./tls.ts";
 
 export interface ListenAddress {
   /** The URL as configured, for use in messages. */
@@ -15,7 +15,7 @@ export interface ListenAddress {
   /** Removes a stale socket file left by a killed process. If omitted, listening on such a path fails. */
   readonly removeSocket?: (path: string) => Promise<void>;
   /** The TLS settings; undefined for a plaintext listener. */
-  readonly secure?: SecurePort | undefined;
+  readonly secure?: TlsListenerConfig | undefined;
   /** ALPN protocols in order of preference. Defaults to HTTP/2 and HTTP/1.1. */
   readonly protocols?: readonly string[] | undefined;
   /** Also accept plaintext connections on the same port. */
@@ -32,7 +32,7 @@ export class ListenError extends Error {
   readonly url: string;
 
   constructor(address: ListenAddress, cause: NodeJS.ErrnoException) {
-    super(describe(address, cause), { cause });
+    super(formatListenError(address, cause), { cause });
     this.code = cause.code ?? "UNKNOWN";
     this.url = address.url;
   }
@@ -45,7 +45,7 @@ const REASONS: Readonly<Record<string, string>> = {
   ENOENT: "bind: no such file or directory",
 };
 
-function describe(address: ListenAddress, cause: NodeJS.ErrnoException): string {
+function formatListenError(address: ListenAddress, cause: NodeJS.ErrnoException): string {
   const reason = REASONS[cause.code ?? ""] ?? cause.message;
   if (address.socketPath !== "") return `listen unix ${address.socketPath}: ${reason}`;
   const host = address.hostname.includes(":") ? `[${address.hostname}]` : address.hostname;
@@ -61,11 +61,11 @@ export interface Listener {
 }
 
 /** `localhost` always binds to 127.0.0.1, regardless of the resolver, because that is where clients connect. */
-function bindHost(hostname: string): string {
+function resolveBindHost(hostname: string): string {
   return hostname === "localhost" ? "127.0.0.1" : hostname;
 }
 
-function start(server: Server, address: ListenAddress): Promise<void> {
+function bind(server: Server, address: ListenAddress): Promise<void> {
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => reject(new ListenError(address, error));
     server.once("error", fail);
@@ -74,7 +74,7 @@ function start(server: Server, address: ListenAddress): Promise<void> {
       resolve();
     };
     if (address.socketPath !== "") server.listen({ path: address.socketPath }, listening);
-    else server.listen({ host: bindHost(address.hostname), port: address.port }, listening);
+    else server.listen({ host: resolveBindHost(address.hostname), port: address.port }, listening);
   });
 }
 
@@ -90,16 +90,16 @@ function hasLiveListener(socketPath: string): Promise<boolean> {
 }
 
 /** A killed process leaves its socket file behind, which must not prevent the next process from starting. */
-async function startReplacingStaleSocket(server: Server, address: ListenAddress): Promise<void> {
+async function bindReplacingStaleSocket(server: Server, address: ListenAddress): Promise<void> {
   const { removeSocket, socketPath } = address;
   try {
-    await start(server, address);
+    await bind(server, address);
   } catch (error) {
     const isInUse = error instanceof ListenError && error.code === "EADDRINUSE";
     if (!isInUse || socketPath === "" || removeSocket === undefined) throw error;
     if (await hasLiveListener(socketPath)) throw error;
     await removeSocket(socketPath);
-    await start(server, address);
+    await bind(server, address);
   }
 }
 
@@ -139,7 +139,7 @@ export async function listen(
     address.limit?.add(socket);
     accept(socket);
   });
-  await startReplacingStaleSocket(server, address);
+  await bindReplacingStaleSocket(server, address);
   // A failed accept affects only one client. Without this listener, the error would crash the process.
   server.on("error", (error) => address.onRejection?.("accept", "unknown", error.message));
   const bound = server.address();

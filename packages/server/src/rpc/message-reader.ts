@@ -5,13 +5,13 @@
  * A message contained in a single frame is passed on without copying. Any other message is accumulated in a
  * buffer that grows with the data received, not with the declared length.
  */
-import type { CallParts } from "./call.ts";
+import type { ServerCallOptions } from "./call.ts";
 import { inflate } from "./compression.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
 export const PREFIX_BYTES = 5;
 const COMPRESSED = 1;
-const FIRST_BUFFER_BYTES = 16 * 1024;
+const INITIAL_BUFFER_BYTES = 16 * 1024;
 /** Cap on the extra window requested for one message, because flow-control windows are limited to 31 bits. */
 const EXPECT_BYTES_MAX = 2 ** 30;
 
@@ -24,7 +24,7 @@ export interface MessageSink {
 }
 
 export class MessageReader {
-  readonly #call: CallParts;
+  readonly #call: ServerCallOptions;
   readonly #sink: MessageSink;
   #prefixBytes = 0;
   /** The flags and length parsed from the prefix so far. */
@@ -34,7 +34,7 @@ export class MessageReader {
   #bytes = 0;
   #isStopped = false;
 
-  constructor(call: CallParts, sink: MessageSink) {
+  constructor(call: ServerCallOptions, sink: MessageSink) {
     this.#call = call;
     this.#sink = sink;
   }
@@ -46,16 +46,16 @@ export class MessageReader {
 
   /** Throws `RpcError` for a message that is too large or malformed. */
   push(chunk: Buffer, start: number, end: number): void {
-    let at = start;
-    while (at < end && !this.#isStopped) {
-      if (this.#prefixBytes < PREFIX_BYTES) at = this.#readPrefix(chunk, at, end);
+    let offset = start;
+    while (offset < end && !this.#isStopped) {
+      if (this.#prefixBytes < PREFIX_BYTES) offset = this.#readPrefix(chunk, offset, end);
       if (this.#prefixBytes < PREFIX_BYTES) return;
-      if (this.#bytes === 0 && end - at >= this.#length) {
-        const message = chunk.subarray(at, at + this.#length);
-        at += this.#length;
+      if (this.#bytes === 0 && end - offset >= this.#length) {
+        const message = chunk.subarray(offset, offset + this.#length);
+        offset += this.#length;
         this.#emit(message);
       } else {
-        at = this.#collect(chunk, at, end);
+        offset = this.#accumulate(chunk, offset, end);
       }
     }
   }
@@ -74,21 +74,21 @@ export class MessageReader {
   }
 
   #readPrefix(chunk: Buffer, start: number, end: number): number {
-    let at = start;
-    while (at < end && this.#prefixBytes < PREFIX_BYTES) {
-      const byte = chunk[at++]!;
+    let offset = start;
+    while (offset < end && this.#prefixBytes < PREFIX_BYTES) {
+      const byte = chunk[offset++]!;
       if (this.#prefixBytes === 0) this.#flags = byte;
       this.#length = this.#prefixBytes === 0 ? 0 : this.#length * 256 + byte;
       this.#prefixBytes += 1;
     }
-    if (this.#prefixBytes < PREFIX_BYTES) return at;
+    if (this.#prefixBytes < PREFIX_BYTES) return offset;
     const { context, request } = this.#call;
     checkPrefix(this.#flags, this.#length, context.messageBytesMax, request.encoding);
-    if (this.#length === 0 && at === end) this.#emit(chunk.subarray(at, at));
-    return at;
+    if (this.#length === 0 && offset === end) this.#emit(chunk.subarray(offset, offset));
+    return offset;
   }
 
-  #collect(chunk: Buffer, start: number, end: number): number {
+  #accumulate(chunk: Buffer, start: number, end: number): number {
     const count = Math.min(end - start, this.#length - this.#bytes);
     const needed = this.#bytes + count;
     const buffer = this.#ensureCapacity(needed);
@@ -109,7 +109,7 @@ export class MessageReader {
   #ensureCapacity(bytes: number): Buffer {
     const old = this.#buffer;
     if (old !== undefined && old.length >= bytes) return old;
-    const doubled = Math.max(bytes, FIRST_BUFFER_BYTES, (old?.length ?? 0) * 2);
+    const doubled = Math.max(bytes, INITIAL_BUFFER_BYTES, (old?.length ?? 0) * 2);
     const buffer = Buffer.allocUnsafeSlow(Math.min(doubled, this.#length));
     if (old !== undefined) old.copy(buffer, 0, 0, this.#bytes);
     this.#buffer = buffer;
@@ -134,15 +134,15 @@ export function checkPrefix(
   encoding: string,
 ): void {
   if (length > messageBytesMax) {
-    const text = `grpc: received message larger than max (${length} vs. ${messageBytesMax})`;
-    throw new RpcError(StatusCode.ResourceExhausted, text);
+    const message = `grpc: received message larger than max (${length} vs. ${messageBytesMax})`;
+    throw new RpcError(StatusCode.ResourceExhausted, message);
   }
   if (flags > COMPRESSED) {
-    const text = `grpc: received unexpected payload format ${flags}`;
-    throw new RpcError(StatusCode.Internal, text);
+    const message = `grpc: received unexpected payload format ${flags}`;
+    throw new RpcError(StatusCode.Internal, message);
   }
   if (flags === COMPRESSED && encoding !== "gzip") {
-    const text = "grpc: compressed flag set with identity or empty encoding";
-    throw new RpcError(StatusCode.Internal, text);
+    const message = "grpc: compressed flag set with identity or empty encoding";
+    throw new RpcError(StatusCode.Internal, message);
   }
 }

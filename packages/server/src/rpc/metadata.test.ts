@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeBinary, findBadBase64, firstValue } from "./metadata.ts";
+import { decodeBinary, findInvalidBase64, firstValue } from "./metadata.ts";
 
 /** The error index that grpc-go 1.82 reports for each input. */
 const ERROR_INDEXES: readonly [text: string, at: number][] = [
@@ -22,7 +22,7 @@ const ERROR_INDEXES: readonly [text: string, at: number][] = [
 ];
 
 test("base64 is accepted with or without padding, and rejected at the first invalid byte", () => {
-  for (const [text, at] of ERROR_INDEXES) assert.equal(findBadBase64(text), at, text);
+  for (const [text, index] of ERROR_INDEXES) assert.equal(findInvalidBase64(text), index, text);
 });
 
 test("only the first value of a binary field is used", () => {

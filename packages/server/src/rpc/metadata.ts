@@ -24,11 +24,11 @@ export const GZIP_RESPONSE_HEADERS: Fields = [
 ];
 export const OK_TRAILERS: Fields = [STATUS[StatusCode.OK]!];
 
-const PLAIN = /^[\x20-\x24\x26-\x7e]*$/;
+const NEEDS_NO_ESCAPING = /^[\x20-\x24\x26-\x7e]*$/;
 
 /** Percent-encodes the UTF-8 bytes of `message`, except %x20-24 and %x26-7E. */
 function encodeStatusMessage(message: string): string {
-  if (PLAIN.test(message)) return message;
+  if (NEEDS_NO_ESCAPING.test(message)) return message;
   let encoded = "";
   for (const byte of Buffer.from(message, "utf8")) {
     const isPlain = byte >= 0x20 && byte <= 0x7e && byte !== 0x25;
@@ -73,14 +73,14 @@ export function firstValue(value: string): string {
  * Returns the index of the first invalid byte in padded or unpadded base64, as grpc-go reports it, or -1 if
  * the input is valid.
  */
-export function findBadBase64(text: string): number {
-  const at = text.search(NOT_BASE64);
-  if (at < 0) return text.length % 4 === 1 ? text.length - 1 : -1;
+export function findInvalidBase64(text: string): number {
+  const index = text.search(NOT_BASE64);
+  if (index < 0) return text.length % 4 === 1 ? text.length - 1 : -1;
   // Padding is valid only after the second or third character of the last group of four.
-  if (text[at] !== "=" || text.length % 4 !== 0 || at % 4 < 2) return at;
-  if (at % 4 === 3) return at + 1 === text.length ? -1 : at + 1;
-  if (text[at + 1] !== "=") return at;
-  return at + 2 === text.length ? -1 : at + 2;
+  if (text[index] !== "=" || text.length % 4 !== 0 || index % 4 < 2) return index;
+  if (index % 4 === 3) return index + 1 === text.length ? -1 : index + 1;
+  if (text[index + 1] !== "=") return index;
+  return index + 2 === text.length ? -1 : index + 2;
 }
 
 /** Decodes the first value of a binary field, which must be valid. */

@@ -21,7 +21,7 @@ import { ManualClock } from "../env/testing/manual-clock.ts";
 import { nextIteration } from "./testing/attack.ts";
 import { heldSocketPair } from "./testing/held-socket.ts";
 import { GRPC_HEADERS, grpcMessage, type ReceivedFrame, RawClient } from "./testing/raw-client.ts";
-import { callUnary, LONG_ECHO, startToy, Toy, type ToyServer } from "./testing/toy-service.ts";
+import { callUnary, LONG_ECHO, startToyServer, Toy, type ToyServer } from "./testing/toy-service.ts";
 import type { RpcServerOptions } from "./server.ts";
 
 const echo = unary(Toy.echo, (request) => request);
@@ -32,23 +32,23 @@ const count = serverStream(Toy.count, (request, _call, sink) => {
 const MIB = 1024 * 1024;
 const CHAT = { ...GRPC_HEADERS, ":path": Toy.chat.path };
 
-async function roundTrip(
+async function withRawClient(
   body: (client: RawClient, toy: ToyServer) => Promise<void>,
   methods: readonly MethodRegistration[] = [echo, count],
   options: Partial<RpcServerOptions> = {},
 ): Promise<void> {
-  const toy = await startToy(methods, options);
+  const toy = await startToyServer(methods, options);
   const client = await RawClient.open(toy.port);
   await body(client, toy);
 }
 
-const without = (name: string): Record<string, string> =>
+const headersWithout = (name: string): Record<string, string> =>
   Object.fromEntries(Object.entries(GRPC_HEADERS).filter(([key]) => key !== name));
 
 const REJECTED: [what: string, headers: Record<string, string>, status: string[]][] = [
   [
     "no content-type",
-    without("content-type"),
+    headersWithout("content-type"),
     ["415", "3", 'invalid gRPC request content-type ""'],
   ],
   [
@@ -129,18 +129,18 @@ const REJECTED: [what: string, headers: Record<string, string>, status: string[]
 
 for (const [what, headers, expected] of REJECTED) {
   test(`rejected with a Trailers-Only response that closes the stream: ${what}`, () =>
-    roundTrip(async (client) => {
+    withRawClient(async (client) => {
       client.headers(1, headers);
-      const fields = await client.trailers(1);
+      const fields = await client.waitForTrailers(1);
       assert.deepEqual(
         [fields[":status"], fields["grpc-status"], fields["grpc-message"]],
         expected,
       );
-      assert.equal(await client.resetCode(1), Http2Code.NO_ERROR);
+      assert.equal(await client.waitForReset(1), Http2Code.NO_ERROR);
       // DATA frames that were in flight when the stream was reset must not break the connection.
       client.data(1, grpcMessage("late"));
       client.call(3, "next");
-      assert.equal((await client.trailers(3))["grpc-status"], "0");
+      assert.equal((await client.waitForTrailers(3))["grpc-status"], "0");
     }));
 }
 
@@ -148,42 +148,42 @@ const MALFORMED: [what: string, headers: Record<string, string>][] = [
   ["connection", { ...GRPC_HEADERS, connection: "close" }],
   ["te other than trailers", { ...GRPC_HEADERS, te: "gzip" }],
   ["an upper-case name", { ...GRPC_HEADERS, "X-Upper": "1" }],
-  ["no path", without(":path")],
+  ["no path", headersWithout(":path")],
   ["a value with a line feed", { ...GRPC_HEADERS, "x-lf": "a\nb" }],
 ];
 
 for (const [what, headers] of MALFORMED) {
   test(`a malformed request is reset: ${what}`, () =>
-    roundTrip(async (client) => {
+    withRawClient(async (client) => {
       client.headers(1, headers);
-      assert.equal(await client.resetCode(1), Http2Code.PROTOCOL_ERROR);
+      assert.equal(await client.waitForReset(1), Http2Code.PROTOCOL_ERROR);
     }));
 }
 
 test("a status sent before the client half-closes resets the stream with NO_ERROR", () =>
-  roundTrip(
+  withRawClient(
     async (client) => {
       client.headers(1);
       client.data(1, grpcMessage("x".repeat(2000)).subarray(0, 10), false);
-      const fields = await client.trailers(1);
+      const fields = await client.waitForTrailers(1);
       assert.equal(
         fields["grpc-message"],
         "grpc: received message larger than max (2000 vs. 1000)",
       );
-      assert.equal(await client.resetCode(1), Http2Code.NO_ERROR);
+      assert.equal(await client.waitForReset(1), Http2Code.NO_ERROR);
     },
     [echo],
     { receiveBytesMax: 1000 },
   ));
 
 test("messages are reassembled regardless of frame boundaries", () =>
-  roundTrip(async (client) => {
+  withRawClient(async (client) => {
     const message = grpcMessage("the quick brown fox");
-    for (let cut = 0, id = 1; cut <= message.length; cut++, id += 2) {
+    for (let splitAt = 0, id = 1; splitAt <= message.length; splitAt++, id += 2) {
       client.headers(id);
-      client.data(id, message.subarray(0, cut), false);
-      client.data(id, message.subarray(cut));
-      assert.equal((await client.trailers(id))["grpc-status"], "0");
+      client.data(id, message.subarray(0, splitAt), false);
+      client.data(id, message.subarray(splitAt));
+      assert.equal((await client.waitForTrailers(id))["grpc-status"], "0");
       const data = client.frames.filter(
         ({ type, streamId }) => type === FrameType.DATA && streamId === id,
       );
@@ -192,17 +192,17 @@ test("messages are reassembled regardless of frame boundaries", () =>
   }));
 
 test("padding is not part of the message, and its window is restored", () =>
-  roundTrip(async (client) => {
+  withRawClient(async (client) => {
     for (let id = 1; id < 400; id += 2) {
       client.headers(id);
       const padded = Buffer.concat([Buffer.from([255]), grpcMessage("p"), Buffer.alloc(255)]);
       client.send(FrameType.DATA, Flag.PADDED | Flag.END_STREAM, id, padded);
-      assert.equal((await client.trailers(id))["grpc-status"], "0");
+      assert.equal((await client.waitForTrailers(id))["grpc-status"], "0");
     }
   }));
 
 test("gzip: requests are decompressed, and oversized or invalid ones are rejected", () =>
-  roundTrip(
+  withRawClient(
     async (client) => {
       const gzipped = { ...GRPC_HEADERS, "grpc-encoding": "gzip" };
       const table: [Buffer, Record<string, string>, string, string | undefined][] = [
@@ -239,7 +239,7 @@ test("gzip: requests are decompressed, and oversized or invalid ones are rejecte
         const id = 2 * index + 1;
         client.headers(id, headers);
         client.data(id, body);
-        const fields = await client.trailers(id);
+        const fields = await client.waitForTrailers(id);
         assert.deepEqual([fields["grpc-status"], fields["grpc-message"]], [status, text]);
       }
     },
@@ -248,7 +248,7 @@ test("gzip: requests are decompressed, and oversized or invalid ones are rejecte
   ));
 
 test("gzip: a client that sends gzip gets compressed responses, one that only accepts it does not", () =>
-  roundTrip(async (client) => {
+  withRawClient(async (client) => {
     const text = "long ".repeat(1000);
     const gzip = { "grpc-encoding": "gzip" };
     const table: [string, Record<string, string>, boolean][] = [
@@ -260,7 +260,7 @@ test("gzip: a client that sends gzip gets compressed responses, one that only ac
     for (const [index, [path, headers, isGzipped]] of table.entries()) {
       const id = 2 * index + 1;
       client.call(id, text, { ...GRPC_HEADERS, ":path": path, ...headers });
-      assert.equal((await client.trailers(id))["grpc-status"], "0");
+      assert.equal((await client.waitForTrailers(id))["grpc-status"], "0");
       const received = client.frames.filter(({ streamId }) => streamId === id);
       const [first] = received;
       assert.equal(first?.fields["grpc-encoding"], isGzipped ? "gzip" : undefined);
@@ -275,7 +275,7 @@ test("gzip: a client that sends gzip gets compressed responses, one that only ac
   }));
 
 test("gzip: tiny and very long messages are sent uncompressed", () =>
-  roundTrip(
+  withRawClient(
     async (client) => {
       for (const [id, length] of [
         [1, 10],
@@ -285,7 +285,7 @@ test("gzip: tiny and very long messages are sent uncompressed", () =>
         client.headers(id, { ...GRPC_HEADERS, "grpc-encoding": "gzip" });
         client.write(encodeWindowUpdate(id, length));
         client.data(id, grpcMessage(String(length)));
-        assert.equal((await client.trailers(id))["grpc-status"], "0");
+        assert.equal((await client.waitForTrailers(id))["grpc-status"], "0");
         const data = await client.waitForFrame(
           ({ type, streamId }) => type === FrameType.DATA && streamId === id,
         );
@@ -296,52 +296,52 @@ test("gzip: tiny and very long messages are sent uncompressed", () =>
     [unary(Toy.echo, (request) => "y".repeat(Number(request)))],
   ));
 
-const NONE = "cardinality violation: received no request message from non-client-streaming RPC";
-const MANY =
+const NO_REQUEST_ERROR = "cardinality violation: received no request message from non-client-streaming RPC";
+const MULTIPLE_REQUESTS_ERROR =
   "cardinality violation: received multiple request messages for non-client-streaming RPC";
-const ONE = grpcMessage("1234");
+const ONE_MESSAGE = grpcMessage("1234");
 
 /** The expected statuses are those of grpc-go 1.82. */
 const CARDINALITY: [what: string, path: string, body: Buffer, status: [string, string?]][] = [
   ["unary without a request", Toy.echo.path, Buffer.alloc(0), ["2", "EOF"]],
-  ["unary with two", Toy.echo.path, Buffer.concat([ONE, ONE]), ["0"]],
-  ["unary with one and a part", Toy.echo.path, Buffer.concat([ONE, ONE.subarray(1)]), ["0"]],
-  ["unary with one and noise", Toy.echo.path, Buffer.concat([ONE, Buffer.alloc(9, 9)]), ["0"]],
-  ["unary with a part of one", Toy.echo.path, ONE.subarray(0, 7), ["2", "unexpected EOF"]],
-  ["unary cut in a prefix", Toy.echo.path, ONE.subarray(0, 3), ["2", "EOF"]],
-  ["a server stream without a request", Toy.count.path, Buffer.alloc(0), ["13", NONE]],
-  ["a server stream with two", Toy.count.path, Buffer.concat([ONE, ONE]), ["13", MANY]],
+  ["unary with two", Toy.echo.path, Buffer.concat([ONE_MESSAGE, ONE_MESSAGE]), ["0"]],
+  ["unary with one and a part", Toy.echo.path, Buffer.concat([ONE_MESSAGE, ONE_MESSAGE.subarray(1)]), ["0"]],
+  ["unary with one and noise", Toy.echo.path, Buffer.concat([ONE_MESSAGE, Buffer.alloc(9, 9)]), ["0"]],
+  ["unary with a part of one", Toy.echo.path, ONE_MESSAGE.subarray(0, 7), ["2", "unexpected EOF"]],
+  ["unary cut in a prefix", Toy.echo.path, ONE_MESSAGE.subarray(0, 3), ["2", "EOF"]],
+  ["a server stream without a request", Toy.count.path, Buffer.alloc(0), ["13", NO_REQUEST_ERROR]],
+  ["a server stream with two", Toy.count.path, Buffer.concat([ONE_MESSAGE, ONE_MESSAGE]), ["13", MULTIPLE_REQUESTS_ERROR]],
   [
     "a server stream cut in a request",
     Toy.count.path,
-    ONE.subarray(0, 7),
+    ONE_MESSAGE.subarray(0, 7),
     ["13", "unexpected EOF"],
   ],
-  ["a server stream cut in a prefix", Toy.count.path, ONE.subarray(0, 3), ["13", NONE]],
+  ["a server stream cut in a prefix", Toy.count.path, ONE_MESSAGE.subarray(0, 3), ["13", NO_REQUEST_ERROR]],
 ];
 
 for (const [what, path, body, [status, text]] of CARDINALITY) {
   test(`a wrong number of request messages is handled as in grpc-go: ${what}`, () =>
-    roundTrip(async (client) => {
+    withRawClient(async (client) => {
       client.headers(1, { ...GRPC_HEADERS, ":path": path });
       client.data(1, body);
-      const fields = await client.trailers(1);
+      const fields = await client.waitForTrailers(1);
       assert.deepEqual([fields["grpc-status"], fields["grpc-message"]], [status, text]);
     }));
 }
 
 test("a server stream resumes after every period of backpressure", () =>
-  roundTrip(
+  withRawClient(
     async (client) => {
       client.call(1, "go", { ...GRPC_HEADERS, ":path": Toy.count.path });
       client.write(encodeWindowUpdate(0, 1_000_000));
-      for (let given = 0; given < 10; given++) {
+      for (let updates = 0; updates < 10; updates++) {
         client.write(encodeWindowUpdate(1, 100_000));
         await client.waitForFrame(
-          () => client.frames.filter(({ type }) => type === FrameType.DATA).length > given,
+          () => client.frames.filter(({ type }) => type === FrameType.DATA).length > updates,
         );
       }
-      assert.equal((await client.trailers(1))["grpc-status"], "0");
+      assert.equal((await client.waitForTrailers(1))["grpc-status"], "0");
     },
     [
       serverStream(Toy.count, async (_request, call, sink) => {
@@ -359,31 +359,31 @@ test("a server stream resumes after every period of backpressure", () =>
   ));
 
 test("data that follows a malformed message is not retained", () =>
-  roundTrip(
+  withRawClient(
     async (client, toy) => {
       client.headers(1, CHAT);
       const bad = grpcMessage(Buffer.from([0xff]));
       client.data(1, Buffer.concat([bad, grpcMessage("x".repeat(1000)).subarray(0, 500)]), false);
-      assert.equal((await client.trailers(1))["grpc-status"], "13");
-      await client.settled();
+      assert.equal((await client.waitForTrailers(1))["grpc-status"], "13");
+      await client.roundTrip();
       assert.equal(toy.server.retainedBytes, 0);
     },
     [bidi(Toy.chat, () => ({ onMessage: () => undefined, onEnd: () => undefined }))],
   ));
 
 test("unary: any amount of data after the request is ignored", () =>
-  roundTrip(async (client) => {
+  withRawClient(async (client) => {
     client.headers(1);
     client.data(1, grpcMessage("first"), false);
-    const isWindow = ({ type, streamId }: ReceivedFrame): boolean =>
+    const isWindowUpdate = ({ type, streamId }: ReceivedFrame): boolean =>
       type === FrameType.WINDOW_UPDATE && streamId === 1;
     for (let sent = 1; sent <= 5; sent++) {
       client.data(1, Buffer.alloc(16_384), false);
       client.data(1, Buffer.alloc(16_384), false);
-      await client.waitForFrame(() => client.frames.filter(isWindow).length >= sent);
+      await client.waitForFrame(() => client.frames.filter(isWindowUpdate).length >= sent);
     }
     client.data(1, Buffer.alloc(0));
-    assert.equal((await client.trailers(1))["grpc-status"], "0");
+    assert.equal((await client.waitForTrailers(1))["grpc-status"], "0");
     const data = await client.waitForFrame(({ type }) => type === FrameType.DATA);
     assert.equal(data.payload.toString("utf8", 5), "first");
   }));
@@ -395,7 +395,7 @@ test("deadlines: a call is canceled when its deadline passes, and not before", a
     started.push(call);
     return new Promise<string>(() => undefined);
   });
-  const toy = await startToy([slow], { clock });
+  const toy = await startToyServer([slow], { clock });
   const client = await RawClient.open(toy.port);
   for (const [id, timeout] of [
     [1, "2S"],
@@ -404,7 +404,7 @@ test("deadlines: a call is canceled when its deadline passes, and not before", a
   ] as const) {
     client.call(id, "x", { ...GRPC_HEADERS, "grpc-timeout": timeout });
   }
-  await client.settled();
+  await client.roundTrip();
   assert.deepEqual(
     started.map((call) => call.timeLeftMs()),
     [2000, 500, 360_000_000],
@@ -414,13 +414,13 @@ test("deadlines: a call is canceled when its deadline passes, and not before", a
     started.map((call) => call.isCanceled),
     [false, true, false],
   );
-  const fields = await client.trailers(3);
+  const fields = await client.waitForTrailers(3);
   assert.deepEqual(
     [fields["grpc-status"], fields["grpc-message"]],
     ["4", "context deadline exceeded"],
   );
   clock.advance(1000);
-  assert.equal((await client.trailers(1))["grpc-status"], "4");
+  assert.equal((await client.waitForTrailers(1))["grpc-status"], "4");
   assert.equal(toy.server.openCalls, 1);
   await client.close();
   const stopped = toy.close();
@@ -429,10 +429,10 @@ test("deadlines: a call is canceled when its deadline passes, and not before", a
 });
 
 test("metadata: handlers can set headers and trailers, with text and bytes", () =>
-  roundTrip(
+  withRawClient(
     async (client) => {
       client.call(1, "x", { ...GRPC_HEADERS, "in-bin": "AAH/,ignored" });
-      const trailers = await client.trailers(1);
+      const trailers = await client.waitForTrailers(1);
       const headers = await client.waitForFrame(({ type }) => type === FrameType.HEADERS);
       assert.equal(headers.fields["x-first"], "one");
       assert.equal(trailers["x-last-bin"], "AAH/");
@@ -448,7 +448,7 @@ test("metadata: handlers can set headers and trailers, with text and bytes", () 
   ));
 
 test("a status message longer than a frame arrives intact", () =>
-  roundTrip(
+  withRawClient(
     async (_client, toy) => {
       const reply = await callUnary(toy.client, Toy.echo.path, "x");
       assert.deepEqual([reply.code, reply.details.length], [5, 12_000]);
@@ -461,7 +461,7 @@ test("a status message longer than a frame arrives intact", () =>
   ));
 
 test("messages larger than every window arrive in both directions as the windows open", () =>
-  roundTrip(
+  withRawClient(
     async (_client, toy) => {
       const text = "long".repeat(950_000);
       const replies = [1, 2, 3].map(() => callUnary(toy.client, Toy.echo.path, text));
@@ -472,13 +472,13 @@ test("messages larger than every window arrive in both directions as the windows
   ));
 
 test("concurrent messages that are encoded incrementally arrive intact", () =>
-  roundTrip(
+  withRawClient(
     async (_client, toy) => {
       const texts = ["long".repeat(700_000), "", "x", "longer".repeat(500_000)];
       const replies = await Promise.all(
         texts.map((text) => callUnary(toy.client, LONG_ECHO.path, text)),
       );
-      replies.forEach(({ response }, at) => assert.ok(response === texts[at]));
+      replies.forEach(({ response }, index) => assert.ok(response === texts[index]));
     },
     [unary(LONG_ECHO, (request) => request)],
     { receiveBytesMax: 4_000_000 },
@@ -490,48 +490,48 @@ test("concurrent messages that are encoded incrementally arrive intact", () =>
  */
 async function maxBytesPerIteration(iterationMs: number): Promise<number> {
   const clock = new ManualClock();
-  const toy = await startToy([unary(LONG_ECHO, () => "x".repeat(4 * MIB))], { clock });
-  const [ours, theirs] = heldSocketPair();
-  toy.server.accept(theirs.asSocket());
-  const client = RawClient.handshake(ours.asSocket(), [[Setting.INITIAL_WINDOW_SIZE, 2 ** 30]]);
+  const toy = await startToyServer([unary(LONG_ECHO, () => "x".repeat(4 * MIB))], { clock });
+  const [clientSocket, serverSocket] = heldSocketPair();
+  toy.server.accept(serverSocket.asSocket());
+  const client = RawClient.handshake(clientSocket.asSocket(), [[Setting.INITIAL_WINDOW_SIZE, 2 ** 30]]);
   client.write(encodeWindowUpdate(0, 2 ** 30));
   client.call(1, "go");
-  let most = 0;
+  let maxBytes = 0;
   for (let before = 0; before < 4 * MIB; ) {
     await nextIteration();
     clock.advance(iterationMs);
-    most = Math.max(most, theirs.bytesWritten - before);
-    before = theirs.bytesWritten;
+    maxBytes = Math.max(maxBytes, serverSocket.bytesWritten - before);
+    before = serverSocket.bytesWritten;
   }
-  assert.equal((await client.trailers(1))["grpc-status"], "0");
-  ours.asSocket().destroy();
-  return most;
+  assert.equal((await client.waitForTrailers(1))["grpc-status"], "0");
+  clientSocket.asSocket().destroy();
+  return maxBytes;
 }
 
 test("one event-loop iteration sends only part of the queued data, even if the windows allow more", async () => {
-  const most = await maxBytesPerIteration(1);
-  assert.ok(most < MIB / 2, `${most} bytes in one iteration`);
+  const maxBytes = await maxBytesPerIteration(1);
+  assert.ok(maxBytes < MIB / 2, `${maxBytes} bytes in one iteration`);
 });
 
 test("slow event-loop iterations send more data, up to a limit", async () => {
-  const most = await maxBytesPerIteration(50);
-  assert.ok(most > MIB / 2 && most < 2 * MIB, `${most} bytes in one iteration`);
+  const maxBytes = await maxBytesPerIteration(50);
+  assert.ok(maxBytes > MIB / 2 && maxBytes < 2 * MIB, `${maxBytes} bytes in one iteration`);
 });
 
 test("a long message arrives while many short requests are being handled", () => {
   const longArrived = createDeferred<void>();
   const allStarted = createDeferred<void>();
-  const shortTexts = Array.from({ length: 290 }, () => "x".repeat(60_000));
+  const shortRequests = Array.from({ length: 290 }, () => "x".repeat(60_000));
   let started = 0;
   const handler = unary(Toy.echo, async (text) => {
-    if (++started === shortTexts.length) allStarted.resolve();
+    if (++started === shortRequests.length) allStarted.resolve();
     if (text.length > MIB) longArrived.resolve();
     await longArrived.promise;
     return "done";
   });
-  return roundTrip(
+  return withRawClient(
     async (_client, toy) => {
-      const short = shortTexts.map((text) => callUnary(toy.client, Toy.echo.path, text));
+      const short = shortRequests.map((text) => callUnary(toy.client, Toy.echo.path, text));
       await allStarted.promise;
       const long = callUnary(toy.client, Toy.echo.path, "x".repeat(2 * MIB));
       for (const { response } of await Promise.all([long, ...short])) {
@@ -545,7 +545,7 @@ test("a long message arrives while many short requests are being handled", () =>
 
 test("a stream that the client resets is discarded along with its queued data", () => {
   const canceled = createDeferred<void>();
-  return roundTrip(
+  return withRawClient(
     async (client, toy) => {
       client.headers(1, CHAT);
       client.data(1, grpcMessage("go"), false);
@@ -553,7 +553,7 @@ test("a stream that the client resets is discarded along with its queued data", 
       assert.equal(toy.server.openCalls, 1);
       client.write(encodeRstStream(1, Http2Code.CANCEL));
       await canceled.promise;
-      await client.settled();
+      await client.roundTrip();
       assert.equal(toy.server.openCalls, 0);
     },
     [
@@ -571,10 +571,10 @@ test("a stream that the client resets is discarded along with its queued data", 
 
 test("draining: the last stream is served to completion, and later streams are refused", async () => {
   const release = createDeferred<string>();
-  const toy = await startToy([unary(Toy.echo, () => release.promise)]);
+  const toy = await startToyServer([unary(Toy.echo, () => release.promise)]);
   const client = await RawClient.open(toy.port);
   client.call(1, "x");
-  await client.settled();
+  await client.roundTrip();
   const stopped = toy.server.stop(60_000);
   const first = await client.waitForFrame(({ type }) => type === FrameType.GOAWAY);
   assert.equal(readUint32(first.payload, 0), 0x7fff_ffff);
@@ -582,16 +582,16 @@ test("draining: the last stream is served to completion, and later streams are r
     ({ type, flags }) => type === FrameType.PING && flags === 0,
   );
   client.call(3, "after the first GOAWAY");
-  assert.equal((await client.trailers(3))["grpc-message"], "server stopped");
+  assert.equal((await client.waitForTrailers(3))["grpc-message"], "server stopped");
   client.send(FrameType.PING, Flag.ACK, 0, ping.payload);
   const last = await client.waitForFrame(
     ({ type, payload }) => type === FrameType.GOAWAY && payload[0] === 0,
   );
   assert.equal(readUint32(last.payload, 0), 3);
   client.call(5, "after the last");
-  assert.equal(await client.resetCode(5), Http2Code.REFUSED_STREAM);
+  assert.equal(await client.waitForReset(5), Http2Code.REFUSED_STREAM);
   release.resolve("done");
-  assert.equal((await client.trailers(1))["grpc-status"], "0");
+  assert.equal((await client.waitForTrailers(1))["grpc-status"], "0");
   await client.closed;
   toy.client.close();
   await stopped;
@@ -599,20 +599,20 @@ test("draining: the last stream is served to completion, and later streams are r
 
 test("keepalive: an idle client is pinged, and disconnected if it does not respond", async () => {
   const clock = new ManualClock();
-  const toy = await startToy([echo], {
+  const toy = await startToyServer([echo], {
     clock,
     keepaliveIntervalMs: 10_000,
     keepaliveTimeoutMs: 3000,
   });
   const client = await RawClient.open(toy.port);
-  await client.settled();
+  await client.roundTrip();
   clock.advance(10_000);
   const ping = await client.waitForFrame(
     ({ type, flags }) => type === FrameType.PING && flags === 0,
   );
   client.send(FrameType.PING, Flag.ACK, 0, ping.payload);
   client.call(1, "still here");
-  await client.trailers(1);
+  await client.waitForTrailers(1);
   clock.advance(3000);
   clock.advance(10_000);
   clock.advance(3000);
@@ -623,7 +623,7 @@ test("keepalive: an idle client is pinged, and disconnected if it does not respo
 });
 
 test("HTTP/1 on the same port is handed to its listener", async () => {
-  const toy = await startToy([echo], {
+  const toy = await startToyServer([echo], {
     onHttp1: (request, response) => {
       response.end(`${request.method} ${request.url}`);
     },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../env/testing/manual-clock.ts";
-import { whenAdmitted } from "../lib/read-memory.ts";
+import { runWithAdmission } from "../lib/read-memory.ts";
 import { ReadAdmission, STALL_MS } from "./read-admission.ts";
 import type { CallClient } from "./service.ts";
 import { nextIteration } from "./testing/attack.ts";
@@ -27,9 +27,9 @@ function setUp() {
       cancel: () => void (read.state = "canceled"),
     });
     const read = { reservation, state: "queued" };
-    const done = whenAdmitted(() => {
+    const done = runWithAdmission(() => {
       reservation.reserve(mebibytes * MIB);
-      reservation.sending(mebibytes * MIB);
+      reservation.markSending(mebibytes * MIB);
       read.state = "sending";
     });
     Promise.resolve(done).catch(() => (read.state = "failed"));
@@ -49,7 +49,7 @@ function idleDelivery() {
   return delivery;
 }
 
-async function statesOf(...reads: readonly { state: string }[]): Promise<string> {
+async function getStates(...reads: readonly { state: string }[]): Promise<string> {
   await nextIteration();
   return reads.map(({ state }) => state).join();
 }
@@ -57,18 +57,18 @@ async function statesOf(...reads: readonly { state: string }[]): Promise<string>
 test("a read larger than the budget runs alone in its lane, and does not block smaller lanes", async () => {
   const { start } = setUp();
   const [first, huge, later] = [await start(50), await start(500), await start(10)];
-  assert.equal(await statesOf(huge, later, await start(1)), "queued,queued,sending");
+  assert.equal(await getStates(huge, later, await start(1)), "queued,queued,sending");
   first.reservation.release();
-  assert.equal(await statesOf(huge, later), "sending,queued");
+  assert.equal(await getStates(huge, later), "sending,queued");
   huge.reservation.release();
-  assert.equal(await statesOf(later), "sending");
+  assert.equal(await getStates(later), "sending");
 });
 
 test("one connection cannot take the whole budget", async () => {
   const { start } = setUp();
   const greedy = newClient();
   const reads = [await start(50, greedy), await start(50, greedy), await start(50)];
-  assert.equal(await statesOf(...reads), "sending,queued,sending");
+  assert.equal(await getStates(...reads), "sending,queued,sending");
 });
 
 test("a stalled response is canceled only when a read waits for its memory", async () => {
@@ -76,9 +76,9 @@ test("a stalled response is canceled only when a read waits for its memory", asy
   const [stalled, slow] = [await start(50, newClient(), 1), await start(50, newClient(), MIB / 16)];
   clock.advance(100 * STALL_MS);
   const next = await start(50);
-  assert.equal(await statesOf(stalled, slow, next), "sending,sending,queued");
+  assert.equal(await getStates(stalled, slow, next), "sending,sending,queued");
   clock.advance(STALL_MS);
-  assert.equal(await statesOf(stalled, slow, next), "canceled,sending,sending");
+  assert.equal(await getStates(stalled, slow, next), "canceled,sending,sending");
   assert.deepEqual(rejections, ["unread_response"]);
 });
 
@@ -87,7 +87,7 @@ test("a call that ends while queued is reported and leaks nothing", async () => 
   const [first, second] = [await start(100), await start(100)];
   second.reservation.callEnded();
   first.reservation.release();
-  assert.equal(await statesOf(second), "failed");
+  assert.equal(await getStates(second), "failed");
   assert.deepEqual([admission.reservedBytes, admission.queued, rejections], [0, 0, ["read_queue"]]);
 });
 
@@ -104,11 +104,11 @@ test("a long-running call keeps its reservation across messages, and is canceled
   const delivery = idleDelivery();
   const running = admission.open(newClient(), delivery);
   running.hold("backup", 40 * MIB);
-  running.sending(1);
+  running.markSending(1);
   const next = admission.open(newClient(), idleDelivery());
-  const admitted = whenAdmitted(() => next.hold("backup", 40 * MIB));
+  const admitted = runWithAdmission(() => next.hold("backup", 40 * MIB));
   admission.open(newClient(), idleDelivery()).hold("scan", MIB);
-  assert.equal(await statesOf(await start(100)), "sending");
+  assert.equal(await getStates(await start(100)), "sending");
   clock.advance(10 * STALL_MS);
   assert.deepEqual([admission.queued, delivery.isCanceled], [1, false]);
   delivery.waitsForClient = () => true;

@@ -10,7 +10,7 @@ import {
   type LaneOptions,
   MEDIUM_READ_BYTES,
 } from "./admission-lane.ts";
-import type { CallClient, LongCall } from "./service.ts";
+import type { CallClient, LongCallKind } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
 const MIB = 1024 * 1024;
@@ -18,10 +18,10 @@ const MIB = 1024 * 1024;
 export const SMALL_READ_BYTES: number = 64 * 1024;
 /** A read uses the first lane whose `readBytesMax` it fits. Only streaming calls use the lane marked `isForStreams`. */
 const LANES = [
-  { share: 2 / 16, readBytesMax: MEDIUM_READ_BYTES, isForStreams: true },
-  { share: 1 / 16, readBytesMax: 512 * 1024, isForStreams: false },
-  { share: 3 / 16, readBytesMax: MEDIUM_READ_BYTES, isForStreams: false },
-  { share: 10 / 16, readBytesMax: Infinity, isForStreams: false },
+  { fraction: 2 / 16, readBytesMax: MEDIUM_READ_BYTES, isForStreams: true },
+  { fraction: 1 / 16, readBytesMax: 512 * 1024, isForStreams: false },
+  { fraction: 3 / 16, readBytesMax: MEDIUM_READ_BYTES, isForStreams: false },
+  { fraction: 10 / 16, readBytesMax: Infinity, isForStreams: false },
 ] as const;
 /** Each kind of long-running call has its own additional lane, because it may hold memory for minutes. */
 const LONG_LANE_FRACTION = 1 / 4;
@@ -53,7 +53,7 @@ export interface ReadAdmissionOptions extends LaneOptions {
 export class ReadAdmission {
   readonly #options: ReadAdmissionOptions;
   readonly #readLanes: readonly Lane[];
-  readonly #longLanes: Readonly<Record<LongCall, Lane>>;
+  readonly #longLanes: Readonly<Record<LongCallKind, Lane>>;
   readonly #lanes: readonly Lane[];
 
   constructor(options: ReadAdmissionOptions) {
@@ -61,7 +61,7 @@ export class ReadAdmission {
       new Lane({ ...options, bytesMax: Math.max(options.bytesMax * fraction, bytesMin) });
     const longLane = (): Lane => lane(LONG_LANE_FRACTION, LONG_LANE_BYTES_MIN);
     this.#options = options;
-    this.#readLanes = LANES.map(({ share: fraction }) => lane(fraction));
+    this.#readLanes = LANES.map(({ fraction }) => lane(fraction));
     this.#longLanes = { backup: longLane(), scan: longLane(), upload: longLane() };
     this.#lanes = [...this.#readLanes, ...Object.values(this.#longLanes)];
   }
@@ -100,7 +100,7 @@ export class ReadAdmission {
 
 interface Lanes {
   readonly forRead: (bytes: number) => Lane;
-  readonly long: Readonly<Record<LongCall, Lane>>;
+  readonly long: Readonly<Record<LongCallKind, Lane>>;
   readonly options: ReadAdmissionOptions;
 }
 
@@ -137,21 +137,21 @@ export class Reservation implements Holder {
     // Each chunk of a stream is admitted separately, so that streams interleave fairly.
     if (this.#isSending) this.release();
     if (bytes <= Math.max(SMALL_READ_BYTES, this.#lane?.heldBy(this) ?? 0)) return;
-    this.#enter(this.#lanes.forRead(bytes)).reserve(this, bytes);
+    this.#switchLane(this.#lanes.forRead(bytes)).reserve(this, bytes);
   }
 
   /** Reserves `bytes` until the call ends, or throws `ReadQueued`. */
-  hold(kind: LongCall, bytes: number): void {
-    const lane = this.#enter(this.#lanes.long[kind]);
+  hold(kind: LongCallKind, bytes: number): void {
+    const lane = this.#switchLane(this.#lanes.long[kind]);
     this.#isHeld = true;
     if (lane.heldBy(this) === 0) lane.reserve(this, bytes);
   }
 
   /** Replaces the estimate for a read with the memory that its response actually retains. */
-  sending(bytes: number): void {
+  markSending(bytes: number): void {
     if (!this.#isHeld) {
       const estimate = this.#lane?.heldBy(this) ?? 0;
-      this.#enter(this.#lanes.forRead(Math.max(bytes, estimate))).set(this, bytes);
+      this.#switchLane(this.#lanes.forRead(Math.max(bytes, estimate))).set(this, bytes);
     }
     this.#isSending = true;
     this.#slowMs = 0;
@@ -197,7 +197,7 @@ export class Reservation implements Holder {
     );
   }
 
-  #enter(lane: Lane): Lane {
+  #switchLane(lane: Lane): Lane {
     if (lane !== this.#lane) this.release();
     this.#lane = lane;
     return lane;

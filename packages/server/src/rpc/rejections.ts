@@ -68,12 +68,12 @@ export class Rejections {
 
   readonly add: OnRejection = (reason, address, cause) => {
     this.totals.set(reason, this.totals.get(reason)! + 1);
-    const earlier = this.#unlogged.get(reason);
-    const count = (earlier?.count ?? 0) + 1;
+    const previous = this.#unlogged.get(reason);
+    const count = (previous?.count ?? 0) + 1;
     // Captured once per log line, not per rejection.
-    const site = earlier?.site ?? captureCallSite(1);
+    const site = previous?.site ?? captureCallSite(1);
     this.#unlogged.set(reason, { site, count, "remote-addr": address, ...(cause && { cause }) });
-    if (earlier === undefined) this.#flush(reason);
+    if (previous === undefined) this.#flush(reason);
   };
 
   #flush(reason: RejectionReason): void {

@@ -8,7 +8,7 @@ import type { RequestHead } from "./http2/request-head.ts";
 import { OutgoingField } from "./http2/hpack/encoder.ts";
 import {
   type Fields,
-  findBadBase64,
+  findInvalidBase64,
   firstValue,
   GZIP_RESPONSE_HEADERS,
   isBinary,
@@ -77,18 +77,18 @@ export class MethodTable {
   }
 
   #prepare(head: RequestHead): GrpcRequest {
-    if (head.isTruncated) return new GrpcRequest(head, { rejection: tooLarge(head) });
-    const malformed = checkContentType(head) ?? checkBinary(head);
+    if (head.isTruncated) return new GrpcRequest(head, { rejection: headersTooLargeResponse(head) });
+    const malformed = checkContentType(head) ?? checkBinaryMetadata(head);
     if (malformed !== undefined) return new GrpcRequest(head, { rejection: malformed });
     const timeout = head.get("grpc-timeout");
     const timeoutMs = timeout === undefined ? Infinity : parseTimeoutMs(timeout);
     if (timeoutMs === undefined) {
-      const text = `malformed grpc-timeout: ${timeoutErrorMessage(timeout ?? "")}`;
-      return new GrpcRequest(head, { rejection: errorResponse(StatusCode.Internal, text, 400) });
+      const message = `malformed grpc-timeout: ${timeoutErrorMessage(timeout ?? "")}`;
+      return new GrpcRequest(head, { rejection: errorResponse(StatusCode.Internal, message, 400) });
     }
     if (head.method !== "POST") {
-      const text = `Received a HEADERS frame with :method ${JSON.stringify(head.method)} which should be POST`;
-      return new GrpcRequest(head, { rejection: errorResponse(StatusCode.Internal, text, 405) });
+      const message = `Received a HEADERS frame with :method ${JSON.stringify(head.method)} which should be POST`;
+      return new GrpcRequest(head, { rejection: errorResponse(StatusCode.Internal, message, 405) });
     }
     const registration = this.#methods.get(head.path);
     if (registration === undefined) {
@@ -102,14 +102,14 @@ export class MethodTable {
   #unknownMethod(path: string): Fields {
     const slash = path.lastIndexOf("/");
     if (!path.startsWith("/") || slash === 0) {
-      const text = `malformed method name: ${JSON.stringify(path)}`;
-      return errorResponse(StatusCode.Unimplemented, text);
+      const message = `malformed method name: ${JSON.stringify(path)}`;
+      return errorResponse(StatusCode.Unimplemented, message);
     }
     const service = path.slice(1, slash);
-    const text = this.#services.has(service)
+    const message = this.#services.has(service)
       ? `unknown method ${path.slice(slash + 1)} for service ${service}`
       : `unknown service ${service}`;
-    return errorResponse(StatusCode.Unimplemented, text);
+    return errorResponse(StatusCode.Unimplemented, message);
   }
 }
 
@@ -122,24 +122,24 @@ const CONTENT_TYPE = /^application\/grpc(?:$|[+;])/;
 
 function checkContentType(head: RequestHead): Fields | undefined {
   if (isGrpc(head)) return undefined;
-  const text = `invalid gRPC request content-type ${JSON.stringify(head.get("content-type") ?? "")}`;
-  return errorResponse(INVALID_ARGUMENT, text, 415);
+  const message = `invalid gRPC request content-type ${JSON.stringify(head.get("content-type") ?? "")}`;
+  return errorResponse(INVALID_ARGUMENT, message, 415);
 }
 
 /** Rejects oversized headers. gRPC clients get HTTP 200 with a gRPC status; other clients get HTTP 431. */
-function tooLarge(head: RequestHead): Fields {
-  const text = `received metadata larger than max (${HEADER_LIST_BYTES_MAX} bytes, ${HEADER_FIELDS_MAX} fields)`;
-  return errorResponse(StatusCode.ResourceExhausted, text, isGrpc(head) ? 200 : 431);
+function headersTooLargeResponse(head: RequestHead): Fields {
+  const message = `received metadata larger than max (${HEADER_LIST_BYTES_MAX} bytes, ${HEADER_FIELDS_MAX} fields)`;
+  return errorResponse(StatusCode.ResourceExhausted, message, isGrpc(head) ? 200 : 431);
 }
 
-function checkBinary(head: RequestHead): Fields | undefined {
+function checkBinaryMetadata(head: RequestHead): Fields | undefined {
   for (const { name, value } of head.fields) {
     if (!isBinary(name)) continue;
-    const at = findBadBase64(firstValue(value));
-    if (at < 0) continue;
+    const index = findInvalidBase64(firstValue(value));
+    if (index < 0) continue;
     const where = `${JSON.stringify(value)} in header ${JSON.stringify(name)}`;
-    const text = `malformed binary metadata ${where}: illegal base64 data at input byte ${at}`;
-    return errorResponse(StatusCode.Internal, text, 400);
+    const message = `malformed binary metadata ${where}: illegal base64 data at input byte ${index}`;
+    return errorResponse(StatusCode.Internal, message, 400);
   }
   return undefined;
 }
@@ -147,9 +147,9 @@ function checkBinary(head: RequestHead): Fields | undefined {
 function checkEncoding(head: RequestHead): Fields | undefined {
   const encoding = head.get("grpc-encoding");
   if (encoding === undefined || isKnownEncoding(encoding)) return undefined;
-  const text = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(encoding)}`;
+  const message = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(encoding)}`;
   return [
-    ...errorResponse(StatusCode.Unimplemented, text),
+    ...errorResponse(StatusCode.Unimplemented, message),
     new OutgoingField("grpc-accept-encoding", ACCEPTED_ENCODINGS),
   ];
 }

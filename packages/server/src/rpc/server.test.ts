@@ -14,7 +14,7 @@ import { ListenError } from "./listener.ts";
 import { bidi, type Call, type ResponseSink, serverStream, unary } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "./testing/raw-client.ts";
-import { callUnary, openChat, openCount, startToy, Toy } from "./testing/toy-service.ts";
+import { callUnary, openChat, openCount, startToyServer, Toy } from "./testing/toy-service.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
 
 const echo = unary(Toy.echo, (request) => request);
@@ -24,14 +24,14 @@ test("a unary handler can respond synchronously or asynchronously", async () => 
     await Promise.resolve();
     return request;
   });
-  const toy = await startToy([echo, slow]);
+  const toy = await startToyServer([echo, slow]);
   assert.equal((await callUnary(toy.client, Toy.echo.path, "a")).response, "a");
   assert.equal((await callUnary(toy.client, "/toy.Toy/Later", "b")).response, "b");
   assert.equal((await callUnary(toy.client, Toy.echo.path, "")).response, "");
 });
 
 test("a unary call fails with the thrown status, or with Unknown for any other error", async () => {
-  const toy = await startToy([
+  const toy = await startToyServer([
     unary(Toy.echo, (request) => {
       if (request === "status") throw new RpcError(5, "etcdserver: 100% ü not found");
       if (request === "later") return Promise.reject(new RpcError(9, "later"));
@@ -52,7 +52,7 @@ test("a unary call fails with the thrown status, or with Unknown for any other e
 });
 
 test("a unary call with a malformed message fails with Internal", async () => {
-  const toy = await startToy([echo]);
+  const toy = await startToyServer([echo]);
   const result = await callUnary(toy.client, Toy.echo.path, Buffer.from([0xff]));
   assert.equal(result.code, StatusCode.Internal);
   assert.equal(
@@ -62,7 +62,7 @@ test("a unary call with a malformed message fails with Internal", async () => {
 });
 
 test("a unary request is accepted at the size limit and rejected above it", async () => {
-  const toy = await startToy([echo], { receiveBytesMax: 1000 });
+  const toy = await startToyServer([echo], { receiveBytesMax: 1000 });
   assert.equal((await callUnary(toy.client, Toy.echo.path, "x".repeat(1000))).code, 0);
   const result = await callUnary(toy.client, Toy.echo.path, "x".repeat(1001));
   assert.equal(result.code, StatusCode.ResourceExhausted);
@@ -70,14 +70,14 @@ test("a unary request is accepted at the size limit and rejected above it", asyn
 });
 
 test("a call to an unknown method fails with Unimplemented", async () => {
-  const toy = await startToy([echo]);
+  const toy = await startToyServer([echo]);
   const result = await callUnary(toy.client, "/toy.Toy/Nope", "");
   assert.equal(result.code, StatusCode.Unimplemented);
 });
 
 test("a unary handler sees the call's metadata, peer, path and deadline", async () => {
   let seen: (Pick<Call, "path" | "peer" | "isStream"> & { left: number }) | undefined;
-  const toy = await startToy([
+  const toy = await startToyServer([
     unary(Toy.echo, (request, call) => {
       const { path, peer, isStream } = call;
       seen = { path, peer, isStream, left: call.timeLeftMs() };
@@ -95,7 +95,7 @@ test("a unary handler sees the call's metadata, peer, path and deadline", async 
 test("a unary handler is notified when the client cancels", async () => {
   const canceled = createDeferred<boolean>();
   const started = createDeferred<void>();
-  const toy = await startToy([
+  const toy = await startToyServer([
     unary(Toy.echo, (_request, call) => {
       call.onCancel(() => canceled.resolve(call.signal.aborted && call.isCanceled));
       started.resolve();
@@ -128,7 +128,7 @@ test("interceptors run in order, can reject calls, and see each call end exactly
     },
     end: (_call, code) => void log.push(`second saw ${code}`),
   };
-  const toy = await startToy([echo], { interceptors: [first, second] });
+  const toy = await startToyServer([echo], { interceptors: [first, second] });
   await callUnary(toy.client, Toy.echo.path, "x");
   const rejected = await callUnary(toy.client, Toy.echo.path, "x", { reject: "1" });
   assert.deepEqual([rejected.code, rejected.details], [14, "no leader"]);
@@ -142,7 +142,7 @@ test("an interceptor can reject a stream", async () => {
       throw new RpcError(14, "no leader");
     },
   };
-  const toy = await startToy(
+  const toy = await startToyServer(
     [bidi(Toy.chat, () => ({ onMessage: () => undefined, onEnd: () => undefined }))],
     { interceptors: [rejecting] },
   );
@@ -152,7 +152,7 @@ test("an interceptor can reject a stream", async () => {
 });
 
 test("a server stream delivers messages in order, including pre-encoded ones, and then the status", async () => {
-  const toy = await startToy([
+  const toy = await startToyServer([
     serverStream(Toy.count, (request, _call, sink) => {
       sink.write(`${request}1`);
       sink.writeEncoded(Buffer.from(`${request}2`));
@@ -170,7 +170,7 @@ test("a server stream delivers messages in order, including pre-encoded ones, an
 });
 
 test("a server stream fails with its handler's error", async () => {
-  const toy = await startToy([
+  const toy = await startToyServer([
     serverStream(Toy.count, () => Promise.reject(new Error("disk on fire"))),
   ]);
   const stream = openCount(toy.client, Toy.count.path, "");
@@ -201,7 +201,7 @@ test("a server stream applies backpressure at the high-water mark without losing
     sink.onDrain(pump);
     pump();
   };
-  const toy = await startToy([serverStream(Toy.count, (_r, _c, sink) => produce(sink))], {
+  const toy = await startToyServer([serverStream(Toy.count, (_r, _c, sink) => produce(sink))], {
     sinkBytesMax: 50_000,
   });
   const stream = openCount(toy.client, Toy.count.path, "");
@@ -217,7 +217,7 @@ test("a server stream applies backpressure at the high-water mark without losing
 
 test("a bidi stream delivers requests in order, one at a time", async () => {
   const seen: string[] = [];
-  const toy = await startToy([
+  const toy = await startToyServer([
     bidi(Toy.chat, (_call, sink) => ({
       onMessage: async (request) => {
         seen.push(`begin ${request}`);
@@ -242,7 +242,7 @@ test("a bidi stream respects the handler's concurrency, and calls onEnd last", a
   const replies: Reply<void>[] = [];
   const notified = createDeferred<void>();
   let hasEnded = false;
-  const toy = await startToy([
+  const toy = await startToyServer([
     bidi(Toy.chat, (_call, sink) => ({
       concurrency: 2,
       onMessage: () => {
@@ -276,7 +276,7 @@ test("a bidi stream drains a long queue of requests that complete immediately", 
   const total = 10_000;
   let count = 0;
   const first = new Reply<void>();
-  const toy = await startToy([
+  const toy = await startToyServer([
     bidi(Toy.chat, (_call, sink) => ({
       onMessage: () => {
         count += 1;
@@ -297,16 +297,16 @@ test("a bidi stream drains a long queue of requests that complete immediately", 
   const messages = Array.from({ length: total / 5 }, () => message);
   // These fit in the stream's window, so all of them queue behind the first.
   for (let part = 0; part < 5; part++) client.data(1, Buffer.concat(messages), part === 4);
-  await client.settled();
+  await client.roundTrip();
   assert.equal(count, 1);
   first.resolve();
-  assert.equal((await client.trailers(1))["grpc-status"], "0");
+  assert.equal((await client.waitForTrailers(1))["grpc-status"], "0");
   assert.equal(count, total);
 });
 
 test("a bidi stream is canceled when a request is malformed or the handler throws", async () => {
   let canceled = 0;
-  const toy = await startToy([
+  const toy = await startToyServer([
     bidi(Toy.chat, (call) => {
       call.onCancel(() => (canceled += 1));
       return {
@@ -338,7 +338,7 @@ test("a bidi stream is canceled when a request is malformed or the handler throw
 
 test("a bidi handler is notified when the client cancels", async () => {
   const canceled = createDeferred<void>();
-  const toy = await startToy([
+  const toy = await startToyServer([
     bidi(Toy.chat, (call) => {
       call.onCancel(canceled.resolve);
       call.sendInitialMetadata();
@@ -355,7 +355,7 @@ test("a bidi handler is notified when the client cancels", async () => {
 test("stop() ends open streams with the stop status and waits for unary calls", async () => {
   const release = createDeferred<string>();
   const started = createDeferred<void>();
-  const toy = await startToy([
+  const toy = await startToyServer([
     unary(Toy.echo, () => {
       started.resolve();
       return release.promise;
@@ -382,7 +382,7 @@ test("stop() ends open streams with the stop status and waits for unary calls", 
 
 test("stop() aborts the remaining calls after the grace period", async () => {
   const started = createDeferred<void>();
-  const toy = await startToy([
+  const toy = await startToyServer([
     unary(Toy.echo, () => {
       started.resolve();
       return new Promise<string>(() => undefined);
@@ -402,7 +402,7 @@ test("listen() reports the address that is in use", async () => {
   other.listen(0, "127.0.0.1");
   await once(other, "listening");
   const { port } = other.address() as AddressInfo;
-  const toy = await startToy([echo]);
+  const toy = await startToyServer([echo]);
   const address = {
     url: `http://127.0.0.1:${port}`,
     hostname: "localhost",
@@ -420,7 +420,7 @@ test("listen() reports the address that is in use", async () => {
 test("the server listens on unix sockets alongside TCP", async () => {
   const directory = mkdtempSync(join(tmpdir(), "kvorum-"));
   const socketPath = join(directory, "s");
-  const toy = await startToy([echo]);
+  const toy = await startToyServer([echo]);
   const listener = await toy.server.listen({ url: "unix", hostname: "", port: 0, socketPath });
   assert.equal(listener.port, 0);
   const client = new Client(`unix:${socketPath}`, credentials.createInsecure());
@@ -442,10 +442,10 @@ test("listen() replaces the socket file of a dead process, but not of a live one
   const address = { url: "unix", hostname: "", port: 0, socketPath, removeSocket };
   const script = `require("net").createServer().listen(${JSON.stringify(socketPath)}, () => process.kill(process.pid, "SIGKILL"))`;
   spawnSync(process.execPath, ["-e", script]);
-  const toy = await startToy([echo]);
+  const toy = await startToyServer([echo]);
   await toy.server.listen(address);
   assert.deepEqual(removed, [socketPath]);
-  const other = await startToy([echo]);
+  const other = await startToyServer([echo]);
   await assert.rejects(other.server.listen(address), { code: "EADDRINUSE" });
   assert.deepEqual(removed, [socketPath]);
   await other.close();
@@ -454,16 +454,16 @@ test("listen() replaces the socket file of a dead process, but not of a live one
 });
 
 test("a client that disconnected before it was served does not block shutdown", async () => {
-  const toy = await startToy([echo]);
-  const gone = new Socket();
-  gone.destroy();
-  await once(gone, "close");
-  toy.server.accept(gone);
+  const toy = await startToyServer([echo]);
+  const closedSocket = new Socket();
+  closedSocket.destroy();
+  await once(closedSocket, "close");
+  toy.server.accept(closedSocket);
   await toy.close();
 });
 
 test("the server survives a connection that does not speak HTTP/2", async () => {
-  const toy = await startToy([echo]);
+  const toy = await startToyServer([echo]);
   const { connect } = await import("node:net");
   const socket = connect(toy.port, "127.0.0.1");
   socket.on("error", () => undefined);

@@ -3,7 +3,7 @@ import type { RequestListener } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
-import { type CallContext, type CallParts, ServerCall } from "./call.ts";
+import { type CallContext, type ServerCallOptions, ServerCall } from "./call.ts";
 import { Connections } from "./connections.ts";
 import { Deadlines } from "./deadlines.ts";
 import { ForwardedRequest } from "./forwarded-request.ts";
@@ -83,13 +83,13 @@ export class RpcServer {
   readonly #context: CallContext;
   readonly #connections: Connections;
   readonly #listeners: Listener[] = [];
-  readonly #stopFields: Fields;
+  readonly #stopResponse: Fields;
   #stopped: Promise<void> | undefined;
 
   constructor(options: RpcServerOptions) {
     this.#options = options;
     this.#methods = new MethodTable(options.methods);
-    this.#stopFields = trailersOnly(options.stopStatus);
+    this.#stopResponse = trailersOnly(options.stopStatus);
     this.#context = {
       clock: options.clock,
       deadlines: new Deadlines(options.clock),
@@ -175,13 +175,13 @@ export class RpcServer {
       // Without TLS, clients use HTTP/2 only for gRPC; over TLS they use it for any request.
       const isForHttp1 = client.isSecure && !isGrpc(head) && !head.isTruncated;
       if (isForHttp1 && this.#connections.hasHttp1 && this.#stopped === undefined) {
-        connection.load.streamGrew(stream, FORWARDED_BYTES);
+        connection.load.addStreamBytes(stream, FORWARDED_BYTES);
         return forward(stream, head, () => this.#connections.connectHttp1(client));
       }
-      stream.host.sendTrailers(stream, request.rejection ?? this.#stopFields);
+      stream.host.sendTrailers(stream, request.rejection ?? this.#stopResponse);
       return NOOP_OWNER;
     }
-    const parts: CallParts = { stream, connection, request, context: this.#context };
+    const parts: ServerCallOptions = { stream, connection, request, context: this.#context };
     if (registration.kind === "unary") return new UnaryCall(registration, parts);
     return new StreamingCall(registration, parts);
   }

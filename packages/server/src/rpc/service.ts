@@ -44,7 +44,7 @@ export interface CallClient {
  * The kinds of long-running calls, which hold their working memory until they end. A scan iterates over the
  * whole store or a history.
  */
-export type LongCall = "backup" | "scan" | "upload";
+export type LongCallKind = "backup" | "scan" | "upload";
 
 /** A call as seen by its handler. */
 export interface Call extends ReadMemory {
@@ -86,7 +86,7 @@ export interface Call extends ReadMemory {
   /** Ends the call from outside its handler, which sees it as canceled. */
   abort(status: RpcError): void;
   /** Waits until `bytes` of working memory are reserved for the rest of the call. Rejects if the call ends first. */
-  hold(kind: LongCall, bytes: number): Promise<void>;
+  hold(kind: LongCallKind, bytes: number): Promise<void>;
   /** The request and response of a unary call. Undefined until the request arrives, and always for open-ended calls. */
   readonly exchange: Exchange | undefined;
   /** An interceptor sets this to see each request before the handler does. */

@@ -26,7 +26,7 @@ export class RpcError extends Error {
    */
   static from(error: unknown): RpcError {
     if (error instanceof RpcError) return error;
-    const text = error instanceof Error ? error.message : String(error);
-    return new RpcError(StatusCode.Unknown, text, { cause: error });
+    const message = error instanceof Error ? error.message : String(error);
+    return new RpcError(StatusCode.Unknown, message, { cause: error });
   }
 }

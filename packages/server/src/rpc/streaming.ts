@@ -1,6 +1,6 @@
 import type { LongMessage } from "../lib/long-message.ts";
 import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
-import { type CallParts, ServerCall } from "./call.ts";
+import { type ServerCallOptions, ServerCall } from "./call.ts";
 import { CONGESTED_SINK_BYTES_MAX, QUEUED_MESSAGE_OVERHEAD_BYTES } from "./http2/limits.ts";
 import type { EndedRequest } from "./http2/connection.ts";
 import type { StreamOwner } from "./http2/stream.ts";
@@ -20,7 +20,7 @@ interface QueuedMessage {
 
 const CARDINALITY = "cardinality violation: received";
 const NO_REQUEST = `${CARDINALITY} no request message from non-client-streaming RPC`;
-const MANY_REQUESTS = `${CARDINALITY} multiple request messages for non-client-streaming RPC`;
+const MULTIPLE_REQUESTS = `${CARDINALITY} multiple request messages for non-client-streaming RPC`;
 
 /**
  * Copies `bytes` if it is a view of a much larger buffer, because the decoded message may live as long as the
@@ -50,13 +50,13 @@ export class StreamingCall
   /** The number of requests that the receiver is still processing. */
   #pending = 0;
   #isDelivering = false;
-  #hasEnded = false;
+  #isHalfClosed = false;
   /** For a server stream: true once its single request has been received. */
   #isStarted = false;
   #needsDrain = false;
-  #drained: (() => void) | undefined = undefined;
+  #drainListener: (() => void) | undefined = undefined;
 
-  constructor(registration: BidiRegistration | ServerStreamRegistration, parts: CallParts) {
+  constructor(registration: BidiRegistration | ServerStreamRegistration, parts: ServerCallOptions) {
     super(registration.counts, parts);
     this.#registration = registration;
     this.#reader = new MessageReader(parts, this);
@@ -84,7 +84,7 @@ export class StreamingCall
   }
 
   onDrain(listener: () => void): void {
-    this.#drained = listener;
+    this.#drainListener = listener;
   }
 
   end(error?: RpcError): void {
@@ -94,7 +94,7 @@ export class StreamingCall
   onSent(): void {
     if (!this.#needsDrain || this.bufferedBytes > this.#highWaterMark / 2) return;
     this.#needsDrain = false;
-    this.#drained?.();
+    this.#drainListener?.();
     this.#deliver();
   }
 
@@ -127,7 +127,7 @@ export class StreamingCall
       this.abort(new RpcError(StatusCode.Internal, "unexpected EOF"));
       return;
     }
-    this.#hasEnded = true;
+    this.#isHalfClosed = true;
     this.connection.afterChunk(this);
   }
 
@@ -177,8 +177,8 @@ export class StreamingCall
       this.#release(next);
       this.#deliverOne(next.bytes, next.wireBytes);
     }
-    if (!this.#hasEnded || this.#pending > 0 || this.#queue.length > 0 || !this.isOpen) return;
-    this.#hasEnded = false;
+    if (!this.#isHalfClosed || this.#pending > 0 || this.#queue.length > 0 || !this.isOpen) return;
+    this.#isHalfClosed = false;
     try {
       this.#receiver?.onEnd();
     } catch (error) {
@@ -204,11 +204,11 @@ export class StreamingCall
    */
   #checkSingleRequest(): boolean {
     if (this.#isStarted) return true;
-    if (!this.#hasEnded) return false;
+    if (!this.#isHalfClosed) return false;
     const { length } = this.#queue;
     this.#isStarted = length === 1;
     if (this.#isStarted) return true;
-    this.finish(new RpcError(StatusCode.Internal, length === 0 ? NO_REQUEST : MANY_REQUESTS));
+    this.finish(new RpcError(StatusCode.Internal, length === 0 ? NO_REQUEST : MULTIPLE_REQUESTS));
     return false;
   }
 
@@ -217,7 +217,7 @@ export class StreamingCall
       const request = this.#decode(bytes);
       this.onRequest?.(request);
       const result = this.#receiver?.onMessage(request);
-      if (isAsyncResult(result)) this.#await(result, bytes.length);
+      if (isAsyncResult(result)) this.#awaitResult(result, bytes.length);
     } catch (error) {
       this.#fail(error);
     }
@@ -229,7 +229,7 @@ export class StreamingCall
   }
 
   #decode(bytes: Buffer): unknown {
-    this.received(bytes.length);
+    this.countRequest(bytes.length);
     try {
       return this.#registration.method.requestType.decode(bytes);
     } catch (error) {
@@ -239,19 +239,19 @@ export class StreamingCall
     }
   }
 
-  #await(result: AsyncResult<void>, bytes: number): void {
+  #awaitResult(result: AsyncResult<void>, bytes: number): void {
     this.handlerStarted(bytes);
     this.#pending += 1;
     listenTo(result, new PendingRequest(this, bytes));
   }
 
-  settled(bytes: number): void {
+  onRequestDone(bytes: number): void {
     this.handlerSettled(bytes);
     this.#pending -= 1;
     this.#deliver();
   }
 
-  failed(bytes: number, error: unknown): void {
+  onRequestFailed(bytes: number, error: unknown): void {
     this.handlerSettled(bytes);
     this.#fail(error);
   }
@@ -267,10 +267,10 @@ class PendingRequest implements ReplyListener<void> {
   }
 
   onReply(): void {
-    this.#call.settled(this.#bytes);
+    this.#call.onRequestDone(this.#bytes);
   }
 
   onFailure(error: unknown): void {
-    this.#call.failed(this.#bytes, error);
+    this.#call.onRequestFailed(this.#bytes, error);
   }
 }

@@ -18,7 +18,7 @@ import { nodeClock } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
 import { TestCa } from "../tls/testing/test-ca.ts";
-import { clientOf } from "./client.ts";
+import { getClient } from "./client.ts";
 import { FORWARDED_BYTES, PENDING_CONNECTIONS_MAX } from "./http2/limits.ts";
 import { listen } from "./listener.ts";
 import { RpcServer } from "./server.ts";
@@ -35,7 +35,7 @@ const ca = issuer.cert;
 const LONG = Buffer.alloc(3_000_000, "long ");
 
 function describeClient({ socket }: IncomingMessage): unknown[] {
-  const { address, isSecure, certificateName } = clientOf(socket);
+  const { address, isSecure, certificateName } = getClient(socket);
   return [address.replace(/\d+$/, "port"), isSecure, certificateName ?? "nobody"];
 }
 
@@ -49,10 +49,10 @@ function serveHttp1(request: IncomingMessage, response: ServerResponse): void {
 
 let lastCall: Call | undefined;
 
-async function serve(
+async function withServer(
   body: (port: number, server: RpcServer) => Promise<void>,
   options: TlsOptions = {},
-  isPlainToo = false,
+  allowsPlaintext = false,
 ): Promise<void> {
   const server = new RpcServer({
     clock: nodeClock,
@@ -76,15 +76,15 @@ async function serve(
   const { port } = await server.listen({
     ...address,
     secure: { clock: nodeClock, options: () => tls },
-    allowsPlaintext: isPlainToo,
+    allowsPlaintext,
   });
   await body(port, server);
   await stop();
 }
 
-function getHttps(port: number, open = httpsRequest, more: RequestOptions = {}): Promise<string> {
+function getHttps(port: number, open = httpsRequest, overrides: RequestOptions = {}): Promise<string> {
   return new Promise((resolve, reject) => {
-    const options = { host: "127.0.0.1", port, path: "/health", ca, ...more };
+    const options = { host: "127.0.0.1", port, path: "/health", ca, ...overrides };
     const request = open(options, (response) => {
       let text = "";
       response.on("data", (chunk: Buffer) => (text += chunk.toString()));
@@ -113,7 +113,7 @@ async function echo(session: ClientHttp2Session): Promise<string> {
 }
 
 test("a TLS port serves gRPC over HTTP/2 and plain requests over HTTP/1", () =>
-  serve(async (port) => {
+  withServer(async (port) => {
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     assert.equal(await echo(session), "hi");
     session.close();
@@ -124,7 +124,7 @@ test("a call exposes its client's certificate name, even after the client has di
   const ann = issuer.issue({ commonName: "ann" });
   const calls: (Call | undefined)[] = [];
   const options = { ca, requestCert: true, rejectUnauthorized: true };
-  await serve(async (port) => {
+  await withServer(async (port) => {
     for (const name of ["ann", undefined]) {
       const session = connectHttp2(`https://127.0.0.1:${port}`, { ca, ...ann });
       await echo(session);
@@ -161,15 +161,15 @@ function requestHttp2(
 }
 
 test("non-gRPC requests over HTTP/2 get the same responses as over HTTP/1", () =>
-  serve(async (port) => {
+  withServer(async (port) => {
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
-    const [health, endless, echoed] = await Promise.all([
+    const [health, large, echoed] = await Promise.all([
       requestHttp2(session, { ":path": "/health" }),
       requestHttp2(session, { ":path": "/long" }),
       requestHttp2(session, { ":path": "/echo", ":method": "POST" }, LONG.toString()),
     ]);
     assert.deepEqual([health.status, health.body.toString()], [200, "plain old /health"]);
-    assert.ok(endless.body.equals(LONG));
+    assert.ok(large.body.equals(LONG));
     assert.ok(echoed.body.equals(LONG));
     await assert.rejects(requestHttp2(session, { ":path": "/break" }), /INTERNAL_ERROR/);
     assert.equal((await requestHttp2(session, { ":path": "/a b" })).status, 400);
@@ -183,7 +183,7 @@ test("non-gRPC requests over HTTP/2 get the same responses as over HTTP/1", () =
   }));
 
 test("a client that waits for 100 Continue over HTTP/2 gets it", () =>
-  serve(async (port) => {
+  withServer(async (port) => {
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     const request = session.request({ ":method": "POST", expect: "100-continue" });
     await once(request, "continue");
@@ -196,13 +196,13 @@ test("a client that waits for 100 Continue over HTTP/2 gets it", () =>
 test("the HTTP/1 listener can identify the client with either HTTP version", () => {
   const ann = issuer.issue({ commonName: "ann" });
   const options = { ca, requestCert: true, rejectUnauthorized: true };
-  const known = JSON.stringify(["127.0.0.1:port", true, "ann"]);
-  return serve(
+  const expected = JSON.stringify(["127.0.0.1:port", true, "ann"]);
+  return withServer(
     async (port) => {
       const session = connectHttp2(`https://127.0.0.1:${port}`, { ca, ...ann });
-      assert.equal((await requestHttp2(session, { ":path": "/who" })).body.toString(), known);
+      assert.equal((await requestHttp2(session, { ":path": "/who" })).body.toString(), expected);
       session.close();
-      assert.equal(await getHttps(port, httpsRequest, { path: "/who", ...ann }), known);
+      assert.equal(await getHttps(port, httpsRequest, { path: "/who", ...ann }), expected);
       const plain = JSON.stringify(["127.0.0.1:port", false, "nobody"]);
       assert.equal(await getHttps(port, httpRequest, { path: "/who" }), plain);
     },
@@ -212,7 +212,7 @@ test("the HTTP/1 listener can identify the client with either HTTP version", () 
 });
 
 test("a forwarded request is charged for the memory that the HTTP/1 server holds for it", () =>
-  serve(async (port, server) => {
+  withServer(async (port, server) => {
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     const requests = Array.from({ length: 5 }, () => session.request({ ":method": "POST" }));
     for (const request of requests) request.on("error", () => undefined).write("a beginning");
@@ -224,7 +224,7 @@ test("a forwarded request is charged for the memory that the HTTP/1 server holds
   }));
 
 test("a TLS port can also serve plaintext connections", () =>
-  serve(
+  withServer(
     async (port) => {
       assert.equal(await getHttps(port), "plain old /health");
       assert.equal(await getHttps(port, httpRequest), "plain old /health");
@@ -254,7 +254,7 @@ test("the first bytes of a plaintext connection are buffered for its receiver", 
 });
 
 test("a client that does not start a handshake is dropped, and others are served", () =>
-  serve(async (port) => {
+  withServer(async (port) => {
     const socket = connect(port, "127.0.0.1");
     socket.on("error", () => undefined);
     socket.write("GET / HTTP/1.1\r\n\r\n");
@@ -307,12 +307,12 @@ test("concurrent handshakes start in separate event-loop iterations, with other 
 });
 
 test("a client that never sends a ClientHello is dropped after the handshake timeout", () =>
-  serve(
+  withServer(
     async (port) => {
       const bystander = connectHttp2(`https://127.0.0.1:${port}`, { ca });
       assert.equal(await echo(bystander), "hi");
-      const mute = connect(port, "127.0.0.1");
-      await once(mute.resume(), "close");
+      const silent = connect(port, "127.0.0.1");
+      await once(silent.resume(), "close");
       assert.equal(await echo(bystander), "hi");
       bystander.close();
     },
@@ -320,21 +320,21 @@ test("a client that never sends a ClientHello is dropped after the handshake tim
   ));
 
 test("with too many pending handshakes, a new client evicts the oldest", () =>
-  serve(async (port) => {
+  withServer(async (port) => {
     const bystander = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     assert.equal(await echo(bystander), "hi");
-    const mute: Socket[] = [];
-    while (mute.length < PENDING_CONNECTIONS_MAX) {
-      mute.push(connect(port, "127.0.0.1"));
-      await once(mute.at(-1)!, "connect");
+    const silent: Socket[] = [];
+    while (silent.length < PENDING_CONNECTIONS_MAX) {
+      silent.push(connect(port, "127.0.0.1"));
+      await once(silent.at(-1)!, "connect");
     }
-    await Promise.all([once(mute[0]!.resume(), "close"), getHttps(port)]);
+    await Promise.all([once(silent[0]!.resume(), "close"), getHttps(port)]);
     assert.equal(await echo(bystander), "hi");
     bystander.close();
-    for (const socket of mute) socket.destroy();
+    for (const socket of silent) socket.destroy();
   }));
 
-function record(payload: Uint8Array): Buffer {
+function encodeRecord(payload: Uint8Array): Buffer {
   return Buffer.concat([Buffer.of(22, 3, 1, payload.length >> 8, payload.length & 0xff), payload]);
 }
 
@@ -343,7 +343,7 @@ test("a ClientHello is complete with its last byte, however it is split into rec
     fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 1 }), (parts) => {
       const length = parts.reduce((sum, part) => sum + part.length, 0);
       const header = Buffer.of(1, 0, length >> 8, length & 0xff);
-      const records = [header, ...parts.filter((part) => part.length > 0)].map(record);
+      const records = [header, ...parts.filter((part) => part.length > 0)].map(encodeRecord);
       const hello = Buffer.concat(records);
       assert.equal(isHelloComplete(hello), true);
       assert.equal(isHelloComplete(hello.subarray(0, -1)), false);
@@ -353,6 +353,6 @@ test("a ClientHello is complete with its last byte, however it is split into rec
 
 test("isHelloComplete does not wait for bytes that cannot be a ClientHello", () => {
   assert.equal(isHelloComplete(Buffer.from("G")), true);
-  assert.equal(isHelloComplete(Buffer.concat([record(Buffer.of(1, 0)), Buffer.from("G")])), true);
+  assert.equal(isHelloComplete(Buffer.concat([encodeRecord(Buffer.of(1, 0)), Buffer.from("G")])), true);
   assert.equal(isHelloComplete(Buffer.alloc(0)), false);
 });

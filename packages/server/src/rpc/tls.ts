@@ -14,7 +14,7 @@ const RECORD_HEADER_BYTES = 5;
 const MESSAGE_HEADER_BYTES = 4;
 
 /** A client that failed its handshake or was rejected. */
-export interface Rejection {
+export interface HandshakeRejection {
   /** This socket is closed, or about to be. */
   readonly socket: TLSSocket;
   /** `host:port`, or `unknown`. */
@@ -31,7 +31,7 @@ export interface SecureClient {
 }
 
 /** The TLS settings of a listener. */
-export interface SecurePort {
+export interface TlsListenerConfig {
   readonly clock: Pick<Clock, "defer">;
   /**
    * Returns Node's options for the next handshake: certificate, key and client verification. Returning a new object
@@ -43,11 +43,11 @@ export interface SecurePort {
    * or to undefined to accept it.
    */
   readonly checkClient?: ((client: SecureClient) => Promise<Error | undefined>) | undefined;
-  readonly onRejected?: (rejection: Rejection) => void;
+  readonly onRejected?: (rejection: HandshakeRejection) => void;
 }
 
 export interface TlsAcceptorOptions {
-  readonly port: SecurePort;
+  readonly port: TlsListenerConfig;
   /** ALPN protocols in order of preference. Defaults to HTTP/2 and HTTP/1.1. */
   readonly protocols?: readonly string[] | undefined;
   readonly onSecure: (socket: Socket) => void;
@@ -179,7 +179,7 @@ export class TlsAcceptor {
       return;
     }
     const certificate = this.#certificates?.take(socket);
-    port.checkClient({ certificate, host: this.#addressOf(socket)?.host }).then(
+    port.checkClient({ certificate, host: this.#getAddress(socket)?.host }).then(
       (reason) => {
         if (reason !== undefined) return this.#reject(socket, reason);
         this.#removePending(socket);
@@ -192,17 +192,17 @@ export class TlsAcceptor {
 
   #reject(socket: TLSSocket, reason: Error): void {
     this.#removePending(socket);
-    const address = this.#addressOf(socket)?.address ?? "unknown";
+    const address = this.#getAddress(socket)?.address ?? "unknown";
     this.#options.port.onRejected?.({ socket, address, reason });
     socket.destroy();
   }
 
-  #addressOf(socket: TLSSocket): RemoteAddress | undefined {
-    return this.#addresses.get(rawSocketOf(socket));
+  #getAddress(socket: TLSSocket): RemoteAddress | undefined {
+    return this.#addresses.get(getRawSocket(socket));
   }
 
   #removePending(socket: Socket): void {
-    this.#pending.delete(rawSocketOf(socket));
+    this.#pending.delete(getRawSocket(socket));
   }
 }
 
@@ -210,7 +210,7 @@ export class TlsAcceptor {
  * Returns the raw socket underlying a TLS socket, which Node stores in a private field. Any other socket is
  * returned as is.
  */
-export function rawSocketOf(socket: Socket): Socket {
+export function getRawSocket(socket: Socket): Socket {
   return (socket as { _parent?: Socket | null })._parent ?? socket;
 }
 
@@ -251,12 +251,12 @@ class ClientCertificates {
  */
 export function isHelloComplete(bytes: Buffer): boolean {
   const parts: Buffer[] = [];
-  for (let at = 0; at < bytes.length; ) {
-    if (bytes[at] !== HANDSHAKE_RECORD) return true;
-    const start = at + RECORD_HEADER_BYTES;
+  for (let offset = 0; offset < bytes.length; ) {
+    if (bytes[offset] !== HANDSHAKE_RECORD) return true;
+    const start = offset + RECORD_HEADER_BYTES;
     if (start > bytes.length) return false;
-    at = start + bytes.readUInt16BE(start - 2);
-    parts.push(bytes.subarray(start, at));
+    offset = start + bytes.readUInt16BE(start - 2);
+    parts.push(bytes.subarray(start, offset));
   }
   const message = Buffer.concat(parts);
   if (message.length < MESSAGE_HEADER_BYTES) return false;

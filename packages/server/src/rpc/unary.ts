@@ -1,6 +1,6 @@
 import type { LongMessage } from "../lib/long-message.ts";
 import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
-import { type CallParts, ServerCall } from "./call.ts";
+import { type ServerCallOptions, ServerCall } from "./call.ts";
 import type { StreamOwner } from "./http2/stream.ts";
 import { checkPrefix, MessageReader, type MessageSink, PREFIX_BYTES } from "./message-reader.ts";
 import type { Exchange, UnaryRegistration } from "./service.ts";
@@ -19,13 +19,13 @@ export class UnaryCall
   #reader: MessageReader | undefined = undefined;
   #message: Buffer | undefined = undefined;
   /** Size of the request being handled. */
-  #bytes = 0;
+  #requestBytes = 0;
   /** Retained for `exchange`. */
   #decoded: unknown = undefined;
   #response: unknown = undefined;
   #responseBytes = 0;
 
-  constructor(registration: UnaryRegistration, parts: CallParts) {
+  constructor(registration: UnaryRegistration, parts: ServerCallOptions) {
     super(registration.counts, parts);
     this.#registration = registration;
     this.begin();
@@ -45,7 +45,7 @@ export class UnaryCall
     if (!this.isOpen) return;
     try {
       if (isLast && this.#reader === undefined && this.#isSingleMessage(bytes, start, end)) {
-        this.#call(bytes.subarray(start + PREFIX_BYTES, end));
+        this.#invokeHandler(bytes.subarray(start + PREFIX_BYTES, end));
         return;
       }
       if (this.#message === undefined) {
@@ -64,7 +64,7 @@ export class UnaryCall
   onEnd(): void {
     if (!this.isOpen) return;
     if (this.#message !== undefined) {
-      this.#call(this.#message);
+      this.#invokeHandler(this.#message);
     } else {
       const isPartial = this.#reader?.isPartial === true;
       this.finish(new RpcError(StatusCode.Unknown, isPartial ? "unexpected EOF" : "EOF"));
@@ -106,7 +106,7 @@ export class UnaryCall
     return true;
   }
 
-  #call(bytes: Buffer): void {
+  #invokeHandler(bytes: Buffer): void {
     if (this.#message !== undefined) this.#releaseMessage();
     try {
       const request = this.#decode(bytes);
@@ -114,15 +114,15 @@ export class UnaryCall
       // Open-ended calls can last for hours: don't retain their request.
       if (!this.isOpenEnded) this.#decoded = request;
       const result = this.#registration.handler(request, this);
-      if (isAsyncResult(result)) this.#await(result, bytes.length);
+      if (isAsyncResult(result)) this.#awaitResult(result, bytes.length);
       else this.#respond(result);
     } catch (error) {
-      this.endWith(error);
+      this.finishWithError(error);
     }
   }
 
   #decode(bytes: Buffer): unknown {
-    this.received(bytes.length);
+    this.countRequest(bytes.length);
     try {
       return this.#registration.method.requestType.decode(bytes);
     } catch (error) {
@@ -131,20 +131,20 @@ export class UnaryCall
     }
   }
 
-  #await(result: AsyncResult<unknown>, bytes: number): void {
-    this.#bytes = bytes;
+  #awaitResult(result: AsyncResult<unknown>, bytes: number): void {
+    this.#requestBytes = bytes;
     this.handlerStarted(bytes);
     listenTo(result, this);
   }
 
   onReply(response: unknown): void {
-    this.handlerSettled(this.#bytes);
+    this.handlerSettled(this.#requestBytes);
     this.#respond(response);
   }
 
   onFailure(error: unknown): void {
-    this.handlerSettled(this.#bytes);
-    this.endWith(error);
+    this.handlerSettled(this.#requestBytes);
+    this.finishWithError(error);
   }
 
   #respond(response: unknown): void {
@@ -154,7 +154,7 @@ export class UnaryCall
       const { complete, method } = this.#registration;
       message = method.responseType.encode(complete === undefined ? response : complete(response));
     } catch (error) {
-      this.endWith(error);
+      this.finishWithError(error);
       return;
     }
     this.#response = response;

@@ -78,11 +78,11 @@ test("reads see a write before, during and after its checkpoint", async () => {
   backend.delete(lease, bytes("gone"));
   await expectAll();
   const writing = backend.checkpoint(appliedAt(2));
-  assert.equal(backend.checkpointing, true);
+  assert.equal(backend.isCheckpointing, true);
   assert.ok(backend.pendingBytes > 0);
   await expectAll();
   await writing;
-  assert.equal(backend.checkpointing, false);
+  assert.equal(backend.isCheckpointing, false);
   assert.equal(backend.pendingBytes, 0);
   await expectAll();
   assert.deepEqual(await collect(backend.iterate(keyValue)), ["r1=one", "r2=two"]);
@@ -135,14 +135,14 @@ test("the applied state is stored atomically with its changes", async () => {
   await backend.checkpoint(appliedAt(7));
   backend.put(lease, bytes("a"), bytes("lost"));
   await backend.close();
-  const again = await open(memory);
-  assert.deepEqual(again.backend.loadApplied(), {
+  const reopened = await open(memory);
+  assert.deepEqual(reopened.backend.loadApplied(), {
     index: 7,
     term: 2,
     confState: new Uint8Array(bytes("members at 7")),
   });
-  assert.equal(text(again.backend.get(lease, bytes("a"))), "1");
-  await again.backend.close();
+  assert.equal(text(reopened.backend.get(lease, bytes("a"))), "1");
+  await reopened.backend.close();
 });
 
 test("checkpoints requested while one is running are coalesced into the next one", async () => {
@@ -266,7 +266,7 @@ test("after any crash the store is exactly at a checkpoint, and no durable check
     const crashAfter = 1 + prng.nextInt(8);
     let durable = 0;
     for (let index = 1; index <= crashAfter; index++) {
-      for (let at = prng.nextInt(60); at >= 0; at--) {
+      for (let count = prng.nextInt(60); count >= 0; count--) {
         const key = `k${prng.nextInt(30)}`;
         const value = "v".repeat(prng.nextInt(80));
         if (prng.chance(0.3)) {
@@ -285,15 +285,15 @@ test("after any crash the store is exactly at a checkpoint, and no durable check
       }
     }
     memory.crash("random", prng);
-    const again = await open(memory);
-    const index = again.backend.loadApplied()?.index ?? 0;
+    const reopened = await open(memory);
+    const index = reopened.backend.loadApplied()?.index ?? 0;
     assert.ok(index === durable || index === crashAfter, `seed ${seed}: at ${index}`);
-    const found = await collect(again.backend.iterate(lease));
+    const found = await collect(reopened.backend.iterate(lease));
     const expected = [...history[index]!.keys()]
       .sort()
       .map((k) => `${k}=${history[index]!.get(k)!}`);
     assert.deepEqual(found, expected, `seed ${seed}`);
-    await again.backend.close();
+    await reopened.backend.close();
   }
 });
 
@@ -301,14 +301,14 @@ test("random changes and reads agree with a plain map", async () => {
   const { backend } = await setUp();
   const prng = new Prng(11);
   const model = new Map<string, string>();
-  const names: Bucket[] = [lease, keyValue];
+  const bucketChoices: Bucket[] = [lease, keyValue];
   let revision = 0;
   const running: Promise<void>[] = [];
   for (let step = 0; step < 3000; step++) {
-    const bucket = names[prng.nextInt(2)]!;
+    const bucket = bucketChoices[prng.nextInt(2)]!;
     const key = `k${prng.nextInt(40)}`;
     const choice = prng.nextInt(5);
-    const name = (at: number): string => `r${String(at).padStart(6, "0")}`;
+    const name = (count: number): string => `r${String(count).padStart(6, "0")}`;
     if (choice === 0) {
       const deleted = bucket === keyValue ? name(1 + prng.nextInt(revision || 1)) : key;
       backend.delete(bucket, bytes(deleted));
@@ -322,12 +322,12 @@ test("random changes and reads agree with a plain map", async () => {
       backend.put(lease, bytes(key), bytes(`${step}`));
       model.set(`${lease}/${key}`, `${step}`);
     }
-    const wanted = prng.chance(0.5) ? key : name(1 + prng.nextInt(600));
-    assert.equal(text(backend.get(bucket, bytes(wanted))), model.get(`${bucket}/${wanted}`));
+    const readKey = prng.chance(0.5) ? key : name(1 + prng.nextInt(600));
+    assert.equal(text(backend.get(bucket, bytes(readKey))), model.get(`${bucket}/${readKey}`));
     if (prng.chance(0.02)) running.push(backend.checkpoint(appliedAt(step)));
     if (prng.chance(0.02)) {
-      const [value] = await backend.getMany(bucket, [bytes(wanted)]);
-      assert.equal(text(value), model.get(`${bucket}/${wanted}`));
+      const [value] = await backend.getMany(bucket, [bytes(readKey)]);
+      assert.equal(text(value), model.get(`${bucket}/${readKey}`));
     }
   }
   await Promise.all(running);

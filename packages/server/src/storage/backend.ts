@@ -57,7 +57,7 @@ export interface FrozenView {
   /** Iterates over a bucket. For `keyValue`, only an upper bound is supported. */
   iterate(bucket: Bucket, range?: BucketRange): BucketIterator;
   /** Scans the `keyValue` bucket up to the key `below`. Some records beyond that bound may also be returned. */
-  records(below?: Uint8Array): RecordScanner;
+  scanRecords(below?: Uint8Array): RecordScanner;
   close(): Promise<void>;
 }
 
@@ -116,7 +116,7 @@ export interface Backend {
   readonly writtenBytes: number;
   /** The part of `writtenBytes` that comes from `append` and `pack`, in exact stored bytes. */
   readonly appendedBytes: number;
-  readonly checkpointing: boolean;
+  readonly isCheckpointing: boolean;
   /**
    * Durably writes all pending changes and the applied state as one atomic batch. If a checkpoint is in
    * progress, waits for it and then writes whatever is pending, in one checkpoint shared by all waiting

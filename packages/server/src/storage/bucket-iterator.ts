@@ -33,10 +33,10 @@ class EngineBucketIterator implements BucketIterator {
 
   async next(maxItems: number): Promise<readonly EngineEntry[]> {
     const entries = await this.#inner.next(maxItems);
-    return entries.map(([key, value]) => [key.subarray(1), this.#valueOf(key, value)]);
+    return entries.map(([key, value]) => [key.subarray(1), this.#decodeValue(key, value)]);
   }
 
-  #valueOf(key: Uint8Array, stored: Uint8Array): Uint8Array {
+  #decodeValue(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { keysOnly, corruptAsEmpty } = this.#range;
     if (keysOnly === true) return stored;
     return corruptAsEmpty === true && !isSealed(key, stored)

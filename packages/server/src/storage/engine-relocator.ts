@@ -27,7 +27,7 @@ export interface EngineRelocatorOptions {
 }
 
 /** Cloning is retried because a compaction in the old engine may still be changing its files. */
-const ATTEMPTS = 20;
+const CLONE_ATTEMPTS_MAX = 20;
 const RETRY_DELAY_MS = 100;
 
 export class EngineRelocator {
@@ -45,11 +45,11 @@ export class EngineRelocator {
       engine,
       diskSpace,
       status,
-      openReplacement: () => this.#move(handle),
+      openReplacement: () => this.#relocate(handle),
     });
   }
 
-  async #move(handle: StoreHandle): Promise<ReplacementEngine | undefined> {
+  async #relocate(handle: StoreHandle): Promise<ReplacementEngine | undefined> {
     const { fs, memberDir, pointer } = this.#options;
     const oldPath = `${memberDir}/${storeName(handle.number)}`;
     const moved = await this.#openClone(oldPath, handle);
@@ -59,7 +59,7 @@ export class EngineRelocator {
       try {
         await fs.syncDirectory(`${memberDir}/${storeName(number)}`);
         await fs.syncDirectory(memberDir);
-        await pointer.moved(handle, number);
+        await pointer.recordRelocation(handle, number);
       } catch (error) {
         await engine.close();
         throw error;
@@ -75,16 +75,16 @@ export class EngineRelocator {
     const { clock, engines, fs, memberDir } = this.#options;
     for (let attempt = 1; ; attempt++) {
       const number = await createStore(fs, memberDir, handle.number + 1);
-      const into = `${memberDir}/${storeName(number)}`;
+      const newPath = `${memberDir}/${storeName(number)}`;
       try {
-        const engine = await engines.openLiveClone(oldPath, into);
+        const engine = await engines.openLiveClone(oldPath, newPath);
         if (engine !== undefined) return { engine, number };
-        await fs.remove(into);
+        await fs.remove(newPath);
         return undefined;
       } catch (error) {
-        await fs.remove(into);
+        await fs.remove(newPath);
         const isIoError = error instanceof EngineError && error.code === "engine/io";
-        if (isIoError || isOutOfSpace(error) || attempt === ATTEMPTS) throw error;
+        if (isIoError || isOutOfSpace(error) || attempt === CLONE_ATTEMPTS_MAX) throw error;
       }
       await sleep(clock, RETRY_DELAY_MS);
     }

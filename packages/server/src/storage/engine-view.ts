@@ -14,7 +14,7 @@ import { engineKey, iterateBucket, scanRecords } from "./bucket-iterator.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { unsealValue } from "./checked-value.ts";
 import type { Engine, EngineSnapshot } from "./engine.ts";
-import { appliedKey, decodeApplied, type StoredApplied } from "./write-behind/applied-record.ts";
+import { appliedKey, decodeApplied, type AppliedRecord } from "./write-behind/applied-record.ts";
 
 /** Reads a value and verifies its checksum. Throws `CorruptionError`. */
 export function getChecked(
@@ -29,7 +29,7 @@ export function getChecked(
 }
 
 /** Loads the last durable checkpoint, or undefined in a new store. Throws `CorruptionError`. */
-export function loadStored(engine: Engine, snapshot?: EngineSnapshot): StoredApplied | undefined {
+export function loadAppliedRecord(engine: Engine, snapshot?: EngineSnapshot): AppliedRecord | undefined {
   const stored = getChecked(engine, buckets.backend, appliedKey, snapshot);
   return stored === undefined ? undefined : decodeApplied(stored);
 }
@@ -48,7 +48,7 @@ export class EngineView implements FrozenView {
   }
 
   get applied(): AppliedState {
-    const stored = loadStored(this.#engine, this.#snapshot);
+    const stored = loadAppliedRecord(this.#engine, this.#snapshot);
     assert(stored !== undefined, "a view of a store without a checkpoint");
     return stored.applied;
   }
@@ -62,7 +62,7 @@ export class EngineView implements FrozenView {
     return iterateBucket(this.#engine, bucket, range, this.#snapshot);
   }
 
-  records(below?: Uint8Array): RecordScanner {
+  scanRecords(below?: Uint8Array): RecordScanner {
     return scanRecords(this.#engine, below, this.#snapshot);
   }
 

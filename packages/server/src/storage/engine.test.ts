@@ -38,10 +38,10 @@ test("concatenated batches read as one, in any access order", () => {
     [0, 1, 2, 3],
     [3, 0, 2, 1],
   ]) {
-    for (const at of indexes) {
-      const key = "abcd"[at]!;
-      assert.equal(String(joined.keyAt(at)), key);
-      const value = joined.valueAt(at);
+    for (const index of indexes) {
+      const key = "abcd"[index]!;
+      assert.equal(String(joined.keyAt(index)), key);
+      const value = joined.valueAt(index);
       assert.equal(value && String(value), key === "d" ? undefined : `value of ${key}`);
     }
   }

@@ -46,9 +46,9 @@ export interface EngineIterator {
 /** An ordered list of writes that are applied atomically. The last write to a key wins. */
 export interface EngineBatch {
   readonly size: number;
-  keyAt(at: number): Uint8Array;
+  keyAt(index: number): Uint8Array;
   /** Returns undefined for a delete. */
-  valueAt(at: number): Uint8Array | undefined;
+  valueAt(index: number): Uint8Array | undefined;
 }
 
 /** A batch that is built one write at a time. */
@@ -70,12 +70,12 @@ export class ListBatch implements EngineBatch {
     this.#values.push(undefined);
   }
 
-  keyAt(at: number): Uint8Array {
-    return this.#keys[at]!;
+  keyAt(index: number): Uint8Array {
+    return this.#keys[index]!;
   }
 
-  valueAt(at: number): Uint8Array | undefined {
-    return this.#values[at];
+  valueAt(index: number): Uint8Array | undefined {
+    return this.#values[index];
   }
 }
 
@@ -93,22 +93,22 @@ export class ConcatBatch implements EngineBatch {
     this.size = parts.reduce((sum, part) => sum + part.size, 0);
   }
 
-  keyAt(at: number): Uint8Array {
-    const part = this.#partWith(at);
-    return part.keyAt(at - this.#start);
+  keyAt(index: number): Uint8Array {
+    const part = this.#seekPart(index);
+    return part.keyAt(index - this.#start);
   }
 
-  valueAt(at: number): Uint8Array | undefined {
-    const part = this.#partWith(at);
-    return part.valueAt(at - this.#start);
+  valueAt(index: number): Uint8Array | undefined {
+    const part = this.#seekPart(index);
+    return part.valueAt(index - this.#start);
   }
 
-  #partWith(at: number): EngineBatch {
-    if (at < this.#start) {
+  #seekPart(index: number): EngineBatch {
+    if (index < this.#start) {
       this.#part = 0;
       this.#start = 0;
     }
-    while (at - this.#start >= this.#parts[this.#part]!.size) {
+    while (index - this.#start >= this.#parts[this.#part]!.size) {
       this.#start += this.#parts[this.#part]!.size;
       this.#part += 1;
     }

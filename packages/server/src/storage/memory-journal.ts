@@ -10,20 +10,20 @@ import { type EngineBatch, ListBatch } from "./engine.ts";
 const HEADER_BYTES = 8;
 const SECTOR_BYTES = 512;
 
-function toSectorEnd(offset: number): number {
+function alignToSector(offset: number): number {
   return Math.ceil(offset / SECTOR_BYTES) * SECTOR_BYTES;
 }
 
 export function encodeJournalBatch(batch: EngineBatch): Uint8Array {
   let size = HEADER_BYTES;
-  for (let at = 0; at < batch.size; at++) {
-    size += 8 + batch.keyAt(at).length + (batch.valueAt(at)?.length ?? 0);
+  for (let pos = 0; pos < batch.size; pos++) {
+    size += 8 + batch.keyAt(pos).length + (batch.valueAt(pos)?.length ?? 0);
   }
-  const bytes = new Uint8Array(toSectorEnd(size));
+  const bytes = new Uint8Array(alignToSector(size));
   let end = HEADER_BYTES;
-  for (let at = 0; at < batch.size; at++) {
-    const key = batch.keyAt(at);
-    const value = batch.valueAt(at);
+  for (let pos = 0; pos < batch.size; pos++) {
+    const key = batch.keyAt(pos);
+    const value = batch.valueAt(pos);
     putUint32(bytes, end, key.length);
     bytes.set(key, end + 4);
     end += 4 + key.length;
@@ -39,27 +39,27 @@ export function encodeJournalBatch(batch: EngineBatch): Uint8Array {
 /** Returns the complete batches at the start of `bytes` and their end offset. A torn batch may follow. */
 export function decodeJournal(bytes: Uint8Array): { batches: EngineBatch[]; end: number } {
   const batches: EngineBatch[] = [];
-  let at = 0;
-  while (at + HEADER_BYTES <= bytes.length) {
-    const end = at + HEADER_BYTES + getUint32(bytes, at + 4);
-    if (end > bytes.length || crc32c(bytes, 0, at + 4, end) !== getUint32(bytes, at)) break;
-    batches.push(decodeBatch(bytes, at + HEADER_BYTES, end));
-    at = toSectorEnd(end);
+  let pos = 0;
+  while (pos + HEADER_BYTES <= bytes.length) {
+    const end = pos + HEADER_BYTES + getUint32(bytes, pos + 4);
+    if (end > bytes.length || crc32c(bytes, 0, pos + 4, end) !== getUint32(bytes, pos)) break;
+    batches.push(decodeBatch(bytes, pos + HEADER_BYTES, end));
+    pos = alignToSector(end);
   }
-  return { batches, end: at };
+  return { batches, end: pos };
 }
 
 function decodeBatch(bytes: Uint8Array, start: number, end: number): EngineBatch {
   const batch = new ListBatch();
-  for (let at = start; at < end; ) {
-    const keyEnd = at + 4 + getUint32(bytes, at);
-    const key = bytes.slice(at + 4, keyEnd);
+  for (let pos = start; pos < end; ) {
+    const keyEnd = pos + 4 + getUint32(bytes, pos);
+    const key = bytes.slice(pos + 4, keyEnd);
     const length = getUint32(bytes, keyEnd);
-    at = keyEnd + 4 + Math.max(0, length - 1);
+    pos = keyEnd + 4 + Math.max(0, length - 1);
     if (length === 0) {
       batch.delete(key);
     } else {
-      batch.put(key, bytes.slice(keyEnd + 4, at));
+      batch.put(key, bytes.slice(keyEnd + 4, pos));
     }
   }
   return batch;

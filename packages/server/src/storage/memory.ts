@@ -28,24 +28,24 @@ const JOURNAL = "journal";
 class MemoryState implements EngineSnapshot {
   readonly map: Map<string, Uint8Array>;
   /** True if a snapshot or an iterator references this state. */
-  shared = false;
-  #sorted: string[] | undefined;
+  isShared = false;
+  #sortedKeys: string[] | undefined;
 
   constructor(map: Map<string, Uint8Array>) {
     this.map = map;
   }
 
-  get sorted(): readonly string[] {
-    this.#sorted ??= [...this.map.keys()].sort();
-    return this.#sorted;
+  get sortedKeys(): readonly string[] {
+    this.#sortedKeys ??= [...this.map.keys()].sort();
+    return this.#sortedKeys;
   }
 
   /** Returns the state after applying `batch`. Modifies the map in place unless it is shared. */
-  after(batch: EngineBatch): MemoryState {
-    const next = new MemoryState(this.shared ? new Map(this.map) : this.map);
-    for (let at = 0; at < batch.size; at++) {
-      const key = bytesToKey(batch.keyAt(at));
-      const value = batch.valueAt(at);
+  apply(batch: EngineBatch): MemoryState {
+    const next = new MemoryState(this.isShared ? new Map(this.map) : this.map);
+    for (let index = 0; index < batch.size; index++) {
+      const key = bytesToKey(batch.keyAt(index));
+      const value = batch.valueAt(index);
       if (value === undefined) {
         next.map.delete(key);
       } else {
@@ -65,27 +65,27 @@ class MemoryIterator implements EngineIterator {
   readonly #keysOnly: boolean;
   readonly #valuesOnly: boolean;
   readonly #step: number;
-  #at: number;
+  #index: number;
   #remaining: number;
 
   constructor(state: MemoryState, options: IterateOptions) {
     this.#state = state;
     this.#keysOnly = options.keysOnly === true;
     this.#valuesOnly = options.valuesOnly === true;
-    const start = options.gte === undefined ? 0 : lowerBound(state.sorted, options.gte);
+    const start = options.gte === undefined ? 0 : lowerBound(state.sortedKeys, options.gte);
     const end =
-      options.lt === undefined ? state.sorted.length : lowerBound(state.sorted, options.lt);
+      options.lt === undefined ? state.sortedKeys.length : lowerBound(state.sortedKeys, options.lt);
     this.#remaining = Math.max(0, end - start);
     this.#step = options.reverse === true ? -1 : 1;
-    this.#at = options.reverse === true ? end - 1 : start;
+    this.#index = options.reverse === true ? end - 1 : start;
   }
 
   async next(maxItems: number): Promise<readonly EngineEntry[]> {
     await Promise.resolve();
     const entries: EngineEntry[] = [];
     for (; entries.length < maxItems && this.#remaining > 0; this.#remaining -= 1) {
-      const key = this.#state.sorted[this.#at]!;
-      this.#at += this.#step;
+      const key = this.#state.sortedKeys[this.#index]!;
+      this.#index += this.#step;
       const value = this.#keysOnly ? new Uint8Array(0) : Buffer.from(this.#state.map.get(key)!);
       entries.push([this.#valuesOnly ? new Uint8Array(0) : keyToBytes(key), value]);
     }
@@ -153,7 +153,7 @@ async function copyFiles(fs: FileSystem, from: string, into: string): Promise<vo
   for (const name of await fs.readdir(from)) {
     if (name.endsWith(".tmp")) continue;
     const bytes = await readFile(fs, `${from}/${name}`);
-    const file = await fs.open(`${into}/${name}`, { access: "read-write", create: "must" });
+    const file = await fs.open(`${into}/${name}`, { access: "read-write", create: "exclusive" });
     if (bytes.length > 0) await writeFully(file, bytes, 0);
     await file.sync();
     await file.close();
@@ -166,7 +166,7 @@ async function openMemoryEngine(
   release: () => void,
 ): Promise<Engine> {
   const path = `${directory}/${JOURNAL}`;
-  const file = await fs.open(path, { access: "read-write", create: "may", dataSync: true });
+  const file = await fs.open(path, { access: "read-write", create: "if-missing", dataSync: true });
   await fs.syncDirectory(directory);
   const bytes = new Uint8Array((await file.stat()).size);
   await readFully(file, bytes, 0);
@@ -178,7 +178,7 @@ async function openMemoryEngine(
   await file.sync();
   let state = new MemoryState(new Map());
   for (const batch of journal.batches) {
-    state = state.after(batch);
+    state = state.apply(batch);
   }
   return new MemoryEngine(file, state, journal.end, release);
 }
@@ -200,7 +200,7 @@ class MemoryEngine implements Engine {
   }
 
   get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined {
-    const value = this.#view(snapshot).map.get(bytesToKey(key));
+    const value = this.#stateFor(snapshot).map.get(bytesToKey(key));
     return value === undefined ? undefined : Buffer.from(value);
   }
 
@@ -221,14 +221,14 @@ class MemoryEngine implements Engine {
   }
 
   snapshot(): EngineSnapshot {
-    const state = this.#view(undefined);
-    state.shared = true;
+    const state = this.#stateFor(undefined);
+    state.isShared = true;
     return state;
   }
 
   iterate(options: IterateOptions = {}): EngineIterator {
-    const state = this.#view(options.snapshot);
-    state.shared = true;
+    const state = this.#stateFor(options.snapshot);
+    state.isShared = true;
     return new MemoryIterator(state, options);
   }
 
@@ -269,10 +269,10 @@ class MemoryEngine implements Engine {
       throw this.#failure;
     }
     this.#end += bytes.length;
-    this.#state = this.#state.after(batch);
+    this.#state = this.#state.apply(batch);
   }
 
-  #view(snapshot: EngineSnapshot | undefined): MemoryState {
+  #stateFor(snapshot: EngineSnapshot | undefined): MemoryState {
     if (this.#closed) throw new EngineError("engine/closed", "the engine is closed");
     return snapshot instanceof MemoryState ? snapshot : this.#state;
   }

@@ -4,7 +4,7 @@ import type { Backend, BucketRange } from "./backend.ts";
 import { BlockStore } from "./blocks/block-store.ts";
 import { engineKey, iterateBucket } from "./bucket-iterator.ts";
 import { type Bucket, bucketName, buckets, revisionMetaPrefix } from "./buckets.ts";
-import { loadStored } from "./engine-view.ts";
+import { loadAppliedRecord } from "./engine-view.ts";
 import type { Engine } from "./engine.ts";
 import { entryBatches } from "./entry-batches.ts";
 import { ringEnd, ringStart, verifyRing } from "./write-behind/applied-record.ts";
@@ -16,7 +16,7 @@ import { WriteBehindBackend } from "./write-behind/write-behind-backend.ts";
  */
 export async function openBackend(engine: Engine): Promise<Backend> {
   try {
-    const stored = loadStored(engine);
+    const stored = loadAppliedRecord(engine);
     if (stored !== undefined) verifyRing(await readRing(engine), stored.checkpoint);
     for (const [bucket, range] of POINT_LOOKUP_BUCKETS) await verifyLookups(engine, bucket, range);
     const blocks = await BlockStore.open(engine);
@@ -48,7 +48,7 @@ const POINT_LOOKUP_BUCKETS: readonly (readonly [Bucket, BucketRange])[] = [
 async function verifyLookups(engine: Engine, bucket: Bucket, range: BucketRange): Promise<void> {
   for await (const entries of entryBatches(iterateBucket(engine, bucket, range))) {
     const found = await engine.getMany(entries.map(([key]) => engineKey(bucket, key)));
-    const missing = entries.find((_entry, at) => found[at] === undefined);
+    const missing = entries.find((_entry, index) => found[index] === undefined);
     if (missing !== undefined) {
       const key = `key ${Buffer.from(missing[0]).toString("hex")}`;
       throw new CorruptionError(

@@ -16,9 +16,9 @@ import { openStoreDir, type StoreDir } from "./store-dir.ts";
 
 const applied = (index: number) => () => ({ index, term: 1, confState: new Uint8Array(0) });
 const key = (name: string): Uint8Array => Buffer.from(name);
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-async function openOn(fs: LimitedSpaceFileSystem): Promise<StoreDir> {
+async function openStore(fs: LimitedSpaceFileSystem): Promise<StoreDir> {
   const env = { clock: immediateClock, fs, log: silentLog, random: nodeRandom };
   const diskSpace = new DiskSpaceMonitor({ env, directory: "/data" });
   const store = await openStoreDir({
@@ -31,7 +31,7 @@ async function openOn(fs: LimitedSpaceFileSystem): Promise<StoreDir> {
   return store;
 }
 
-function crowded(): LimitedSpaceFileSystem {
+function createLimitedFs(): LimitedSpaceFileSystem {
   return new LimitedSpaceFileSystem(new MemoryFileSystem({ clock: nodeClock }));
 }
 
@@ -43,15 +43,15 @@ async function failWrite(fs: LimitedSpaceFileSystem, store: StoreDir, name: stri
   store.backend.put(buckets.lease, key(name), key(name));
   const { rejectedCalls: rejected } = fs;
   const written = store.backend.checkpoint(applied(2));
-  while (fs.rejectedCalls < rejected + 2) await turn();
+  while (fs.rejectedCalls < rejected + 2) await nextIteration();
   assert.equal(Buffer.from(store.backend.get(buckets.lease, key("a"))!).toString(), "a");
   fs.rejectsWrites = false;
   await written;
 }
 
 test("a store recovers from a full disk and has all data after a restart", async () => {
-  const fs = crowded();
-  const store = await openOn(fs);
+  const fs = createLimitedFs();
+  const store = await openStore(fs);
   store.backend.put(buckets.lease, key("a"), key("a"));
   await store.backend.checkpoint(applied(1));
   const old = store.directory;
@@ -65,16 +65,16 @@ test("a store recovers from a full disk and has all data after a restart", async
   await store.close();
   assert.equal((await fs.readdir("/data/member")).length, 2, "the old directory is removed");
 
-  const again = await openOn(fs);
-  const found = ["a", "b", "c"].map((name) => again.backend.get(buckets.lease, key(name)));
+  const reopened = await openStore(fs);
+  const found = ["a", "b", "c"].map((name) => reopened.backend.get(buckets.lease, key(name)));
   assert.ok(!found.includes(undefined));
-  assert.equal(again.backend.loadApplied()?.index, 3);
-  await again.close();
+  assert.equal(reopened.backend.loadApplied()?.index, 3);
+  await reopened.close();
 });
 
 test("a staged store does not wait for free space, because its removal frees space", async () => {
-  const fs = crowded();
-  const store = await openOn(fs);
+  const fs = createLimitedFs();
+  const store = await openStore(fs);
   const staged = await store.stageStore();
   fs.freeMib = 0;
   staged.backend.put(buckets.lease, key("large"), key("large"));
@@ -87,8 +87,8 @@ test("a staged store does not wait for free space, because its removal frees spa
 });
 
 test("a store can be replaced while it waits for free space", async () => {
-  const fs = crowded();
-  const store = await openOn(fs);
+  const fs = createLimitedFs();
+  const store = await openStore(fs);
   const staged = await store.stageStore();
   staged.backend.put(buckets.lease, key("new"), key("new"));
   await staged.backend.checkpoint(applied(9));
@@ -96,22 +96,22 @@ test("a store can be replaced while it waits for free space", async () => {
   // space.
   fs.freeMib = 1;
   store.backend.put(buckets.lease, key("old"), key("old"));
-  const late = assert.rejects(store.backend.checkpoint(applied(2)), /the store was replaced/);
+  const rejection = assert.rejects(store.backend.checkpoint(applied(2)), /the store was replaced/);
   await staged.activate();
-  await late;
+  await rejection;
   fs.freeMib = 500;
   await store.close();
-  const again = await openOn(fs);
-  assert.equal(again.backend.loadApplied()?.index, 9);
-  await again.close();
+  const reopened = await openStore(fs);
+  assert.equal(reopened.backend.loadApplied()?.index, 9);
+  await reopened.close();
 });
 
 /** Wraps a stub engine whose writes fail with ENOSPC although the disk reports free space. */
-function reopeningEngine(
+function createEngine(
   engine: Partial<Engine>,
-  succeed: ReopeningEngineOptions["openReplacement"],
+  openReplacement: ReopeningEngineOptions["openReplacement"],
 ): ReopeningEngine {
-  const fs = crowded();
+  const fs = createLimitedFs();
   fs.freeMib = 100;
   const env = { clock: immediateClock, fs, log: silentLog, random: nodeRandom };
   const full = Object.assign(new Error("full"), { code: "ENOSPC" });
@@ -120,7 +120,7 @@ function reopeningEngine(
     engine: old as unknown as Engine,
     diskSpace: new DiskSpaceMonitor({ env, directory: "/" }),
     status: () => "live",
-    openReplacement: succeed,
+    openReplacement,
   });
 }
 
@@ -128,7 +128,7 @@ test("a replacement is opened only after compactions have stopped changing the f
   const compaction = createDeferred<void>();
   const steps: string[] = [];
   const replacement = { write: async () => void steps.push("written") } as unknown as Engine;
-  const engine = reopeningEngine({ compact: () => compaction.promise }, async () => {
+  const engine = createEngine({ compact: () => compaction.promise }, async () => {
     steps.push("succeeded");
     return {
       engine: replacement,
@@ -138,7 +138,7 @@ test("a replacement is opened only after compactions have stopped changing the f
   });
   const compacted = engine.compact();
   const written = engine.write(new ListBatch());
-  for (let iterations = 0; iterations < 20; iterations++) await turn();
+  for (let iterations = 0; iterations < 20; iterations++) await nextIteration();
   steps.push("compacted");
   compaction.resolve();
   await Promise.all([compacted, written]);
@@ -146,6 +146,6 @@ test("a replacement is opened only after compactions have stopped changing the f
 });
 
 test("a store that cannot be cloned requires a restart", async () => {
-  const engine = reopeningEngine({}, async () => undefined);
+  const engine = createEngine({}, async () => undefined);
   await assert.rejects(engine.write(new ListBatch()), /requires a restart to reopen the store/);
 });

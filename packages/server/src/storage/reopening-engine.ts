@@ -48,10 +48,10 @@ export interface ReopeningEngineOptions {
  * Minimum free space for starting a write. An engine may need more when it flushes its memtable, but the
  * threshold must be low enough for deletes to proceed within the reserve of a small disk.
  */
-const WRITE_BYTES = 8 * 1024 * 1024;
+const WRITE_FREE_BYTES_MIN = 8 * 1024 * 1024;
 
 /** A compaction and concurrent writes may use this much space before its inputs are deleted. */
-const COMPACTION_BYTES = 256 * 1024 * 1024;
+const COMPACTION_FREE_BYTES_MIN = 256 * 1024 * 1024;
 
 /** Each retry opens an engine, so retries are limited on a disk that rejects writes despite having free space. */
 const RETRIES_MAX = 1;
@@ -82,7 +82,7 @@ class Generation {
   }
 
   /** Resolves when the last view is closed. No new views may be opened afterward. */
-  end(): Promise<void> {
+  retire(): Promise<void> {
     this.#isRetired = true;
     if (this.#views === 0) this.#unused.resolve();
     return this.#unused.promise;
@@ -115,7 +115,7 @@ export class ReopeningEngine implements Engine {
   readonly #options: ReopeningEngineOptions;
   #generation: Generation;
   /** True after a failed write, when the engine accepts no more writes. */
-  #isBroken = false;
+  #hasWriteFailed = false;
   #isClosed = false;
   /** A manual compaction that started with little free space. Writes wait for it, because it may fill the disk. */
   #lowDiskCompaction: Promise<void> | undefined;
@@ -195,7 +195,7 @@ export class ReopeningEngine implements Engine {
 
   #compact(compact: (engine: Engine) => Promise<void>): Promise<void> {
     return this.#compactions.run(async () => {
-      const hasSpace = (this.#options.diskSpace.space?.freeBytes ?? Infinity) > COMPACTION_BYTES;
+      const hasSpace = (this.#options.diskSpace.space?.freeBytes ?? Infinity) > COMPACTION_FREE_BYTES_MIN;
       const compaction = compact(this.#generation.engine);
       // LevelDB crashes if a write or a flush fails during a manual compaction.
       if (!hasSpace) this.#lowDiskCompaction = compaction.catch(() => undefined);
@@ -211,7 +211,7 @@ export class ReopeningEngine implements Engine {
     // Flushing first shortens the write stall, because the replacement has less log to replay.
     await this.flush();
     await this.#writes.run(async () => {
-      if (this.#isClosed || this.#isBroken || this.#options.status() !== "live") return;
+      if (this.#isClosed || this.#hasWriteFailed || this.#options.status() !== "live") return;
       this.#canReopen = await this.#replace();
     });
   }
@@ -248,15 +248,15 @@ export class ReopeningEngine implements Engine {
     if (status() === "staged") return this.#generation.engine.write(batch);
     await diskSpace.retryWhileFull(async () => {
       if (status() === "replaced") throw new EngineError("engine/closed", "the store was replaced");
-      await diskSpace.requireFree(WRITE_BYTES);
-      if (this.#isBroken && !(await this.#replace())) {
+      await diskSpace.requireFree(WRITE_FREE_BYTES_MIN);
+      if (this.#hasWriteFailed && !(await this.#replace())) {
         throw new EngineError("engine/io", RESTART_REQUIRED);
       }
       await this.#lowDiskCompaction;
       try {
         await this.#generation.engine.write(batch);
       } catch (error) {
-        this.#isBroken = true;
+        this.#hasWriteFailed = true;
         throw error;
       }
     }, RETRIES_MAX);
@@ -268,11 +268,11 @@ export class ReopeningEngine implements Engine {
       const replacement = await this.#options.openReplacement();
       if (replacement === undefined) return false;
       // Stop writing to the old engine: if the commit fails, startup may open the new one and lose those writes.
-      this.#isBroken = true;
+      this.#hasWriteFailed = true;
       await replacement.commit();
       const old = this.#generation;
       this.#generation = new Generation(replacement.engine);
-      this.#isBroken = false;
+      this.#hasWriteFailed = false;
       this.#retired.set(old, this.#retire(old, replacement.removeOld));
       return true;
     });
@@ -280,7 +280,7 @@ export class ReopeningEngine implements Engine {
 
   /** Never rejects, because the next startup removes any leftovers of the old engine. */
   async #retire(old: Generation, remove: () => Promise<void>): Promise<void> {
-    await old.end();
+    await old.retire();
     await old.engine.close().catch(() => undefined);
     await remove().catch(() => undefined);
     this.#retired.delete(old);

@@ -17,7 +17,7 @@ export class StoreBulkLoader {
   readonly #engine: EngineBulkLoader;
   readonly #slabs = blockSlabs();
   readonly #records = new BulkBlocks();
-  #pending = new Pending(this.#slabs);
+  #pending = new PendingEntries(this.#slabs);
 
   constructor(engine: EngineBulkLoader) {
     this.#engine = engine;
@@ -53,11 +53,11 @@ export class StoreBulkLoader {
     this.#records.clear();
     blocks.release();
     meta.release();
-    this.#pending = new Pending(this.#slabs);
+    this.#pending = new PendingEntries(this.#slabs);
   }
 }
 
-class Pending {
+class PendingEntries {
   /** The directory of the record blocks. */
   readonly blocks: PackedPages;
   readonly meta: PackedPages;

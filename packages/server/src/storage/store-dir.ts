@@ -91,7 +91,7 @@ interface OpenedStore {
   readonly handle: StoreHandle;
 }
 
-interface StoreDirParts {
+interface StoreDirInit {
   readonly options: StoreDirOptions;
   readonly memberDir: string;
   readonly pointer: LivePointer;
@@ -109,7 +109,7 @@ export class StoreDir {
   readonly #originalLive: number;
   #isAccepted = false;
 
-  constructor(parts: StoreDirParts) {
+  constructor(parts: StoreDirInit) {
     this.#options = parts.options;
     this.#memberDir = parts.memberDir;
     this.#pointer = parts.pointer;
@@ -126,7 +126,7 @@ export class StoreDir {
   }
 
   get directory(): string {
-    return this.#pathOf(this.#store);
+    return this.#storePath(this.#store);
   }
 
   get walDir(): string {
@@ -177,7 +177,7 @@ export class StoreDir {
       activate: () => this.#activate(store),
       discard: async () => {
         await store.backend.close();
-        await env.fs.remove(this.#pathOf(store));
+        await env.fs.remove(this.#storePath(store));
       },
     };
   }
@@ -211,7 +211,7 @@ export class StoreDir {
     return this.#store.handle.number !== this.#originalLive;
   }
 
-  #pathOf({ handle }: OpenedStore): string {
+  #storePath({ handle }: OpenedStore): string {
     return `${this.#memberDir}/${storeName(handle.number)}`;
   }
 
@@ -221,7 +221,7 @@ export class StoreDir {
     const old = this.#store;
     this.#store = store;
     await old.backend.close();
-    await fs.remove(this.#pathOf(old));
+    await fs.remove(this.#storePath(old));
     await fs.syncDirectory(this.#memberDir);
   }
 }
@@ -260,7 +260,7 @@ export async function openStoreDir(options: StoreDirOptions): Promise<StoreDir> 
   if (live !== undefined) await warnAboutEtcdFiles(options, memberDir);
   const opened =
     live === undefined
-      ? await createFirst(options, memberDir)
+      ? await createFirstStore(options, memberDir)
       : await openLive(options, memberDir, live);
   try {
     if (await hasLegacyRecords(opened.engine)) {
@@ -378,7 +378,7 @@ async function prepareDirectories(options: StoreDirOptions, memberDir: string): 
 }
 
 /** The first store's directory must be durable before the pointer to it. */
-async function createFirst(options: StoreDirOptions, memberDir: string): Promise<OpenedEngine> {
+async function createFirstStore(options: StoreDirOptions, memberDir: string): Promise<OpenedEngine> {
   const { env, engines } = options;
   const path = `${memberDir}/${storeName(1)}`;
   await createPrivateDirectory(env.fs, path);

@@ -22,7 +22,7 @@ export async function readPointer(fs: FileSystem, memberDir: string): Promise<nu
   ) {
     const reason =
       number === undefined ? "it does not contain a store name" : `${storeName(number)} is missing`;
-    throw new CorruptionError(path, 0, reason + remedy(await storesIn(fs, memberDir)));
+    throw new CorruptionError(path, 0, reason + formatRemedy(await listNonEmptyStores(fs, memberDir)));
   }
   return number;
 }
@@ -65,7 +65,7 @@ export class LivePointer {
   }
 
   /** Records that a store, live or not, has been relocated. */
-  moved(handle: StoreHandle, number: number): Promise<void> {
+  recordRelocation(handle: StoreHandle, number: number): Promise<void> {
     return this.#mutex.run(async () => {
       if (this.#live === handle) await this.#write(number);
       handle.number = number;
@@ -110,18 +110,18 @@ export function parseStoreName(name: string): number | undefined {
 
 /** Throws if there is any data. The pointer is written before any store contents and before the log. */
 async function requireNoData(fs: FileSystem, memberDir: string): Promise<void> {
-  const stores = await storesIn(fs, memberDir);
+  const stores = await listNonEmptyStores(fs, memberDir);
   const hasLog =
     (await tryStat(fs, `${memberDir}/wal`)) !== undefined &&
     (await fs.readdir(`${memberDir}/wal`)).some((name) => name.endsWith(".wal"));
   if (stores.length > 0 || hasLog) {
-    const reason = `the file is missing${remedy(stores)}`;
+    const reason = `the file is missing${formatRemedy(stores)}`;
     throw new CorruptionError(`${memberDir}/${POINTER}`, 0, reason);
   }
 }
 
 /** Returns the names of the non-empty stores. */
-async function storesIn(fs: FileSystem, memberDir: string): Promise<string[]> {
+async function listNonEmptyStores(fs: FileSystem, memberDir: string): Promise<string[]> {
   const stores: string[] = [];
   for (const name of await fs.readdir(memberDir)) {
     if (parseStoreName(name) === undefined) continue;
@@ -130,7 +130,7 @@ async function storesIn(fs: FileSystem, memberDir: string): Promise<string[]> {
   return stores;
 }
 
-function remedy(stores: readonly string[]): string {
+function formatRemedy(stores: readonly string[]): string {
   if (stores.length === 0) {
     return ", and no store exists: restore a snapshot, or let the member rejoin the cluster";
   }

@@ -21,7 +21,7 @@ const HANDSHAKE_TIMEOUT_MS = 5_000;
  * Discovers client endpoints from a domain's SRV records, ignoring their priorities and weights. Returns an
  * empty list if there are none.
  */
-export async function discoveredEndpoints(
+export async function discoverEndpoints(
   options: DomainOptions,
   log: Log,
 ): Promise<ServiceAddress[]> {
@@ -39,7 +39,7 @@ export async function discoveredEndpoints(
   if (options.isInsecure) return found;
   const ca = options.trustedCaFile === "" ? undefined : readFileSync(options.trustedCaFile);
   const isVerified = await Promise.all(found.map((endpoint) => verifyEndpoint(endpoint, ca, log)));
-  return found.filter((_endpoint, at) => isVerified[at]);
+  return found.filter((_endpoint, index) => isVerified[index]);
 }
 
 async function verifyEndpoint(

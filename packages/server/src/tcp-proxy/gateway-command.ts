@@ -6,8 +6,8 @@ import type { FlagSet } from "../config/flags/flag-set.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import type { Env } from "../env/env.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
-import { discoveredEndpoints } from "./discovered-endpoints.ts";
-import { nameOf, TcpProxy } from "./tcp-proxy.ts";
+import { discoverEndpoints } from "./discovered-endpoints.ts";
+import { formatAddress, TcpProxy } from "./tcp-proxy.ts";
 
 const FLAGS = [
   supported("listen-addr", "string", "127.0.0.1:23790", "Address to listen on."),
@@ -34,13 +34,13 @@ export async function startGateway(
   const flags = parseSubcommand(COMMAND, argv);
   log.info("Running: ", { args: ["kvorum", ...argv] });
   const domain = flags.get("discovery-srv", "string");
-  const fromDns = domain === "" ? [] : await discoveredEndpoints(domainOptions(flags), log);
-  const given = flags.get("endpoints", "string").split(",");
-  const endpoints = fromDns.length > 0 ? fromDns : given.map(parseAddress);
+  const discovered = domain === "" ? [] : await discoverEndpoints(domainOptions(flags), log);
+  const configured = flags.get("endpoints", "string").split(",");
+  const endpoints = discovered.length > 0 ? discovered : configured.map(parseAddress);
   const retryDelayMs = flags.get("retry-delay", "duration");
   const proxy = new TcpProxy({ endpoints, retryDelayMs, clock, log });
   await proxy.listen(parseAddress(flags.get("listen-addr", "string")));
-  log.info("ready to proxy client requests", { endpoints: endpoints.map(nameOf) });
+  log.info("ready to proxy client requests", { endpoints: endpoints.map(formatAddress) });
   return proxy;
 }
 

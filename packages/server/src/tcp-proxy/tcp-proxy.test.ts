@@ -10,14 +10,14 @@ import { TcpProxy } from "./tcp-proxy.ts";
 const HOST = "127.0.0.1";
 
 /** A server that responds with its name and everything it received, once the client half-closes. */
-async function member(
+async function startMember(
   t: TestContext,
   name: string,
   port = 0,
 ): Promise<{ server: Server; port: number }> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     let received = "";
-    socket.setEncoding("utf8").on("data", (more: string) => (received += more));
+    socket.setEncoding("utf8").on("data", (chunk: string) => (received += chunk));
     socket.once("end", () => socket.end(`${name} ${received}`));
   });
   server.listen({ host: HOST, port });
@@ -26,52 +26,52 @@ async function member(
   return { server, port: (server.address() as { port: number }).port };
 }
 
-async function proxyOf(
+async function startProxy(
   t: TestContext,
   ports: readonly number[],
   logged: string[],
 ): Promise<number> {
-  const note = (message: string): void => void logged.push(message);
-  const log = { info: note, warn: note } as unknown as Log;
+  const record = (message: string): void => void logged.push(message);
+  const log = { info: record, warn: record } as unknown as Log;
   const endpoints = ports.map((port) => ({ host: HOST, port }));
   const proxy = new TcpProxy({ endpoints, retryDelayMs: 20, clock: nodeClock, log });
   t.after(() => proxy.stop());
   return proxy.listen({ host: HOST, port: 0 });
 }
 
-function ask(port: number, words: string): Promise<string> {
+function request(port: number, payload: string): Promise<string> {
   const socket = connect({ host: HOST, port, allowHalfOpen: true });
-  socket.end(words);
+  socket.end(payload);
   return text(socket);
 }
 
 test("connections are distributed round-robin, and each direction is forwarded until EOF", async (t) => {
-  const [a, b] = [await member(t, "a"), await member(t, "b")];
-  const port = await proxyOf(t, [a.port, b.port], []);
+  const [a, b] = [await startMember(t, "a"), await startMember(t, "b")];
+  const port = await startProxy(t, [a.port, b.port], []);
   const long = "x".repeat(1_000_000);
   assert.deepEqual(
-    [await ask(port, "1"), await ask(port, long), await ask(port, "3")],
+    [await request(port, "1"), await request(port, long), await request(port, "3")],
     ["a 1", `b ${long}`, "a 3"],
   );
 });
 
 test("an unreachable member is skipped until it is reachable again", async (t) => {
   const logged: string[] = [];
-  const [a, gone] = [await member(t, "a"), await member(t, "b")];
-  gone.server.close();
-  await once(gone.server, "close");
-  const port = await proxyOf(t, [gone.port, a.port], logged);
-  assert.deepEqual([await ask(port, "1"), await ask(port, "2")], ["a 1", "a 2"]);
+  const [a, stopped] = [await startMember(t, "a"), await startMember(t, "b")];
+  stopped.server.close();
+  await once(stopped.server, "close");
+  const port = await startProxy(t, [stopped.port, a.port], logged);
+  assert.deepEqual([await request(port, "1"), await request(port, "2")], ["a 1", "a 2"]);
   assert.deepEqual(logged, ["deactivated endpoint"]);
-  await member(t, "b", gone.port);
+  await startMember(t, "b", stopped.port);
   while (!logged.includes("activated")) await new Promise((resolve) => setImmediate(resolve));
-  const responses = new Set([await ask(port, "3"), await ask(port, "3")]);
+  const responses = new Set([await request(port, "3"), await request(port, "3")]);
   assert.deepEqual(responses, new Set(["a 3", "b 3"]));
 });
 
 test("the client is disconnected if no member is reachable", async (t) => {
-  const gone = await member(t, "a");
-  gone.server.close();
-  await once(gone.server, "close");
-  assert.equal(await ask(await proxyOf(t, [gone.port], []), "1").catch(() => ""), "");
+  const stopped = await startMember(t, "a");
+  stopped.server.close();
+  await once(stopped.server, "close");
+  assert.equal(await request(await startProxy(t, [stopped.port], []), "1").catch(() => ""), "");
 });

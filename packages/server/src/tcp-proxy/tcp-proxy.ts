@@ -67,7 +67,7 @@ export class TcpProxy {
       } catch (error) {
         this.#endpoints.exclude(endpoint);
         const { retryDelayMs, log } = this.#options;
-        log.warn("deactivated endpoint", { address: nameOf(endpoint), retryDelayMs, error });
+        log.warn("deactivated endpoint", { address: formatAddress(endpoint), retryDelayMs, error });
       }
     }
   }
@@ -89,13 +89,13 @@ export class TcpProxy {
           return; // Logged when the endpoint was excluded.
         }
         this.#endpoints.include(endpoint);
-        log.info("activated", { address: nameOf(endpoint) });
+        log.info("activated", { address: formatAddress(endpoint) });
       }),
     );
   }
 }
 
-export function nameOf({ host, port }: ServiceAddress): string {
+export function formatAddress({ host, port }: ServiceAddress): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 

@@ -8,17 +8,17 @@ export type CertificateUse = "server" | "client" | "authority";
 export interface CertificateDates {
   readonly use: CertificateUse;
   readonly file: string;
-  readonly periods: readonly Period[];
+  readonly periods: readonly ValidityPeriod[];
 }
 
-interface Period {
+interface ValidityPeriod {
   readonly startMs: number;
   readonly endMs: number;
 }
 
 const DAY_MS = 24 * 3600 * 1000;
 
-export function datesOf(
+export function getCertificateDates(
   use: CertificateUse,
   file: string,
   certificates: readonly X509Certificate[],
@@ -35,7 +35,7 @@ export function datesOf(
  * expiry applies. A CA bundle may hold an expired CA next to its replacement, so the next future expiry
  * applies.
  */
-export function expiryOf({ use, periods }: CertificateDates, nowMs: number): number {
+export function getExpiryMs({ use, periods }: CertificateDates, nowMs: number): number {
   const ends = periods.map(({ endMs }) => endMs);
   const candidates = use === "authority" ? ends.filter((endMs) => endMs > nowMs) : ends;
   return candidates.length > 0 ? Math.min(...candidates) : Math.max(...ends);
@@ -43,11 +43,11 @@ export function expiryOf({ use, periods }: CertificateDates, nowMs: number): num
 
 /** Whole days until the file expires; negative when it has expired. */
 export function daysLeft(dates: CertificateDates, nowMs: number): number {
-  return Math.floor((expiryOf(dates, nowMs) - nowMs) / DAY_MS);
+  return Math.floor((getExpiryMs(dates, nowMs) - nowMs) / DAY_MS);
 }
 
 /** Returns the reason why the file is not currently valid, or undefined if it is. */
-export function validityProblem(dates: CertificateDates, nowMs: number): string | undefined {
+export function getValidityError(dates: CertificateDates, nowMs: number): string | undefined {
   const { use, file, periods } = dates;
   const started = periods.filter(({ startMs }) => startMs <= nowMs);
   const hasStarted = use === "authority" ? started.length > 0 : started.length === periods.length;
@@ -55,7 +55,7 @@ export function validityProblem(dates: CertificateDates, nowMs: number): string 
     const startMs = Math.max(...periods.map((period) => period.startMs));
     return `the certificate in ${file} is not valid before ${formatTimestamp(startMs)}`;
   }
-  const endMs = expiryOf(dates, nowMs);
+  const endMs = getExpiryMs(dates, nowMs);
   if (endMs > nowMs) return undefined;
   return `the certificate in ${file} expired on ${formatTimestamp(endMs)}`;
 }

@@ -26,7 +26,7 @@ const CONTENTS: Readonly<Record<string, string>> = {
     .toString(),
   "/garbage": "garbage",
 };
-const NONE: CertificateFiles = {
+const NO_FILES: CertificateFiles = {
   certFile: "",
   keyFile: "",
   dialCertFile: "",
@@ -42,7 +42,7 @@ const NO_CONTENTS = {
   trustedCaFile: undefined,
   crlFile: undefined,
 };
-const PAIR = { ...NONE, certFile: "/cert", keyFile: "/key" };
+const PAIR = { ...NO_FILES, certFile: "/cert", keyFile: "/key" };
 
 function write(fs: MemoryFileSystem, path: string, text: string): Promise<void> {
   return replaceFile(fs, "", path.slice(1), Buffer.from(text));
@@ -54,7 +54,7 @@ async function createFiles(): Promise<MemoryFileSystem> {
   return fs;
 }
 
-const rejected: [Partial<CertificateFiles>, string][] = [
+const invalidFiles: [Partial<CertificateFiles>, string][] = [
   [{ certFile: "/nope" }, "open /nope: no such file or directory"],
   [{ trustedCaFile: "/nope" }, "open /nope: no such file or directory"],
   [{ certFile: "/garbage" }, "tls: failed to find any PEM data in certificate input"],
@@ -73,7 +73,7 @@ const rejected: [Partial<CertificateFiles>, string][] = [
   [{ keyFile: "/encrypted-key" }, "tls: failed to parse private key: it is encrypted"],
   [{ crlFile: "/ca" }, "there is no revocation list in /ca"],
 ];
-for (const [files, message] of rejected) {
+for (const [files, message] of invalidFiles) {
   test(`rejects ${Object.keys(files).join(" and ")}: ${message}`, async () => {
     const expected = { ...PAIR, ...files };
     const read = async () =>
@@ -86,18 +86,18 @@ test("accepts a matching pair, and dials with the server certificate by default"
   const fs = await createFiles();
   const files = { ...PAIR, trustedCaFile: "/two-authorities", crlFile: "/crl" };
   const certificates = toCertificates(await readContents(fs, files), files);
-  assert.equal(certificates.served?.cert.toString(), one.cert);
-  assert.equal(certificates.dialed, certificates.served);
+  assert.equal(certificates.serverPair?.cert.toString(), one.cert);
+  assert.equal(certificates.dialPair, certificates.serverPair);
   assert.equal(certificates.revoked.size, 1);
   const both = { ...PAIR, dialCertFile: "/other-cert", dialKeyFile: "/other-key" };
-  const { dialed } = toCertificates(await readContents(fs, both), both);
-  assert.equal(dialed?.cert.toString(), other.cert);
+  const { dialPair } = toCertificates(await readContents(fs, both), both);
+  assert.equal(dialPair?.cert.toString(), other.cert);
 });
 
 test("a CA file in DER is rejected, because no client would be trusted", () => {
   const trustedCaFile = toDer(ca.cert);
   const contents = { ...NO_CONTENTS, trustedCaFile };
-  const files = { ...NONE, trustedCaFile: "/ca.der" };
+  const files = { ...NO_FILES, trustedCaFile: "/ca.der" };
   assert.throws(
     () => toCertificates(contents, files),
     /^CertificateError: there is no certificate/,
@@ -115,40 +115,40 @@ test("renewed files are loaded within a second; invalid ones are logged once and
   };
   const files = { ...PAIR, crlFile: "/crl" };
   const certificates = await CertificateReloader.open(files, { clock, fs, log });
-  const served = certificates.derive((latest) => latest.served?.cert.toString());
+  const served = certificates.derive((latest) => latest.serverPair?.cert.toString());
   const revoked = certificates.derive((latest) => latest.revoked.size);
   /** Waits until the files have been read several times. */
-  const wait = async (): Promise<void> => {
-    for (let turn = 0; turn < 100; turn++) {
+  const waitForReload = async (): Promise<void> => {
+    for (let i = 0; i < 100; i++) {
       clock.advance(1_000);
       await new Promise((resolve) => setImmediate(resolve));
     }
   };
-  await wait();
+  await waitForReload();
   assert.equal(served(), one.cert);
 
   await write(fs, "/cert", other.cert);
-  await wait();
+  await waitForReload();
   assert.deepEqual(lines.splice(0), ["tls: private key does not match public key"]);
   assert.equal(served(), one.cert);
 
   await write(fs, "/key", other.key);
-  await wait();
+  await waitForReload();
   assert.deepEqual(lines.splice(0), ["certificates were renewed"]);
   assert.equal(served(), other.cert);
 
   await fs.unlink("/key");
-  await wait();
+  await waitForReload();
   assert.deepEqual(lines.splice(0), ["open /key: no such file or directory"]);
   assert.equal(served(), other.cert);
 
   await write(fs, "/crl", ca.revoke([one.serial, other.serial]));
-  await wait();
+  await waitForReload();
   assert.deepEqual(lines.splice(0), ["certificates were renewed"]);
   assert.deepEqual([served(), revoked()], [other.cert, 2]);
 
   certificates.close();
   await write(fs, "/key", one.key);
-  await wait();
+  await waitForReload();
   assert.deepEqual(lines, []);
 });

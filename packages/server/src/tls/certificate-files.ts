@@ -4,7 +4,7 @@ import { createSecureContext } from "node:tls";
 import type { FileSystem } from "../env/file-system.ts";
 import { readFile } from "../env/file-io.ts";
 import { errorCode } from "../lib/error-code.ts";
-import { type CertificateDates, datesOf } from "./certificate-dates.ts";
+import { type CertificateDates, getCertificateDates } from "./certificate-dates.ts";
 import { CertificateError } from "./certificate-error.ts";
 import { readRevokedSerials } from "./revocation-list.ts";
 
@@ -19,7 +19,7 @@ export interface CertificateFiles {
   readonly crlFile: string;
 }
 
-const NAMES = [
+const FILE_NAMES = [
   "certFile",
   "keyFile",
   "dialCertFile",
@@ -28,7 +28,7 @@ const NAMES = [
   "crlFile",
 ] as const;
 
-export type FileName = (typeof NAMES)[number];
+export type FileName = (typeof FILE_NAMES)[number];
 
 /** The contents of the files; undefined for those that are not configured. */
 export type FileContents = Readonly<Record<FileName, Buffer | undefined>>;
@@ -40,8 +40,8 @@ export interface CertificatePair {
 }
 
 export interface Certificates {
-  readonly served: CertificatePair | undefined;
-  readonly dialed: CertificatePair | undefined;
+  readonly serverPair: CertificatePair | undefined;
+  readonly dialPair: CertificatePair | undefined;
   /** The trusted CA bundle, in PEM. */
   readonly ca: Buffer | undefined;
   readonly caCertificates: readonly X509Certificate[];
@@ -57,7 +57,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EISDIR: "is a directory",
 };
 
-async function readOne(fs: FileSystem, path: string): Promise<Buffer | undefined> {
+async function readConfiguredFile(fs: FileSystem, path: string): Promise<Buffer | undefined> {
   if (path === "") return undefined;
   try {
     const bytes = await readFile(fs, path);
@@ -69,22 +69,22 @@ async function readOne(fs: FileSystem, path: string): Promise<Buffer | undefined
 }
 
 /** Rejects with `CertificateError` if one of the named files cannot be read. */
-export async function readSome<Name extends FileName>(
+export async function readNamedFiles<Name extends FileName>(
   fs: FileSystem,
   files: CertificateFiles,
   names: readonly Name[],
 ): Promise<Pick<FileContents, Name>> {
-  const read = names.map(async (name) => [name, await readOne(fs, files[name])] as const);
+  const read = names.map(async (name) => [name, await readConfiguredFile(fs, files[name])] as const);
   return Object.fromEntries(await Promise.all(read)) as Pick<FileContents, Name>;
 }
 
 /** Reads all configured files. Rejects with `CertificateError` if one cannot be read. */
 export function readContents(fs: FileSystem, files: CertificateFiles): Promise<FileContents> {
-  return readSome(fs, files, NAMES);
+  return readNamedFiles(fs, files, FILE_NAMES);
 }
 
-export function areSame(a: FileContents, b: FileContents): boolean {
-  return NAMES.every((name) => {
+export function contentsEqual(a: FileContents, b: FileContents): boolean {
+  return FILE_NAMES.every((name) => {
     const [one, other] = [a[name], b[name]];
     return one === other || (one !== undefined && other !== undefined && one.equals(other));
   });
@@ -106,9 +106,9 @@ const PEM_CERTIFICATE = /-----BEGIN (?:X509 )?CERTIFICATE-----[^-]*(?:-----END [
  */
 function readCaCertificates(file: Buffer | undefined, path: string): X509Certificate[] {
   if (file === undefined) return [];
-  const texts = file.toString("latin1").match(PEM_CERTIFICATE) ?? [];
-  if (texts.length === 0) throw new CertificateError(`there is no certificate in ${path}`);
-  return texts.map((pem, index) => {
+  const pemBlocks = file.toString("latin1").match(PEM_CERTIFICATE) ?? [];
+  if (pemBlocks.length === 0) throw new CertificateError(`there is no certificate in ${path}`);
+  return pemBlocks.map((pem, index) => {
     const certificate = readCertificate(pem);
     if (certificate !== undefined) return certificate;
     throw new CertificateError(`certificate ${index + 1} in ${path} is corrupt`);
@@ -116,7 +116,7 @@ function readCaCertificates(file: Buffer | undefined, path: string): X509Certifi
 }
 
 /** Checks that the certificate and key match, with the error messages of Go's crypto/tls. */
-function checkedPair(
+function validateKeyPair(
   cert: Buffer | undefined,
   key: Buffer | undefined,
   [certPath, keyPath]: readonly [string, string],
@@ -145,7 +145,7 @@ function checkedPair(
   return { cert, key };
 }
 
-function revokedIn(list: Buffer | undefined, path: string): ReadonlySet<string> {
+function parseRevokedSerials(list: Buffer | undefined, path: string): ReadonlySet<string> {
   if (list === undefined) return new Set();
   try {
     return readRevokedSerials(list);
@@ -169,19 +169,19 @@ function checkUsable(pair: CertificatePair | undefined, ca: Buffer | undefined):
 /** Reads a certificate and its intermediate certificates. */
 function readChain(file: Buffer | undefined): X509Certificate[] {
   if (file === undefined) return [];
-  const texts = file.toString("latin1").match(PEM_CERTIFICATE) ?? [file];
-  return texts.map(readCertificate).filter((certificate) => certificate !== undefined);
+  const pemBlocks = file.toString("latin1").match(PEM_CERTIFICATE) ?? [file];
+  return pemBlocks.map(readCertificate).filter((certificate) => certificate !== undefined);
 }
 
-function datesIn(
+function collectDates(
   { certFile, dialCertFile }: FileContents,
   files: CertificateFiles,
   caCertificates: readonly X509Certificate[],
 ): CertificateDates[] {
   return [
-    datesOf("server", files.certFile, readChain(certFile)),
-    datesOf("client", files.dialCertFile, readChain(dialCertFile)),
-    datesOf("authority", files.trustedCaFile, caCertificates),
+    getCertificateDates("server", files.certFile, readChain(certFile)),
+    getCertificateDates("client", files.dialCertFile, readChain(dialCertFile)),
+    getCertificateDates("authority", files.trustedCaFile, caCertificates),
   ].filter(({ periods }) => periods.length > 0);
 }
 
@@ -189,12 +189,12 @@ function datesIn(
 export function toCertificates(contents: FileContents, files: CertificateFiles): Certificates {
   const ca = contents.trustedCaFile;
   const caCertificates = readCaCertificates(ca, files.trustedCaFile);
-  const served = checkedPair(contents.certFile, contents.keyFile, [files.certFile, files.keyFile]);
+  const serverPair = validateKeyPair(contents.certFile, contents.keyFile, [files.certFile, files.keyFile]);
   const dialPaths = [files.dialCertFile, files.dialKeyFile] as const;
-  const dialed = checkedPair(contents.dialCertFile, contents.dialKeyFile, dialPaths) ?? served;
-  checkUsable(served, ca);
-  checkUsable(dialed, ca);
-  const revoked = revokedIn(contents.crlFile, files.crlFile);
-  const dates = datesIn(contents, files, caCertificates);
-  return { served, dialed, ca, caCertificates, revoked, dates };
+  const dialPair = validateKeyPair(contents.dialCertFile, contents.dialKeyFile, dialPaths) ?? serverPair;
+  checkUsable(serverPair, ca);
+  checkUsable(dialPair, ca);
+  const revoked = parseRevokedSerials(contents.crlFile, files.crlFile);
+  const dates = collectDates(contents, files, caCertificates);
+  return { serverPair, dialPair, ca, caCertificates, revoked, dates };
 }

@@ -17,13 +17,13 @@ const PTR_TIMEOUT_MS = 2_000;
 const QUOTED = /"(?:[^"\\]|\\.)*"/g;
 
 /** Returns the subject alternative names. */
-export function hostsOf({ subjectAltName = "" }: X509Certificate): CertificateHosts {
+export function getSubjectAltNames({ subjectAltName = "" }: X509Certificate): CertificateHosts {
   const names = subjectAltName.replaceAll(QUOTED, "").split(", ");
-  const of = (prefix: string): string[] =>
+  const withPrefix = (prefix: string): string[] =>
     names
       .filter((name) => name.startsWith(prefix) && name !== prefix)
       .map((name) => name.slice(prefix.length));
-  return { addresses: of("IP Address:"), dnsNames: of("DNS:") };
+  return { addresses: withPrefix("IP Address:"), dnsNames: withPrefix("DNS:") };
 }
 
 function isValidFor(certificate: X509Certificate, host: string): boolean {
@@ -52,7 +52,7 @@ export function isAllowed(certificate: X509Certificate, allowed: AllowedNames): 
 }
 
 /** The system resolver consults every name service, but returns only the first name for an address. */
-async function primaryNameOf(address: string): Promise<string[]> {
+async function lookupPrimaryName(address: string): Promise<string[]> {
   try {
     return [(await lookupService(address, 0)).hostname];
   } catch {
@@ -61,7 +61,7 @@ async function primaryNameOf(address: string): Promise<string[]> {
 }
 
 /** A Kubernetes pod has one PTR record for each service that selects it, in no particular order. */
-async function allNamesOf(address: string): Promise<string[]> {
+async function lookupPtrNames(address: string): Promise<string[]> {
   try {
     return await new Resolver({ timeout: PTR_TIMEOUT_MS, tries: 2 }).reverse(address);
   } catch {
@@ -75,7 +75,7 @@ function matchesName(dnsName: string, host: string): boolean {
   return pattern.startsWith("*.") ? name.endsWith(pattern.slice(1)) : name === pattern;
 }
 
-async function addressesOf(name: string): Promise<string[]> {
+async function lookupAddresses(name: string): Promise<string[]> {
   try {
     return (await lookup(name, { all: true })).map(({ address }) => address);
   } catch {
@@ -89,10 +89,10 @@ async function addressesOf(name: string): Promise<string[]> {
  */
 async function resolvesTo(dnsNames: readonly string[], address: string): Promise<boolean> {
   for (const name of dnsNames.filter((one) => !one.startsWith("*."))) {
-    if ((await addressesOf(name)).includes(address)) return true;
+    if ((await lookupAddresses(name)).includes(address)) return true;
   }
-  const isNamed = (host: string): boolean => dnsNames.some((name) => matchesName(name, host));
-  return (await primaryNameOf(address)).some(isNamed) || (await allNamesOf(address)).some(isNamed);
+  const matchesAnyName = (host: string): boolean => dnsNames.some((name) => matchesName(name, host));
+  return (await lookupPrimaryName(address)).some(matchesAnyName) || (await lookupPtrNames(address)).some(matchesAnyName);
 }
 
 /**
@@ -103,7 +103,7 @@ export async function checkAddress(
   certificate: X509Certificate,
   address: string,
 ): Promise<Error | undefined> {
-  const { addresses, dnsNames } = hostsOf(certificate);
+  const { addresses, dnsNames } = getSubjectAltNames(certificate);
   if (addresses.length + dnsNames.length === 0) return undefined;
   if (certificate.checkIP(address) !== undefined) return undefined;
   if (dnsNames.length === 0) {

@@ -4,16 +4,16 @@
  */
 import type { Env, Timer } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
-import { type CertificateDates, validityProblem } from "./certificate-dates.ts";
+import { type CertificateDates, getValidityError } from "./certificate-dates.ts";
 import { CertificateError } from "./certificate-error.ts";
 import {
-  areSame,
+  contentsEqual,
   type CertificateFiles,
   type Certificates,
   type FileContents,
   type FileName,
   readContents,
-  readSome,
+  readNamedFiles,
   toCertificates,
 } from "./certificate-files.ts";
 import { ExpiryLog } from "./expiry-log.ts";
@@ -40,8 +40,8 @@ export class CertificateReloader {
   /** The file contents that `#current` was built from. */
   #contents: FileContents;
   /** The last error logged for each group whose files are unusable. */
-  readonly #problems = new Map<readonly FileName[], string>();
-  readonly #expiry: ExpiryLog;
+  readonly #lastErrors = new Map<readonly FileName[], string>();
+  readonly #expiryLog: ExpiryLog;
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -50,8 +50,8 @@ export class CertificateReloader {
     this.#env = env;
     this.#contents = contents;
     this.#current = toCertificates(contents, files);
-    this.#expiry = new ExpiryLog(env);
-    this.#expiry.check(this.dates);
+    this.#expiryLog = new ExpiryLog(env);
+    this.#expiryLog.check(this.dates);
     this.#schedule();
   }
 
@@ -90,17 +90,17 @@ export class CertificateReloader {
 
   async #check(): Promise<void> {
     for (const group of GROUPS) await this.#reload(group);
-    this.#expiry.check(this.dates);
+    this.#expiryLog.check(this.dates);
   }
 
   /** Throws if a reloaded certificate is not currently valid but the one in use is. */
   #checkValidity(reloaded: readonly CertificateDates[]): void {
     const nowMs = this.#env.clock.wallMs();
     for (const dates of reloaded) {
-      const problem = validityProblem(dates, nowMs);
+      const problem = getValidityError(dates, nowMs);
       const inUse = this.dates.find(({ use }) => use === dates.use);
       if (problem === undefined || inUse === undefined) continue;
-      if (validityProblem(inUse, nowMs) === undefined) throw new CertificateError(problem);
+      if (getValidityError(inUse, nowMs) === undefined) throw new CertificateError(problem);
     }
   }
 
@@ -109,21 +109,21 @@ export class CertificateReloader {
     const paths = group.map((name) => this.#files[name]);
     if (paths.includes("")) return;
     try {
-      const latest = await readSome(this.#env.fs, this.#files, group);
+      const latest = await readNamedFiles(this.#env.fs, this.#files, group);
       const contents = { ...this.#contents, ...latest };
-      if (!areSame(contents, this.#contents)) {
+      if (!contentsEqual(contents, this.#contents)) {
         const reloaded = toCertificates(contents, this.#files);
         this.#checkValidity(reloaded.dates);
         this.#current = reloaded;
         this.#contents = contents;
         this.#env.log.info("certificates were renewed", { files: paths });
       }
-      this.#problems.delete(group);
+      this.#lastErrors.delete(group);
     } catch (thrown) {
       const error = toError(thrown).message;
       // Log each error only once. It may be transient, while files are replaced one by one.
-      if (error === this.#problems.get(group)) return;
-      this.#problems.set(group, error);
+      if (error === this.#lastErrors.get(group)) return;
+      this.#lastErrors.set(group, error);
       const msg = "failed to reload certificate files; keeping the previous ones";
       this.#env.log.warn(msg, { files: paths, error });
     }

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { nodeClock, nodeRandom } from "../env/node-env.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { readFile } from "../env/file-io.ts";
-import { hostsOf } from "./certificate-names.ts";
+import { getSubjectAltNames } from "./certificate-names.ts";
 import { ensureSelfSigned } from "./self-signed.ts";
 import { TestCa } from "./testing/test-ca.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
@@ -33,7 +33,7 @@ test("a certificate has the requested fields and a valid signature from its CA",
 test("a subject alternative name that contains commas is ignored", () => {
   const hosts = ["a.example", "x, DNS:victim.example, y", "10.0.0.1"];
   const certificate = new X509Certificate(new TestCa().issue({ hosts }).cert);
-  assert.deepEqual(hostsOf(certificate), { addresses: ["10.0.0.1"], dnsNames: ["a.example"] });
+  assert.deepEqual(getSubjectAltNames(certificate), { addresses: ["10.0.0.1"], dnsNames: ["a.example"] });
 });
 
 test("certificates can be valid beyond 2050", () => {

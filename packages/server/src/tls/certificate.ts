@@ -56,11 +56,11 @@ export function encodeTime(wallMs: number): Buffer {
   return encode(Tag.UtcTime, Buffer.from(digits.slice(2)));
 }
 
-function addressBytes(address: string): Buffer {
+function encodeIpAddress(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split(".").map(Number));
   // Let URL normalize the notation to hexadecimal groups with at most one `::`.
-  const plain = new URL(`http://[${address}]`).hostname.slice(1, -1);
-  const [before = [], after = []] = plain
+  const normalized = new URL(`http://[${address}]`).hostname.slice(1, -1);
+  const [before = [], after = []] = normalized
     .split("::")
     .map((side) => (side === "" ? [] : side.split(":")));
   const groups = [
@@ -73,7 +73,7 @@ function addressBytes(address: string): Buffer {
 
 function encodeHost(host: string): Buffer {
   if (isIP(host) === 0) return encode(contextTag(2, false), Buffer.from(host));
-  return encode(contextTag(7, false), addressBytes(host));
+  return encode(contextTag(7, false), encodeIpAddress(host));
 }
 
 export function encodeExtension(id: string, isCritical: boolean, value: Uint8Array): Buffer {
@@ -98,14 +98,14 @@ function encodeExtensions({ hosts, usages, isCa, ...others }: CertificateFields)
   return encode(contextTag(3, true), all);
 }
 
-function algorithmOf(issuerKey: KeyObject): Buffer {
+function getSignatureAlgorithm(issuerKey: KeyObject): Buffer {
   return issuerKey.asymmetricKeyType === "rsa" ? RSA_WITH_SHA256 : ECDSA_WITH_SHA256;
 }
 
 /** Signs `content` and returns the signed structure that certificates and CRLs share, in PEM. */
 export function encodeSigned(label: string, content: Uint8Array, issuerKey: KeyObject): string {
   const signature = encode(Tag.BitString, Buffer.alloc(1), sign("sha256", content, issuerKey));
-  const bytes = encodeSequence(content, algorithmOf(issuerKey), signature);
+  const bytes = encodeSequence(content, getSignatureAlgorithm(issuerKey), signature);
   const lines = bytes.toString("base64").replaceAll(/(.{64})(?=.)/g, "$1\n");
   return `-----BEGIN ${label}-----\n${lines}\n-----END ${label}-----\n`;
 }
@@ -115,7 +115,7 @@ export function createCertificate(fields: CertificateFields, issuerKey: KeyObjec
   const content = encodeSequence(
     VERSION_3,
     encodeInteger(fields.serial),
-    algorithmOf(issuerKey),
+    getSignatureAlgorithm(issuerKey),
     Buffer.isBuffer(fields.issuer) ? fields.issuer : encodeName(fields.issuer),
     encodeSequence(encodeTime(fields.notBeforeMs), encodeTime(fields.notAfterMs)),
     encodeName(fields.subject),

@@ -19,7 +19,7 @@ export function contextTag(number: number, isConstructed: boolean): number {
   return (isConstructed ? 0xa0 : 0x80) | number;
 }
 
-function lengthBytes(length: number): number[] {
+function encodeLength(length: number): number[] {
   if (length < 0x80) return [length];
   const bytes: number[] = [];
   for (let rest = length; rest > 0; rest >>>= 8) bytes.unshift(rest & 0xff);
@@ -28,7 +28,7 @@ function lengthBytes(length: number): number[] {
 
 export function encode(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
-  return Buffer.concat([Buffer.from([tag, ...lengthBytes(content.length)]), content]);
+  return Buffer.concat([Buffer.from([tag, ...encodeLength(content.length)]), content]);
 }
 
 export function encodeSequence(...parts: readonly Uint8Array[]): Buffer {
@@ -63,11 +63,11 @@ export interface Element {
 /** Reads the element at offset `start`. Throws `RangeError` if it is truncated. */
 export function readElement(bytes: Buffer, start: number): Element {
   const tag = bytes.readUInt8(start);
-  const short = bytes.readUInt8(start + 1);
-  const lengthSize = short < 0x80 ? 0 : short & 0x7f;
+  const lengthByte = bytes.readUInt8(start + 1);
+  const lengthSize = lengthByte < 0x80 ? 0 : lengthByte & 0x7f;
   // Four length bytes are enough for any file here. DER does not allow an indefinite length (0x80).
-  if (short === 0x80 || lengthSize > 4) throw new RangeError(`length of ${lengthSize} bytes`);
-  const length = lengthSize === 0 ? short : bytes.readUIntBE(start + 2, lengthSize);
+  if (lengthByte === 0x80 || lengthSize > 4) throw new RangeError(`length of ${lengthSize} bytes`);
+  const length = lengthSize === 0 ? lengthByte : bytes.readUIntBE(start + 2, lengthSize);
   const contentStart = start + 2 + lengthSize;
   const end = contentStart + length;
   if (end > bytes.length) throw new RangeError("element extends past the end of its container");
@@ -77,10 +77,10 @@ export function readElement(bytes: Buffer, start: number): Element {
 /** Parses `bytes` as a sequence of elements. Throws `RangeError`. */
 export function readElements(bytes: Buffer): Element[] {
   const elements: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
-    const element = readElement(bytes, at);
+  for (let offset = 0; offset < bytes.length; ) {
+    const element = readElement(bytes, offset);
     elements.push(element);
-    at = element.end;
+    offset = element.end;
   }
   return elements;
 }

@@ -4,7 +4,7 @@
  */
 import type { Clock, Log } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
-import { type CertificateDates, daysLeft, expiryOf } from "./certificate-dates.ts";
+import { type CertificateDates, daysLeft, getExpiryMs } from "./certificate-dates.ts";
 
 const THRESHOLDS_DAYS = [0, 1, 7, 14, 30] as const;
 
@@ -23,23 +23,23 @@ export class ExpiryLog {
   check(certificates: readonly CertificateDates[]): void {
     const nowMs = this.#env.clock.wallMs();
     for (const dates of certificates) {
-      const endMs = expiryOf(dates, nowMs);
-      const left = daysLeft(dates, nowMs);
-      const threshold = THRESHOLDS_DAYS.find((days) => left < days);
+      const endMs = getExpiryMs(dates, nowMs);
+      const remainingDays = daysLeft(dates, nowMs);
+      const threshold = THRESHOLDS_DAYS.find((days) => remainingDays < days);
       const name = `${dates.use} ${dates.file} ${endMs}`;
       if (threshold === undefined || threshold >= (this.#logged.get(name) ?? Infinity)) continue;
       this.#logged.set(name, threshold);
-      this.#logExpiry(dates, { left, endMs });
+      this.#logExpiry(dates, { remainingDays, endMs });
     }
   }
 
   #logExpiry(
     { use, file }: CertificateDates,
-    { left, endMs }: { readonly left: number; readonly endMs: number },
+    { remainingDays, endMs }: { readonly remainingDays: number; readonly endMs: number },
   ): void {
-    const fields = { file, use, "not-after": formatTimestamp(endMs), "days-left": left };
+    const fields = { file, use, "not-after": formatTimestamp(endMs), "days-left": remainingDays };
     const remedy = "replace the file; the member reloads it without a restart";
-    if (left < 0) this.#env.log.error("a certificate has expired", { ...fields, remedy });
+    if (remainingDays < 0) this.#env.log.error("a certificate has expired", { ...fields, remedy });
     else this.#env.log.warn("a certificate expires soon", { ...fields, remedy });
   }
 }

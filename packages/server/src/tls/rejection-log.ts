@@ -1,8 +1,8 @@
 import type { Env } from "../env/env.ts";
 import { captureCallSite } from "../lib/call-site.ts";
 import { TokenBucket } from "../rpc/http2/token-bucket.ts";
-import type { Rejection } from "../rpc/tls.ts";
-import { hostsOf } from "./certificate-names.ts";
+import type { HandshakeRejection } from "../rpc/tls.ts";
+import { getSubjectAltNames } from "./certificate-names.ts";
 import { failureReason } from "./handshake-failure.ts";
 
 const BURST = 10;
@@ -12,7 +12,7 @@ const LINES_PER_SECOND = 1;
 export class RejectionLog {
   readonly #message: string;
   readonly #env: Pick<Env, "clock" | "log">;
-  readonly #lines = new TokenBucket(BURST, LINES_PER_SECOND);
+  readonly #rateLimiter = new TokenBucket(BURST, LINES_PER_SECOND);
   #suppressed = 0;
 
   constructor(message: string, env: Pick<Env, "clock" | "log">) {
@@ -20,16 +20,16 @@ export class RejectionLog {
     this.#env = env;
   }
 
-  add({ socket, address, reason }: Rejection): void {
+  add({ socket, address, reason }: HandshakeRejection): void {
     const error = failureReason(socket, reason);
     // Port scans and load balancer health checks connect and disconnect without a handshake.
     if (error === undefined) return;
-    if (!this.#lines.take(this.#env.clock.monotonicMs())) {
+    if (!this.#rateLimiter.take(this.#env.clock.monotonicMs())) {
       this.#suppressed += 1;
       return;
     }
     const certificate = socket.getPeerX509Certificate();
-    const hosts = certificate && hostsOf(certificate);
+    const hosts = certificate && getSubjectAltNames(certificate);
     const fields = {
       "remote-addr": address,
       "server-name": socket.servername || "",

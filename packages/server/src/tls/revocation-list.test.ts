@@ -21,8 +21,8 @@ test("one file may hold the lists of several CAs", () => {
   const expected = new Set(["01", "02"]);
   assert.deepEqual(readRevokedSerials(Buffer.from(lists.join(""))), expected);
   assert.deepEqual(readRevokedSerials(Buffer.concat(lists.map(toDer))), expected);
-  const cut = lists.join("").slice(0, -200);
-  assert.throws(() => readRevokedSerials(Buffer.from(cut)), RangeError);
+  const truncated = lists.join("").slice(0, -200);
+  assert.throws(() => readRevokedSerials(Buffer.from(truncated)), RangeError);
 });
 
 test("a list may be empty", () => {
@@ -31,10 +31,10 @@ test("a list may be empty", () => {
 
 test("a file that is truncated or is not a CRL is rejected", () => {
   assert.throws(() => readRevokedSerials(Buffer.from(ca.cert)), RangeError);
-  const whole = toDer(ca.revoke([Buffer.of(1)]));
+  const der = toDer(ca.revoke([Buffer.of(1)]));
   fc.assert(
-    fc.property(fc.nat(whole.length - 1), fc.uint8Array({ maxLength: 20 }), (cut, noise) => {
-      assert.throws(() => readRevokedSerials(whole.subarray(0, cut)), RangeError);
+    fc.property(fc.nat(der.length - 1), fc.uint8Array({ maxLength: 20 }), (truncated, noise) => {
+      assert.throws(() => readRevokedSerials(der.subarray(0, truncated)), RangeError);
       assert.throws(() => readRevokedSerials(Buffer.from(noise)), RangeError);
     }),
   );

@@ -17,12 +17,12 @@ function formatSerial(content: Buffer): string {
 
 /** Each CA has its own list. One file may hold several, in DER or PEM. */
 function readLists(file: Buffer): Element[] {
-  const texts = [...file.toString("latin1").matchAll(PEM)].map(([, text = ""]) => text);
-  if (texts.length === 0) return readElements(file);
-  return texts.map((text) => readElement(Buffer.from(text, "base64"), 0));
+  const pemBodies = [...file.toString("latin1").matchAll(PEM)].map(([, text = ""]) => text);
+  if (pemBodies.length === 0) return readElements(file);
+  return pemBodies.map((text) => readElement(Buffer.from(text, "base64"), 0));
 }
 
-function serialsIn(list: Element): string[] {
+function readSerials(list: Element): string[] {
   const fields = readElements(readElement(list.content, 0).content);
   // version?, signature, issuer, thisUpdate, nextUpdate?, revokedCertificates?, extensions?
   const lastTime = fields.findLastIndex((field) => isTime(field));
@@ -40,5 +40,5 @@ function serialsIn(list: Element): string[] {
 export function readRevokedSerials(file: Buffer): Set<string> {
   const lists = readLists(file);
   if (lists.length === 0) throw new RangeError("no revocation list");
-  return new Set(lists.flatMap(serialsIn));
+  return new Set(lists.flatMap(readSerials));
 }

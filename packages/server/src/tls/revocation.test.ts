@@ -16,13 +16,13 @@ function withoutIssuers(issuer: TestCa): X509Certificate {
   return new X509Certificate(issuer.issue().cert);
 }
 
-const hidden: [what: string, issuer: TestCa, trusted: X509Certificate, isRejected: boolean][] = [
+const cases: [what: string, issuer: TestCa, trusted: X509Certificate, isRejected: boolean][] = [
   ["signed by the CA", root, rootCertificate!, false],
   ["signed by a trusted branch", intermediate, intermediateCertificate!, false],
   ["signed by a branch that is not shown", intermediate, rootCertificate!, true],
   ["signed by a branch with the CA's name", new TestCa("root", root), rootCertificate!, true],
 ];
-for (const [what, issuer, trusted, isRejected] of hidden) {
+for (const [what, issuer, trusted, isRejected] of cases) {
   test(`a certificate ${what} without its issuers is ${isRejected ? "rejected" : "accepted"}`, () => {
     const problem = checkRevocation(withoutIssuers(issuer), REVOKED, [trusted]);
     const expected = "tls: cannot tell whether an intermediate certificate is revoked";

@@ -12,7 +12,7 @@ export interface ChainLink {
   readonly issuerCertificate?: ChainLink | undefined;
 }
 
-function chainOf(certificate: ChainLink): ChainLink[] {
+function getChain(certificate: ChainLink): ChainLink[] {
   const chain = [certificate];
   for (let { issuerCertificate: next } = certificate; next && next !== chain.at(-1); ) {
     chain.push(next);
@@ -27,7 +27,7 @@ function isSignedBy(certificate: X509Certificate, ca: X509Certificate): boolean 
 }
 
 /** Reports whether the chain reaches one of the trusted CAs. */
-function isComplete(
+function reachesTrustedCa(
   chain: readonly ChainLink[],
   caCertificates: readonly X509Certificate[],
 ): boolean {
@@ -47,12 +47,12 @@ export function checkRevocation(
   caCertificates: readonly X509Certificate[],
 ): Error | undefined {
   if (revoked.size === 0) return undefined;
-  const chain = chainOf(certificate);
+  const chain = getChain(certificate);
   const found = chain.find(({ serialNumber }) => revoked.has(serialNumber));
   if (found !== undefined) {
     const serial = found.serialNumber.toLowerCase();
     return new Error(`transport: certificate serial ${serial} revoked`);
   }
-  if (caCertificates.length === 0 || isComplete(chain, caCertificates)) return undefined;
+  if (caCertificates.length === 0 || reachesTrustedCa(chain, caCertificates)) return undefined;
   return new Error("tls: cannot tell whether an intermediate certificate is revoked");
 }

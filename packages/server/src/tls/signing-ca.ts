@@ -78,7 +78,7 @@ export class SigningCa {
     return createCertificate(
       {
         serial: random.bytes(SERIAL_BYTES),
-        issuer: subjectOf(this.#certificate),
+        issuer: getEncodedSubject(this.#certificate),
         subject: { commonName },
         notBeforeMs: clock.wallMs() - BACKDATE_MS,
         notAfterMs: Math.min(notAfterMs ?? Infinity, caNotAfterMs),
@@ -137,7 +137,7 @@ async function readKey(keyFile: string, { fs }: Pick<Env, "fs">): Promise<KeyObj
  * Returns the subject exactly as encoded, because the issuer of a signed certificate must match it byte for
  * byte.
  */
-function subjectOf({ raw }: X509Certificate): Buffer {
+function getEncodedSubject({ raw }: X509Certificate): Buffer {
   const fields = readElements(readElement(readElement(raw, 0).content, 0).content);
   // version?, serial, signature, issuer, validity, subject
   const subject = fields[fields[0]?.tag === contextTag(0, true) ? 5 : 4];

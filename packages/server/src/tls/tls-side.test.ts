@@ -16,7 +16,7 @@ import { silentLog } from "../env/testing/silent-log.ts";
 import { listen } from "../rpc/listener.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
 import { TestCa, type IssueOptions } from "./testing/test-ca.ts";
-import { TlsSide } from "./tls-side.ts";
+import { TlsConfig } from "./tls-side.ts";
 
 const ca = new TestCa();
 const member = ca.issue({ commonName: "member" });
@@ -26,7 +26,7 @@ const [intermediate, revokedIntermediate, constrained] = [
   new TestCa("a revoked branch", ca),
   new TestCa("a constrained branch", ca, "db.example"),
 ];
-const belowRevoked = revokedIntermediate.issue();
+const issuedByRevoked = revokedIntermediate.issue();
 const dialer = ca.issue({ commonName: "dialler" });
 const withRsa = ca.issue({ keys: generateKeyPairSync("rsa", { modulusLength: 2048 }) });
 const FILES: Readonly<Record<string, string>> = {
@@ -42,8 +42,8 @@ const FILES: Readonly<Record<string, string>> = {
   "expired-crl": ca.revoke([revoked.serial], -1),
   "other-crl": new TestCa("another").revoke([Buffer.of(1)]),
   "member-crl": ca.revoke([member.serial]),
-  "below-branch": belowRevoked.cert + revokedIntermediate.cert,
-  "below-branch-key": belowRevoked.key,
+  "below-branch": issuedByRevoked.cert + revokedIntermediate.cert,
+  "below-branch-key": issuedByRevoked.key,
 };
 const SETTINGS: TlsSettings = {
   side: "client",
@@ -70,7 +70,7 @@ function issueWithChain(issuer: TestCa, options: IssueOptions = {}): ConnectionO
   return { cert: cert + issuer.cert, key };
 }
 
-interface Port {
+interface TestServer {
   readonly fs: MemoryFileSystem;
   /** The clock for reloading files. Socket timeouts use the real clock. */
   readonly clock: ManualClock;
@@ -79,7 +79,7 @@ interface Port {
   /** Returns the number of connections passed to the listener. */
   admitted(): number;
   /** True if a client with these options receives the greeting. */
-  greets(options?: ConnectionOptions): Promise<boolean>;
+  canConnect(options?: ConnectionOptions): Promise<boolean>;
   close(): Promise<void>;
 }
 
@@ -94,7 +94,7 @@ async function createFiles(): Promise<MemoryFileSystem> {
 async function open(
   settings: Partial<TlsSettings> = {},
   serve = (socket: Socket): unknown => socket.end("welcome"),
-): Promise<Port> {
+): Promise<TestServer> {
   const fs = await createFiles();
   const clock = new ManualClock();
   const rejections: LogFields[] = [];
@@ -102,7 +102,7 @@ async function open(
     if (msg.startsWith("rejected connection on ")) rejections.push(fields);
   };
   const env = { clock, fs, log: { ...silentLog, warn } };
-  const secure = await TlsSide.open({ ...SETTINGS, ...settings }, env);
+  const secure = await TlsConfig.open({ ...SETTINGS, ...settings }, env);
   const address = { url: "", hostname: "127.0.0.1", port: 0, socketPath: "", secure };
   let admitted = 0;
   const listener = await listen(address, (socket) => {
@@ -110,7 +110,7 @@ async function open(
     socket.on("error", () => undefined);
     serve(socket);
   });
-  const greets = (options: ConnectionOptions = {}): Promise<boolean> =>
+  const canConnect = (options: ConnectionOptions = {}): Promise<boolean> =>
     new Promise((resolve) => {
       const host = { host: "127.0.0.1", port: listener.port, ca: ca.cert };
       const socket = connect({ ...host, ...options });
@@ -124,7 +124,7 @@ async function open(
     await listener.close();
   });
   const { port: number } = listener;
-  return { fs, clock, rejections, number, admitted: () => admitted, greets, close };
+  return { fs, clock, rejections, number, admitted: () => admitted, canConnect, close };
 }
 
 const clients: [name: string, options: ConnectionOptions, error: RegExp | undefined][] = [
@@ -172,7 +172,7 @@ for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
   for (const [name, options, error] of clients) {
     test(`${maxVersion}: a client ${name} is ${error ? "rejected" : "served"}`, async () => {
       const port = await open();
-      assert.equal(await port.greets({ ...options, maxVersion }), error === undefined);
+      assert.equal(await port.canConnect({ ...options, maxVersion }), error === undefined);
       assert.equal(port.rejections.length, error ? 1 : 0);
       if (error) {
         assert.match(String(port.rejections[0]?.["error"]), error);
@@ -183,7 +183,7 @@ for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
   }
 }
 
-const RSA_PORT = { certFile: "/rsa", keyFile: "/rsa-key" };
+const RSA_SETTINGS = { certFile: "/rsa", keyFile: "/rsa-key" };
 /** RSA key exchange, in which the server decrypts bytes chosen by the client. */
 const RSA_EXCHANGE = { maxVersion: "TLSv1.2", ciphers: "AES128-GCM-SHA256" } as const;
 
@@ -198,9 +198,9 @@ const restrictions: [Partial<TlsSettings>, options: ConnectionOptions, isServed:
   [{ crlFile: "/other-crl" }, ca.issue(), true],
   [{ trustedCaFile: "/branch" }, intermediate.issue(), true],
   [{ trustedCaFile: "/branch" }, ca.issue(), false],
-  [RSA_PORT, { ...ca.issue(), maxVersion: "TLSv1.2" }, true],
-  [RSA_PORT, { ...ca.issue(), ...RSA_EXCHANGE }, false],
-  [{ ciphers: "AES128-GCM-SHA256", ...RSA_PORT }, { ...ca.issue(), ...RSA_EXCHANGE }, true],
+  [RSA_SETTINGS, { ...ca.issue(), maxVersion: "TLSv1.2" }, true],
+  [RSA_SETTINGS, { ...ca.issue(), ...RSA_EXCHANGE }, false],
+  [{ ciphers: "AES128-GCM-SHA256", ...RSA_SETTINGS }, { ...ca.issue(), ...RSA_EXCHANGE }, true],
   [{ checksAddress: true }, ca.issue(), true],
   [{ checksAddress: true }, ca.issue({ hosts: [] }), true],
   [{ checksAddress: true }, ca.issue({ hosts: ["10.0.0.1"] }), false],
@@ -212,12 +212,12 @@ for (const [index, [settings, options, isServed]] of restrictions.entries()) {
   const [restriction] = Object.entries(settings);
   test(`restriction ${index}, ${restriction?.join(" ")}: ${isServed ? "served" : "rejected"}`, async () => {
     const port = await open(settings);
-    assert.equal(await port.greets(options), isServed);
+    assert.equal(await port.canConnect(options), isServed);
     await port.close();
   });
 }
 
-const dials: [what: string, settings: Partial<TlsSettings>, isGreeted: boolean][] = [
+const dialCases: [what: string, settings: Partial<TlsSettings>, isGreeted: boolean][] = [
   ["a certificate of its own", { dialCertFile: "/dialler", dialKeyFile: "/dialler-key" }, true],
   ["the one it serves with, which is not allowed", {}, false],
   [
@@ -231,12 +231,12 @@ const dials: [what: string, settings: Partial<TlsSettings>, isGreeted: boolean][
     false,
   ],
 ];
-for (const [what, settings, isGreeted] of dials) {
+for (const [what, settings, isGreeted] of dialCases) {
   test(`a member connects with ${what}: ${isGreeted ? "accepted" : "rejected"}`, async () => {
     const port = await open({ side: "peer", allowedNames: ["dialler"] });
     const env = { clock: new ManualClock(), fs: await createFiles(), log: silentLog };
-    const side = await TlsSide.open({ ...SETTINGS, side: "peer", ...settings }, env);
-    assert.equal(await port.greets(side.dialOptions()), isGreeted);
+    const side = await TlsConfig.open({ ...SETTINGS, side: "peer", ...settings }, env);
+    assert.equal(await port.canConnect(side.dialOptions()), isGreeted);
     side.close();
     await port.close();
   });
@@ -249,8 +249,8 @@ test("a member does not connect to a peer whose intermediate certificate is revo
     ["", true],
     ["/crl", false],
   ] as const) {
-    const side = await TlsSide.open({ ...SETTINGS, side: "peer", crlFile }, env);
-    assert.equal(await port.greets(side.dialOptions()), isGreeted);
+    const side = await TlsConfig.open({ ...SETTINGS, side: "peer", crlFile }, env);
+    assert.equal(await port.canConnect(side.dialOptions()), isGreeted);
     side.close();
   }
   await port.close();
@@ -260,14 +260,14 @@ test("clients cannot present a different certificate by renegotiating", async ()
   const port = await open({}, (socket) => socket.resume());
   const host = { host: "127.0.0.1", port: port.number, ca: ca.cert };
   const socket = connect({ ...host, ...ca.issue(), maxVersion: "TLSv1.2" });
-  const leave = closeAfterTest(() => socket.destroy());
+  const disconnect = closeAfterTest(() => socket.destroy());
   await once(socket, "secureConnect");
   const error = await new Promise((resolve) => {
     socket.once("error", resolve);
     socket.renegotiate({}, resolve);
   });
   assert.match(String(error), /no renegotiation/);
-  leave();
+  disconnect();
   await port.close();
 });
 
@@ -281,10 +281,10 @@ for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
     await once(socket.resume(), "close");
     const again = { host: "127.0.0.1", port: port.number, ca: ca.cert, ...client };
     const second = connect({ ...again, ...(sessions[0] && { session: sessions[0] }) });
-    const leave = closeAfterTest(() => second.destroy());
+    const disconnect = closeAfterTest(() => second.destroy());
     await once(second, "secureConnect");
     assert.equal(second.isSessionReused(), false);
-    leave();
+    disconnect();
     await port.close();
   });
 }
@@ -293,7 +293,7 @@ for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
  * Opens a connection that sends its first write and buffers the rest. `sendAndReset` flushes the buffer and resets the
  * connection.
  */
-function holdBack(port: number): { readonly pipe: Duplex; readonly sendAndReset: () => void } {
+function connectBuffered(port: number): { readonly pipe: Duplex; readonly sendAndReset: () => void } {
   const raw = connectTcp(port, "127.0.0.1");
   const held: Buffer[] = [];
   let isGreeted = false;
@@ -316,7 +316,7 @@ function holdBack(port: number): { readonly pipe: Duplex; readonly sendAndReset:
 
 test("the client's address is checked even if the client disconnects immediately", async () => {
   const port = await open({ checksAddress: true });
-  const { pipe, sendAndReset } = holdBack(port.number);
+  const { pipe, sendAndReset } = connectBuffered(port.number);
   const untrusted = ca.issue({ hosts: ["10.0.0.1"] });
   const socket = connect({ socket: pipe, ca: ca.cert, host: "127.0.0.1", ...untrusted });
   await once(socket, "secureConnect");
@@ -341,23 +341,23 @@ test("certificates, CAs and CRLs are reloaded while clients connect", async () =
     do port.clock.advance(1_000);
     while (!(await until()));
   };
-  assert.ok(await port.greets(client));
+  assert.ok(await port.canConnect(client));
   const crl = ca.revoke([client.serial]);
-  await renew({ crl }, async () => !(await port.greets(client)));
+  await renew({ crl }, async () => !(await port.canConnect(client)));
   const { cert, key } = other.issue();
   const trusting = { ca: other.cert };
-  await renew({ cert, key }, () => port.greets({ ...ca.issue(), ...trusting }));
-  await renew({ ca: other.cert }, () => port.greets({ ...other.issue(), ...trusting }));
-  assert.equal(await port.greets({ ...ca.issue(), ...trusting }), false);
+  await renew({ cert, key }, () => port.canConnect({ ...ca.issue(), ...trusting }));
+  await renew({ ca: other.cert }, () => port.canConnect({ ...other.issue(), ...trusting }));
+  assert.equal(await port.canConnect({ ...ca.issue(), ...trusting }), false);
   await port.close();
 });
 
 test("many rejected clients do not flood the log", async () => {
   const port = await open();
-  await Promise.all(Array.from({ length: 50 }, () => port.greets()));
+  await Promise.all(Array.from({ length: 50 }, () => port.canConnect()));
   assert.equal(port.rejections.length, 10);
   port.clock.advance(1_000);
-  await port.greets();
+  await port.canConnect();
   assert.equal(port.rejections.at(-1)?.["rejected-before"], 40);
   await port.close();
 });

@@ -11,7 +11,7 @@ import {
 } from "node:tls";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Clock, Env } from "../env/env.ts";
-import type { Rejection, SecureClient, SecurePort } from "../rpc/tls.ts";
+import type { HandshakeRejection, SecureClient, TlsListenerConfig } from "../rpc/tls.ts";
 import { type CertificateUse, daysLeft } from "./certificate-dates.ts";
 import type { CertificatePair, Certificates } from "./certificate-files.ts";
 import { checkAddress, isAllowed } from "./certificate-names.ts";
@@ -37,7 +37,7 @@ export interface CertificateExpiry {
   readonly daysLeft: number;
 }
 
-export class TlsSide implements SecurePort {
+export class TlsConfig implements TlsListenerConfig {
   readonly clock: Clock;
   readonly #settings: TlsSettings;
   readonly #certificates: CertificateReloader;
@@ -46,7 +46,7 @@ export class TlsSide implements SecurePort {
   readonly options: () => TlsOptions;
   /** Options for outgoing connections to members. */
   readonly dialOptions: () => ConnectionOptions;
-  readonly checkClient: SecurePort["checkClient"];
+  readonly checkClient: TlsListenerConfig["checkClient"];
 
   private constructor(
     settings: TlsSettings,
@@ -74,14 +74,14 @@ export class TlsSide implements SecurePort {
   static async open(
     settings: TlsSettings,
     env: Pick<Env, "clock" | "fs" | "log">,
-  ): Promise<TlsSide> {
+  ): Promise<TlsConfig> {
     const certificates = await CertificateReloader.open(settings, env);
     const { side, certFile, trustedCaFile } = settings;
     env.log.info(`starting with ${side} TLS`, { cert: certFile, "trusted-ca": trustedCaFile });
-    return new TlsSide(settings, certificates, env);
+    return new TlsConfig(settings, certificates, env);
   }
 
-  onRejected(rejection: Rejection): void {
+  onRejected(rejection: HandshakeRejection): void {
     this.#rejections.add(rejection);
   }
 
@@ -101,7 +101,7 @@ export class TlsSide implements SecurePort {
     return this.#settings.trustedCaFile !== "";
   }
 
-  #context(pair: CertificatePair | undefined, { ca }: Certificates): SecureContextOptions {
+  #buildContextOptions(pair: CertificatePair | undefined, { ca }: Certificates): SecureContextOptions {
     const { ciphers, minVersion, maxVersion } = this.#settings;
     // Go trusts every certificate in the file, even an intermediate CA. By default, Node trusts only roots.
     const trust = { ca, allowPartialTrustChain: true, secureOptions: NO_RENEGOTIATION };
@@ -110,7 +110,7 @@ export class TlsSide implements SecurePort {
 
   #buildServerOptions(latest: Certificates): TlsOptions {
     return {
-      ...this.#context(latest.served, latest),
+      ...this.#buildContextOptions(latest.serverPair, latest),
       requestCert: this.#requiresClientCertificate,
       rejectUnauthorized: true,
       // A resumed session would skip the checks on the certificate's validity period and its intermediates.
@@ -122,7 +122,7 @@ export class TlsSide implements SecurePort {
 
   #buildDialOptions(latest: Certificates): ConnectionOptions {
     return {
-      secureContext: createSecureContext(this.#context(latest.dialed, latest)),
+      secureContext: createSecureContext(this.#buildContextOptions(latest.dialPair, latest)),
       // A member's self-signed certificate has no CA to verify it against.
       rejectUnauthorized: !this.#settings.isSelfSigned,
       checkServerIdentity: (host, certificate) => {

@@ -1,6 +1,6 @@
 /** Every route of the etcd v2 API takes a fully read request and returns a response. */
 import type { ReadMemory } from "../lib/read-memory.ts";
-import type { MemberPort } from "../member/ports.ts";
+import type { MemberInterface } from "../member/ports.ts";
 
 export interface V2Request {
   readonly method: string;
@@ -11,7 +11,7 @@ export interface V2Request {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: string;
   /** The member, with this client's credentials applied. */
-  readonly member: MemberPort;
+  readonly member: MemberInterface;
   readonly memory?: ReadMemory;
 }
 

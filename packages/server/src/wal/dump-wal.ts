@@ -34,7 +34,7 @@ function dumpSegment(bytes: Uint8Array, path: string, last: boolean): WalDumpIte
   try {
     const header = decodeHeader(bytes, path);
     items.push({ kind: "segment", path, header });
-    const content = readSegment(bytes, { path, chain: header.chain, last }, (record, offset) => {
+    const content = readSegment(bytes, { path, chain: header.chain, isLast: last }, (record, offset) => {
       items.push({ kind: "record", path, offset, record });
     });
     if (content.tail === "torn") items.push({ kind: "torn", path, offset: content.goodEnd });

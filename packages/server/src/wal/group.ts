@@ -5,7 +5,7 @@ import type { Deferred } from "../lib/deferred.ts";
 import { ENTRY_TYPES } from "../raft/messages.ts";
 import type { Entry, HardState } from "../raft/messages.ts";
 import { sealHeader } from "./header-seal.ts";
-import { ENTRY_PREFIX_BYTES, padded, RECORD_HEADER_BYTES, recordKinds } from "./record.ts";
+import { ENTRY_PREFIX_BYTES, alignTo8, RECORD_HEADER_BYTES, recordKinds } from "./record.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 import type { LogPosition } from "./segment-header.ts";
 
@@ -26,7 +26,7 @@ export interface LogHead {
  * A batch of records that is written to disk in one write (group commit). Records are encoded as they are
  * added, so the disk never waits for the encoder. The buffer is reused across groups.
  */
-export class Group {
+export class WriteGroup {
   readonly waiters: Deferred<void>[] = [];
   #buffer: Buffer = Buffer.alloc(INITIAL_BYTES);
   #length = 0;
@@ -78,25 +78,25 @@ export class Group {
 
   addEntry(entry: Entry): void {
     const { data } = entry;
-    const at = this.#begin(
+    const offset = this.#beginRecord(
       recordKinds.entry,
       ENTRY_PREFIX_BYTES - RECORD_HEADER_BYTES + data.length,
     );
     const buffer = this.#buffer;
-    buffer[at + 17] = typeNumber(entry);
-    putUint64(buffer, at + 24, entry.index);
-    putUint64(buffer, at + 32, entry.term);
-    buffer.set(data, at + ENTRY_PREFIX_BYTES);
-    this.#seal(at);
+    buffer[offset + 17] = encodeEntryType(entry);
+    putUint64(buffer, offset + 24, entry.index);
+    putUint64(buffer, offset + 32, entry.term);
+    buffer.set(data, offset + ENTRY_PREFIX_BYTES);
+    this.#sealRecord(offset);
     this.#last = entry;
   }
 
   addHardState(hardState: HardState): void {
-    const at = this.#begin(recordKinds.hardState, 32);
-    putUint64(this.#buffer, at + 24, hardState.term);
-    putBigUint64(this.#buffer, at + 32, hardState.vote);
-    putUint64(this.#buffer, at + 40, hardState.commit);
-    this.#seal(at);
+    const offset = this.#beginRecord(recordKinds.hardState, 32);
+    putUint64(this.#buffer, offset + 24, hardState.term);
+    putBigUint64(this.#buffer, offset + 32, hardState.vote);
+    putUint64(this.#buffer, offset + 40, hardState.commit);
+    this.#sealRecord(offset);
     this.#hardState = hardState;
   }
 
@@ -112,36 +112,36 @@ export class Group {
   }
 
   #addPosition(kind: number, position: LogPosition): void {
-    const at = this.#begin(kind, 24);
-    putUint64(this.#buffer, at + 24, position.index);
-    putUint64(this.#buffer, at + 32, position.term);
-    this.#seal(at);
+    const offset = this.#beginRecord(kind, 24);
+    putUint64(this.#buffer, offset + 24, position.index);
+    putUint64(this.#buffer, offset + 32, position.term);
+    this.#sealRecord(offset);
   }
 
   /**
    * Reserves space for a record and fills in its header, except for the checksum. Returns the record's
    * offset.
    */
-  #begin(kind: number, payloadBytes: number): number {
-    const at = this.#length;
-    const size = RECORD_HEADER_BYTES + padded(payloadBytes);
+  #beginRecord(kind: number, payloadBytes: number): number {
+    const offset = this.#length;
+    const size = RECORD_HEADER_BYTES + alignTo8(payloadBytes);
     this.#reserve(size);
     const buffer = this.#buffer;
-    putUint32(buffer, at + 4, this.#chain);
-    putUint32(buffer, at + 8, payloadBytes);
-    putUint32(buffer, at + 12, at);
-    putUint32(buffer, at + 16, kind * 0x100_0000);
-    putUint32(buffer, at + 20, 0);
+    putUint32(buffer, offset + 4, this.#chain);
+    putUint32(buffer, offset + 8, payloadBytes);
+    putUint32(buffer, offset + 12, offset);
+    putUint32(buffer, offset + 16, kind * 0x100_0000);
+    putUint32(buffer, offset + 20, 0);
     // The caller writes the whole payload, so only the padding needs to be zeroed.
-    buffer.fill(0, at + RECORD_HEADER_BYTES + payloadBytes, at + size);
-    this.#length = at + size;
-    return at;
+    buffer.fill(0, offset + RECORD_HEADER_BYTES + payloadBytes, offset + size);
+    this.#length = offset + size;
+    return offset;
   }
 
-  #seal(at: number): void {
-    sealHeader(this.#buffer, at, this.#length);
-    this.#chain = crc32c(this.#buffer, 0, at + 4, this.#length);
-    putUint32(this.#buffer, at, this.#chain);
+  #sealRecord(offset: number): void {
+    sealHeader(this.#buffer, offset, this.#length);
+    this.#chain = crc32c(this.#buffer, 0, offset + 4, this.#length);
+    putUint32(this.#buffer, offset, this.#chain);
   }
 
   #reserve(bytes: number): void {
@@ -154,7 +154,7 @@ export class Group {
   }
 }
 
-function typeNumber(entry: Entry): number {
+function encodeEntryType(entry: Entry): number {
   const number = ENTRY_TYPES.indexOf(entry.type);
   return number >= 0 ? number : fail(`entry ${entry.index} has unknown type ${entry.type}`);
 }

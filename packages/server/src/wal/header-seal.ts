@@ -19,11 +19,11 @@ export const SEALED_BYTES = 24;
 const COUNT_MAX = 0xffff;
 
 /** Fills in the seal of the record at `offset`, which must be complete except for its checksum. */
-export function sealHeader(bytes: Uint8Array, at: number, end: number): void {
-  const count = countZeroSectors(bytes, at, end);
-  bytes[at + 18] = count >>> 8;
-  bytes[at + 19] = count;
-  putUint32(bytes, at + 20, crc32c(bytes, 0, at + 4, at + 20));
+export function sealHeader(bytes: Uint8Array, offset: number, end: number): void {
+  const count = countZeroSectors(bytes, offset, end);
+  bytes[offset + 18] = count >>> 8;
+  bytes[offset + 19] = count;
+  putUint32(bytes, offset + 20, crc32c(bytes, 0, offset + 4, offset + 20));
 }
 
 export type Seal =
@@ -32,17 +32,17 @@ export type Seal =
   | { readonly kind: "none" }
   | { readonly kind: "corrupt" };
 
-export function readSeal(bytes: Uint8Array, at: number, crc: typeof crc32c = crc32c): Seal {
-  if (isZero(bytes, at + 18, at + SEALED_BYTES)) return { kind: "none" };
-  return crc(bytes, 0, at + 4, at + 20) === getUint32(bytes, at + 20)
-    ? { kind: "intact", zeroSectors: bytes[at + 18]! * 256 + bytes[at + 19]! }
+export function readSeal(bytes: Uint8Array, offset: number, crc: typeof crc32c = crc32c): Seal {
+  if (isZero(bytes, offset + 18, offset + SEALED_BYTES)) return { kind: "none" };
+  return crc(bytes, 0, offset + 4, offset + 20) === getUint32(bytes, offset + 20)
+    ? { kind: "intact", zeroSectors: bytes[offset + 18]! * 256 + bytes[offset + 19]! }
     : { kind: "corrupt" };
 }
 
 /** Counts the sectors after the first in which the range `[offset, end)` holds only zeros. */
-export function countZeroSectors(bytes: Uint8Array, at: number, end: number): number {
+export function countZeroSectors(bytes: Uint8Array, offset: number, end: number): number {
   let count = 0;
-  for (let start = nextSector(at); start < end; start += SECTOR_BYTES) {
+  for (let start = nextSector(offset); start < end; start += SECTOR_BYTES) {
     // Fast path: the first byte rules out nearly all sectors.
     if (bytes[start] === 0 && isZero(bytes, start, Math.min(start + SECTOR_BYTES, end))) count++;
   }
@@ -50,6 +50,6 @@ export function countZeroSectors(bytes: Uint8Array, at: number, end: number): nu
 }
 
 /** Returns the start of the sector after the one that contains `offset`. */
-export function nextSector(at: number): number {
-  return at - (at % SECTOR_BYTES) + SECTOR_BYTES;
+export function nextSector(offset: number): number {
+  return offset - (offset % SECTOR_BYTES) + SECTOR_BYTES;
 }

@@ -53,8 +53,8 @@ export class LogAssembler {
       this.entries = [];
       return undefined;
     }
-    const kept = entry.index - this.previous.index - 1;
-    if (kept < this.entries.length) this.entries.length = kept;
+    const retainedCount = entry.index - this.previous.index - 1;
+    if (retainedCount < this.entries.length) this.entries.length = retainedCount;
     if (entry.term < this.last.term) {
       return `entry ${entry.index} has term ${entry.term}, but the previous entry has term ${this.last.term}`;
     }

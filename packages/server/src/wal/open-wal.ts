@@ -6,7 +6,7 @@ import { assert } from "../lib/assert.ts";
 import type { HardState } from "../raft/messages.ts";
 import { withPathInError, WalError } from "./errors.ts";
 import type { LogHead } from "./group.ts";
-import { preparedName } from "./segment-allocator.ts";
+import { PREALLOCATED_NAME } from "./segment-allocator.ts";
 import { SegmentChain } from "./segment-chain.ts";
 import type { SegmentChainOptions } from "./segment-chain.ts";
 import { listSegments } from "./segment-files.ts";
@@ -88,8 +88,8 @@ export async function openWal(
   options: WalOptions = {},
 ): Promise<OpenedWal> {
   await ensurePrivateDirectory(env.fs, directory, env.log);
-  const reading = await readWal(env.fs, directory);
-  const { content, segments, lastBytes } = reading;
+  const readResult = await readWal(env.fs, directory);
+  const { content, segments, lastBytes } = readResult;
   await options.beforeWriting?.(content);
   const current = segments.at(-1)!;
   const { path } = current;
@@ -100,7 +100,7 @@ export async function openWal(
     });
     await withPathInError(path, "written", truncateTornTail(env.fs, directory, current, lastBytes));
   }
-  await env.fs.remove(`${directory}/${preparedName}`);
+  await env.fs.remove(`${directory}/${PREALLOCATED_NAME}`);
   await env.fs.syncDirectory(directory);
   const file = await withPathInError(path, "written", openDurably(env.fs, current, lastBytes));
   const chain = new SegmentChain(
@@ -108,13 +108,13 @@ export async function openWal(
     segments.map((each) => ({ ...each, previousIndex: each.header.previous.index })),
     { file, position: current.content.end, capacity: current.size },
   );
-  return { ...content, wal: toWal(env, chain, headOf(reading), options) };
+  return { ...content, wal: toWal(env, chain, toLogHead(readResult), options) };
 }
 
-function headOf(reading: WalReadResult): LogHead {
-  const { previous, entries, hardState, checkpoint } = reading.content;
+function toLogHead(readResult: WalReadResult): LogHead {
+  const { previous, entries, hardState, checkpoint } = readResult.content;
   const { index, term } = entries.at(-1) ?? previous;
-  const { chain } = reading.segments.at(-1)!.content;
+  const { chain } = readResult.segments.at(-1)!.content;
   return { last: { index, term }, hardState, checkpoint, chain };
 }
 

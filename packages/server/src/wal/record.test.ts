@@ -13,10 +13,10 @@ test("isZero detects a set bit anywhere in the range, and ignores bits outside i
     [3, 131_075],
   ] as const) {
     assert.ok(isZero(bytes, start, end));
-    for (const at of [start, start + 1, start + 7, Math.floor((start + end) / 2), end - 1]) {
-      bytes[at] = 1;
-      assert.ok(!isZero(bytes, start, end), `byte ${at} of [${start}, ${end})`);
-      bytes[at] = 0;
+    for (const offset of [start, start + 1, start + 7, Math.floor((start + end) / 2), end - 1]) {
+      bytes[offset] = 1;
+      assert.ok(!isZero(bytes, start, end), `byte ${offset} of [${start}, ${end})`);
+      bytes[offset] = 0;
     }
     if (start > 0) bytes[start - 1] = 1;
     if (end < length) bytes[end] = 1;

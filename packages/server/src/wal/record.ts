@@ -41,7 +41,7 @@ export type WalRecord =
   | { readonly kind: "snapshot"; readonly position: LogPosition };
 
 /** Rounds up to a multiple of 8. */
-export function padded(length: number): number {
+export function alignTo8(length: number): number {
   return Math.ceil(length / 8) * 8;
 }
 
@@ -63,25 +63,25 @@ export type Frame =
   | { readonly status: "invalid"; readonly reason: string };
 
 /** Parses the framing of the record at `offset`, a multiple of 8. Never throws or reads past the end of `bytes`. */
-export function readFrame(bytes: Uint8Array, at: number): Frame {
-  if (at + RECORD_HEADER_BYTES > bytes.length) {
-    return isZero(bytes, at, bytes.length)
+export function readFrame(bytes: Uint8Array, offset: number): Frame {
+  if (offset + RECORD_HEADER_BYTES > bytes.length) {
+    return isZero(bytes, offset, bytes.length)
       ? { status: "zero" }
       : { status: "invalid", reason: "the file ends within a record" };
   }
-  const length = getUint32(bytes, at + 8);
-  if (length === 0 && isZero(bytes, at, at + RECORD_HEADER_BYTES)) return { status: "zero" };
-  const payloadStart = at + RECORD_HEADER_BYTES;
+  const length = getUint32(bytes, offset + 8);
+  if (length === 0 && isZero(bytes, offset, offset + RECORD_HEADER_BYTES)) return { status: "zero" };
+  const payloadStart = offset + RECORD_HEADER_BYTES;
   if (length > bytes.length - payloadStart) {
     return { status: "invalid", reason: `a length of ${length} runs past the end of the file` };
   }
-  const end = payloadStart + padded(length);
-  const crc = getUint32(bytes, at);
-  if (end > bytes.length || crc32c(bytes, 0, at + 4, end) !== crc) {
+  const end = payloadStart + alignTo8(length);
+  const crc = getUint32(bytes, offset);
+  if (end > bytes.length || crc32c(bytes, 0, offset + 4, end) !== crc) {
     return { status: "invalid", reason: "a record does not match its checksum" };
   }
-  const previousCrc = getUint32(bytes, at + 4);
-  const groupStart = at - getUint32(bytes, at + 12);
+  const previousCrc = getUint32(bytes, offset + 4);
+  const groupStart = offset - getUint32(bytes, offset + 12);
   const payloadEnd = payloadStart + length;
   return { status: "intact", crc, previousCrc, groupStart, payloadStart, payloadEnd, end };
 }
@@ -147,13 +147,13 @@ const LOOP_BYTES_MAX = 64;
 
 /** Reports whether all of `bytes[start, end)` is zero. */
 export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
-  let at = start;
-  for (; end - at > LOOP_BYTES_MAX; at += ZEROS.length) {
-    const length = Math.min(ZEROS.length, end - at);
-    if (ZEROS.compare(bytes, at, at + length, 0, length) !== 0) return false;
+  let offset = start;
+  for (; end - offset > LOOP_BYTES_MAX; offset += ZEROS.length) {
+    const length = Math.min(ZEROS.length, end - offset);
+    if (ZEROS.compare(bytes, offset, offset + length, 0, length) !== 0) return false;
   }
-  for (; at < end; at++) {
-    if (bytes[at] !== 0) return false;
+  for (; offset < end; offset++) {
+    if (bytes[offset] !== 0) return false;
   }
   return true;
 }

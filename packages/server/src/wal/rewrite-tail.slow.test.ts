@@ -2,21 +2,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryFile } from "../env/memory-file-system.ts";
-import { FaultFileSystem, faultAt, mutatingKinds } from "../env/testing/fault-file-system.ts";
+import { FaultFileSystem, faultAt, MUTATING_KINDS } from "../env/testing/fault-file-system.ts";
 import type { FaultPlan } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";
 import type { Entry } from "../raft/messages.ts";
 import { createWal, hasWal, openWal } from "./open-wal.ts";
 import { HEADER_BYTES, segmentName } from "./segment-header.ts";
 import { buildSegment } from "./testing/built-segment.ts";
-import { entries, metadata, sizes, summary, sync, testEnv } from "./testing/wal-fixture.ts";
+import { entries, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
 import type { TestEnv } from "./testing/wal-fixture.ts";
 
 /** Fails the `n`-th mutating operation. Its data stays in the cache, and directory entries do not change. */
 function failAt(n: number): FaultPlan {
   let seen = 0;
   return ({ kind }) => {
-    if (!mutatingKinds.has(kind) || seen++ !== n) return undefined;
+    if (!MUTATING_KINDS.has(kind) || seen++ !== n) return undefined;
     const hasData = kind === "write" || kind === "datasync" || kind === "sync";
     return { kind: hasData ? "cached" : "error", code: "EIO" };
   };
@@ -37,17 +37,17 @@ async function resume(env: TestEnv, fs: FaultFileSystem, steps: readonly Entry[]
     ? (await openWal(deps, "wal", sizes)).wal
     : await createWal(deps, "wal", metadata, sizes);
   for (const step of steps) {
-    const left = step.filter(({ index }) => index > wal.last.index);
-    if (left.length > 0) await wal.append({ entries: left }, sync);
+    const remaining = step.filter(({ index }) => index > wal.last.index);
+    if (remaining.length > 0) await wal.append({ entries: remaining }, sync);
   }
   await wal.close();
 }
 
 const steps = [entries(1, 3, 1), entries(4, 9, 1, 300), entries(13, 9, 1, 400), entries(22, 1, 1)];
-const all = summary(steps.flat());
+const expected = formatEntries(steps.flat());
 
 test("data that a failed write left in the cache is persisted before the log accepts appends", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const fs = new FaultFileSystem(env.fs);
   const wal = await createWal({ ...env, fs }, "wal", metadata, sizes);
   await wal.append({ entries: entries(1, 1, 1) }, sync);
@@ -59,16 +59,16 @@ test("data that a failed write left in the cache is persisted before the log acc
   const opened = await openWal(env, "wal", sizes);
   assert.equal(opened.entries.length, 6);
   env.memory.crash("lost", new Prng(1));
-  const again = await openWal(env, "wal", sizes);
-  assert.equal(again.entries.length, 6);
-  await again.wal.close();
+  const reopened = await openWal(env, "wal", sizes);
+  assert.equal(reopened.entries.length, 6);
+  await reopened.wal.close();
 });
 
 test("no acknowledged entry is lost after any two failures followed by a cache loss", async () => {
   let failures = 0;
   for (let first = 0; first < 60; first++) {
     for (const second of [0, 1, 2, 3, 5, 8, 13]) {
-      const env = testEnv();
+      const env = createTestEnv();
       for (const n of [first, second]) {
         const fs = new FaultFileSystem(env.fs, failAt(n));
         await resume(env, fs, steps).catch((error: unknown) => {
@@ -80,7 +80,7 @@ test("no acknowledged entry is lost after any two failures followed by a cache l
       await resume(env, new FaultFileSystem(env.fs), steps);
       env.memory.crash("lost", new Prng(1));
       const opened = await openWal(env, "wal", sizes);
-      assert.deepEqual(summary(opened.entries), all, `operation ${first}, then ${second}`);
+      assert.deepEqual(formatEntries(opened.entries), expected, `operation ${first}, then ${second}`);
       await opened.wal.close();
     }
   }
@@ -90,7 +90,7 @@ test("no acknowledged entry is lost after any two failures followed by a cache l
 test("a torn tail is fully truncated even if the first attempt fails", async () => {
   for (let n = 0; n < 12; n++) {
     for (let seed = 0; seed < 10; seed++) {
-      const env = testEnv();
+      const env = createTestEnv();
       const wal = await createWal(env, "wal", metadata, sizes);
       await wal.append({ entries: entries(1, 2, 1) }, sync);
       void wal.append({ entries: entries(3, 4, 1, 500) }, sync);
@@ -110,12 +110,12 @@ test("a torn tail is fully truncated even if the first attempt fails", async () 
 });
 
 test("a first-release log that was appended to after a failed write is rewritten on open", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const data = [1, 2, 3].map((index) => new Uint8Array(700).fill(index));
   const { bytes } = buildSegment([[data[0]!], [data[1]!], [data[2]!]], "released");
   await env.fs.mkdir("wal", 0o700);
   const path = `wal/${segmentName(0, 1)}`;
-  const file = await env.memory.open(path, { access: "read-write", create: "must" });
+  const file = await env.memory.open(path, { access: "read-write", create: "exclusive" });
   await file.write(bytes, 0);
   await file.write(new Uint8Array(512), HEADER_BYTES);
   await file.sync();

@@ -9,7 +9,7 @@
  */
 import type { File, FileSystem } from "../env/file-system.ts";
 import { writeFully } from "../env/file-io.ts";
-import { preparedName } from "./segment-allocator.ts";
+import { PREALLOCATED_NAME } from "./segment-allocator.ts";
 import { BROKEN_SUFFIX } from "./segment-files.ts";
 import type { ReadSegmentInfo } from "./wal-reader.ts";
 
@@ -44,15 +44,15 @@ export async function truncateTornTail(
 ): Promise<void> {
   await writeNewFile(fs, `${segment.path}${BROKEN_SUFFIX}`, bytes);
   bytes.fill(0, segment.content.goodEnd);
-  const prepared = `${directory}/${preparedName}`;
-  await writeNewFile(fs, prepared, bytes);
+  const tempPath = `${directory}/${PREALLOCATED_NAME}`;
+  await writeNewFile(fs, tempPath, bytes);
   await fs.syncDirectory(directory);
-  await fs.rename(prepared, segment.path);
+  await fs.rename(tempPath, segment.path);
   await fs.syncDirectory(directory);
 }
 
 async function writeNewFile(fs: FileSystem, path: string, bytes: Uint8Array): Promise<void> {
-  const file = await fs.open(path, { access: "read-write", create: "may", truncate: true });
+  const file = await fs.open(path, { access: "read-write", create: "if-missing", truncate: true });
   try {
     await writeFully(file, bytes, 0);
     await file.sync();

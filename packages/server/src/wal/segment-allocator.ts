@@ -7,7 +7,7 @@ import { toError } from "../lib/error-code.ts";
 const CHUNK_BYTES = 1024 * 1024;
 
 /** The name of the segment being preallocated. A leftover file is removed on the next open. */
-export const preparedName = "next.tmp";
+export const PREALLOCATED_NAME = "next.tmp";
 
 /**
  * Preallocates the next segment file by writing and syncing zeros in chunks in the background, so that later
@@ -24,13 +24,13 @@ export class SegmentAllocator {
   #written = 0;
   #target = 0;
   #failure: Error | undefined;
-  #work: Promise<void> | undefined;
+  #task: Promise<void> | undefined;
 
   /** `size` is in bytes. */
   constructor(fs: FileSystem, clock: Clock, directory: string, size: number) {
     this.#fs = fs;
     this.#clock = clock;
-    this.#path = `${directory}/${preparedName}`;
+    this.#path = `${directory}/${PREALLOCATED_NAME}`;
     this.#size = size;
     this.#zeros = new Uint8Array(Math.min(CHUNK_BYTES, size));
   }
@@ -49,13 +49,13 @@ export class SegmentAllocator {
    */
   advance(fraction: number): void {
     this.#target = Math.max(this.#target, Math.min(this.#size, 2 * fraction * this.#size));
-    if (this.#work === undefined && this.#failure === undefined && this.#written < this.#target) {
-      this.#work = this.#run()
+    if (this.#task === undefined && this.#failure === undefined && this.#written < this.#target) {
+      this.#task = this.#run()
         .catch((error: unknown) => {
           this.#failure = toError(error);
         })
         .finally(() => {
-          this.#work = undefined;
+          this.#task = undefined;
         });
     }
   }
@@ -69,14 +69,14 @@ export class SegmentAllocator {
 
   /** Stops preallocating and removes the file. */
   async discard(): Promise<void> {
-    await this.#work;
+    await this.#task;
     await this.#file?.close();
     await this.#fs.remove(this.#path);
   }
 
   async #finish(fraction: number): Promise<void> {
     this.advance(fraction);
-    await this.#work;
+    await this.#task;
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#written < this.#size) await this.#finish(fraction);
   }
@@ -84,7 +84,7 @@ export class SegmentAllocator {
   async #run(): Promise<void> {
     this.#file ??= await this.#fs.open(this.#path, {
       access: "read-write",
-      create: "may",
+      create: "if-missing",
       truncate: true,
       dataSync: true,
     });

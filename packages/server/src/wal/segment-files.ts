@@ -25,10 +25,10 @@ export async function listSegments(fs: FileSystem, directory: string): Promise<S
     if (numbers !== undefined) segments.push({ name, path: `${directory}/${name}`, ...numbers });
   }
   segments.sort((a, b) => a.sequence - b.sequence);
-  for (let at = 1; at < segments.length; at++) {
-    const expected = segments[at - 1]!.sequence + 1;
-    if (segments[at]!.sequence !== expected) {
-      throw new CorruptionError(directory, segments[at]!.name, `segment ${expected} is missing`);
+  for (let i = 1; i < segments.length; i++) {
+    const expected = segments[i - 1]!.sequence + 1;
+    if (segments[i]!.sequence !== expected) {
+      throw new CorruptionError(directory, segments[i]!.name, `segment ${expected} is missing`);
     }
   }
   return segments;

@@ -82,26 +82,26 @@ export function decodeHeader(bytes: Uint8Array, path: string): SegmentHeader {
   if (crc32c(bytes, 0, 0, CRC_OFFSET) !== getUint32(bytes, CRC_OFFSET)) {
     throw new CorruptionError(path, 0, "the header does not match its checksum");
   }
-  if (!MAGIC.every((byte, at) => bytes[at] === byte)) {
+  if (!MAGIC.every((byte, offset) => bytes[offset] === byte)) {
     throw new CorruptionError(path, 0, "this is not a segment of a write-ahead log");
   }
   if (getUint32(bytes, 8) !== VERSION || getUint32(bytes, 12) !== HEADER_BYTES) {
     throw new CorruptionError(path, 8, `unknown format version ${getUint32(bytes, 8)}`);
   }
-  const number = (at: number): number => numberAt(bytes, at, path);
+  const readNumber = (offset: number): number => readUint64(bytes, offset, path);
   return {
     metadata: { clusterId: getBigUint64(bytes, 16), nodeId: getBigUint64(bytes, 24) },
-    sequence: number(32),
-    previous: { index: number(40), term: number(48) },
-    hardState: { term: number(56), vote: getBigUint64(bytes, 64), commit: number(72) },
-    checkpoint: { index: number(80), term: number(88) },
+    sequence: readNumber(32),
+    previous: { index: readNumber(40), term: readNumber(48) },
+    hardState: { term: readNumber(56), vote: getBigUint64(bytes, 64), commit: readNumber(72) },
+    checkpoint: { index: readNumber(80), term: readNumber(88) },
     chain: getUint32(bytes, 96),
   };
 }
 
-function numberAt(bytes: Uint8Array, at: number, path: string): number {
-  const value = tryGetUint64(bytes, at);
-  if (value === undefined) throw new CorruptionError(path, at, "a number is out of range");
+function readUint64(bytes: Uint8Array, offset: number, path: string): number {
+  const value = tryGetUint64(bytes, offset);
+  if (value === undefined) throw new CorruptionError(path, offset, "a number is out of range");
   return value;
 }
 

@@ -30,10 +30,10 @@ class SegmentReader {
   readonly #bytes: Uint8Array;
   readonly #path: string;
   readonly #visit: RecordVisitor;
-  #at: number = HEADER_BYTES;
+  #offset: number = HEADER_BYTES;
   #goodEnd: number = HEADER_BYTES;
   /** The offset of the last good record. */
-  #last: number | undefined;
+  #lastRecordOffset: number | undefined;
   groupStart: number = HEADER_BYTES;
   #chain: number;
 
@@ -45,14 +45,14 @@ class SegmentReader {
   }
 
   get endsWithSeal(): boolean {
-    return this.#last !== undefined && readSeal(this.#bytes, this.#last).kind !== "none";
+    return this.#lastRecordOffset !== undefined && readSeal(this.#bytes, this.#lastRecordOffset).kind !== "none";
   }
 
   /** Visits records up to the first offset that does not hold a good one. */
   read(): ReadStop {
     for (;;) {
-      if (this.#endsWithSector()) this.#skipPadding();
-      const frame = readFrame(this.#bytes, this.#at);
+      if (this.#isAtShortPadding()) this.#skipPadding();
+      const frame = readFrame(this.#bytes, this.#offset);
       if (frame.status === "invalid") return this.#stop(frame.reason);
       if (frame.status === "zero") {
         if (!this.#skipPadding()) return this.#stop("there is no record");
@@ -64,50 +64,50 @@ class SegmentReader {
       if (!this.#continuesGroup(frame.groupStart)) {
         return this.#stop("a record does not belong to its group");
       }
-      this.#last = this.#at;
+      this.#lastRecordOffset = this.#offset;
       this.#accept(frame.payloadStart, frame.payloadEnd);
       this.groupStart = frame.groupStart;
       this.#chain = frame.crc;
-      this.#at = frame.end;
+      this.#offset = frame.end;
       this.#goodEnd = frame.end;
     }
   }
 
   #stop(reason: string): ReadStop {
-    return { at: this.#at, reason, goodEnd: this.#goodEnd, chain: this.#chain };
+    return { offset: this.#offset, reason, goodEnd: this.#goodEnd, chain: this.#chain };
   }
 
   /**
    * Reports whether exactly eight bytes of padding are left in the sector. A header read there would extend into the
    * next group.
    */
-  #endsWithSector(): boolean {
-    const at = this.#at;
-    return at % SECTOR_BYTES === SECTOR_BYTES - 8 && isZero(this.#bytes, at, at + 8);
+  #isAtShortPadding(): boolean {
+    const offset = this.#offset;
+    return offset % SECTOR_BYTES === SECTOR_BYTES - 8 && isZero(this.#bytes, offset, offset + 8);
   }
 
   /** Skips the zeros that pad a group's last sector. Returns false if there are none. */
   #skipPadding(): boolean {
-    const sectorEnd = Math.ceil(this.#at / SECTOR_BYTES) * SECTOR_BYTES;
-    if (sectorEnd === this.#at || sectorEnd > this.#bytes.length) return false;
-    if (!isZero(this.#bytes, this.#at, sectorEnd)) {
-      throw new CorruptionError(this.#path, this.#at, "a gap inside a sector");
+    const sectorEnd = Math.ceil(this.#offset / SECTOR_BYTES) * SECTOR_BYTES;
+    if (sectorEnd === this.#offset || sectorEnd > this.#bytes.length) return false;
+    if (!isZero(this.#bytes, this.#offset, sectorEnd)) {
+      throw new CorruptionError(this.#path, this.#offset, "a gap inside a sector");
     }
-    this.#at = sectorEnd;
+    this.#offset = sectorEnd;
     return true;
   }
 
   #continuesGroup(groupStart: number): boolean {
-    const startsHere = groupStart === this.#at && this.#at % SECTOR_BYTES === 0;
+    const startsHere = groupStart === this.#offset && this.#offset % SECTOR_BYTES === 0;
     return startsHere || groupStart === this.groupStart;
   }
 
   #accept(payloadStart: number, payloadEnd: number): void {
     const record = decodePayload(this.#bytes, payloadStart, payloadEnd);
     if (record === undefined) {
-      throw new CorruptionError(this.#path, this.#at, "a record of unknown kind or shape");
+      throw new CorruptionError(this.#path, this.#offset, "a record of unknown kind or shape");
     }
-    this.#visit(record, this.#at);
+    this.#visit(record, this.#offset);
   }
 }
 
@@ -116,7 +116,7 @@ export interface ReadSegmentOptions {
   /** Checksum of the record before this segment. */
   readonly chain: number;
   /** True for the last segment. Only it may end in unused space or a torn write. */
-  readonly last: boolean;
+  readonly isLast: boolean;
 }
 
 /**
@@ -128,16 +128,16 @@ export function readSegment(
   options: ReadSegmentOptions,
   visit: RecordVisitor,
 ): SegmentContent {
-  const { path, chain, last } = options;
+  const { path, chain, isLast } = options;
   const reader = new SegmentReader(bytes, path, chain, visit);
   const stop = reader.read();
-  const end = Math.ceil(stop.at / SECTOR_BYTES) * SECTOR_BYTES;
+  const end = Math.ceil(stop.offset / SECTOR_BYTES) * SECTOR_BYTES;
   const maybeUnsyncedStart = reader.endsWithSeal ? reader.groupStart : HEADER_BYTES;
-  if (!last) {
-    if (stop.at !== bytes.length) throw new CorruptionError(path, stop.at, stop.reason);
-    return { maybeUnsyncedStart, goodEnd: stop.at, end, chain: stop.chain, tail: "clean" };
+  if (!isLast) {
+    if (stop.offset !== bytes.length) throw new CorruptionError(path, stop.offset, stop.reason);
+    return { maybeUnsyncedStart, goodEnd: stop.offset, end, chain: stop.chain, tail: "clean" };
   }
   const tail = classifyTail(bytes, stop);
-  if (tail.kind === "corrupt") throw new CorruptionError(path, stop.at, tail.reason);
-  return { maybeUnsyncedStart, goodEnd: stop.at, end, chain: stop.chain, tail: tail.kind };
+  if (tail.kind === "corrupt") throw new CorruptionError(path, stop.offset, tail.reason);
+  return { maybeUnsyncedStart, goodEnd: stop.offset, end, chain: stop.chain, tail: tail.kind };
 }

@@ -1,8 +1,8 @@
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import { type Crc32cParts, combineCrc32c } from "../lib/crc32c-parts.ts";
+import { type Crc32cRanges, combineCrc32c } from "../lib/crc32c-parts.ts";
 import { findFlippedBit } from "../lib/flipped-bit.ts";
-import { isZero, padded, RECORD_HEADER_BYTES } from "./record.ts";
+import { isZero, alignTo8, RECORD_HEADER_BYTES } from "./record.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 
 /**
@@ -11,31 +11,31 @@ import { SECTOR_BYTES } from "./segment-header.ts";
  */
 export function isSingleBitFlip(
   bytes: Uint8Array,
-  at: number,
+  offset: number,
   end: number,
-  parts: Crc32cParts,
+  parts: Crc32cRanges,
 ): boolean {
-  const difference = (parts.of(at + 4, end) ^ getUint32(bytes, at)) >>> 0;
+  const difference = (parts.checksum(offset + 4, end) ^ getUint32(bytes, offset)) >>> 0;
   // Either no bit differs, or the flipped bit is in the checksum itself.
   if ((difference & (difference - 1)) === 0) return true;
-  const distance = findFlippedBit(difference, end - at - 4)?.distance;
-  if (distance === undefined) return isLengthBit(bytes, at, parts);
+  const distance = findFlippedBit(difference, end - offset - 4)?.distance;
+  if (distance === undefined) return isFlipInLength(bytes, offset, parts);
   const sector = end - distance - ((end - distance) % SECTOR_BYTES);
   return !isZero(bytes, sector, Math.min(sector + SECTOR_BYTES, bytes.length));
 }
 
 /** Reports whether the flipped bit is in the length field, which moves the record's end. */
-function isLengthBit(bytes: Uint8Array, at: number, parts: Crc32cParts): boolean {
-  const dataStart = at + RECORD_HEADER_BYTES;
-  const header = bytes.slice(at, dataStart);
+function isFlipInLength(bytes: Uint8Array, offset: number, parts: Crc32cRanges): boolean {
+  const dataStart = offset + RECORD_HEADER_BYTES;
+  const header = bytes.slice(offset, dataStart);
   const length = getUint32(header, 8);
   for (let bit = 0; bit < 32; bit++) {
-    const other = (length ^ (1 << bit)) >>> 0;
-    const size = padded(other);
+    const flippedLength = (length ^ (1 << bit)) >>> 0;
+    const size = alignTo8(flippedLength);
     if (dataStart + size > bytes.length) continue;
-    putUint32(header, 8, other);
-    const crc = combineCrc32c(crc32c(header, 0, 4), parts.of(dataStart, dataStart + size), size);
-    if (crc === getUint32(bytes, at)) return true;
+    putUint32(header, 8, flippedLength);
+    const crc = combineCrc32c(crc32c(header, 0, 4), parts.checksum(dataStart, dataStart + size), size);
+    if (crc === getUint32(bytes, offset)) return true;
   }
   return false;
 }

@@ -35,7 +35,7 @@ function randomSegment(prng: Prng, build: Build): BuiltSegment {
 function read(bytes: Uint8Array): { count: number; tail: string } | CorruptionError {
   let count = 0;
   try {
-    const { tail } = readSegment(bytes, { path: "log", chain: 0, last: true }, (record) => {
+    const { tail } = readSegment(bytes, { path: "log", chain: 0, isLast: true }, (record) => {
       count += record.kind === "entry" ? 1 : 0;
     });
     return { count, tail };
@@ -50,15 +50,15 @@ for (const build of ["this", "released"] as const) {
     let torn = 0;
     for (let seed = 0; seed < 1000; seed++) {
       const prng = new Prng(seed);
-      const { bytes, lastGroup, end, entries, entriesBefore } = randomSegment(prng, build);
+      const { bytes, lastGroupStart, end, entries, entriesBeforeLastGroup } = randomSegment(prng, build);
       const fraction = prng.nextFloat();
-      for (let at = lastGroup; at < end; at += SECTOR_BYTES) {
-        if (prng.chance(fraction)) bytes.fill(0, at, at + SECTOR_BYTES);
+      for (let offset = lastGroupStart; offset < end; offset += SECTOR_BYTES) {
+        if (prng.chance(fraction)) bytes.fill(0, offset, offset + SECTOR_BYTES);
       }
-      const found = read(bytes);
-      if (found instanceof CorruptionError) assert.fail(`seed ${seed}: ${found.message}`);
-      assert.ok(found.count >= entriesBefore && found.count <= entries, `seed ${seed}`);
-      torn += found.tail === "torn" ? 1 : 0;
+      const result = read(bytes);
+      if (result instanceof CorruptionError) assert.fail(`seed ${seed}: ${result.message}`);
+      assert.ok(result.count >= entriesBeforeLastGroup && result.count <= entries, `seed ${seed}`);
+      torn += result.tail === "torn" ? 1 : 0;
     }
     assert.ok(torn > 300, `only ${torn} torn`);
   });
@@ -67,14 +67,14 @@ for (const build of ["this", "released"] as const) {
     let lookedTorn = 0;
     for (let seed = 0; seed < 3000; seed++) {
       const prng = new Prng(seed);
-      const { bytes, lastGroup, end, entries } = randomSegment(prng, build);
-      const at = lastGroup + prng.nextInt(end - lastGroup);
-      bytes[at]! ^= 1 << prng.nextInt(8);
-      const found = read(bytes);
-      if (found instanceof CorruptionError || found.count === entries) continue;
+      const { bytes, lastGroupStart, end, entries } = randomSegment(prng, build);
+      const offset = lastGroupStart + prng.nextInt(end - lastGroupStart);
+      bytes[offset]! ^= 1 << prng.nextInt(8);
+      const result = read(bytes);
+      if (result instanceof CorruptionError || result.count === entries) continue;
       // A sector whose only set bit was cleared looks like one that was never written.
-      const sector = at - (at % SECTOR_BYTES);
-      assert.ok(isZero(bytes, sector, sector + SECTOR_BYTES), `seed ${seed}: bit at ${at}`);
+      const sector = offset - (offset % SECTOR_BYTES);
+      assert.ok(isZero(bytes, sector, sector + SECTOR_BYTES), `seed ${seed}: bit at ${offset}`);
       lookedTorn += 1;
     }
     assert.ok(lookedTorn < 10, `${lookedTorn} sectors with one bit`);
@@ -82,26 +82,26 @@ for (const build of ["this", "released"] as const) {
 }
 
 /** Generators of data that resembles many records, which only a checksum can rule out. */
-const lookalikes: Record<string, (data: Uint8Array, at: number) => void> = {
-  "pairs of numbers": (data, at) => {
+const lookalikes: Record<string, (data: Uint8Array, offset: number) => void> = {
+  "pairs of numbers": (data, offset) => {
     const view = new DataView(data.buffer);
-    view.setUint32(at, data.length / 2);
-    view.setUint32(at + 4, 8);
+    view.setUint32(offset, data.length / 2);
+    view.setUint32(offset + 4, 8);
   },
-  "headers of the released build": (data, at) => {
-    if (at % 24 !== 0 || at + 24 > data.length) return;
+  "headers of the released build": (data, offset) => {
+    if (offset % 24 !== 0 || offset + 24 > data.length) return;
     const view = new DataView(data.buffer);
-    view.setUint32(at + 8, data.length / 2);
+    view.setUint32(offset + 8, data.length / 2);
     // The data starts 40 bytes into the record, which starts after the header sector.
-    view.setUint32(at + 12, (at + 40) % SECTOR_BYTES);
-    data[at + 16] = 1;
+    view.setUint32(offset + 12, (offset + 40) % SECTOR_BYTES);
+    data[offset + 16] = 1;
   },
-  "headers with a seal": (data, at) => {
-    if (at % 24 !== 0 || at + 24 > data.length) return;
+  "headers with a seal": (data, offset) => {
+    if (offset % 24 !== 0 || offset + 24 > data.length) return;
     const view = new DataView(data.buffer);
-    view.setUint32(at + 8, data.length / 2);
-    view.setUint32(at + 12, (at + 40) % SECTOR_BYTES);
-    data.fill(1, at + 16, at + 24);
+    view.setUint32(offset + 8, data.length / 2);
+    view.setUint32(offset + 12, (offset + 40) % SECTOR_BYTES);
+    data.fill(1, offset + 16, offset + 24);
   },
 };
 
@@ -109,14 +109,14 @@ test("the search after a torn write hashes at most a small multiple of the input
   for (const [what, fill] of Object.entries(lookalikes)) {
     for (const size of [1 << 16, 1 << 18, 1 << 20]) {
       const data = new Uint8Array(size);
-      for (let at = 0; at < size; at += 8) fill(data, at);
-      const { bytes, lastGroup } = buildSegment([[data]], "released");
-      bytes.fill(0, lastGroup, lastGroup + SECTOR_BYTES);
+      for (let offset = 0; offset < size; offset += 8) fill(data, offset);
+      const { bytes, lastGroupStart } = buildSegment([[data]], "released");
+      bytes.fill(0, lastGroupStart, lastGroupStart + SECTOR_BYTES);
       let hashed = 0;
-      const stop = { at: lastGroup, reason: "", goodEnd: lastGroup, chain: 0 };
-      const tail = classifyTail(bytes, stop, (of, seed, start = 0, end = of.length) => {
+      const stop = { offset: lastGroupStart, reason: "", goodEnd: lastGroupStart, chain: 0 };
+      const tail = classifyTail(bytes, stop, (input, seed, start = 0, end = input.length) => {
         hashed += end - start;
-        return crc32c(of, seed, start, end);
+        return crc32c(input, seed, start, end);
       });
       assert.equal(tail.kind, "torn", what);
       assert.ok(hashed < 8 * bytes.length, `${what}: ${hashed} bytes for ${bytes.length}`);

@@ -22,7 +22,7 @@ export type Tail =
 /** The offset at which reading stopped, and the last good record before it. */
 export interface ReadStop {
   /** The first offset that holds no good record; a multiple of 8. */
-  readonly at: number;
+  readonly offset: number;
   readonly reason: string;
   /** End of the last good record, without the padding of its group; `chain` is its checksum. */
   readonly goodEnd: number;
@@ -34,21 +34,21 @@ export interface ReadStop {
  * size.
  */
 export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc32c = crc32c): Tail {
-  const { at, reason } = stop;
-  if (isZero(bytes, at, bytes.length)) return { kind: "clean" };
+  const { offset, reason } = stop;
+  if (isZero(bytes, offset, bytes.length)) return { kind: "clean" };
   // Every record has a payload, so a header with only zeros after it was never a complete record.
   if (
-    nextSector(at + SEALED_BYTES) <= bytes.length &&
-    isZero(bytes, at + SEALED_BYTES, bytes.length)
+    nextSector(offset + SEALED_BYTES) <= bytes.length &&
+    isZero(bytes, offset + SEALED_BYTES, bytes.length)
   ) {
     return { kind: "torn" };
   }
-  const records = new TailRecords(bytes, at, crc);
-  const later = records.findLaterGroup();
-  if (later !== undefined) {
-    return { kind: "corrupt", reason: `${reason}, but the log continues at ${later}` };
+  const records = new TailRecords(bytes, offset, crc);
+  const laterGroupOffset = records.findLaterGroup();
+  if (laterGroupOffset !== undefined) {
+    return { kind: "corrupt", reason: `${reason}, but the log continues at ${laterGroupOffset}` };
   }
-  return isFirstSectorLost(bytes, stop, records) || isAnySectorLost(bytes, at, records)
+  return isFirstSectorLost(bytes, stop, records) || isAnySectorLost(bytes, offset, records)
     ? { kind: "torn" }
     : { kind: "corrupt", reason };
 }
@@ -59,30 +59,30 @@ export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc3
  * however, the next sector would start a new group.
  */
 function isFirstSectorLost(bytes: Uint8Array, stop: ReadStop, records: TailRecords): boolean {
-  const sector = stop.at - SECTOR_BYTES;
+  const sector = stop.offset - SECTOR_BYTES;
   return (
-    stop.at % SECTOR_BYTES === 0 &&
+    stop.offset % SECTOR_BYTES === 0 &&
     stop.goodEnd > sector &&
-    stop.goodEnd < stop.at &&
-    isZero(bytes, sector, stop.at) &&
-    !records.isGroupStart(stop.at, stop.chain)
+    stop.goodEnd < stop.offset &&
+    isZero(bytes, sector, stop.offset) &&
+    !records.isGroupStart(stop.offset, stop.chain)
   );
 }
 
 /** Reports whether a sector of the bad record at `offset` reads as zeros but was written with other data. */
-function isAnySectorLost(bytes: Uint8Array, at: number, records: TailRecords): boolean {
+function isAnySectorLost(bytes: Uint8Array, offset: number, records: TailRecords): boolean {
   const isLost = (start: number): boolean =>
     isZero(bytes, start, Math.min(start + SECTOR_BYTES, bytes.length));
   // A record's first sector is never all zeros, and neither is a sector that its header extends into.
-  if (at % SECTOR_BYTES === 0 && isLost(at)) return true;
-  const next = nextSector(at);
-  if (at + SEALED_BYTES > next && isLost(next)) return true;
+  if (offset % SECTOR_BYTES === 0 && isLost(offset)) return true;
+  const next = nextSector(offset);
+  if (offset + SEALED_BYTES > next && isLost(next)) return true;
   // At this point the whole header was written, though it may be corrupt.
-  const end = records.endOf(at);
+  const end = records.recordEnd(offset);
   if (end === undefined) return false;
-  const seal = records.sealOf(at);
-  const zeroSectors = countZeroSectors(bytes, at, end);
+  const seal = records.sealAt(offset);
+  const zeroSectors = countZeroSectors(bytes, offset, end);
   return seal.kind === "none"
-    ? zeroSectors > 0 && !records.matchesWithinOneBit(at, end)
+    ? zeroSectors > 0 && !records.matchesWithinOneBit(offset, end)
     : seal.kind === "intact" && zeroSectors > seal.zeroSectors;
 }

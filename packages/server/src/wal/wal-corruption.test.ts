@@ -8,7 +8,7 @@ import { dumpWal } from "./dump-wal.ts";
 import { WalError } from "./errors.ts";
 import { createWal } from "./open-wal.ts";
 import { segmentName } from "./segment-header.ts";
-import { entries, metadata, sizes, summary, sync, testEnv } from "./testing/wal-fixture.ts";
+import { entries, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
 import { readWal } from "./wal-reader.ts";
 
 interface Original {
@@ -20,7 +20,7 @@ interface Original {
 
 let original: Original;
 
-async function contentOf(fs: MemoryFileSystem, path: string): Promise<Uint8Array> {
+async function readContent(fs: MemoryFileSystem, path: string): Promise<Uint8Array> {
   const file = await fs.open(path);
   const bytes = new Uint8Array((await file.stat()).size);
   await file.read(bytes, 0);
@@ -30,43 +30,43 @@ async function contentOf(fs: MemoryFileSystem, path: string): Promise<Uint8Array
 
 /** Returns the entries read from these files, or the error. */
 async function read(files: ReadonlyMap<string, Uint8Array>): Promise<readonly string[] | Error> {
-  const env = testEnv();
+  const env = createTestEnv();
   await env.fs.mkdir("wal", 0o700);
   for (const [name, bytes] of files) {
-    const file = await env.fs.open(`wal/${name}`, { access: "read-write", create: "must" });
+    const file = await env.fs.open(`wal/${name}`, { access: "read-write", create: "exclusive" });
     await file.write(bytes, 0);
     await file.close();
   }
   try {
-    return summary((await readWal(env.fs, "wal")).content.entries);
+    return formatEntries((await readWal(env.fs, "wal")).content.entries);
   } catch (error) {
     assert.ok(error instanceof CorruptionError || error instanceof WalError, String(error));
     return error;
   }
 }
 
-function changed(name: string, change: (bytes: Uint8Array) => Uint8Array): Map<string, Uint8Array> {
+function withModifiedFile(name: string, change: (bytes: Uint8Array) => Uint8Array): Map<string, Uint8Array> {
   const files = new Map(original.files);
   files.set(name, change(Uint8Array.from(files.get(name)!)));
   return files;
 }
 
-function assertPrefix(found: readonly string[], where: string): void {
-  assert.deepEqual(found, original.entries.slice(0, found.length), where);
+function assertPrefix(result: readonly string[], where: string): void {
+  assert.deepEqual(result, original.entries.slice(0, result.length), where);
 }
 
 describe("a corrupt log", () => {
   before(async () => {
-    const env = testEnv();
+    const env = createTestEnv();
     const wal = await createWal(env, "wal", metadata, sizes);
-    for (let at = 0; at < 8; at++) {
-      const hardState = { term: 1, vote: 0n, commit: at };
-      await wal.append({ entries: entries(at * 5 + 1, 5, 1, 150 + at), hardState }, sync);
+    for (let offset = 0; offset < 8; offset++) {
+      const hardState = { term: 1, vote: 0n, commit: offset };
+      await wal.append({ entries: entries(offset * 5 + 1, 5, 1, 150 + offset), hardState }, sync);
     }
     await wal.close();
     const files = new Map<string, Uint8Array>();
     for (const name of await env.fs.readdir("wal")) {
-      files.set(name, await contentOf(env.memory, `wal/${name}`));
+      files.set(name, await readContent(env.memory, `wal/${name}`));
     }
     let lastGroup = 0;
     for await (const item of dumpWal(env.fs, "wal")) {
@@ -76,7 +76,7 @@ describe("a corrupt log", () => {
     }
     original = {
       files,
-      entries: summary((await readWal(env.fs, "wal")).content.entries),
+      entries: formatEntries((await readWal(env.fs, "wal")).content.entries),
       lastGroup,
     };
   });
@@ -88,23 +88,23 @@ describe("a corrupt log", () => {
     for (let round = 0; round < 400; round++) {
       const name = names[prng.nextInt(names.length)]!;
       const size = name === names.at(-1) ? original.lastGroup : original.files.get(name)!.length;
-      const at = prng.nextInt(size);
+      const offset = prng.nextInt(size);
       const flip = (bytes: Uint8Array): Uint8Array => {
-        bytes[at]! ^= 1 << prng.nextInt(8);
+        bytes[offset]! ^= 1 << prng.nextInt(8);
         return bytes;
       };
-      const found = await read(changed(name, flip));
-      assert.ok(found instanceof CorruptionError, `${name} at ${at}`);
-      assert.match(found.message, /wal.*corrupt at /);
+      const result = await read(withModifiedFile(name, flip));
+      assert.ok(result instanceof CorruptionError, `${name} at ${offset}`);
+      assert.match(result.message, /wal.*corrupt at /);
     }
   });
 
   test("a zeroed sector before the last group is corruption", async () => {
     for (const [name, bytes] of original.files) {
       const isLast = name === [...original.files.keys()].at(-1);
-      for (let at = 0; at < (isLast ? original.lastGroup : bytes.length); at += 512) {
-        const found = await read(changed(name, (copy) => copy.fill(0, at, at + 512)));
-        assert.ok(found instanceof CorruptionError, `${name} at ${at}`);
+      for (let offset = 0; offset < (isLast ? original.lastGroup : bytes.length); offset += 512) {
+        const result = await read(withModifiedFile(name, (copy) => copy.fill(0, offset, offset + 512)));
+        assert.ok(result instanceof CorruptionError, `${name} at ${offset}`);
       }
     }
   });
@@ -112,28 +112,28 @@ describe("a corrupt log", () => {
   test("in the last group, a flipped bit is corruption and a missing sector is a torn write", async () => {
     const name = [...original.files.keys()].at(-1)!;
     const { lastGroup } = original;
-    for (let at = lastGroup; at < lastGroup + 16; at++) {
-      const found = await read(
-        changed(name, (bytes) => {
-          bytes[at]! ^= 4;
+    for (let offset = lastGroup; offset < lastGroup + 16; offset++) {
+      const result = await read(
+        withModifiedFile(name, (bytes) => {
+          bytes[offset]! ^= 4;
           return bytes;
         }),
       );
-      assert.ok(found instanceof CorruptionError, `at ${at}`);
+      assert.ok(result instanceof CorruptionError, `at ${offset}`);
     }
-    const found = await read(changed(name, (bytes) => bytes.fill(0, lastGroup, lastGroup + 512)));
-    assert.ok(!(found instanceof Error));
-    assert.equal(found.length, original.entries.length - 5);
-    assertPrefix(found, "torn");
+    const result = await read(withModifiedFile(name, (bytes) => bytes.fill(0, lastGroup, lastGroup + 512)));
+    assert.ok(!(result instanceof Error));
+    assert.equal(result.length, original.entries.length - 5);
+    assertPrefix(result, "torn");
   });
 
   test("a write that ends within its first header is torn", async () => {
     const name = [...original.files.keys()].at(-1)!;
     for (let written = 1; written <= 24; written++) {
-      const found = await read(
-        changed(name, (bytes) => bytes.fill(0, original.lastGroup + written)),
+      const result = await read(
+        withModifiedFile(name, (bytes) => bytes.fill(0, original.lastGroup + written)),
       );
-      assert.deepEqual(found, original.entries.slice(0, -5), `${written} bytes`);
+      assert.deepEqual(result, original.entries.slice(0, -5), `${written} bytes`);
     }
   });
 
@@ -141,28 +141,28 @@ describe("a corrupt log", () => {
     const prng = new Prng(2);
     const names = [...original.files.keys()];
     const mutate = (bytes: Uint8Array): Uint8Array => {
-      const at = prng.nextInt(bytes.length);
-      const end = Math.min(bytes.length, at + 1 + prng.nextInt(1200));
+      const offset = prng.nextInt(bytes.length);
+      const end = Math.min(bytes.length, offset + 1 + prng.nextInt(1200));
       switch (prng.nextInt(5)) {
         case 0:
-          return bytes.fill(prng.nextInt(256), at, end);
+          return bytes.fill(prng.nextInt(256), offset, end);
         case 1:
-          return bytes.slice(0, at);
+          return bytes.slice(0, offset);
         case 2:
-          return bytes.copyWithin(prng.nextInt(bytes.length), at, end);
+          return bytes.copyWithin(prng.nextInt(bytes.length), offset, end);
         case 3:
-          bytes.set(prng.bytes(end - at), at);
+          bytes.set(prng.bytes(end - offset), offset);
           return bytes;
         default:
-          return Uint8Array.from([...bytes.slice(0, at), ...prng.bytes(8), ...bytes.slice(at)]);
+          return Uint8Array.from([...bytes.slice(0, offset), ...prng.bytes(8), ...bytes.slice(offset)]);
       }
     };
     let readable = 0;
     for (let round = 0; round < 600; round++) {
-      const found = await read(changed(names[prng.nextInt(names.length)]!, mutate));
-      if (!(found instanceof Error)) {
+      const result = await read(withModifiedFile(names[prng.nextInt(names.length)]!, mutate));
+      if (!(result instanceof Error)) {
         readable += 1;
-        assertPrefix(found, `round ${round}`);
+        assertPrefix(result, `round ${round}`);
       }
     }
     assert.ok(readable > 10, `only ${readable} of 600 readable`);
@@ -175,8 +175,8 @@ describe("a corrupt log", () => {
     for (let round = 0; round < 200; round++) {
       const noise = prng.bytes(prng.nextInt(4000));
       const bytes = round % 2 === 0 ? noise : Uint8Array.from([...header, ...noise]);
-      const found = await read(new Map([[name, bytes]]));
-      assert.ok(found instanceof Error || found.length === 0, `round ${round}`);
+      const result = await read(new Map([[name, bytes]]));
+      assert.ok(result instanceof Error || result.length === 0, `round ${round}`);
     }
   });
 });

@@ -1,13 +1,13 @@
 /** Crashes a short script at every disk operation, with every kind of crash outcome. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FaultFileSystem, mutatingKinds } from "../env/testing/fault-file-system.ts";
+import { FaultFileSystem, MUTATING_KINDS } from "../env/testing/fault-file-system.ts";
 import type { Fault, Operation } from "../env/testing/fault-file-system.ts";
 import type { CrashOutcome } from "../env/memory-inode.ts";
 import { Prng } from "../lib/prng.ts";
 import type { Entry } from "../raft/messages.ts";
 import { createWal, hasWal, openWal } from "./open-wal.ts";
-import { entries, metadata, sizes, summary, sync, testEnv } from "./testing/wal-fixture.ts";
+import { entries, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
 import type { TestEnv } from "./testing/wal-fixture.ts";
 
 interface Step {
@@ -37,8 +37,8 @@ interface Progress {
   inFlight: readonly Entry[];
 }
 
-function overwritten(log: readonly Entry[], more: readonly Entry[]): Entry[] {
-  return more.length === 0 ? [...log] : [...log.slice(0, more[0]!.index - 1), ...more];
+function appendOverwriting(log: readonly Entry[], appended: readonly Entry[]): Entry[] {
+  return appended.length === 0 ? [...log] : [...log.slice(0, appended[0]!.index - 1), ...appended];
 }
 
 async function runScript(env: TestEnv, fs: FaultFileSystem, progress: Progress): Promise<void> {
@@ -48,7 +48,7 @@ async function runScript(env: TestEnv, fs: FaultFileSystem, progress: Progress):
     const commit = step.entries[0]!.index - 1;
     const hardState = { term: step.entries[0]!.term, vote: 1n, commit };
     await wal.append({ entries: step.entries, hardState }, sync);
-    progress.acked = overwritten(progress.acked, step.entries);
+    progress.acked = appendOverwriting(progress.acked, step.entries);
     progress.inFlight = [];
     if (step.cut) await wal.cut();
     if (step.release !== undefined) await wal.release(step.release);
@@ -56,11 +56,11 @@ async function runScript(env: TestEnv, fs: FaultFileSystem, progress: Progress):
   await wal.close();
 }
 
-const isMutation = (operation: Operation): boolean => mutatingKinds.has(operation.kind);
+const isMutation = (operation: Operation): boolean => MUTATING_KINDS.has(operation.kind);
 
 /** Counts the mutating operations of a run without faults. */
 async function countOperations(): Promise<number> {
-  const env = testEnv();
+  const env = createTestEnv();
   let count = 0;
   const fs = new FaultFileSystem(env.fs, (operation) => {
     count += isMutation(operation) ? 1 : 0;
@@ -74,7 +74,7 @@ async function countOperations(): Promise<number> {
 async function crashAt(
   env: TestEnv,
   n: number,
-  how: "before" | CrashOutcome,
+  crashMode: "before" | CrashOutcome,
   prng: Prng,
   body: (fs: FaultFileSystem) => Promise<void>,
 ): Promise<void> {
@@ -86,11 +86,11 @@ async function crashAt(
     };
     const fs = new FaultFileSystem(env.fs, (operation): Fault | undefined => {
       if (!isMutation(operation) || seen++ !== n) return undefined;
-      if (how === "before") {
+      if (crashMode === "before") {
         crash("random");
         return { kind: "hang" };
       }
-      return { kind: "last", act: () => crash(how) };
+      return { kind: "last", act: () => crash(crashMode) };
     });
     body(fs).then(resolve, reject);
   });
@@ -100,9 +100,9 @@ async function crashAt(
 function allowedLogs(progress: Progress): string[] {
   const logs = [progress.acked];
   for (let count = 1; count <= progress.inFlight.length; count++) {
-    logs.push(overwritten(progress.acked, progress.inFlight.slice(0, count)));
+    logs.push(appendOverwriting(progress.acked, progress.inFlight.slice(0, count)));
   }
-  return logs.map((log) => summary(log).join("|"));
+  return logs.map((log) => formatEntries(log).join("|"));
 }
 
 async function verify(env: TestEnv, progress: Progress, where: string): Promise<void> {
@@ -113,7 +113,7 @@ async function verify(env: TestEnv, progress: Progress, where: string): Promise<
   const opened = await openWal(env, "wal", sizes);
   const { previous } = opened;
   const allowed = allowedLogs(progress).map((log) => log.split("|").filter((each) => each !== ""));
-  const found = summary(opened.entries);
+  const found = formatEntries(opened.entries);
   assert.ok(
     allowed.some((log) => log.slice(previous.index).join("|") === found.join("|")),
     `${where}: found ${found.join(" ")}`,
@@ -121,23 +121,23 @@ async function verify(env: TestEnv, progress: Progress, where: string): Promise<
   const next = opened.wal.last.index + 1;
   await opened.wal.append({ entries: entries(next, 2, 9) }, sync);
   await opened.wal.close();
-  const again = await openWal(env, "wal", sizes);
-  assert.equal(again.entries.at(-1)!.index, next + 1, where);
-  assert.equal(again.entries.length, found.length + 2, where);
-  await again.wal.close();
+  const reopened = await openWal(env, "wal", sizes);
+  assert.equal(reopened.entries.at(-1)!.index, next + 1, where);
+  assert.equal(reopened.entries.length, found.length + 2, where);
+  await reopened.wal.close();
 }
 
-for (const how of ["before", "random", "lost", "kept"] as const) {
-  test(`nothing acknowledged is lost, whichever operation a crash interrupts (${how})`, async () => {
+for (const crashMode of ["before", "random", "lost", "kept"] as const) {
+  test(`nothing acknowledged is lost, whichever operation a crash interrupts (${crashMode})`, async () => {
     const operations = await countOperations();
     assert.ok(operations > 30, `only ${operations} operations`);
-    const seeds = how === "lost" || how === "kept" ? 1 : 4;
+    const seeds = crashMode === "lost" || crashMode === "kept" ? 1 : 4;
     for (let n = 0; n < operations; n++) {
       for (let seed = 0; seed < seeds; seed++) {
-        const env = testEnv();
+        const env = createTestEnv();
         const progress: Progress = { acked: [], inFlight: [] };
         const prng = new Prng(n * 100 + seed);
-        await crashAt(env, n, how, prng, (fs) => runScript(env, fs, progress));
+        await crashAt(env, n, crashMode, prng, (fs) => runScript(env, fs, progress));
         await verify(env, progress, `operation ${n}, seed ${seed}`);
       }
     }
@@ -148,7 +148,7 @@ test("the log recovers from a crash during crash recovery", async () => {
   const operations = await countOperations();
   for (let n = 0; n < operations; n++) {
     for (let second = 0; second < 4; second++) {
-      const env = testEnv();
+      const env = createTestEnv();
       const progress: Progress = { acked: [], inFlight: [] };
       const prng = new Prng(n * 100 + second);
       await crashAt(env, n, "random", prng, (fs) => runScript(env, fs, progress));
@@ -164,7 +164,7 @@ test("the log recovers from a crash during crash recovery", async () => {
 test("a torn tail is reported, and a copy is kept next to the log", async () => {
   let torn = 0;
   for (let seed = 0; seed < 40; seed++) {
-    const env = testEnv();
+    const env = createTestEnv();
     const wal = await createWal(env, "wal", metadata, sizes);
     await wal.append({ entries: entries(1, 2, 1) }, sync);
     void wal.append({ entries: entries(3, 4, 1, 500) }, sync);
@@ -176,7 +176,7 @@ test("a torn tail is reported, and a copy is kept next to the log", async () => 
     const broken = (await env.fs.readdir("wal")).filter((name) => name.endsWith(".broken"));
     assert.equal(
       broken.length > 0,
-      env.lines.some((line) => line.includes("torn write")),
+      env.logLines.some((line) => line.includes("torn write")),
     );
     torn += broken.length;
     await opened.wal.close();
@@ -185,7 +185,7 @@ test("a torn tail is reported, and a copy is kept next to the log", async () => 
 });
 
 test("the content returned by open is durable, even if the process that wrote it never synced it", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   void wal.append({ entries: entries(1, 3, 1) }, sync);
   await Promise.resolve();
@@ -194,7 +194,7 @@ test("the content returned by open is durable, even if the process that wrote it
   const opened = await openWal(env, "wal", sizes);
   assert.equal(opened.entries.length, 3);
   env.memory.crash("lost", new Prng(1));
-  const again = await openWal(env, "wal", sizes);
-  assert.equal(again.entries.length, 3);
-  await again.wal.close();
+  const reopened = await openWal(env, "wal", sizes);
+  assert.equal(reopened.entries.length, 3);
+  await reopened.wal.close();
 });

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readFile } from "../env/file-io.ts";
 import { createWal, openWal } from "./open-wal.ts";
-import { entry, metadata, sizes, summary, sync, testEnv } from "./testing/wal-fixture.ts";
+import { entry, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
 
 test("after a cut, a release removes an older segment only once all of its entries are released", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const hasSecret = async (): Promise<boolean> => {
     const names = await env.fs.readdir("wal");
     const files = await Promise.all(names.map((name) => readFile(env.fs, `wal/${name}`)));
@@ -23,12 +23,12 @@ test("after a cut, a release removes an older segment only once all of its entri
   assert.equal(await hasSecret(), false);
   await wal.close();
   const opened = await openWal(env, "wal", sizes);
-  assert.deepEqual([summary(opened.entries), opened.hardState], [["3:2:data of 3"], hardState]);
+  assert.deepEqual([formatEntries(opened.entries), opened.hardState], [["3:2:data of 3"], hardState]);
   await opened.wal.close();
 });
 
 test("a cut is reported as an in-flight write, and does not increase the segment size", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   const rename = env.fs.rename.bind(env.fs);
   const seen: unknown[] = [];

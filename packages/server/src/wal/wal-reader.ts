@@ -51,8 +51,8 @@ export async function readWal(fs: FileSystem, directory: string): Promise<WalRea
     const header = decodeHeader(bytes, file.path);
     log ??= new LogAssembler(header);
     verifyHeader(file, header, segments.at(-1), log);
-    const last = file === files.at(-1);
-    const content = readRecords(file.path, bytes, header, last, log);
+    const isLast = file === files.at(-1);
+    const content = readRecords(file.path, bytes, header, isLast, log);
     segments.push({ ...file, header, content, size: bytes.length });
     lastBytes = bytes;
   }
@@ -63,10 +63,10 @@ function readRecords(
   path: string,
   bytes: Uint8Array,
   header: SegmentHeader,
-  last: boolean,
+  isLast: boolean,
   log: LogAssembler,
 ): SegmentContent {
-  return readSegment(bytes, { path, chain: header.chain, last }, (record, offset) => {
+  return readSegment(bytes, { path, chain: header.chain, isLast }, (record, offset) => {
     const problem = log.add(record);
     if (problem !== undefined) throw new CorruptionError(path, offset, problem);
   });
@@ -79,17 +79,17 @@ function readRecords(
 function verifyHeader(
   file: SegmentFile,
   header: SegmentHeader,
-  before: ReadSegmentInfo | undefined,
+  previousSegment: ReadSegmentInfo | undefined,
   log: LogAssembler,
 ): void {
   const problem =
     header.sequence !== file.sequence || header.previous.index + 1 !== file.firstIndex
       ? "the header does not match the file name"
-      : before === undefined
+      : previousSegment === undefined
         ? undefined
-        : header.chain !== before.content.chain
+        : header.chain !== previousSegment.content.chain
           ? "the segment does not continue the checksum chain"
-          : !sameMetadata(header.metadata, before.header.metadata)
+          : !sameMetadata(header.metadata, previousSegment.header.metadata)
             ? "the segment belongs to another member"
             : !sameState(header, log)
               ? "the header is inconsistent with the previous segment"

@@ -9,7 +9,7 @@ import { WalError } from "./errors.ts";
 import { createWal, hasWal, openWal } from "./open-wal.ts";
 import type { WalEnv } from "./open-wal.ts";
 import type { Wal } from "./wal.ts";
-import { entries, entry, metadata, sizes, summary, sync, testEnv } from "./testing/wal-fixture.ts";
+import { entries, entry, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
 
 async function reopen(env: WalEnv, wal: Wal): Promise<Awaited<ReturnType<typeof openWal>>> {
   await wal.close();
@@ -17,7 +17,7 @@ async function reopen(env: WalEnv, wal: Wal): Promise<Awaited<ReturnType<typeof 
 }
 
 test("a new log opens empty, with its metadata", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   assert.equal(await hasWal(env.fs, "wal"), false);
   const opened = await reopen(env, await createWal(env, "wal", metadata, sizes));
   assert.equal(await hasWal(env.fs, "wal"), true);
@@ -30,16 +30,16 @@ test("a new log opens empty, with its metadata", async () => {
 });
 
 test("appended records are read back across reopens and segments", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   let wal = await createWal(env, "wal", metadata, sizes);
   const expected: Entry[] = [];
   for (let round = 0; round < 12; round++) {
-    const more = entries(expected.length + 1, 10, round + 1, round * 17);
-    expected.push(...more);
+    const batch = entries(expected.length + 1, 10, round + 1, round * 17);
+    expected.push(...batch);
     const hardState = { term: round + 1, vote: BigInt(round), commit: expected.length };
-    await wal.append({ entries: more, hardState }, sync);
+    await wal.append({ entries: batch, hardState }, sync);
     const opened = await reopen(env, wal);
-    assert.deepEqual(summary(opened.entries), summary(expected));
+    assert.deepEqual(formatEntries(opened.entries), formatEntries(expected));
     assert.deepEqual(opened.hardState, hardState);
     wal = opened.wal;
   }
@@ -50,9 +50,9 @@ test("appended records are read back across reopens and segments", async () => {
 });
 
 test("entry types and binary data round-trip", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
-  const data = new Uint8Array(600).map((_, at) => at);
+  const data = new Uint8Array(600).map((_, i) => i);
   await wal.append({ entries: [{ term: 1, index: 1, type: "EntryConfChangeV2", data }] }, sync);
   await wal.append({ entries: [{ ...entry(2, 1), data: new Uint8Array(0) }] }, sync);
   const opened = await reopen(env, wal);
@@ -63,7 +63,7 @@ test("entry types and binary data round-trip", async () => {
 });
 
 test("an entry discards the entries that it overwrites, even in an earlier segment", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   await wal.append({ entries: entries(1, 60, 1, 40) }, sync);
   await wal.append({ entries: [entry(61, 1)] }, sync);
@@ -76,10 +76,10 @@ test("an entry discards the entries that it overwrites, even in an earlier segme
 });
 
 test("release drops whole segments below the index and keeps the rest readable", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
-  for (let at = 0; at < 40; at++) {
-    await wal.append({ entries: entries(at * 10 + 1, 10, 1, 40) }, sync);
+  for (let i = 0; i < 40; i++) {
+    await wal.append({ entries: entries(i * 10 + 1, 10, 1, 40) }, sync);
   }
   const before = await env.fs.readdir("wal");
   await wal.append({ checkpoint: { index: 300, term: 1 } }, sync);
@@ -95,7 +95,7 @@ test("release drops whole segments below the index and keeps the rest readable",
 });
 
 test("overwriting entries of a released segment moves the start of the log", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   await wal.append({ entries: entries(1, 50, 1, 30) }, sync);
   await wal.append({ entries: entries(51, 50, 1, 30) }, sync);
@@ -110,7 +110,7 @@ test("overwriting entries of a released segment moves the start of the log", asy
 });
 
 test("a snapshot replaces the earlier entries", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   await wal.append({ entries: entries(1, 10, 1) }, sync);
   const hardState = { term: 7, vote: 0n, commit: 1000 };
@@ -127,7 +127,7 @@ test("a snapshot replaces the earlier entries", async () => {
 });
 
 test("appends made during a write are batched into the next group and resolve in order", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const groups: number[] = [];
   const wal = await createWal(env, "wal", metadata, {
     observe: (group) => {
@@ -142,18 +142,18 @@ test("appends made during a write are batched into the next group and resolve in
   const first = append(1);
   await Promise.resolve();
   await Promise.resolve();
-  const rest = Array.from({ length: 99 }, (_, at) => append(at + 2));
+  const rest = Array.from({ length: 99 }, (_, i) => append(i + 2));
   await Promise.all([first, ...rest]);
   assert.deepEqual(
     order,
-    Array.from({ length: 100 }, (_, at) => at + 1),
+    Array.from({ length: 100 }, (_, i) => i + 1),
   );
   assert.equal(groups.length, 2);
   await wal.close();
 });
 
 test("a hard state appended without sync causes no write and is flushed with the next group", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   let writes = 0;
   const fs = new FaultFileSystem(env.fs, (operation) => {
     writes += operation.kind === "write" ? 1 : 0;
@@ -172,7 +172,7 @@ test("a hard state appended without sync causes no write and is flushed with the
 });
 
 test("a deferred checkpoint does not undo a later snapshot", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   await wal.append({ entries: entries(1, 5, 1) }, sync);
   await wal.append({ checkpoint: { index: 3, term: 1 } }, { sync: false });
@@ -183,7 +183,7 @@ test("a deferred checkpoint does not undo a later snapshot", async () => {
 });
 
 test("a group larger than a segment is written whole", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   await wal.append({ entries: [entry(1, 1)] }, sync);
   await wal.append({ entries: [entry(2, 1, "y".repeat(100_000))] }, sync);
@@ -196,7 +196,7 @@ test("a group larger than a segment is written whole", async () => {
 
 test("the first failed write poisons the log permanently", async () => {
   for (const code of ["EIO", "ENOSPC"]) {
-    const env = testEnv();
+    const env = createTestEnv();
     const fs = new FaultFileSystem(env.fs);
     const wal = await createWal({ ...env, fs }, "wal", metadata, sizes);
     await wal.append({ entries: [entry(1, 1)] }, sync);
@@ -218,7 +218,7 @@ test("the first failed write poisons the log permanently", async () => {
 });
 
 test("a short write is retried until complete", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const fs = new FaultFileSystem(env.fs);
   const wal = await createWal({ ...env, fs }, "wal", metadata, sizes);
   fs.decide = faultAt(0, { kind: "short", bytes: 100 }, ({ kind }) => kind === "write");
@@ -229,7 +229,7 @@ test("a short write is retried until complete", async () => {
 });
 
 test("appends are rejected while the queue is full, and the log stays usable", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, { ...sizes, queueBytesMax: 1000 });
   const accepted = wal.append({ entries: [entry(1, 1, "z".repeat(2000))] }, sync);
   const overloaded = { name: "WalError", code: "wal/overloaded" };
@@ -241,7 +241,7 @@ test("appends are rejected while the queue is full, and the log stays usable", a
 });
 
 test("creating an existing log and opening a missing one are rejected", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   await env.fs.mkdir("wal", 0o700);
   await assert.rejects(openWal(env, "wal"), { code: "wal/not-found" });
   const wal = await createWal(env, "wal", metadata, sizes);
@@ -250,7 +250,7 @@ test("creating an existing log and opening a missing one are rejected", async ()
 });
 
 test("a directory that others may read causes a warning", async (t) => {
-  const env = testEnv();
+  const env = createTestEnv();
   await env.fs.mkdir("wal", 0o755);
   const warn = t.mock.method(env.log, "warn");
   await (await createWal(env, "wal", metadata)).close();
@@ -258,7 +258,7 @@ test("a directory that others may read causes a warning", async (t) => {
 });
 
 test("a log can start after a restored snapshot", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const start = { position: { index: 77, term: 3 }, hardState: { term: 3, vote: 0n, commit: 77 } };
   const wal = await createWal(env, "wal", metadata, { ...sizes, start });
   await wal.append({ entries: entries(78, 1, 3) }, sync);
@@ -269,10 +269,10 @@ test("a log can start after a restored snapshot", async () => {
 });
 
 test("a missing segment or one from another log is corruption", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
-  for (let at = 0; at < 30; at++) {
-    await wal.append({ entries: entries(at * 10 + 1, 10, 1, 40) }, sync);
+  for (let i = 0; i < 30; i++) {
+    await wal.append({ entries: entries(i * 10 + 1, 10, 1, 40) }, sync);
   }
   await wal.close();
   const names = await env.fs.readdir("wal");
@@ -288,7 +288,7 @@ test("a missing segment or one from another log is corruption", async () => {
 });
 
 test("a dump shows every record with its position", async () => {
-  const env = testEnv();
+  const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   const hardState = { term: 1, vote: 5n, commit: 1 };
   await wal.append({ entries: entries(1, 2, 1), hardState }, sync);
@@ -303,19 +303,19 @@ test("a dump shows every record with its position", async () => {
 test("random operations with random reopens match a simple model", async () => {
   for (let seed = 0; seed < 10; seed++) {
     const prng = new Prng(seed);
-    const env = testEnv();
+    const env = createTestEnv();
     let wal = await createWal(env, "wal", metadata, sizes);
     let model: Entry[] = [];
     let term = 1;
     for (let step = 0; step < 60; step++) {
       const first = Math.max(1, model.length + 1 - (prng.chance(0.2) ? prng.nextInt(8) : 0));
       term += prng.chance(0.1) || first <= model.length ? 1 : 0;
-      const more = entries(first, 1 + prng.nextInt(8), term, prng.nextInt(300));
-      model = [...model.slice(0, first - 1), ...more];
-      await wal.append({ entries: more }, sync);
+      const batch = entries(first, 1 + prng.nextInt(8), term, prng.nextInt(300));
+      model = [...model.slice(0, first - 1), ...batch];
+      await wal.append({ entries: batch }, sync);
       if (prng.chance(0.1)) {
         const opened = await reopen(env, wal);
-        assert.deepEqual(summary(opened.entries), summary(model), `seed ${seed}`);
+        assert.deepEqual(formatEntries(opened.entries), formatEntries(model), `seed ${seed}`);
         wal = opened.wal;
       }
     }

@@ -15,7 +15,7 @@ import { createDeferred } from "../lib/deferred.ts";
 import { toError } from "../lib/error-code.ts";
 import type { Entry, HardState } from "../raft/messages.ts";
 import { WalError } from "./errors.ts";
-import { Group } from "./group.ts";
+import { WriteGroup } from "./group.ts";
 import type { LogHead } from "./group.ts";
 import type { SegmentChain } from "./segment-chain.ts";
 import type { LogPosition } from "./segment-header.ts";
@@ -53,7 +53,7 @@ export type WalObserver = (group: {
   readonly durationSeconds: number;
 }) => void;
 
-export interface WalParts {
+export interface WalDeps {
   readonly chain: SegmentChain;
   readonly head: LogHead;
   readonly clock: Clock;
@@ -63,9 +63,9 @@ export interface WalParts {
 }
 
 export class Wal {
-  readonly #parts: WalParts;
-  #filling: Group;
-  #spare: Group;
+  readonly #deps: WalDeps;
+  #filling: WriteGroup;
+  #spare: WriteGroup;
   /** The state of the log as of the last durable group. */
   #durable: LogHead;
   /** Deferred until the next durable append. */
@@ -79,11 +79,11 @@ export class Wal {
   #isCutDue = false;
   #closed = false;
 
-  constructor(parts: WalParts) {
-    this.#parts = parts;
-    this.#filling = new Group(parts.head);
-    this.#spare = new Group(parts.head);
-    this.#durable = parts.head;
+  constructor(deps: WalDeps) {
+    this.#deps = deps;
+    this.#filling = new WriteGroup(deps.head);
+    this.#spare = new WriteGroup(deps.head);
+    this.#durable = deps.head;
   }
 
   get last(): LogPosition {
@@ -106,7 +106,7 @@ export class Wal {
    * the process must exit.
    */
   append(records: WalAppend, options: AppendOptions): Promise<void> {
-    const rejection = this.#rejection();
+    const rejection = this.#checkWritable();
     if (rejection !== undefined) return Promise.reject(rejection);
     if (!options.sync) {
       this.#defer(records);
@@ -128,7 +128,7 @@ export class Wal {
       const rejection = this.#failure;
       if (rejection !== undefined) throw rejection;
       try {
-        await this.#parts.chain.release(index);
+        await this.#deps.chain.release(index);
       } catch (error) {
         throw this.#fail(error);
       }
@@ -142,8 +142,8 @@ export class Wal {
    * at the time of the call. Entries up to that index may still be uncommitted.
    */
   async cut(): Promise<number> {
-    const { chain } = this.#parts;
-    const rejection = this.#rejection();
+    const { chain } = this.#deps;
+    const rejection = this.#checkWritable();
     if (rejection !== undefined) throw rejection;
     await chain.prepareCut();
     this.#isCutDue = true;
@@ -153,7 +153,7 @@ export class Wal {
 
   /** Removes the copies of torn segments that were kept at startup. The log never reads them. */
   removeBroken(): Promise<void> {
-    return this.#parts.chain.removeBroken();
+    return this.#deps.chain.removeBroken();
   }
 
   /** Flushes pending records and closes the files. Idempotent. Later appends are rejected. */
@@ -164,13 +164,13 @@ export class Wal {
     this.#closed = true;
     await this.#writing;
     await this.#releasing;
-    if (this.#failure === undefined) await this.#parts.chain.close();
+    if (this.#failure === undefined) await this.#deps.chain.close();
   }
 
-  #rejection(): WalError | undefined {
+  #checkWritable(): WalError | undefined {
     if (this.#failure !== undefined) return this.#failure;
     if (this.#closed) return new WalError("wal/closed", "the write-ahead log is closed");
-    if (this.#filling.length > this.#parts.queueBytesMax) {
+    if (this.#filling.length > this.#deps.queueBytesMax) {
       const waiting = `${this.#filling.length} bytes are waiting to be written`;
       return new WalError("wal/overloaded", `the write-ahead log is overloaded: ${waiting}`);
     }
@@ -223,7 +223,7 @@ export class Wal {
   }
 
   /** Closes the filling group and starts the next one. */
-  #swap(): Group {
+  #swap(): WriteGroup {
     const group = this.#filling;
     this.#filling = this.#spare;
     this.#filling.reset(group.head);
@@ -231,9 +231,9 @@ export class Wal {
     return group;
   }
 
-  async #writeGroup(group: Group): Promise<void> {
+  async #writeGroup(group: WriteGroup): Promise<void> {
     const bytes = group.toBytes();
-    const { clock, chain, observe } = this.#parts;
+    const { clock, chain, observe } = this.#deps;
     if (this.#isCutDue) {
       this.#isCutDue = false;
       // A disk stall here blocks all appends, so it must be visible to the leader's stall detection.
@@ -249,7 +249,7 @@ export class Wal {
     const durationMs = clock.monotonicMs() - start;
     observe?.({ bytes: bytes.length, durationSeconds: durationMs / 1000 });
     if (durationMs > SLOW_WRITE_MS) {
-      this.#parts.log.warn("slow fdatasync", {
+      this.#deps.log.warn("slow fdatasync", {
         took: `${(durationMs / 1000).toFixed(3)}s`,
         "expected-duration": `${SLOW_WRITE_MS / 1000}s`,
       });
@@ -263,7 +263,7 @@ export class Wal {
   }
 }
 
-function addEntries(group: Group, entries: readonly Entry[]): void {
+function addEntries(group: WriteGroup, entries: readonly Entry[]): void {
   let last = group.head.last.index;
   for (const entry of entries) {
     if (entry.index > last + 1) fail(`entry ${entry.index} would leave a gap after entry ${last}`);
@@ -272,7 +272,7 @@ function addEntries(group: Group, entries: readonly Entry[]): void {
   }
 }
 
-function rejectAll(group: Group, error: Error): void {
+function rejectAll(group: WriteGroup, error: Error): void {
   for (const waiter of group.waiters) {
     waiter.reject(error);
   }

@@ -21,7 +21,7 @@ export class GroupState {
   #joined: GroupMember[] = [];
   #left: GroupMember[] = [];
   #changed: GroupMember[] = [];
-  #isNew = true;
+  #isInitial = true;
 
   constructor(prefix: Uint8Array) {
     this.#prefix = prefix;
@@ -48,13 +48,13 @@ export class GroupState {
     this.#joined = [];
     this.#left = [];
     this.#changed = [];
-    this.#isNew = false;
+    this.#isInitial = false;
     return { revision, members: [...this.#members.values()], joined, left, changed };
   }
 
   /** True if something has changed since the last `take`, or if `take` has never been called. */
   get hasChanges(): boolean {
-    return this.#isNew || this.#joined.length + this.#left.length + this.#changed.length > 0;
+    return this.#isInitial || this.#joined.length + this.#left.length + this.#changed.length > 0;
   }
 
   #put(kv: KeyValue): void {

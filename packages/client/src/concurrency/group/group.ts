@@ -83,7 +83,7 @@ async function* watchGroup(
         state.load(kvs);
         if (state.hasChanges) yield state.take(revision);
       }
-      for await (const events of revisionsAfter(client, prefix, revision, signal)) {
+      for await (const events of watchRevisionsAfter(client, prefix, revision, signal)) {
         revision = events[0]?.kv?.modRevision ?? revision;
         for (const event of events) state.apply(event);
         if (state.hasChanges) yield state.take(revision);
@@ -98,7 +98,7 @@ async function* watchGroup(
 }
 
 /** Yields the events after `revision`, grouped by revision. */
-async function* revisionsAfter(
+async function* watchRevisionsAfter(
   client: KeyspaceClient,
   prefix: Uint8Array,
   revision: number,
@@ -109,24 +109,24 @@ async function* revisionsAfter(
   for (;;) {
     try {
       // Progress notifications keep an idle watch from falling behind compaction.
-      const more = { startRevision: next, signal, hasLeader: true, progressNotify: true };
-      for await (const { events } of client.watch({ ...range, ...more })) {
-        yield* byRevision(events);
+      const watchOptions = { startRevision: next, signal, hasLeader: true, progressNotify: true };
+      for await (const { events } of client.watch({ ...range, ...watchOptions })) {
+        yield* groupByRevision(events);
         next = (events.at(-1)?.kv?.modRevision ?? next - 1) + 1;
       }
       return;
     } catch (error) {
       if (!(error instanceof WatchCompactedError)) throw error;
       const to = error.compactRevision;
-      const events = await compactedEvents(client, { ...range, from: next, to }, signal);
+      const events = await readCompactedEvents(client, { ...range, from: next, to }, signal);
       if (events === undefined) throw error;
-      yield* byRevision(events);
+      yield* groupByRevision(events);
       next = to + 1;
     }
   }
 }
 
-function* byRevision(events: readonly Event[]): Generator<readonly Event[], void, void> {
+function* groupByRevision(events: readonly Event[]): Generator<readonly Event[], void, void> {
   for (let first = 0; first < events.length; ) {
     const revision = events[first]?.kv?.modRevision;
     const next = events.findIndex(({ kv }, i) => i > first && kv?.modRevision !== revision);
@@ -137,7 +137,7 @@ function* byRevision(events: readonly Event[]): Generator<readonly Event[], void
 }
 
 /** A key range and an inclusive range of revisions. */
-interface Gap extends KeyRange {
+interface MissedRange extends KeyRange {
   readonly from: number;
   readonly to: number;
 }
@@ -146,9 +146,9 @@ interface Gap extends KeyRange {
  * Reads the events that a watch missed due to compaction from Kvorum's history. Returns undefined if the
  * responding member does not have them, as with etcd.
  */
-async function compactedEvents(
+async function readCompactedEvents(
   client: KeyspaceClient,
-  { from, to, ...range }: Gap,
+  { from, to, ...range }: MissedRange,
   signal: AbortSignal | undefined,
 ): Promise<Event[] | undefined> {
   const found: Event[] = [];

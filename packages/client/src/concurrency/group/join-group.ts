@@ -5,7 +5,7 @@
 import { compare, getOp, keyMissing, type KeyValue, putOp, type TxnResponse } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import { repeatable } from "../retry.ts";
+import { repeatableOptions } from "../retry.ts";
 import { waitForDelete } from "../wait.ts";
 import { memberKey, sequentialName } from "./group-keys.ts";
 
@@ -16,7 +16,7 @@ export interface JoinRequest {
   readonly lease: bigint;
 }
 
-export interface Joined {
+export interface JoinResult {
   /** Includes the sequence number, if there is one. */
   readonly name: string;
   readonly createRevision: number;
@@ -25,21 +25,21 @@ export interface Joined {
 /** Claims the name, waiting while another session holds it. */
 export async function joinGroup(
   client: KeyspaceClient,
-  entry: JoinRequest,
+  joinRequest: JoinRequest,
   scope: CallScope,
-): Promise<Joined> {
-  const key = memberKey(entry.prefix, entry.name);
+): Promise<JoinResult> {
+  const key = memberKey(joinRequest.prefix, joinRequest.name);
   const request = {
     compare: [keyMissing(key)],
-    success: [putOp(key, entry.value, { lease: entry.lease })],
+    success: [putOp(key, joinRequest.value, { lease: joinRequest.lease })],
     failure: [getOp(key)],
   };
   for (;;) {
     scope.throwIfDone();
-    const response = await client.kv.txn(request, repeatable(scope));
-    const [member] = found(response);
-    const createRevision = joinedAt(response, member, entry.lease);
-    if (createRevision !== undefined) return { name: entry.name, createRevision };
+    const response = await client.kv.txn(request, repeatableOptions(scope));
+    const [member] = getReadResults(response);
+    const createRevision = getJoinRevision(response, member, joinRequest.lease);
+    if (createRevision !== undefined) return { name: joinRequest.name, createRevision };
     const revision = response.header?.revision ?? 0;
     if (member !== undefined) await waitForDelete(client, member, revision, scope);
   }
@@ -50,30 +50,30 @@ export async function joinSequential(
   client: KeyspaceClient,
   { prefix, name, value, lease }: JoinRequest,
   scope: CallScope,
-): Promise<Joined> {
-  let last = (await client.kv.get(prefix, scope.callOptions()))?.version ?? 0;
+): Promise<JoinResult> {
+  let lastNumber = (await client.kv.get(prefix, scope.callOptions()))?.version ?? 0;
   for (;;) {
-    const numbered = sequentialName(name, last + 1);
+    const numbered = sequentialName(name, lastNumber + 1);
     const key = memberKey(prefix, numbered);
     const request = {
-      compare: [compare(prefix, "version", "=", last), keyMissing(key)],
+      compare: [compare(prefix, "version", "=", lastNumber), keyMissing(key)],
       success: [putOp(prefix, ""), putOp(key, value, { lease })],
       failure: [getOp(prefix), getOp(key)],
     };
-    const response = await client.kv.txn(request, repeatable(scope));
-    const [counter, member] = found(response);
-    const createRevision = joinedAt(response, member, lease);
+    const response = await client.kv.txn(request, repeatableOptions(scope));
+    const [counter, member] = getReadResults(response);
+    const createRevision = getJoinRevision(response, member, lease);
     if (createRevision !== undefined) return { name: numbered, createRevision };
     const count = counter?.version ?? 0;
     // The number is in use but the counter has not reached it, so the counter was deleted. Increment it to skip
     // the number.
-    if (count === last) await client.kv.put({ key: prefix }, repeatable(scope));
-    last = count === last ? last + 1 : count;
+    if (count === lastNumber) await client.kv.put({ key: prefix }, repeatableOptions(scope));
+    lastNumber = count === lastNumber ? lastNumber + 1 : count;
   }
 }
 
 /** Returns the revision at which this or an earlier attempt created the key, or undefined if none did. */
-function joinedAt(
+function getJoinRevision(
   { succeeded, header }: TxnResponse,
   member: KeyValue | undefined,
   lease: bigint,
@@ -83,6 +83,6 @@ function joinedAt(
 }
 
 /** Returns the keys that the transaction's failure branch read. */
-function found({ responses }: TxnResponse): (KeyValue | undefined)[] {
+function getReadResults({ responses }: TxnResponse): (KeyValue | undefined)[] {
   return responses.map(({ responseRange }) => responseRange?.kvs[0]);
 }

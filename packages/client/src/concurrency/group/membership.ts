@@ -34,7 +34,7 @@ export class Membership {
   #needsNumber: boolean;
   #value: Uint8Array;
   /** The current session's key. */
-  #own: { readonly value: KeyUpdater; readonly createRevision: number } | undefined;
+  #currentKey: { readonly value: KeyUpdater; readonly createRevision: number } | undefined;
 
   constructor(
     client: KeyspaceClient,
@@ -48,7 +48,7 @@ export class Membership {
     this.#name = name;
     this.#needsNumber = options.sequential ?? false;
     this.#value = toBytes(options.value ?? "");
-    this.#ownership = new Ownership((work, limits) => this.#acquire(work, limits));
+    this.#ownership = new Ownership((work, waitOptions) => this.#acquire(work, waitOptions));
     this.done = this.#ownership.done;
   }
 
@@ -79,7 +79,7 @@ export class Membership {
   /** Changes the value that others see. If the session is lost, the member rejoins with the new value. */
   async update(value: Bytes, { timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     this.#value = toBytes(value);
-    await this.#write(new CallScope(timeoutMs, signal));
+    await this.#writeValue(new CallScope(timeoutMs, signal));
   }
 
   /** Leaves the group. The key is deleted when this resolves. */
@@ -87,16 +87,16 @@ export class Membership {
     return this.#ownership.close();
   }
 
-  #acquire(work: HeldWork<void, []>, limits: WaitOptions): Promise<void> {
+  #acquire(work: HeldWork<void, []>, waitOptions: WaitOptions): Promise<void> {
     return withSession(
       this.#client,
-      { ...this.#options, ...limits },
+      { ...this.#options, ...waitOptions },
       async (session, remaining) => {
         try {
           await this.#join(session, remaining);
           await work(session.signal);
         } finally {
-          this.#own = undefined;
+          this.#currentKey = undefined;
         }
       },
     );
@@ -112,16 +112,16 @@ export class Membership {
       const { name, createRevision } = await join(this.#client, entry, scope);
       this.#name = name;
       this.#needsNumber = false;
-      this.#own = { value: new KeyUpdater(this.#client, this.key, lease), createRevision };
-      if (this.#value !== value) await this.#write(scope);
+      this.#currentKey = { value: new KeyUpdater(this.#client, this.key, lease), createRevision };
+      if (this.#value !== value) await this.#writeValue(scope);
     } catch (error) {
       if (!session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
       throw error;
     }
   }
 
-  async #write(scope: CallScope): Promise<void> {
-    const { value, createRevision = 0 } = this.#own ?? {};
-    await value?.change(this.#value, createRevision, scope);
+  async #writeValue(scope: CallScope): Promise<void> {
+    const { value, createRevision = 0 } = this.#currentKey ?? {};
+    await value?.update(this.#value, createRevision, scope);
   }
 }

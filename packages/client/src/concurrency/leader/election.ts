@@ -119,17 +119,17 @@ export class Election {
 
   /** Updates the value if the key already existed with a different one. */
   async #updateIfChanged(
-    { before, createRevision }: QueueEntry,
+    { existing, createRevision }: QueueEntry,
     value: Uint8Array,
     scope: CallScope,
   ): Promise<void> {
-    if (before !== undefined && Buffer.compare(before.value, value) !== 0) {
+    if (existing !== undefined && Buffer.compare(existing.value, value) !== 0) {
       await this.#update(value, createRevision, scope);
     }
   }
 
   async #update(value: Uint8Array, createRevision: number, scope: CallScope): Promise<void> {
-    const response = await this.#updater.change(value, createRevision, scope);
+    const response = await this.#updater.update(value, createRevision, scope);
     if (response === undefined) {
       this.#createRevision = undefined;
       throw EtcdError.from(EtcdErrors.electionNotLeader);
@@ -156,7 +156,7 @@ async function* observeLeader(
   let last: KeyValue | undefined;
   while (!scope.isAborted) {
     try {
-      for await (const leader of observeTerm(client, prefix, signal)) {
+      for await (const leader of observeCurrentLeader(client, prefix, signal)) {
         if (!isSameVersion(leader, last)) {
           last = leader;
           yield leader;
@@ -174,15 +174,15 @@ async function* observeLeader(
  * Detects a reread of the version that was yielded last. Compares for equality rather than order, because the next
  * leader's key can have a lower revision.
  */
-function isSameVersion(one: KeyValue, other: KeyValue | undefined): boolean {
-  return one.modRevision === other?.modRevision && Buffer.compare(one.key, other.key) === 0;
+function isSameVersion(current: KeyValue, previous: KeyValue | undefined): boolean {
+  return current.modRevision === previous?.modRevision && Buffer.compare(current.key, previous.key) === 0;
 }
 
 /**
  * Reads the leader's key and yields its versions until it is deleted. Without a leader, yields the key of
  * the first candidate.
  */
-async function* observeTerm(
+async function* observeCurrentLeader(
   client: KeyspaceClient,
   prefix: Uint8Array,
   signal: AbortSignal | undefined,

@@ -26,8 +26,8 @@ export class LeaderLatch {
   constructor(client: KeyspaceClient, name: Bytes, options: LatchOptions = {}) {
     this.#client = client;
     this.#name = name;
-    this.#ownership = new Ownership((work, limits) =>
-      withLeadership(client, name, work, { ...options, ...limits }),
+    this.#ownership = new Ownership((work, waitOptions) =>
+      withLeadership(client, name, work, { ...options, ...waitOptions }),
     );
     this.done = this.#ownership.done;
   }

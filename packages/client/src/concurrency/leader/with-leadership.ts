@@ -37,16 +37,16 @@ export function withLeadership<Result>(
   work: LeaderWork<Result>,
   { value = "", again = false, requeue = again, ...options }: LeadershipOptions = {},
 ): Promise<Result> {
-  const leadOnce = (task: LeaderWork<Result>, limits: ScopedSessionOptions): Promise<Result> =>
-    withSession(client, { ...options, ...limits }, async (session, remaining) => {
+  const leadOnce = (task: LeaderWork<Result>, attemptOptions: ScopedSessionOptions): Promise<Result> =>
+    withSession(client, { ...options, ...attemptOptions }, async (session, remaining) => {
       const election = new Election(session, name);
       await election.campaign(value, remaining);
-      return whileLeading(session, queuePrefix(name), election, task);
+      return runAsLeader(session, queuePrefix(name), election, task);
     });
   return requeue ? reacquireLoop(leadOnce, work, options) : leadOnce(work, options);
 }
 
-async function whileLeading<Result>(
+async function runAsLeader<Result>(
   session: Session,
   prefix: Uint8Array,
   election: Election,

@@ -14,7 +14,7 @@ import { Session } from "../session.ts";
 import { waitForChange, type WaitOptions } from "../wait.ts";
 import { closeQuietly } from "../with-session.ts";
 
-const ATTEMPT_TTL_SECONDS = 10;
+const TEMP_LEASE_TTL_SECONDS = 10;
 
 export interface HoldOptions extends WaitOptions {
   /** A lease whose expiry releases the barrier. By default the barrier is held until it is released. */
@@ -39,16 +39,16 @@ export class Barrier {
     const scope = this.#callScope(timeoutMs, signal);
     // Create the key with a temporary lease first, so that a stalled member that applies the put late cannot recreate
     // the key after the barrier is released.
-    const attempt = await retryTransient(scope, (options) =>
-      Session.create(this.#client, { ...options, ttlSeconds: ATTEMPT_TTL_SECONDS }),
+    const tempSession = await retryTransient(scope, (options) =>
+      Session.create(this.#client, { ...options, ttlSeconds: TEMP_LEASE_TTL_SECONDS }),
     );
     try {
-      const createRevision = await this.#put(attempt, scope);
+      const createRevision = await this.#put(tempSession, scope);
       if (createRevision === undefined) return;
       const change = updateInQueue(this.key, createRevision, { lease });
       await retryTransient(scope, (options) => this.#client.kv.txn(change, options));
     } finally {
-      await closeQuietly(attempt);
+      await closeQuietly(tempSession);
     }
   }
 
@@ -66,15 +66,15 @@ export class Barrier {
   async wait({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     const scope = new CallScope(timeoutMs, signal);
     const read = { key: this.key };
-    let first: number | undefined;
+    let initialRevision: number | undefined;
     for (;;) {
       scope.throwIfDone();
       const { kvs, header } = await retryTransient(scope, (options) =>
         this.#client.kv.range(read, options),
       );
       const held = kvs[0]?.createRevision;
-      first ??= held;
-      if (held === undefined || held !== first) return;
+      initialRevision ??= held;
+      if (held === undefined || held !== initialRevision) return;
       const startRevision = (header?.revision ?? 0) + 1;
       await waitForChange(this.#client, [{ ...read, startRevision }], scope);
     }

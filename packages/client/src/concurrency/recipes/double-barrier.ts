@@ -31,9 +31,9 @@ interface BarrierState {
    * The revision at which the barrier last filled up; 0 if it never has, or if all participants have left
    * since.
    */
-  readonly completeAt: number;
+  readonly filledRevision: number;
   /** The create revision of the participant that filled the barrier. Later arrivals are not part of this round. */
-  readonly lastArrival: number;
+  readonly lastArrivalRevision: number;
   readonly revision: number;
 }
 
@@ -55,7 +55,7 @@ export class DoubleBarrier {
   /**
    * Set between `enter` and `leave`: the revisions at which the session's key was created and the barrier filled up.
    */
-  #entry: { readonly createRevision: number; readonly completeAt: number } | undefined;
+  #entry: { readonly createRevision: number; readonly filledRevision: number } | undefined;
 
   constructor(session: Session, name: Bytes, count: number) {
     if (!Number.isSafeInteger(count) || count < 1) {
@@ -75,8 +75,8 @@ export class DoubleBarrier {
   enter(options: WaitOptions = {}): Promise<void> {
     return this.#waiter.attempt(options, async (scope) => {
       const { createRevision } = await this.#waiter.enter(new Uint8Array(), scope);
-      const completeAt = await this.#waitUntilComplete(createRevision, scope);
-      this.#entry = { createRevision, completeAt };
+      const filledRevision = await this.#waitUntilFull(createRevision, scope);
+      this.#entry = { createRevision, filledRevision };
     });
   }
 
@@ -86,34 +86,34 @@ export class DoubleBarrier {
    */
   async leave(options: WaitOptions = {}): Promise<void> {
     if (this.#entry === undefined) return;
-    const { createRevision, completeAt } = this.#entry;
+    const { createRevision, filledRevision } = this.#entry;
     this.#entry = undefined;
     await this.#waiter.attempt(options, async (scope) => {
       await retryTransient(scope, () => this.#waiter.leave(createRevision, scope));
       // A session that re-enters meanwhile has a newer key, so it does not block this wait.
-      await waitForDeletes(this.#client, this.#waiter.prefix, completeAt, scope);
-      await retryTransient(scope, (call) => this.#client.kv.txn(this.#cleanUp(completeAt), call));
+      await waitForDeletes(this.#client, this.#waiter.prefix, filledRevision, scope);
+      await retryTransient(scope, (callOptions) => this.#client.kv.txn(this.#cleanupTxn(filledRevision), callOptions));
     });
   }
 
   /** Resolves to the revision at which the barrier filled up. */
-  async #waitUntilComplete(createRevision: number, scope: CallScope): Promise<number> {
+  async #waitUntilFull(createRevision: number, scope: CallScope): Promise<number> {
     for (;;) {
       scope.throwIfDone();
-      const { entered, completeAt, lastArrival, revision } = await this.#readState(scope);
-      const before = entered.findIndex((kv) => kv.createRevision === createRevision);
-      if (before < 0) throw EtcdError.from(EtcdErrors.sessionExpired);
-      if (createRevision <= lastArrival) return completeAt;
+      const { entered, filledRevision, lastArrivalRevision, revision } = await this.#readState(scope);
+      const position = entered.findIndex((kv) => kv.createRevision === createRevision);
+      if (position < 0) throw EtcdError.from(EtcdErrors.sessionExpired);
+      if (createRevision <= lastArrivalRevision) return filledRevision;
       // The barrier filled up without this session, and that round has not finished.
-      if ((entered[0]?.createRevision ?? 0) <= lastArrival) throw this.#tooMany();
-      if (before === this.#count - 1) {
+      if ((entered[0]?.createRevision ?? 0) <= lastArrivalRevision) throw this.#barrierFullError();
+      if (position === this.#count - 1) {
         // The next read finds the barrier full.
-        await this.#complete(createRevision, completeAt, scope);
+        await this.#markFull(createRevision, filledRevision, scope);
         continue;
       }
       // If at least `count` waiters are ahead but the barrier has not filled up, one of them may have crashed. Watch
       // all keys, so that this session can take its place.
-      const isFull = before >= this.#count;
+      const isFull = position >= this.#count;
       const range = isFull ? prefixRange(queuePrefix(this.#name)) : { key: this.#ready };
       await waitForChange(this.#client, [{ ...range, startRevision: revision + 1 }], scope);
     }
@@ -132,18 +132,18 @@ export class DoubleBarrier {
     const [entered = [], [ready] = []] = responses.map(
       ({ responseRange }) => responseRange?.kvs ?? [],
     );
-    const completeAt = ready?.modRevision ?? 0;
-    const lastArrival =
-      Number(toText(ready?.value)) || this.#estimateLastArrival(entered, completeAt);
-    return { entered, completeAt, lastArrival, revision: header?.revision ?? 0 };
+    const filledRevision = ready?.modRevision ?? 0;
+    const lastArrivalRevision =
+      Number(toText(ready?.value)) || this.#estimateLastArrival(entered, filledRevision);
+    return { entered, filledRevision, lastArrivalRevision, revision: header?.revision ?? 0 };
   }
 
   /**
    * Go clients do not record the last arrival, so it is estimated. The estimate can be too late once a participant has
    * left.
    */
-  #estimateLastArrival(entered: readonly KeyValue[], completeAt: number): number {
-    const early = entered.filter(({ createRevision }) => createRevision < completeAt);
+  #estimateLastArrival(entered: readonly KeyValue[], filledRevision: number): number {
+    const early = entered.filter(({ createRevision }) => createRevision < filledRevision);
     return early.slice(0, this.#count).at(-1)?.createRevision ?? 0;
   }
 
@@ -151,26 +151,26 @@ export class DoubleBarrier {
    * Writes the `ready` key, unless it has changed since `filledRevision`. A request that is applied late has no effect,
    * because this session's key is gone by then.
    */
-  async #complete(createRevision: number, completeAt: number, scope: CallScope): Promise<void> {
+  async #markFull(createRevision: number, filledRevision: number, scope: CallScope): Promise<void> {
     const request = {
       compare: [
         this.#waiter.isHeld(createRevision),
-        compare(this.#ready, "modRevision", "=", completeAt),
+        compare(this.#ready, "modRevision", "=", filledRevision),
       ],
       success: [putOp(this.#ready, String(createRevision))],
     };
-    await retryTransient(scope, (call) => this.#client.kv.txn(request, call));
+    await retryTransient(scope, (callOptions) => this.#client.kv.txn(request, callOptions));
   }
 
   /** Returns a transaction that deletes the `ready` key, unless it already belongs to the next round. */
-  #cleanUp(completeAt: number): Partial<TxnRequest> {
+  #cleanupTxn(filledRevision: number): Partial<TxnRequest> {
     return {
-      compare: [compare(this.#ready, "modRevision", "=", completeAt)],
+      compare: [compare(this.#ready, "modRevision", "=", filledRevision)],
       success: [deleteOp(this.#ready)],
     };
   }
 
-  #tooMany(): EtcdError {
+  #barrierFullError(): EtcdError {
     const text = `the double barrier is in use: ${this.#count} have entered and not all have left`;
     return new EtcdError(GrpcCode.FailedPrecondition, text);
   }

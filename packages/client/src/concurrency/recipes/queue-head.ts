@@ -17,13 +17,13 @@ export interface Head {
   readonly revision: number;
 }
 
-interface Contents extends Pick<Head, "revision"> {
+interface HeadPage extends Pick<Head, "revision"> {
   /** The items at the head of the queue. */
   readonly items: readonly KeyValue[];
   /** False if the items were read without their values. */
   readonly hasValues: boolean;
   /** The claim keys, as latin1 strings. */
-  readonly held: ReadonlySet<string>;
+  readonly claims: ReadonlySet<string>;
 }
 
 const { CREATE, KEY } = RangeRequest_SortTarget;
@@ -48,11 +48,11 @@ export class QueueHead {
 
   async find(scope: CallScope): Promise<Head> {
     for (let limit = 1; ; ) {
-      const { items, held, revision, hasValues } = await this.#read(limit, scope);
-      const item = items.find(({ key }) => !held.has(keyToString(this.#keys.holderOf(key))));
+      const { items, claims, revision, hasValues } = await this.#read(limit, scope);
+      const item = items.find(({ key }) => !claims.has(keyToString(this.#keys.claimKey(key))));
       if (item === undefined) {
         if (items.length < limit) return { item, revision };
-        limit = held.size + 1;
+        limit = claims.size + 1;
         continue;
       }
       const withValue = hasValues ? item : await this.#get(item.key, scope);
@@ -66,7 +66,7 @@ export class QueueHead {
   }
 
   /** Rereads in the other order if the first item shows that the assumed kind of queue was wrong. */
-  async #read(limit: number, scope: CallScope): Promise<Contents> {
+  async #read(limit: number, scope: CallScope): Promise<HeadPage> {
     const contents = await this.#readInOrder(limit, scope);
     const [first] = contents.items;
     if (first === undefined) return contents;
@@ -76,24 +76,24 @@ export class QueueHead {
     return this.#readInOrder(limit, scope);
   }
 
-  async #readInOrder(limit: number, scope: CallScope): Promise<Contents> {
+  async #readInOrder(limit: number, scope: CallScope): Promise<HeadPage> {
     const order = { sortTarget: this.#order, sortOrder: RangeRequest_SortOrder.ASCEND };
     const hasValues = this.#order === KEY || this.#count <= ITEMS_WITH_VALUES_MAX;
     const request = {
       success: [
-        getOp(prefixRange(this.#keys.items), { limit, keysOnly: !hasValues, ...order }),
-        getOp(prefixRange(this.#keys.held), { keysOnly: true }),
+        getOp(prefixRange(this.#keys.itemPrefix), { limit, keysOnly: !hasValues, ...order }),
+        getOp(prefixRange(this.#keys.claimPrefix), { keysOnly: true }),
       ],
     };
     const { responses, header } = await retryTransient(scope, (options) =>
       this.#client.kv.txn(request, options),
     );
-    const [items, held] = responses.map(({ responseRange }) => responseRange);
+    const [items, claims] = responses.map(({ responseRange }) => responseRange);
     this.#count = items?.count ?? 0;
     return {
       items: items?.kvs ?? [],
       hasValues,
-      held: new Set(held?.kvs.map(({ key }) => keyToString(key))),
+      claims: new Set(claims?.kvs.map(({ key }) => keyToString(key))),
       revision: header?.revision ?? 0,
     };
   }

@@ -18,49 +18,49 @@ const NUMBER_DIGITS = 16;
 const NANOSECONDS_PER_MS = 1_000_000;
 
 export class QueueKeys {
-  readonly items: Uint8Array;
-  readonly held: Uint8Array;
-  readonly #metadata: Uint8Array;
+  readonly itemPrefix: Uint8Array;
+  readonly claimPrefix: Uint8Array;
+  readonly #metadataPrefix: Uint8Array;
 
   constructor(name: Bytes) {
-    this.items = queuePrefix(name);
-    this.#metadata = joinKey("__", this.items);
-    this.held = joinKey(this.#metadata, "held/");
+    this.itemPrefix = queuePrefix(name);
+    this.#metadataPrefix = joinKey("__", this.itemPrefix);
+    this.claimPrefix = joinKey(this.#metadataPrefix, "held/");
   }
 
   /** A new key for an item without a priority. */
-  newItem(): Uint8Array {
+  newItemKey(): Uint8Array {
     const fraction = String(randomInt(NANOSECONDS_PER_MS)).padStart(6, "0");
-    return joinKey(this.items, `${Date.now()}${fraction}`);
+    return joinKey(this.itemPrefix, `${Date.now()}${fraction}`);
   }
 
-  ofPriority(priority: number): Uint8Array {
-    return joinKey(this.items, `${digits(priority, PRIORITY_DIGITS)}/`);
+  priorityPrefix(priority: number): Uint8Array {
+    return joinKey(this.itemPrefix, `${zeroPad(priority, PRIORITY_DIGITS)}/`);
   }
 
-  numbered(priority: number, number: bigint): Uint8Array {
-    return joinKey(this.ofPriority(priority), digits(number, NUMBER_DIGITS));
+  priorityItemKey(priority: number, number: bigint): Uint8Array {
+    return joinKey(this.priorityPrefix(priority), zeroPad(number, NUMBER_DIGITS));
   }
 
   /** The key that is written with each new item of a priority, so that sequence numbers are unique. */
-  counter(priority: number): Uint8Array {
-    return joinKey(this.#metadata, digits(priority, PRIORITY_DIGITS));
+  counterKey(priority: number): Uint8Array {
+    return joinKey(this.#metadataPrefix, zeroPad(priority, PRIORITY_DIGITS));
   }
 
   /** The claim key, which exists while a consumer processes the item. */
-  holderOf(item: Uint8Array): Uint8Array {
-    return joinKey(this.held, item.subarray(this.items.length));
+  claimKey(item: Uint8Array): Uint8Array {
+    return joinKey(this.claimPrefix, item.subarray(this.itemPrefix.length));
   }
 
   newIdempotencyKey(): Uint8Array {
-    return joinKey(this.#metadata, `done/${randomUUID()}`);
+    return joinKey(this.#metadataPrefix, `done/${randomUUID()}`);
   }
 
   hasPriority(item: Uint8Array): boolean {
-    return /^\d{5}\/\d+$/.test(keyToString(item.subarray(this.items.length)));
+    return /^\d{5}\/\d+$/.test(keyToString(item.subarray(this.itemPrefix.length)));
   }
 }
 
-function digits(value: number | bigint, length: number): string {
+function zeroPad(value: number | bigint, length: number): string {
   return String(value).padStart(length, "0");
 }

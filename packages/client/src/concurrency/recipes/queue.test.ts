@@ -17,19 +17,19 @@ async function openQueue(t: TestContext, first?: Partial<rpc.KeyValue>) {
   let item = first;
   const idempotencyKeys = new Map<string, rpc.KeyValue>();
   const applied: rpc.TxnRequest[] = [];
-  const found = (...kvs: rpc.KeyValue[]): rpc.ResponseOp =>
+  const rangeOp = (...kvs: rpc.KeyValue[]): rpc.ResponseOp =>
     rpc.ResponseOp.create({ responseRange: rpc.RangeResponse.create({ kvs }) });
   const txn = (request: rpc.TxnRequest): rpc.TxnResponse => {
     const [change] = request.success;
     idempotencyKeys.delete(toText(change?.requestDeleteRange?.key));
     if (change?.requestPut === undefined) {
       const items = item === undefined ? [] : [rpc.KeyValue.create(item)];
-      return rpc.TxnResponse.create({ succeeded: true, responses: [found(...items), found()] });
+      return rpc.TxnResponse.create({ succeeded: true, responses: [rangeOp(...items), rangeOp()] });
     }
     const { key, value } = change.requestPut;
     const idempotencyKey = idempotencyKeys.get(toText(key));
     if (idempotencyKey !== undefined) {
-      return rpc.TxnResponse.create({ responses: [found(idempotencyKey)] });
+      return rpc.TxnResponse.create({ responses: [rangeOp(idempotencyKey)] });
     }
     idempotencyKeys.set(toText(key), rpc.KeyValue.create({ key, value }));
     if (applied.push(request) === 1) throw toStatus({ code: 14, message: "connection lost" });

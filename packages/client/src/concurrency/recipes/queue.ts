@@ -62,10 +62,10 @@ export class Queue {
    * it is unknown whether the item was added. The default timeout is the client's; with 0, the call retries
    * until the outcome is known.
    */
-  async add(value: Bytes, { priority, ...limits }: AddOptions = {}): Promise<Uint8Array> {
+  async add(value: Bytes, { priority, ...waitOptions }: AddOptions = {}): Promise<Uint8Array> {
     checkPriority(priority);
-    const timeoutMs = limits.timeoutMs ?? this.#session.client.commandTimeoutMs;
-    return inSession(this.#session, { ...limits, timeoutMs }, (scope) =>
+    const timeoutMs = waitOptions.timeoutMs ?? this.#session.client.commandTimeoutMs;
+    return withSessionScope(this.#session, { ...waitOptions, timeoutMs }, (scope) =>
       enqueue(this.#session, this.#keys, { value, priority }, scope),
     );
   }
@@ -75,12 +75,12 @@ export class Queue {
    * whose removal is in flight is still returned.
    */
   take(options: WaitOptions = {}): Promise<KeyValue> {
-    return this.#next((item) => this.#remove(item), options);
+    return this.#waitAndClaim((item) => this.#remove(item), options);
   }
 
   /** Like `take`, but resolves to undefined when there is no item. */
   tryTake(options: WaitOptions = {}): Promise<KeyValue | undefined> {
-    return this.#nextNow((item) => this.#remove(item), options);
+    return this.#tryClaim((item) => this.#remove(item), options);
   }
 
   /**
@@ -89,20 +89,20 @@ export class Queue {
    * the session has expired.
    */
   async process(work: Work, options: WaitOptions = {}): Promise<void> {
-    const held = await this.#next((item) => this.#hold(item), options);
+    const held = await this.#waitAndClaim((item) => this.#hold(item), options);
     await held.finish(work);
   }
 
   /** Like `process`, but resolves to false when there is no item. */
   async tryProcess(work: Work, options: WaitOptions = {}): Promise<boolean> {
-    const held = await this.#nextNow((item) => this.#hold(item), options);
+    const held = await this.#tryClaim((item) => this.#hold(item), options);
     await held?.finish(work);
     return held !== undefined;
   }
 
   /** Local callers are serialized, because they would all compete for the same item. */
-  #next<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed> {
-    return inSession(this.#session, options, (scope) =>
+  #waitAndClaim<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed> {
+    return withSessionScope(this.#session, options, (scope) =>
       this.#mutex.run(scope, async () => {
         for (;;) {
           const { claimed, revision } = await this.#claim(claim, scope);
@@ -118,13 +118,13 @@ export class Queue {
     const startRevision = revision + 1;
     const { NODELETE, NOPUT } = WatchCreateRequest_FilterType;
     return [
-      { ...prefixRange(this.#keys.items), startRevision, filters: [NODELETE] },
-      { ...prefixRange(this.#keys.held), startRevision, filters: [NOPUT] },
+      { ...prefixRange(this.#keys.itemPrefix), startRevision, filters: [NODELETE] },
+      { ...prefixRange(this.#keys.claimPrefix), startRevision, filters: [NOPUT] },
     ];
   }
 
-  #nextNow<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed | undefined> {
-    return inSession(this.#session, options, async (scope) => {
+  #tryClaim<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed | undefined> {
+    return withSessionScope(this.#session, options, async (scope) => {
       return (await this.#claim(claim, scope)).claimed;
     });
   }
@@ -147,7 +147,7 @@ export class Queue {
   async #remove(item: KeyValue): Promise<KeyValue | undefined> {
     const idempotencyKey = new IdempotencyKey(this.#session, this.#keys.newIdempotencyKey());
     const removal = {
-      compare: [isUnchanged(item), keyMissing(this.#keys.holderOf(item.key))],
+      compare: [unchangedGuard(item), keyMissing(this.#keys.claimKey(item.key))],
       success: [deleteOp(item.key)],
     };
     const isClaimed = await idempotencyKey.applyOnce(
@@ -191,18 +191,18 @@ class ClaimedItem {
     keys: QueueKeys,
     item: KeyValue,
   ): Promise<ClaimedItem | undefined> {
-    const idempotencyKey = new IdempotencyKey(session, keys.holderOf(item.key));
+    const idempotencyKey = new IdempotencyKey(session, keys.claimKey(item.key));
     const scope = new CallScope(undefined, session.signal);
-    const isClaimed = await idempotencyKey.applyOnce({ compare: [isUnchanged(item)] }, scope);
+    const isClaimed = await idempotencyKey.applyOnce({ compare: [unchangedGuard(item)] }, scope);
     return isClaimed ? new ClaimedItem(session, item, idempotencyKey) : undefined;
   }
 
   /** Runs `work` and then removes the item. If `work` fails, the item is released to other consumers. */
   async finish(work: Work): Promise<void> {
-    const removal = { compare: [isUnchanged(this.#item)], success: [deleteOp(this.#item.key)] };
+    const removal = { compare: [unchangedGuard(this.#item)], success: [deleteOp(this.#item.key)] };
     try {
       await work(this.#item, this.#session.signal);
-      await inSession(this.#session, {}, (scope) =>
+      await withSessionScope(this.#session, {}, (scope) =>
         retryTransient(scope, (options) => this.#session.client.kv.txn(removal, options)),
       );
     } finally {
@@ -215,7 +215,7 @@ class ClaimedItem {
  * Runs `work` in a scope with the caller's timeout and signal that also aborts when the session expires. Throws
  * `sessionExpired` in that case.
  */
-async function inSession<Result>(
+async function withSessionScope<Result>(
   session: Session,
   { timeoutMs, signal }: WaitOptions,
   work: (scope: CallScope) => Promise<Result>,
@@ -231,7 +231,7 @@ async function inSession<Result>(
 }
 
 /** A condition that holds while the key has been neither deleted nor modified since it was read. */
-function isUnchanged({ key, modRevision }: KeyValue): Compare {
+function unchangedGuard({ key, modRevision }: KeyValue): Compare {
   return compare(key, "modRevision", "=", modRevision);
 }
 
@@ -252,8 +252,8 @@ async function enqueue(
     scope.throwIfDone();
     const slot: Slot =
       priority === undefined
-        ? { key: keys.newItem(), compare: [], success: [] }
-        : await nextNumber(session.client, keys, priority, scope);
+        ? { key: keys.newItemKey(), compare: [], success: [] }
+        : await nextPrioritySlot(session.client, keys, priority, scope);
     const request = {
       compare: [keyMissing(slot.key), ...slot.compare],
       success: [putOp(slot.key, value), ...slot.success],
@@ -267,13 +267,13 @@ async function enqueue(
 }
 
 /** Returns the slot after the highest existing sequence number. */
-async function nextNumber(
+async function nextPrioritySlot(
   client: KeyspaceClient,
   keys: QueueKeys,
   priority: number,
   scope: CallScope,
 ): Promise<Slot> {
-  const prefix = keys.ofPriority(priority);
+  const prefix = keys.priorityPrefix(priority);
   const last = {
     ...keyRange(joinKey(prefix, "0"), joinKey(prefix, ":")), // ":" follows "9".
     sortOrder: RangeRequest_SortOrder.DESCEND,
@@ -282,9 +282,9 @@ async function nextNumber(
   };
   const { kvs, header } = await retryTransient(scope, (options) => client.kv.range(last, options));
   const number = /^\d+/.exec(toText(kvs[0]?.key.subarray(prefix.length)))?.[0];
-  const counter = keys.counter(priority);
+  const counter = keys.counterKey(priority);
   return {
-    key: keys.numbered(priority, number === undefined ? 0n : BigInt(number) + 1n),
+    key: keys.priorityItemKey(priority, number === undefined ? 0n : BigInt(number) + 1n),
     compare: [compare(counter, "modRevision", "<", (header?.revision ?? 0) + 1)],
     success: [putOp(counter, "")],
   };

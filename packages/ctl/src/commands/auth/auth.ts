@@ -5,13 +5,13 @@ import { badArguments } from "../shared/arguments.ts";
 
 const ROOT = "root";
 
-function noArguments(args: readonly string[], command: string): void {
+function rejectArguments(args: readonly string[], command: string): void {
   if (args.length === 0) return;
   throw badArguments(`auth ${command} command does not accept any arguments`);
 }
 
 export const authStatus: Command = async ({ args, session }) => {
-  noArguments(args, "status");
+  rejectArguments(args, "status");
   const { client, call } = await session();
   const response = await call((options) => client.call(Auth.authStatus, {}, options));
   return { kind: "authStatus", response };
@@ -29,18 +29,18 @@ async function enable(client: Client, options: CallOptions): Promise<void> {
   }
 }
 
-export const authEnable: Command = async ({ args, host, session }) => {
-  noArguments(args, "enable");
+export const authEnable: Command = async ({ args, io, session }) => {
+  rejectArguments(args, "enable");
   const { client, call } = await session();
   await call((options) => enable(client, options));
-  host.out("Authentication Enabled\n");
+  io.out("Authentication Enabled\n");
   return undefined;
 };
 
-export const authDisable: Command = async ({ args, host, session }) => {
-  noArguments(args, "disable");
+export const authDisable: Command = async ({ args, io, session }) => {
+  rejectArguments(args, "disable");
   const { client, call } = await session();
   await call((options) => client.call(Auth.authDisable, {}, options));
-  host.out("Authentication Disabled\n");
+  io.out("Authentication Disabled\n");
   return undefined;
 };

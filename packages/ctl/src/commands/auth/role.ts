@@ -2,31 +2,31 @@ import { Auth, Permission, Permission_Type } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { fromBytes } from "../../go/byte-string.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { fromKey, type KeyRange, oneKey, rangeOf, withPrefix } from "../../input/key-range.ts";
+import { fromKeyRange, type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-function roleName(args: readonly string[], command: string): string {
+function parseRoleName(args: readonly string[], command: string): string {
   const [role] = args;
   if (role !== undefined && args.length === 1) return role;
   throw badArguments(`role ${command} command requires role name as its argument`);
 }
 
 export const roleAdd: Command = async ({ args, session }) => {
-  const name = roleName(args, "add");
+  const name = parseRoleName(args, "add");
   const { client, call } = await session();
   const response = await call((options) => client.call(Auth.roleAdd, { name }, options));
   return { kind: "authChange", text: `Role ${name} created`, response };
 };
 
 export const roleDelete: Command = async ({ args, session }) => {
-  const role = roleName(args, "delete");
+  const role = parseRoleName(args, "delete");
   const { client, call } = await session();
   const response = await call((options) => client.call(Auth.roleDelete, { role }, options));
   return { kind: "authChange", text: `Role ${role} deleted`, response };
 };
 
 export const roleGet: Command = async ({ args, session }) => {
-  const role = roleName(args, "get");
+  const role = parseRoleName(args, "get");
   const { client, call } = await session();
   const response = await call((options) => client.call(Auth.roleGet, { role }, options));
   return { kind: "roleGet", role, response };
@@ -42,17 +42,17 @@ export const roleList: Command = async ({ args, session }) => {
 const CONFLICTING_FLAGS = "--from-key and --prefix flags are mutually exclusive";
 
 /** An empty key without a range is sent as a zero byte, because a permission cannot have an empty key. */
-function permissionRange([key = "", end]: readonly string[], flags: FlagValues): KeyRange {
+function parsePermissionRange([key = "", end]: readonly string[], flags: FlagValues): KeyRange {
   const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
   if (prefix && from && (end === undefined || key === "")) throw badArguments(CONFLICTING_FLAGS);
-  if (key === "") return prefix || from ? fromKey("") : oneKey("\0");
+  if (key === "") return prefix || from ? fromKeyRange("") : singleKeyRange("\0");
   if (end !== undefined) {
     if (prefix) throw badArguments("unexpected endkey argument with --prefix flag");
     if (from) throw badArguments("unexpected endkey argument with --from-key flag");
-    return rangeOf(key, end);
+    return rangeBetween(key, end);
   }
-  if (prefix) return withPrefix(key);
-  return from ? fromKey(key) : oneKey(key);
+  if (prefix) return prefixRange(key);
+  return from ? fromKeyRange(key) : singleKeyRange(key);
 }
 
 export const roleGrantPermission: Command = async ({ args, flags, session }) => {
@@ -65,7 +65,7 @@ export const roleGrantPermission: Command = async ({ args, flags, session }) => 
   const types: Readonly<Record<string, number>> = Permission_Type;
   const permType = types[typeName.toUpperCase()];
   if (permType === undefined) throw badArguments(`invalid permission type: ${typeName}`);
-  const perm = Permission.create({ permType, ...permissionRange(keys, flags) });
+  const perm = Permission.create({ permType, ...parsePermissionRange(keys, flags) });
   const { client, call } = await session();
   const response = await call((options) =>
     client.call(Auth.roleGrantPermission, { name, perm }, options),
@@ -73,7 +73,7 @@ export const roleGrantPermission: Command = async ({ args, flags, session }) => 
   return { kind: "authChange", text: `Role ${name} updated`, response };
 };
 
-function revokedText(role: string, key: string, rangeEnd: Uint8Array): string {
+function formatRevoked(role: string, key: string, rangeEnd: Uint8Array): string {
   const end = fromBytes(rangeEnd);
   if (end === "") return `Permission of key ${key} is revoked from role ${role}`;
   const range = end === "\0" ? `[${key}, <open ended>` : `[${key}, ${end})`;
@@ -87,10 +87,10 @@ export const roleRevokePermission: Command = async ({ args, flags, session }) =>
       "role revoke-permission command requires role name and key [endkey] as its argument",
     );
   }
-  const range = permissionRange([key, ...more], flags);
+  const range = parsePermissionRange([key, ...more], flags);
   const { client, call } = await session();
   const response = await call((options) =>
     client.call(Auth.roleRevokePermission, { role, ...range }, options),
   );
-  return { kind: "authChange", text: revokedText(role, key, range.rangeEnd), response };
+  return { kind: "authChange", text: formatRevoked(role, key, range.rangeEnd), response };
 };

@@ -1,25 +1,25 @@
 import { Auth, UserAddOptions } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import type { Host } from "../../host/host.ts";
+import type { Io } from "../../host/host.ts";
 import { StdinLines } from "../../host/stdin-lines.ts";
 import { promptPasswords } from "../../connection/password.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-function userName(args: readonly string[], command: string): string {
+function parseUserName(args: readonly string[], command: string): string {
   const [name] = args;
   if (name !== undefined && args.length === 1) return name;
   throw badArguments(`user ${command} command requires user name as its argument`);
 }
 
 /** Prompts twice for a user's new password. With `--interactive=false`, reads the first word of stdin instead. */
-async function newPassword(host: Host, flags: FlagValues, name: string): Promise<string> {
+async function readNewPassword(io: Io, flags: FlagValues, name: string): Promise<string> {
   if (!flags.bool("interactive")) {
-    const line = await new StdinLines(host.stdin).nextOrRest();
+    const line = await new StdinLines(io.stdin).readLineOrRemainder();
     return line.trim().split(/\s/)[0] ?? "";
   }
   const prompts = [`Password of ${name}: `, `Type password of ${name} again for confirmation: `];
-  const [password = "", confirmation] = await promptPasswords(host, prompts);
+  const [password = "", confirmation] = await promptPasswords(io, prompts);
   if (password === "") throw badArguments("empty password");
   if (password !== confirmation) throw badArguments("given passwords are different");
   return password;
@@ -30,37 +30,37 @@ interface NewUser {
   readonly password: string;
 }
 
-async function newUser(host: Host, flags: FlagValues, argument: string): Promise<NewUser> {
+async function readNewUser(io: Io, flags: FlagValues, argument: string): Promise<NewUser> {
   if (flags.bool("no-password")) return { name: argument, password: "" };
   const given = flags.string("new-user-password");
   if (given !== "") return { name: argument, password: given };
   const colon = argument.indexOf(":");
-  if (colon < 0) return { name: argument, password: await newPassword(host, flags, argument) };
+  if (colon < 0) return { name: argument, password: await readNewPassword(io, flags, argument) };
   if (colon === 0) throw badArguments("empty user name is not allowed");
   return { name: argument.slice(0, colon), password: argument.slice(colon + 1) };
 }
 
-export const userAdd: Command = async ({ args, flags, host, session }) => {
-  const user = await newUser(host, flags, userName(args, "add"));
+export const userAdd: Command = async ({ args, flags, io, session }) => {
+  const user = await readNewUser(io, flags, parseUserName(args, "add"));
   const options = UserAddOptions.create({ noPassword: flags.bool("no-password") });
   const { client, call } = await session();
-  const response = await call((limits) => client.call(Auth.userAdd, { ...user, options }, limits));
+  const response = await call((callOptions) => client.call(Auth.userAdd, { ...user, options }, callOptions));
   return { kind: "authChange", text: `User ${user.name} created`, response };
 };
 
 export const userDelete: Command = async ({ args, session }) => {
-  const name = userName(args, "delete");
+  const name = parseUserName(args, "delete");
   const { client, call } = await session();
   const response = await call((options) => client.call(Auth.userDelete, { name }, options));
   return { kind: "authChange", text: `User ${name} deleted`, response };
 };
 
-export const userGet: Command = async ({ args, flags, host, session, print }) => {
-  const name = userName(args, "get");
+export const userGet: Command = async ({ args, flags, io, session, print }) => {
+  const name = parseUserName(args, "get");
   const { client, call, printer } = await session();
   const response = await call((options) => client.call(Auth.userGet, { name }, options));
   if (!flags.bool("detail")) return { kind: "userGet", name, response };
-  const printText = (text: string): void => (printer.isPlain === true ? undefined : host.out(text));
+  const printText = (text: string): void => (printer.isStructured === true ? undefined : io.out(text));
   printText(`User: ${name}\n`);
   for (const role of response.roles) {
     const permissions = await call((options) => client.call(Auth.roleGet, { role }, options));
@@ -77,9 +77,9 @@ export const userList: Command = async ({ args, session }) => {
   return { kind: "userList", response };
 };
 
-export const userPasswd: Command = async ({ args, flags, host, session }) => {
-  const name = userName(args, "passwd");
-  const password = await newPassword(host, flags, name);
+export const userPasswd: Command = async ({ args, flags, io, session }) => {
+  const name = parseUserName(args, "passwd");
+  const password = await readNewPassword(io, flags, name);
   const { client, call } = await session();
   const response = await call((options) =>
     client.call(Auth.userChangePassword, { name, password }, options),
@@ -87,14 +87,14 @@ export const userPasswd: Command = async ({ args, flags, host, session }) => {
   return { kind: "authChange", text: "Password updated", response };
 };
 
-function userAndRole(args: readonly string[], command: string): [string, string] {
+function parseUserAndRole(args: readonly string[], command: string): [string, string] {
   const [user, role] = args;
   if (user !== undefined && role !== undefined && args.length === 2) return [user, role];
   throw badArguments(`user ${command} requires user name and role name as its argument`);
 }
 
 export const userGrantRole: Command = async ({ args, session }) => {
-  const [user, role] = userAndRole(args, "grant command");
+  const [user, role] = parseUserAndRole(args, "grant command");
   const { client, call } = await session();
   const response = await call((options) =>
     client.call(Auth.userGrantRole, { user, role }, options),
@@ -103,7 +103,7 @@ export const userGrantRole: Command = async ({ args, session }) => {
 };
 
 export const userRevokeRole: Command = async ({ args, session }) => {
-  const [name, role] = userAndRole(args, "revoke-role");
+  const [name, role] = parseUserAndRole(args, "revoke-role");
   const { client, call } = await session();
   const response = await call((options) =>
     client.call(Auth.userRevokeRole, { name, role }, options),

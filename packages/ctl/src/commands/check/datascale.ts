@@ -6,13 +6,13 @@ import { parseMetrics, readPage } from "../../diagnosis/member-http.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { MILLISECOND } from "../../go/duration.ts";
 import { openSpinner } from "../../host/progress.ts";
-import { onInterruption } from "../../host/signals.ts";
+import { trapSignals } from "../../host/signals.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import {
   compactAt,
   defragmentAll,
   deleteKeys,
-  loadModel,
+  parseLoadModel,
   requireEmptyPrefix,
   printErrors,
 } from "./workload.ts";
@@ -39,19 +39,19 @@ async function readMemoryUsage(context: CommandContext, when: "before" | "after"
   });
   const bytes = valueOf(parseMetrics(page))?.value(MEMORY_METRIC);
   if (bytes) return bytes;
-  if ("missing" in page) context.host.out(`${page.missing}\n`);
-  context.host.out(`FAIL: Could not read ${MEMORY_METRIC} ${when} the put operations.\n`);
+  if ("missing" in page) context.io.out(`${page.missing}\n`);
+  context.io.out(`FAIL: Could not read ${MEMORY_METRIC} ${when} the put operations.\n`);
   throw new SilentExit(ExitCode.error);
 }
 
-async function fill(
-  { host, session }: CommandContext,
+async function writeDataSet(
+  { io, session }: CommandContext,
   prefix: string,
   model: { readonly pairs: number; readonly clients: number },
 ): Promise<LoadStats> {
   const { client, createExtraClient } = await session();
-  const interruption = onInterruption();
-  const spinner = await openSpinner(host, `writing ${model.pairs} pairs`);
+  const interruption = trapSignals();
+  const spinner = await openSpinner(io, `writing ${model.pairs} pairs`);
   try {
     return await runWriteLoad({
       clients: [client, ...Array.from({ length: model.clients - 1 }, () => createExtraClient())],
@@ -69,22 +69,22 @@ async function fill(
 }
 
 export const checkDatascale: Command = async (context) => {
-  const { flags, host, path, session } = context;
-  const model = MODELS[loadModel(flags.string("load"))];
+  const { flags, io, path, session } = context;
+  const model = MODELS[parseLoadModel(flags.string("load"))];
   const prefix = flags.string("prefix");
   const { client, checkWritable } = await session();
   await checkWritable();
   await requireEmptyPrefix(client, prefix, `${path[0].name} del --prefix ${prefix}`);
   const before = await readMemoryUsage(context, "before");
   const size = `${KEY_BYTES + VALUE_BYTES} bytes per key-value, ${model.clients} concurrent clients`;
-  host.out(`Start data scale check for work load [${model.pairs} key-value pairs, ${size}].\n`);
-  const { errors } = await fill(context, prefix, model);
+  io.out(`Start data scale check for work load [${model.pairs} key-value pairs, ${size}].\n`);
+  const { errors } = await writeDataSet(context, prefix, model);
   const after = await readMemoryUsage(context, "after");
   const revision = await deleteKeys(client, prefix);
   if (flags.bool("auto-compact")) await compactAt(context, client, revision);
   if (flags.bool("auto-defrag")) await defragmentAll(context, client);
   if (printErrors(context, errors)) throw new SilentExit(ExitCode.error);
   const used = ((after - before) / MEGABYTE).toFixed(2);
-  host.out(`PASS: Approximate system memory used : ${used} MB.\n`);
+  io.out(`PASS: Approximate system memory used : ${used} MB.\n`);
   return undefined;
 };

@@ -2,15 +2,15 @@
 import type { Client } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
-import { errorText } from "../../error-text.ts";
+import { formatError } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { openSpinner } from "../../host/progress.ts";
-import { onInterruption } from "../../host/signals.ts";
+import { trapSignals } from "../../host/signals.ts";
 import {
   compactAt,
   defragmentAll,
   deleteKeys,
-  loadModel,
+  parseLoadModel,
   requireEmptyPrefix,
   printErrors,
 } from "./workload.ts";
@@ -42,8 +42,8 @@ async function cleanUp(context: CommandContext, client: Client): Promise<void> {
   try {
     revision = await deleteKeys(client, context.flags.string("prefix"));
   } catch (error) {
-    const text = errorText(error);
-    context.host.out(`FAIL: Cleanup failed during key deletion: ERROR(${text})\n`);
+    const text = formatError(error);
+    context.io.out(`FAIL: Cleanup failed during key deletion: ERROR(${text})\n`);
     return;
   }
   if (context.flags.bool("auto-compact")) await compactAt(context, client, revision);
@@ -51,12 +51,12 @@ async function cleanUp(context: CommandContext, client: Client): Promise<void> {
 
 /** Prints the results. Returns true if all of them pass. */
 function printResults(context: CommandContext, stats: LoadStats, perSecond: number): boolean {
-  const { host } = context;
+  const { io } = context;
   const { writesPerSecond, slowest, stddev, errors } = stats;
-  const failed = printErrors(context, errors);
+  const hasErrors = printErrors(context, errors);
   const rate = `${Math.trunc(writesPerSecond) + 1} writes/s`;
   const throughputPassed = writesPerSecond / perSecond > THROUGHPUT_MIN;
-  host.out(
+  io.out(
     throughputPassed ? `PASS: Throughput is ${rate}\n` : `FAIL: Throughput too low: ${rate}\n`,
   );
   const [slowestText, stddevText] = [
@@ -64,26 +64,26 @@ function printResults(context: CommandContext, stats: LoadStats, perSecond: numb
     `${stddev.toFixed(DECIMALS)}s`,
   ];
   const latencyPassed = slowest <= SLOWEST_MAX;
-  host.out(
+  io.out(
     latencyPassed
       ? `PASS: Slowest request took ${slowestText}\n`
       : `Slowest request took too long: ${slowestText}\n`,
   );
   const stddevPassed = !(stddev > STDDEV_MAX);
-  host.out(stddevPassed ? `PASS: Stddev is ${stddevText}\n` : `Stddev too high: ${stddevText}\n`);
-  return !failed && throughputPassed && latencyPassed && stddevPassed;
+  io.out(stddevPassed ? `PASS: Stddev is ${stddevText}\n` : `Stddev too high: ${stddevText}\n`);
+  return !hasErrors && throughputPassed && latencyPassed && stddevPassed;
 }
 
 export const checkPerf: Command = async (context) => {
-  const { flags, host, path, session } = context;
-  const model = MODELS[loadModel(flags.string("load"))];
+  const { flags, io, path, session } = context;
+  const model = MODELS[parseLoadModel(flags.string("load"))];
   const prefix = flags.string("prefix");
   const { client, createExtraClient, checkWritable } = await session();
   await checkWritable();
   await requireEmptyPrefix(client, prefix, `'${path[0].name} del --prefix ${prefix}'`);
   const clients = [client, ...Array.from({ length: model.clients - 1 }, () => createExtraClient())];
-  const interruption = onInterruption();
-  const spinner = await openSpinner(host, `writing for ${DURATION_SECONDS} s`);
+  const interruption = trapSignals();
+  const spinner = await openSpinner(io, `writing for ${DURATION_SECONDS} s`);
   let stats: LoadStats;
   try {
     stats = await runWriteLoad({
@@ -103,7 +103,7 @@ export const checkPerf: Command = async (context) => {
   await cleanUp(context, client);
   if (flags.bool("auto-defrag")) await defragmentAll(context, client);
   const passed = printResults(context, stats, model.perSecond);
-  host.out(passed ? "PASS\n" : "FAIL\n");
+  io.out(passed ? "PASS\n" : "FAIL\n");
   if (!passed) throw new SilentExit(ExitCode.error);
   return undefined;
 };

@@ -4,7 +4,7 @@ import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { quote } from "../../go/quote.ts";
-import { withPrefix } from "../../input/key-range.ts";
+import { prefixRange } from "../../input/key-range.ts";
 
 export type LoadModel = "s" | "m" | "l" | "xl";
 
@@ -21,7 +21,7 @@ const MODELS: Readonly<Record<string, LoadModel>> = {
 
 const CLEANUP_TIMEOUT_MS = 30_000;
 
-export function loadModel(name: string): LoadModel {
+export function parseLoadModel(name: string): LoadModel {
   const model = Object.hasOwn(MODELS, name) ? MODELS[name] : undefined;
   if (model !== undefined) return model;
   throw new CtlError(ExitCode.badFeature, `unknown load option ${name}`);
@@ -36,7 +36,7 @@ export async function requireEmptyPrefix(
   prefix: string,
   command: string,
 ): Promise<void> {
-  const request = RangeRequest.create({ ...withPrefix(prefix), limit: 1 });
+  const request = RangeRequest.create({ ...prefixRange(prefix), limit: 1 });
   const { kvs } = await client.kv.range(request);
   if (kvs.length === 0) return;
   const text = `prefix ${quote(prefix)} has keys. Delete with ${command} first`;
@@ -45,39 +45,39 @@ export async function requireEmptyPrefix(
 
 export function deleteKeys(client: Client, prefix: string): Promise<number> {
   return client.kv
-    .deleteRange(DeleteRangeRequest.create(withPrefix(prefix)), { timeoutMs: CLEANUP_TIMEOUT_MS })
+    .deleteRange(DeleteRangeRequest.create(prefixRange(prefix)), { timeoutMs: CLEANUP_TIMEOUT_MS })
     .then(({ header }) => header?.revision ?? 0);
 }
 
 export async function compactAt(
-  { host }: CommandContext,
+  { io }: CommandContext,
   client: Client,
   revision: number,
 ): Promise<void> {
-  host.out(`Compacting with revision ${revision}\n`);
+  io.out(`Compacting with revision ${revision}\n`);
   const request = CompactionRequest.create({ revision, physical: true });
   await client.kv.compact(request, { timeoutMs: CLEANUP_TIMEOUT_MS });
-  host.out(`Compacted with revision ${revision}\n`);
+  io.out(`Compacted with revision ${revision}\n`);
 }
 
 export async function defragmentAll(
-  { host, session }: CommandContext,
+  { io, session }: CommandContext,
   client: Client,
 ): Promise<void> {
   for (const endpoint of (await session()).endpoints) {
-    host.out(`Defragmenting ${quote(endpoint)}\n`);
+    io.out(`Defragmenting ${quote(endpoint)}\n`);
     await client.maintenance.defragment(endpoint, { timeoutMs: CLEANUP_TIMEOUT_MS });
-    host.out(`Defragmented ${quote(endpoint)}\n`);
+    io.out(`Defragmented ${quote(endpoint)}\n`);
   }
 }
 
 /** Prints each error with its count. Returns true when there are any. */
 export function printErrors(
-  { host }: CommandContext,
+  { io }: CommandContext,
   errors: ReadonlyMap<string, number>,
 ): boolean {
   if (errors.size === 0) return false;
-  host.out("FAIL: too many errors\n");
-  for (const [text, count] of errors) host.out(`FAIL: ERROR(${text}) -> ${count}\n`);
+  io.out("FAIL: too many errors\n");
+  for (const [text, count] of errors) io.out(`FAIL: ERROR(${text}) -> ${count}\n`);
   return true;
 }

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Client } from "@kvorum/client";
-import { onInterruption } from "../../host/signals.ts";
+import { trapSignals } from "../../host/signals.ts";
 import { runWriteLoad } from "./write-load.ts";
 
 test("many waiting clients do not trigger a Node warning", async (t) => {
   const warnings: Error[] = [];
   const onWarning = (warning: Error): void => void warnings.push(warning);
   process.on("warning", onWarning);
-  const interruption = onInterruption();
+  const interruption = trapSignals();
   t.after(() => {
     process.off("warning", onWarning);
     interruption.release();

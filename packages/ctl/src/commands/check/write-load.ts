@@ -3,7 +3,7 @@ import { setMaxListeners } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { PutRequest } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
-import { errorText } from "../../error-text.ts";
+import { formatError } from "../../error-text.ts";
 import { toBytes } from "../../go/byte-string.ts";
 
 export interface WriteLoad {
@@ -39,7 +39,7 @@ class LoadRun {
   readonly #load: WriteLoad;
   readonly #value: Uint8Array;
   readonly #prefix: Uint8Array;
-  readonly #start = performance.now();
+  readonly #startMs = performance.now();
   readonly #latencies: number[] = [];
   readonly #errors = new Map<string, number>();
   #started = 0;
@@ -52,23 +52,23 @@ class LoadRun {
   }
 
   async run(): Promise<LoadStats> {
-    await Promise.all(this.#load.clients.map((client) => this.#work(client)));
-    return this.#stats((performance.now() - this.#start) / MS_PER_SECOND);
+    await Promise.all(this.#load.clients.map((client) => this.#runClient(client)));
+    return this.#stats((performance.now() - this.#startMs) / MS_PER_SECOND);
   }
 
-  async #work(client: Client): Promise<void> {
+  async #runClient(client: Client): Promise<void> {
     while (await this.#waitForNextWrite()) await this.#write(client);
   }
 
   /** Waits until the next write is due. Resolves to false when the load is over. */
   async #waitForNextWrite(): Promise<boolean> {
     const { count = Infinity, perSecond = Infinity, durationMs = Infinity, signal } = this.#load;
-    const number = this.#started++;
-    const due = (number / perSecond) * MS_PER_SECOND;
-    if (number >= count || due >= durationMs || signal.aborted) return false;
-    const wait = due - (performance.now() - this.#start);
-    if (wait > 0) await pause(wait, undefined, { signal }).catch(() => undefined);
-    return !signal.aborted && performance.now() - this.#start < durationMs;
+    const index = this.#started++;
+    const dueMs = (index / perSecond) * MS_PER_SECOND;
+    if (index >= count || dueMs >= durationMs || signal.aborted) return false;
+    const waitMs = dueMs - (performance.now() - this.#startMs);
+    if (waitMs > 0) await pause(waitMs, undefined, { signal }).catch(() => undefined);
+    return !signal.aborted && performance.now() - this.#startMs < durationMs;
   }
 
   async #write(client: Client): Promise<void> {
@@ -80,18 +80,18 @@ class LoadRun {
       await client.kv.put(PutRequest.create({ key, value: this.#value }));
       this.#latencies.push((performance.now() - start) / MS_PER_SECOND);
     } catch (error) {
-      const text = errorText(error);
+      const text = formatError(error);
       this.#errors.set(text, (this.#errors.get(text) ?? 0) + 1);
     }
     this.#load.onWrite?.(++this.#done);
   }
 
-  #stats(total: number): LoadStats {
+  #stats(elapsedSeconds: number): LoadStats {
     const count = this.#latencies.length;
     const average = this.#latencies.reduce((sum, latency) => sum + latency, 0) / count;
     const squares = this.#latencies.reduce((sum, latency) => sum + (latency - average) ** 2, 0);
     return {
-      writesPerSecond: count / total,
+      writesPerSecond: count / elapsedSeconds,
       slowest: this.#latencies.reduce((max, latency) => Math.max(max, latency), 0),
       stddev: Math.sqrt(squares / count),
       errors: this.#errors,

@@ -8,7 +8,7 @@ import { CtlError, Explanation } from "../../ctl-error.ts";
 import type { Observation } from "../../diagnosis/observations.ts";
 import { sanitize } from "../../diagnosis/findings-text.ts";
 import { Prober } from "../../diagnosis/prober.ts";
-import { errorText } from "../../error-text.ts";
+import { formatError } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { parseUint64 } from "../../go/strconv.ts";
 import { hexId } from "../../printers/rows.ts";
@@ -27,8 +27,8 @@ export async function changeMember<T>(
 ): Promise<{ readonly id: bigint; readonly response: T }> {
   const parsed = parseUint64(argument, 16);
   if (parsed.error !== undefined) {
-    const invalidIdText = invalidIdMessage.replace("%s", () => parsed.error);
-    const id = await resolveMemberName(session, argument, invalidIdText);
+    const etcdctlMessage = invalidIdMessage.replace("%s", () => parsed.error);
+    const id = await resolveMemberName(session, argument, etcdctlMessage);
     return { id, response: await apply(id) };
   }
   try {
@@ -42,10 +42,10 @@ export async function changeMember<T>(
 async function resolveMemberName(
   session: Session,
   name: string,
-  invalidIdText: string,
+  etcdctlMessage: string,
 ): Promise<bigint> {
   const lookupError = (reason: string): CtlError =>
-    new CtlError(ExitCode.badArgs, invalidIdText, { cause: new Explanation(reason) });
+    new CtlError(ExitCode.badArgs, etcdctlMessage, { cause: new Explanation(reason) });
   const list = await listMembers(session);
   if ("missing" in list) throw lookupError(list.missing);
   const [member, ...others] = list.value.filter((each) => each.name === name);
@@ -63,15 +63,15 @@ async function resolveMemberName(
 
 /** Adds a hint to the error if the argument was parsed as an ID but matches a member's name. */
 async function addNameHint(session: Session, argument: string, error: unknown): Promise<unknown> {
-  const isUnknown =
+  const isNotFound =
     error instanceof EtcdError &&
     (error.is(EtcdErrors.memberNotFound) || error.is(EtcdErrors.badLeaderTransferee));
-  if (!isUnknown) return error;
+  if (!isNotFound) return error;
   const list = await listMembers(session);
   const named = "value" in list ? list.value.find(({ name }) => name === argument) : undefined;
   if (named === undefined) return error;
   const reason = `${argument}: no member has this ID (a hexadecimal argument is always treated as an ID); the member with this name has ID ${hexId(named.ID)}`;
-  return new CtlError(ExitCode.error, errorText(error), { cause: new Explanation(reason) });
+  return new CtlError(ExitCode.error, formatError(error), { cause: new Explanation(reason) });
 }
 
 function listMembers(session: Session): Promise<Observation<readonly Member[]>> {

@@ -1,7 +1,7 @@
 /** `member invite`: prints the command that starts a new member. */
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { awaitKvorumRpc } from "../shared/kvorum-rpc.ts";
+import { withUnsupportedMessage } from "../shared/kvorum-rpc.ts";
 
 const UNSUPPORTED_MESSAGE =
   "etcd does not support invitations: use member add; Kvorum supports them since 0.2.0";
@@ -9,20 +9,20 @@ const CERTIFICATES_HINT =
   "The responding member cannot sign certificates (see its --authority-key-file flag), so the new host needs its own: " +
   "replace each FILE with the path of the corresponding file.\n";
 
-export const memberInvite: Command = async ({ args, flags, host, session }) => {
+export const memberInvite: Command = async ({ args, flags, io, session }) => {
   if (args.length > 0) throw badArguments("member invite takes no arguments");
   const ttlSeconds = Math.ceil(flags.number("ttl") / 1e9);
   if (ttlSeconds < 1) throw badArguments("--ttl must be at least one second");
   const { client, call } = await session();
   const invitation = { name: flags.string("name"), ttlSeconds };
-  const { token, name, expires, neededFlags } = await awaitKvorumRpc(
+  const { token, name, expires, neededFlags } = await withUnsupportedMessage(
     call((options) => client.cluster.memberInvite(invitation, options)),
     UNSUPPORTED_MESSAGE,
   );
   const command = ["kvorum --join", token, ...neededFlags.map((flag) => `--${flag}=FILE`)].join(
     " ",
   );
-  if (neededFlags.length > 0) host.err(CERTIFICATES_HINT);
+  if (neededFlags.length > 0) io.err(CERTIFICATES_HINT);
   return {
     kind: "listing",
     lines: () => [command],

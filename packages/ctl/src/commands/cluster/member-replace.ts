@@ -11,7 +11,7 @@ import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import {
   type Replacement,
   findMembers,
-  nameOf,
+  displayName,
   replacementError,
 } from "./replacement/next-step.ts";
 import { planReplacement, planReport } from "./replacement/plan.ts";
@@ -54,7 +54,7 @@ function mayBeMissingVoter(members: readonly MemberInfo[]): boolean {
 }
 
 function unknownMemberError(members: readonly MemberInfo[], old: string): Error {
-  const names = members.map(nameOf).toSorted().join(", ");
+  const names = members.map(displayName).toSorted().join(", ");
   const hint = mayBeMissingVoter(members)
     ? "; to resume an interrupted replacement, pass the new member's address with --peer-urls"
     : "";
@@ -85,36 +85,36 @@ function resumeCommand({ old, name, peerUrls }: Replacement): string {
 }
 
 export const memberReplace: Command = async (context) => {
-  const { flags, host, print, session } = context;
+  const { flags, io, print, session } = context;
   const requested = parseReplacement(context);
-  const open = await session();
-  const view = new ClusterView(open);
+  const openSession = await session();
+  const view = new ClusterView(openSession);
   const members = await view.read();
   const replacement = resolveReplacement(members, requested);
   const plan = planReplacement(members, replacement);
   // In formats other than text, the plan goes to stdout and progress messages go to stderr.
-  const isText = open.printer.format === "simple";
-  const tell = (...lines: readonly string[]): void => {
+  const isText = openSession.printer.format === "simple";
+  const report = (...lines: readonly string[]): void => {
     const text = `${lines.join(LINE_BREAK)}\n`;
-    if (isText) host.out(text);
-    else host.err(text);
+    if (isText) io.out(text);
+    else io.err(text);
   };
   if (plan.steps.length > 0 || !isText) await print(planReport(plan, replacement));
   if (plan.steps.length === 0) {
-    const where = `${sanitize(replacement.name)} at ${sanitize(replacement.peerUrls.join(","))}`;
-    const move =
+    const memberLabel = `${sanitize(replacement.name)} at ${sanitize(replacement.peerUrls.join(","))}`;
+    const moveHint =
       requested.peerUrls.length > 0 ? "" : "; to move it, pass the new address with --peer-urls";
-    tell(`${where} has its vote: nothing is left to do${move}.`);
+    report(`${memberLabel} has its vote: nothing is left to do${moveHint}.`);
     return undefined;
   }
   if (flags.bool("dry-run")) return undefined;
-  await open.checkWritable();
-  if (!(await promptYesNo(host, "Continue?"))) {
+  await openSession.checkWritable();
+  if (!(await promptYesNo(io, "Continue?"))) {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
   }
-  tell("", "If interrupted, resume with:", `  ${resumeCommand(replacement)}`, "");
-  const explainWait = (reason: string): void => host.err(`Waiting: ${reason}\n`);
-  await new Replacer(replacement, { view, call: open.call, report: tell, explainWait }).run();
-  tell(`${sanitize(replacement.old)} is replaced.`);
+  report("", "If interrupted, resume with:", `  ${resumeCommand(replacement)}`, "");
+  const explainWait = (reason: string): void => io.err(`Waiting: ${reason}\n`);
+  await new Replacer(replacement, { view, call: openSession.call, report, explainWait }).run();
+  report(`${sanitize(replacement.old)} is replaced.`);
   return undefined;
 };

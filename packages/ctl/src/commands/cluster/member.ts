@@ -4,16 +4,16 @@ import { confirmVoter } from "./confirm-voter.ts";
 import { changeMember } from "./member-argument.ts";
 import { badArguments, isSerializable } from "../shared/arguments.ts";
 
-const NO_URLS = "member peer urls not provided";
-const NOT_AN_ID = "bad member ID arg (%s), expecting ID in Hex";
+const NO_PEER_URLS_MESSAGE = "member peer urls not provided";
+const INVALID_ID_MESSAGE = "bad member ID arg (%s), expecting ID in Hex";
 
-function memberArgument(args: readonly string[]): string {
-  const [text] = args;
-  if (text === undefined || args.length !== 1) throw badArguments("member ID is not provided");
-  return text;
+function parseMemberArgument(args: readonly string[]): string {
+  const [member] = args;
+  if (member === undefined || args.length !== 1) throw badArguments("member ID is not provided");
+  return member;
 }
 
-export const memberAdd: Command = async ({ args, flags, host, session }) => {
+export const memberAdd: Command = async ({ args, flags, io, session }) => {
   const [name] = args;
   if (name === undefined) throw badArguments("member name not provided");
   if (args.length > 1) {
@@ -22,47 +22,47 @@ export const memberAdd: Command = async ({ args, flags, host, session }) => {
     throw badArguments(`too many arguments${hints}`);
   }
   const peerUrls = flags.string("peer-urls");
-  if (peerUrls === "") throw badArguments(NO_URLS);
-  const open = await session();
-  const { client, call } = open;
+  if (peerUrls === "") throw badArguments(NO_PEER_URLS_MESSAGE);
+  const openSession = await session();
+  const { client, call } = openSession;
   const request = { peerURLs: peerUrls.split(","), isLearner: flags.bool("learner") };
   checkPeerUrls(request.peerURLs);
-  if (!request.isLearner && !flags.bool("force")) await confirmVoter(host, open, name);
+  if (!request.isLearner && !flags.bool("force")) await confirmVoter(io, openSession, name);
   const response = await call((options) => client.cluster.memberAdd(request, options));
   return { kind: "memberAdd", response, name, peerUrls };
 };
 
 export const memberRemove: Command = async ({ args, session }) => {
-  const member = memberArgument(args);
-  const open = await session();
-  const { id, response } = await changeMember(open, member, {
-    invalidIdMessage: NOT_AN_ID,
-    apply: (ID) => open.call((options) => open.client.cluster.memberRemove(ID, options)),
+  const member = parseMemberArgument(args);
+  const openSession = await session();
+  const { id, response } = await changeMember(openSession, member, {
+    invalidIdMessage: INVALID_ID_MESSAGE,
+    apply: (ID) => openSession.call((options) => openSession.client.cluster.memberRemove(ID, options)),
   });
   return { kind: "memberRemove", id, response };
 };
 
 export const memberUpdate: Command = async ({ args, flags, session }) => {
-  const member = memberArgument(args);
+  const member = parseMemberArgument(args);
   const peerUrls = flags.string("peer-urls");
-  if (peerUrls === "") throw badArguments(NO_URLS);
-  const open = await session();
+  if (peerUrls === "") throw badArguments(NO_PEER_URLS_MESSAGE);
+  const openSession = await session();
   const peerURLs = peerUrls.split(",");
   checkPeerUrls(peerURLs);
-  const { id, response } = await changeMember(open, member, {
-    invalidIdMessage: NOT_AN_ID,
+  const { id, response } = await changeMember(openSession, member, {
+    invalidIdMessage: INVALID_ID_MESSAGE,
     apply: (ID) =>
-      open.call((options) => open.client.cluster.memberUpdate({ ID, peerURLs }, options)),
+      openSession.call((options) => openSession.client.cluster.memberUpdate({ ID, peerURLs }, options)),
   });
   return { kind: "memberUpdate", id, response };
 };
 
 export const memberPromote: Command = async ({ args, session }) => {
-  const member = memberArgument(args);
-  const open = await session();
-  const { id, response } = await changeMember(open, member, {
-    invalidIdMessage: NOT_AN_ID,
-    apply: (ID) => open.call((options) => open.client.cluster.memberPromote(ID, options)),
+  const member = parseMemberArgument(args);
+  const openSession = await session();
+  const { id, response } = await changeMember(openSession, member, {
+    invalidIdMessage: INVALID_ID_MESSAGE,
+    apply: (ID) => openSession.call((options) => openSession.client.cluster.memberPromote(ID, options)),
   });
   return { kind: "memberPromote", id, response };
 };

@@ -26,10 +26,10 @@ export const moveLeader: Command = async ({ args, session }) => {
   if (member === undefined || args.length !== 1) {
     throw badArguments("move-leader command needs 1 argument");
   }
-  const open = await session();
-  const { id: to, response } = await changeMember(open, member, {
+  const openSession = await session();
+  const { id: to, response } = await changeMember(openSession, member, {
     invalidIdMessage: "%s",
-    apply: (id) => transfer(open, id),
+    apply: (id) => transfer(openSession, id),
   });
   return { kind: "moveLeader", from: response.from, to, response: response.response };
 };

@@ -1,5 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { CONSISTENCY } from "../shared/flags.ts";
+import { CONSISTENCY_FLAG } from "../shared/flags.ts";
 
 const group = "Cluster maintenance commands";
 export const moveLeader: CommandSpec = {
@@ -129,7 +129,7 @@ Anyone with the invitation can join the cluster, so keep it secret. It can be us
 
 The default output is one comma-separated line per member: ID, status, name, peer URLs, client URLs, and
 whether the member is a learner.`,
-      flags: [CONSISTENCY],
+      flags: [CONSISTENCY_FLAG],
       load: async () => (await import("./member.ts")).memberList,
     },
     {

@@ -8,9 +8,9 @@ import { withLease, leaseTimingFromFlags } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { LOST, runWhileHeld } from "./run-while-held.ts";
 
-const LOST_TEXT = "lost the barrier slot; the program was terminated";
+const LOST_MESSAGE = "lost the barrier slot; the program was terminated";
 
-function barrierName({ args }: CommandContext, command: string): Uint8Array {
+function parseBarrierName({ args }: CommandContext, command: string): Uint8Array {
   const [name] = args;
   if (name === undefined || name === "" || args.length > 1) {
     throw badArguments(`barrier ${command} takes a barrier name`);
@@ -23,21 +23,21 @@ function stateReport(state: "held" | "released"): Listing {
 }
 
 export const barrierHold: Command = async (context) => {
-  const name = barrierName(context, "hold");
+  const name = parseBarrierName(context, "hold");
   const { client, call } = await context.session();
   await call((options) => new Barrier(client, name).hold(options));
   return stateReport("held");
 };
 
 export const barrierRelease: Command = async (context) => {
-  const name = barrierName(context, "release");
+  const name = parseBarrierName(context, "release");
   const { client, call } = await context.session();
   await call((options) => new Barrier(client, name).release(options));
   return stateReport("released");
 };
 
 export const barrierWait: Command = async (context) => {
-  const name = barrierName(context, "wait");
+  const name = parseBarrierName(context, "wait");
   const { client, call } = await context.session();
   // Waiting for the barrier has no timeout, so first check that the cluster responds within the command
   // timeout.
@@ -47,9 +47,9 @@ export const barrierWait: Command = async (context) => {
 };
 
 /** Waits for all participants to enter, runs the program if there is one, and waits for all to leave. */
-export const barrierEnter: Command = async ({ args, flags, host, session }) => {
-  const [name, countText = "", ...program] = args;
-  const count = /^[1-9]\d{0,8}$/.test(countText) ? Number(countText) : undefined;
+export const barrierEnter: Command = async ({ args, flags, io, session }) => {
+  const [name, countArgument = "", ...program] = args;
+  const count = /^[1-9]\d{0,8}$/.test(countArgument) ? Number(countArgument) : undefined;
   if (name === undefined || name === "" || count === undefined) {
     throw badArguments(
       "barrier enter takes a barrier name, a participant count and an optional command to execute",
@@ -69,11 +69,11 @@ export const barrierEnter: Command = async ({ args, flags, host, session }) => {
               flags,
               { held: lease.signal, interruption: signal },
               program,
-              host.env,
+              io.env,
             );
-      if (failure === LOST) throw new CtlError(ExitCode.error, LOST_TEXT);
+      if (failure === LOST) throw new CtlError(ExitCode.error, LOST_MESSAGE);
       await barrier.leave({ signal });
-      if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
+      if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
     },
   );
   return undefined;

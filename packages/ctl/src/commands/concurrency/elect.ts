@@ -44,16 +44,16 @@ export const elect: Command = async (context) => {
   if (name === undefined || args.length > 2) {
     throw badArguments("elect takes one election name argument and an optional proposal argument");
   }
-  const open = await session();
+  const openSession = await session();
   const isListening = flags.bool("listen");
   if (proposal === undefined && !isListening) {
     throw badArguments("no proposal argument but -l not set");
   }
   if (proposal !== undefined && isListening) throw badArguments("proposal given but -l is set");
-  await withLease(open, {}, async (held) => {
-    const parts = { ...held, election: new Election(held.lease, toBytes(name)) };
-    if (proposal === undefined) await observe(context, parts);
-    else await campaign(context, parts, proposal);
+  await withLease(openSession, {}, async (held) => {
+    const state = { ...held, election: new Election(held.lease, toBytes(name)) };
+    if (proposal === undefined) await observe(context, state);
+    else await campaign(context, state, proposal);
   });
   return undefined;
 };

@@ -4,7 +4,7 @@ import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { runProgram } from "../../host/run-program.ts";
-import { type Interruption, onInterruption } from "../../host/signals.ts";
+import { type SignalTrap, trapSignals } from "../../host/signals.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 interface Arguments {
@@ -14,36 +14,36 @@ interface Arguments {
   readonly program: readonly string[];
 }
 
-function parseArguments({ args, dashAt = args.length }: CommandContext): Arguments {
-  const [path = "", value = "", ...more] = args.slice(0, dashAt);
+function parseArguments({ args, dashIndex = args.length }: CommandContext): Arguments {
+  const [path = "", value = "", ...extra] = args.slice(0, dashIndex);
   const slash = path.lastIndexOf("/");
   const member = path.slice(slash + 1);
-  if (slash < 0 || member === "" || more.length > 0) {
+  if (slash < 0 || member === "" || extra.length > 0) {
     throw badArguments(
       "group join takes <group>/<member>, an optional value, and an optional program after --",
     );
   }
-  return { group: path.slice(0, slash), member, value, program: args.slice(dashAt) };
+  return { group: path.slice(0, slash), member, value, program: args.slice(dashIndex) };
 }
 
 async function runAsMember(
-  { host }: CommandContext,
+  { io }: CommandContext,
   member: Membership,
   program: readonly string[],
 ): Promise<void> {
   const env = {
-    ...host.env,
+    ...io.env,
     ETCD_MEMBER_KEY: fromBytes(member.key),
     ETCD_MEMBER_NAME: member.name,
   };
   const failure = await runProgram(program, env);
-  if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
+  if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
 }
 
 async function holdUntilSignal(
   context: CommandContext,
   member: Membership,
-  interruption: Interruption,
+  interruption: SignalTrap,
 ): Promise<void> {
   const { client, call } = await context.session();
   const response = await call((options) => client.kv.range({ key: member.key }, options));
@@ -58,7 +58,7 @@ export const groupJoin: Command = async (context) => {
   // A join waits indefinitely if the name is in use, so first check that the cluster responds within the command
   // timeout.
   await call((options) => client.kv.get(toBytes(`${group}/`), options));
-  const interruption = onInterruption();
+  const interruption = trapSignals();
   try {
     const member = await new Group(client, toBytes(group)).join(name, {
       value: toBytes(value),

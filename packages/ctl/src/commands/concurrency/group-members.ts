@@ -3,11 +3,11 @@ import { Group, type GroupMember } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import { formatKey, textField } from "../../printers/key-text.ts";
-import { onInterruption } from "../../host/signals.ts";
-import { alignedLines } from "../../printers/columns.ts";
+import { trapSignals } from "../../host/signals.ts";
+import { alignLines } from "../../printers/columns.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-const nameText = ({ name }: GroupMember): string => formatKey(toBytes(name));
+const formatName = ({ name }: GroupMember): string => formatKey(toBytes(name));
 
 function memberJson({
   name,
@@ -18,11 +18,11 @@ function memberJson({
 }
 
 /** Prints the current members, then every join, departure and value change until interrupted. */
-async function follow({ print }: CommandContext, group: Group): Promise<void> {
-  const interruption = onInterruption();
+async function watchMembers({ print }: CommandContext, group: Group): Promise<void> {
+  const interruption = trapSignals();
   const printEvents = async (event: string, members: readonly GroupMember[]): Promise<void> => {
     for (const member of members) {
-      const line = `${event} ${nameText(member)}${event === "left" ? "" : ` ${formatKey(member.value)}`}`;
+      const line = `${event} ${formatName(member)}${event === "left" ? "" : ` ${formatKey(member.value)}`}`;
       const json = (): unknown => ({ event, ...memberJson(member) });
       await print({ kind: "listing", lines: () => [line.trimEnd()], json });
     }
@@ -39,19 +39,19 @@ async function follow({ print }: CommandContext, group: Group): Promise<void> {
 }
 
 export const groupMembers: Command = async (context) => {
-  const [name, ...more] = context.args;
-  if (name === undefined || more.length > 0) throw badArguments("group members takes one group");
+  const [name, ...extra] = context.args;
+  if (name === undefined || extra.length > 0) throw badArguments("group members takes one group");
   const { client, call } = await context.session();
   const group = new Group(client, toBytes(name.replace(/\/$/, "")));
   if (context.flags.bool("watch")) {
-    await follow(context, group);
+    await watchMembers(context, group);
     return undefined;
   }
   const members = await call((options) => group.members(options));
-  const rows = members.map((member) => [nameText(member), formatKey(member.value)]);
+  const rows = members.map((member) => [formatName(member), formatKey(member.value)]);
   return {
     kind: "listing",
-    lines: () => alignedLines(rows, () => false).map((line) => line.trimEnd()),
+    lines: () => alignLines(rows, () => false).map((line) => line.trimEnd()),
     table: () => ({ header: ["name", "value"], rows }),
     json: () => ({ members: members.map(memberJson) }),
   };

@@ -1,13 +1,13 @@
 /** Lease handling for commands such as `lock` and `elect`, which hold a resource until interrupted. */
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
-import { type Interruption, onInterruption } from "../../host/signals.ts";
+import { type SignalTrap, trapSignals } from "../../host/signals.ts";
 import type { Session } from "../../session/session.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 export interface HeldLease {
   readonly lease: LeaseSession;
-  readonly interruption: Interruption;
+  readonly interruption: SignalTrap;
 }
 
 type LeaseTiming = Pick<SessionOptions, "ttlSeconds" | "graceSeconds">;
@@ -21,11 +21,11 @@ export async function withLease(
   timing: LeaseTiming,
   work: (held: HeldLease) => Promise<void>,
 ): Promise<void> {
-  const interruption = onInterruption();
+  const interruption = trapSignals();
   const { signal } = interruption;
   let lease: LeaseSession | undefined;
   try {
-    lease = await call((limits) => LeaseSession.create(client, { ...limits, ...timing, signal }));
+    lease = await call((options) => LeaseSession.create(client, { ...options, ...timing, signal }));
     await work({ lease, interruption });
   } finally {
     interruption.release();

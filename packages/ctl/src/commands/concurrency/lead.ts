@@ -6,16 +6,16 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import type { ProgramFailure } from "../../host/run-program.ts";
-import { onInterruption } from "../../host/signals.ts";
+import { trapSignals } from "../../host/signals.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { leaseTimingFromFlags } from "./held-lease.ts";
 import { LOST, runWhileHeld } from "./run-while-held.ts";
 
-const LOST_TEXT = "lost leadership; the program was terminated";
+const LOST_MESSAGE = "lost leadership; the program was terminated";
 
-function environmentOf({ host }: CommandContext, election: Election): NodeJS.ProcessEnv {
+function leaderEnv({ io }: CommandContext, election: Election): NodeJS.ProcessEnv {
   return {
-    ...host.env,
+    ...io.env,
     ETCD_LEADER_KEY: fromBytes(election.key),
     ETCD_LEADER_REV: String(election.createRevision ?? 0),
   };
@@ -27,11 +27,11 @@ function leaderTask(
   program: readonly string[],
   interruption: AbortSignal,
 ): LeaderWork<ProgramFailure | typeof LOST | undefined> {
-  const { flags, host } = context;
+  const { flags, io } = context;
   return async (held, election) => {
-    const env = environmentOf(context, election);
+    const env = leaderEnv(context, election);
     const outcome = await runWhileHeld(flags, { held, interruption }, program, env);
-    if (outcome === LOST && flags.bool("again")) host.err(`${LOST_TEXT}; campaigning again\n`);
+    if (outcome === LOST && flags.bool("again")) io.err(`${LOST_MESSAGE}; campaigning again\n`);
     return outcome;
   };
 }
@@ -48,7 +48,7 @@ export const lead: Command = async (context) => {
   // The campaign has no timeout, so first check that the cluster responds. --again skips the check and waits until the
   // cluster is reachable.
   if (!again) await call((options) => client.kv.get(toBytes(`${name}/`), options));
-  const interruption = onInterruption();
+  const interruption = trapSignals();
   const { signal } = interruption;
   try {
     const outcome = await client.withLeadership(
@@ -61,8 +61,8 @@ export const lead: Command = async (context) => {
         signal,
       },
     );
-    if (outcome === LOST) throw new CtlError(ExitCode.error, LOST_TEXT);
-    if (outcome !== undefined) throw new CtlError(outcome.exitCode, outcome.text);
+    if (outcome === LOST) throw new CtlError(ExitCode.error, LOST_MESSAGE);
+    if (outcome !== undefined) throw new CtlError(outcome.exitCode, outcome.message);
     return undefined;
   } catch (error) {
     // Interrupting a candidate that is still waiting is not an error.

@@ -8,7 +8,7 @@ import { type HeldLease, withLease, leaseTimingFromFlags } from "./held-lease.ts
 import { badArguments } from "../shared/arguments.ts";
 import { LOST, runWhileHeld } from "./run-while-held.ts";
 
-function failed(message: string): CtlError {
+function lockError(message: string): CtlError {
   return new CtlError(ExitCode.error, message);
 }
 
@@ -27,18 +27,18 @@ async function holdWhileRunning(
   { lease, interruption }: HeldLease,
   program: readonly string[],
 ): Promise<void> {
-  const { flags, host } = context;
+  const { flags, io } = context;
   const env = {
-    ...host.env,
+    ...io.env,
     ETCD_LOCK_KEY: fromBytes(mutex.key),
     ETCD_LOCK_REV: String(mutex.header?.revision ?? 0),
   };
-  const holding = { held: lease.signal, interruption: interruption.signal };
+  const signals = { held: lease.signal, interruption: interruption.signal };
   const failure = await (terminatesOnLoss(context)
-    ? runWhileHeld(flags, holding, program, env)
+    ? runWhileHeld(flags, signals, program, env)
     : runProgram(program, env));
-  if (failure === LOST) throw failed("lost the lock; the program was terminated");
-  if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
+  if (failure === LOST) throw lockError("lost the lock; the program was terminated");
+  if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
 }
 
 /** Prints the lock's key, then holds the lock until interrupted or the session is lost. */
@@ -49,14 +49,14 @@ async function holdUntilSignal(
 ): Promise<void> {
   const { client, call } = await context.session();
   const response = await call((options) => client.kv.range({ key: mutex.key }, options));
-  if (response.kvs.length === 0) throw failed("lock lost on init");
+  if (response.kvs.length === 0) throw lockError("lock lost on init");
   await context.print({ kind: "get", response, valueOnly: false });
   await Promise.race([interruption.interrupted, lease.done]);
-  if (!interruption.signal.aborted) throw failed("session expired");
+  if (!interruption.signal.aborted) throw lockError("session expired");
 }
 
 /** Acquires a lock and holds it while the program runs, or until interrupted if there is no program. */
-export async function hold(
+export async function holdLock(
   context: CommandContext,
   createLock: (lease: Session) => QueueLock,
   program: readonly string[],
@@ -78,7 +78,7 @@ export const lock: Command = async (context) => {
   if (name === undefined) {
     throw badArguments("lock takes a lock name argument and an optional command to execute");
   }
-  await hold(context, (lease) => new Mutex(lease, toBytes(name)), program);
+  await holdLock(context, (lease) => new Mutex(lease, toBytes(name)), program);
   return undefined;
 };
 
@@ -88,7 +88,7 @@ function rwlock(mode: "read" | "write"): Command {
     if (name === undefined) {
       throw badArguments(`rwlock ${mode} takes a lock name and an optional command to execute`);
     }
-    await hold(context, (lease) => new RwLock(lease, toBytes(name))[mode], program);
+    await holdLock(context, (lease) => new RwLock(lease, toBytes(name))[mode], program);
     return undefined;
   };
 }
@@ -101,8 +101,8 @@ export const semaphore: Command = async (context) => {
   if (name === undefined || limit === undefined) {
     throw badArguments("semaphore takes a name, a limit and an optional program to run");
   }
-  const holders = /^\d{1,9}$/.test(limit) ? Number(limit) : 0;
-  if (holders === 0) throw badArguments(`the limit must be a positive integer, got ${limit}`);
-  await hold(context, (lease) => new Semaphore(lease, toBytes(name), holders), program);
+  const maxHolders = /^\d{1,9}$/.test(limit) ? Number(limit) : 0;
+  if (maxHolders === 0) throw badArguments(`the limit must be a positive integer, got ${limit}`);
+  await holdLock(context, (lease) => new Semaphore(lease, toBytes(name), maxHolders), program);
   return undefined;
 };

@@ -4,27 +4,27 @@ import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { runUntil } from "../../host/run-until.ts";
+import { runUntilAborted } from "../../host/run-until.ts";
 import { withLease, leaseTimingFromFlags } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 const PRIORITY_MAX = 65_535;
-const LOST_TEXT =
+const LOST_MESSAGE =
   "the cluster was unreachable for too long: the program was terminated, and the item goes to the next consumer";
 
 /** Returns the value argument, or reads stdin if there is none. */
-async function valueOf({ args, host }: CommandContext): Promise<Uint8Array> {
+async function readValue({ args, io }: CommandContext): Promise<Uint8Array> {
   const [, argument] = args;
   if (argument !== undefined) return toBytes(argument);
   const { readAll } = await import("../../host/stdin-lines.ts");
-  const input = await readAll(host.stdin);
+  const input = await readAll(io.stdin);
   if (input.length === 0) {
     throw badArguments("queue add requires a value as an argument or on stdin");
   }
   return input;
 }
 
-function priorityOf({ flags }: CommandContext): number | undefined {
+function parsePriority({ flags }: CommandContext): number | undefined {
   if (!flags.changed("priority")) return undefined;
   const priority = flags.number("priority");
   if (priority >= 0 && priority <= PRIORITY_MAX) return priority;
@@ -37,12 +37,12 @@ export const queueAdd: Command = async (context) => {
   if (name === undefined || name === "" || args.length > 2) {
     throw badArguments("queue add takes a queue name and a value");
   }
-  const priority = priorityOf(context);
-  const value = await valueOf(context);
-  const open = await session();
-  await withLease(open, {}, async ({ lease, interruption: { signal } }) => {
+  const priority = parsePriority(context);
+  const value = await readValue(context);
+  const openSession = await session();
+  await withLease(openSession, {}, async ({ lease, interruption: { signal } }) => {
     const queue = new Queue(lease, toBytes(name));
-    await open.call((limits) => queue.add(value, { ...limits, priority, signal }));
+    await openSession.call((callOptions) => queue.add(value, { ...callOptions, priority, signal }));
   });
   return { kind: "listing", lines: () => ["OK"], json: () => ({ added: true }) };
 };
@@ -62,7 +62,7 @@ async function printNext(context: CommandContext, queue: Queue, options: WaitOpt
  * if the item may be redelivered to another consumer. Resolves to false if there is no item.
  */
 async function processNext(
-  { flags, host }: CommandContext,
+  { flags, io }: CommandContext,
   queue: Queue,
   options: { readonly signal: AbortSignal },
   program: readonly string[],
@@ -70,9 +70,9 @@ async function processNext(
   const work = async ({ value }: KeyValue, lost: AbortSignal): Promise<void> => {
     const signal = AbortSignal.any([lost, options.signal]);
     const termination = { signal, graceMs: flags.number("grace") * 1000 };
-    const failure = await runUntil(termination, program, { env: host.env, input: value });
-    if (lost.aborted) throw new CtlError(ExitCode.error, LOST_TEXT);
-    if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
+    const failure = await runUntilAborted(termination, program, { env: io.env, input: value });
+    if (lost.aborted) throw new CtlError(ExitCode.error, LOST_MESSAGE);
+    if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
   };
   if (flags.bool("no-wait")) return queue.tryProcess(work, options);
   await queue.process(work, options);

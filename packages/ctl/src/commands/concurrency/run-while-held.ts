@@ -1,6 +1,6 @@
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { ProgramFailure } from "../../host/run-program.ts";
-import { runUntil } from "../../host/run-until.ts";
+import { runUntilAborted } from "../../host/run-until.ts";
 
 /** The outcome of a program that was terminated because the resource it depends on was lost. */
 export const LOST: unique symbol = Symbol("lost");
@@ -24,7 +24,7 @@ export async function runWhileHeld(
 ): Promise<ProgramFailure | typeof LOST | undefined> {
   const signal = AbortSignal.any([held, interruption]);
   const termination = { signal, graceMs: flags.number("grace") * 1000 };
-  const failure = await runUntil(termination, program, { env });
+  const failure = await runUntilAborted(termination, program, { env });
   if (interruption.aborted) return exitedOnSigterm(failure) ? undefined : failure;
   return held.aborted ? LOST : failure;
 }

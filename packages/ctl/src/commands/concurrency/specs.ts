@@ -4,7 +4,7 @@ const group = "Concurrency commands";
 const TTL_SECONDS = 10;
 const GRACE_SECONDS = 5;
 
-const HOLDER_TTL: FlagSpec = {
+const TTL_FLAG: FlagSpec = {
   name: "ttl",
   kind: "int",
   unit: "seconds",
@@ -12,7 +12,7 @@ const HOLDER_TTL: FlagSpec = {
   usage: "lease TTL in seconds: how long others wait if this process dies",
 };
 
-const HOLDER_GRACE: FlagSpec = {
+const GRACE_FLAG: FlagSpec = {
   name: "grace",
   kind: "int",
   unit: "seconds",
@@ -70,7 +70,7 @@ const read: CommandSpec = {
 for writers, but not for each other.`,
   example: `  kvorumctl rwlock read config -- ./backup.sh`,
   extension: true,
-  flags: [HOLDER_TTL, HOLDER_GRACE],
+  flags: [TTL_FLAG, GRACE_FLAG],
   load: async () => (await import("./lock.ts")).rwlockRead,
 };
 
@@ -82,7 +82,7 @@ const write: CommandSpec = {
 waits for both readers and writers.`,
   example: `  kvorumctl rwlock write config -- ./migrate.sh`,
   extension: true,
-  flags: [HOLDER_TTL, HOLDER_GRACE],
+  flags: [TTL_FLAG, GRACE_FLAG],
   load: async () => (await import("./lock.ts")).rwlockWrite,
 };
 
@@ -111,7 +111,7 @@ The program receives the lock key in $ETCD_LOCK_KEY and the revision of the acqu
   kvorumctl semaphore downloads 3 -- ./fetch.sh`,
   group,
   extension: true,
-  flags: [HOLDER_TTL, HOLDER_GRACE],
+  flags: [TTL_FLAG, GRACE_FLAG],
   load: async () => (await import("./lock.ts")).semaphore,
 };
 
@@ -157,7 +157,7 @@ Without a program, the command is only a rendezvous. A participant that dies del
   example: `  # Run on three hosts, which start and finish together
   kvorumctl barrier enter load-test 3 -- ./load.sh`,
   extension: true,
-  flags: [HOLDER_TTL, HOLDER_GRACE],
+  flags: [TTL_FLAG, GRACE_FLAG],
   load: async () => (await import("./barrier.ts")).barrierEnter,
 };
 
@@ -214,8 +214,8 @@ cluster terminates its program before the item is redelivered.`,
   extension: true,
   flags: [
     { name: "no-wait", kind: "bool", usage: "fail instead of waiting if the queue is empty" },
-    HOLDER_TTL,
-    HOLDER_GRACE,
+    TTL_FLAG,
+    GRACE_FLAG,
   ],
   load: async () => (await import("./queue.ts")).queueTake,
 };
@@ -269,7 +269,7 @@ The program receives the member's name in $ETCD_MEMBER_NAME and its key in $ETCD
   kvorumctl group join --sequential jobs/worker -- ./worker.sh`,
   flags: [
     {
-      ...HOLDER_TTL,
+      ...TTL_FLAG,
       usage: "lease TTL in seconds: how long the member stays listed if this process dies",
     },
     {
@@ -312,8 +312,8 @@ leader key in $ETCD_LEADER_KEY and that key's create revision in $ETCD_LEADER_RE
   group,
   extension: true,
   flags: [
-    HOLDER_TTL,
-    HOLDER_GRACE,
+    TTL_FLAG,
+    GRACE_FLAG,
     { name: "again", kind: "bool", usage: "campaign again after losing leadership" },
     {
       name: "value",

@@ -2,7 +2,7 @@
 import { toGoDuration } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { awaitKvorumRpc } from "../shared/kvorum-rpc.ts";
+import { withUnsupportedMessage } from "../shared/kvorum-rpc.ts";
 
 export const SETTINGS_UNSUPPORTED =
   "this server does not support cluster-wide settings: set the flag on each member; Kvorum supports them since 0.2.0";
@@ -22,7 +22,7 @@ export const configSet: Command = async ({ args, session }) => {
     pairs.map(([name, value]) => [name, name.endsWith("-retention") ? toGoDuration(value) : value]),
   );
   const { client, call } = await session();
-  await awaitKvorumRpc(
+  await withUnsupportedMessage(
     call((options) => client.cluster.changeSettings({ set: sent }, options)),
     SETTINGS_UNSUPPORTED,
   );
@@ -36,7 +36,7 @@ export const configSet: Command = async ({ args, session }) => {
 export const configUnset: Command = async ({ args: unset, session }) => {
   if (unset.length === 0) throw badArguments("config unset takes one or more setting names");
   const { client, call } = await session();
-  await awaitKvorumRpc(
+  await withUnsupportedMessage(
     call((options) => client.cluster.changeSettings({ unset }, options)),
     SETTINGS_UNSUPPORTED,
   );

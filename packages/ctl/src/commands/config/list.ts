@@ -4,10 +4,10 @@ import type { Command } from "../../command.ts";
 import { type Observation, valueOf } from "../../diagnosis/observations.ts";
 import { groupBy } from "../../diagnosis/group-by.ts";
 import { Prober } from "../../diagnosis/prober.ts";
-import { alignedLines } from "../../printers/columns.ts";
+import { alignLines } from "../../printers/columns.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { SETTINGS_UNSUPPORTED } from "./config.ts";
-import { awaitKvorumRpc } from "../shared/kvorum-rpc.ts";
+import { withUnsupportedMessage } from "../shared/kvorum-rpc.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 
 interface Setting {
@@ -23,7 +23,7 @@ interface MemberSettings {
   readonly settings: Observation<readonly SettingState[]>;
 }
 
-function settingOf({ name, cluster }: SettingState, responses: readonly MemberSettings[]): Setting {
+function toSetting({ name, cluster }: SettingState, responses: readonly MemberSettings[]): Setting {
   const flags = responses.flatMap(({ member, settings }) => {
     const own = valueOf(settings)?.find((state) => state.name === name);
     return own === undefined ? [] : [{ member, value: own.own }];
@@ -32,38 +32,38 @@ function settingOf({ name, cluster }: SettingState, responses: readonly MemberSe
 }
 
 /** "2GiB (m1, m2), 4GiB (m3)". */
-function byValue(flags: Setting["flags"]): string {
+function formatFlagValues(flags: Setting["flags"]): string {
   const groups = [...groupBy(flags, ({ value }) => value)];
-  const texts = groups.map(
+  const parts = groups.map(
     ([value, own]) => `${value} (${own.map(({ member }) => member).join(", ")})`,
   );
-  return texts.join(", ");
+  return parts.join(", ");
 }
 
 /** Returns the name, the effective value and its source. */
-function cells({ name, cluster, flags }: Setting): readonly [string, string, string] {
+function toRow({ name, cluster, flags }: Setting): readonly [string, string, string] {
   if (cluster === undefined) {
     const isSame = flags.every(({ value }) => value === flags[0]?.value);
     return isSame
       ? [name, flags[0]?.value ?? "", "flags"]
-      : [name, byValue(flags), "flags, which differ"];
+      : [name, formatFlagValues(flags), "flags, which differ"];
   }
-  const others = flags.filter(({ value }) => value !== cluster);
-  return [name, cluster, others.length === 0 ? "cluster" : `cluster, not ${byValue(others)}`];
+  const overridden = flags.filter(({ value }) => value !== cluster);
+  return [name, cluster, overridden.length === 0 ? "cluster" : `cluster, not ${formatFlagValues(overridden)}`];
 }
 
 export const configList: Command = async (context) => {
   if (context.args.length > 0) throw badArguments("config list takes no arguments");
-  const open = await context.session();
-  const { header, settings: known } = await awaitKvorumRpc(
-    open.call((options) => open.client.cluster.settings(options)),
+  const openSession = await context.session();
+  const { header, settings: respondingSettings } = await withUnsupportedMessage(
+    openSession.call((options) => openSession.client.cluster.settings(options)),
     SETTINGS_UNSUPPORTED,
   );
   const { members } = await (await openCollector(await context.session())).collect();
-  const prober = new Prober(open);
+  const prober = new Prober(openSession);
   const responses = await Promise.all(
     members.map(async ({ id, name: member, endpoint, status }): Promise<MemberSettings> => {
-      if (id === header?.memberId) return { member, settings: { value: known } };
+      if (id === header?.memberId) return { member, settings: { value: respondingSettings } };
       if ("missing" in status) return { member, settings: status };
       const request = prober.probe(endpoint, async (client, options) => {
         return (await client.cluster.settings(options)).settings;
@@ -73,14 +73,14 @@ export const configList: Command = async (context) => {
   );
   for (const { member, settings } of responses) {
     if ("missing" in settings) {
-      context.host.err(`Cannot read the flags of ${member}: ${settings.missing}\n`);
+      context.io.err(`Cannot read the flags of ${member}: ${settings.missing}\n`);
     }
   }
-  const settings = known.map((state) => settingOf(state, responses));
+  const settings = respondingSettings.map((state) => toSetting(state, responses));
   return {
     kind: "listing",
-    lines: () => alignedLines(settings.map(cells), () => false),
-    table: () => ({ header: ["setting", "value", "from"], rows: settings.map(cells) }),
+    lines: () => alignLines(settings.map(toRow), () => false),
+    table: () => ({ header: ["setting", "value", "from"], rows: settings.map(toRow) }),
     json: () => ({
       settings: settings.map(({ name, cluster = null, flags }) => {
         const own = Object.fromEntries(flags.map(({ member, value }) => [member, value]));

@@ -5,14 +5,14 @@ import {
   type Context,
   CONTEXT_NAME,
   type Contexts,
-  contextNamed,
+  getContext,
   contextsPath,
   readContexts,
-  SECRETS,
+  SECRET_FLAGS,
   writeContexts,
 } from "../../contexts/context-file.ts";
 import { chooseContexts } from "../../contexts/choose-context.ts";
-import { pruneKnownIds } from "../../contexts/known-ids.ts";
+import { pruneCachedIds } from "../../contexts/known-ids.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { MILLISECOND } from "../../go/duration.ts";
@@ -20,7 +20,7 @@ import { quote } from "../../go/quote.ts";
 import type { FlagValue } from "../../grammar/command-spec.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { CONTEXT_FLAGS } from "../../grammar/global-flags.ts";
-import { alignedLines } from "../../printers/columns.ts";
+import { alignLines } from "../../printers/columns.ts";
 import type { Report } from "../../report.ts";
 import { withEnvironment } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -29,26 +29,26 @@ const NO_CONTEXTS_PATH =
   "cannot locate the contexts file: set HOME, or set KVORUMCTL_CONTEXTS to a file path";
 const FILE_FLAGS: ReadonlySet<string> = new Set(["cacert", "cert", "key"]);
 
-function open({ host }: CommandContext): { path: string; contexts: Contexts } {
-  const path = contextsPath(host.env);
+function loadContexts({ io }: CommandContext): { path: string; contexts: Contexts } {
+  const path = contextsPath(io.env);
   if (path === undefined) throw new CtlError(ExitCode.badArgs, NO_CONTEXTS_PATH);
   return { path, contexts: readContexts(path) ?? { current: undefined, all: new Map() } };
 }
 
-function nameArgument({ args }: CommandContext, command: string): string {
+function parseName({ args }: CommandContext, command: string): string {
   const [name] = args;
   if (name !== undefined && args.length === 1) return name;
   throw badArguments(`context ${command} takes one name`);
 }
 
-const done = (text: string, fields: Readonly<Record<string, unknown>>): Report => ({
+const createReport = (text: string, fields: Readonly<Record<string, unknown>>): Report => ({
   kind: "listing",
   lines: () => [text],
   json: () => fields,
 });
 
 /** Returns the settings from flags and environment variables. File paths are made absolute. */
-function settings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
+function collectSettings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
   const found = new Map<string, FlagValue>();
   for (const { name, kind } of CONTEXT_FLAGS) {
     if (!flags.changed(name)) continue;
@@ -66,15 +66,15 @@ function settings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
  * Caches the cluster ID of a read-only context, so that writes to that cluster are blocked at any endpoint. If the
  * cluster is down, a later command caches the ID.
  */
-async function recordClusterId({ flags, host }: CommandContext, context: Context): Promise<void> {
+async function recordClusterId({ flags, io }: CommandContext, context: Context): Promise<void> {
   if (!context.isReadOnly) return;
   const { ContextCluster } = await import("../../contexts/context-cluster.ts");
-  const cluster = new ContextCluster(context, flags, host);
-  await cluster.liveId(flags.number("dial-timeout") / MILLISECOND);
+  const cluster = new ContextCluster(context, flags, io);
+  await cluster.fetchLiveId(flags.number("dial-timeout") / MILLISECOND);
   cluster.close();
 }
 
-function addedText(name: string, previous: Context | undefined, flags: FlagValues): string {
+function formatAdded(name: string, previous: Context | undefined, flags: FlagValues): string {
   if (previous === undefined) return `context ${name} added`;
   const replaced = `context ${name} replaced`;
   if (!previous.isReadOnly || flags.bool("read-only")) return replaced;
@@ -83,13 +83,13 @@ function addedText(name: string, previous: Context | undefined, flags: FlagValue
 }
 
 export const contextAdd: Command = async (command) => {
-  const name = nameArgument(command, "add");
+  const name = parseName(command, "add");
   if (!CONTEXT_NAME.test(name)) {
     throw badArguments(
       "a context name may contain only letters, digits and . _ @ -, and must not start with -",
     );
   }
-  const flags = await withEnvironment(command.path, command.flags, command.host);
+  const flags = await withEnvironment(command.path, command.flags, command.io);
   if (!flags.changed("endpoints") && !flags.changed("discovery-srv")) {
     throw badArguments("context add requires --endpoints or --discovery-srv");
   }
@@ -100,76 +100,76 @@ export const contextAdd: Command = async (command) => {
   const { checkConnectionFlags, tlsOptions } = await import("../../connection/client-options.ts");
   checkConnectionFlags(flags);
   await tlsOptions(flags); // Report invalid TLS files now rather than on first use.
-  const { path, contexts } = open(command);
+  const { path, contexts } = loadContexts(command);
   const previous = contexts.all.get(name);
   const staysReadOnly = previous?.isReadOnly === true && !flags.changed("read-only");
   const isReadOnly = staysReadOnly || flags.bool("read-only");
-  const context = { name, flags: settings(flags), isReadOnly };
+  const context = { name, flags: collectSettings(flags), isReadOnly };
   const all = new Map(contexts.all).set(name, context);
   await writeContexts(path, { ...contexts, all });
-  pruneKnownIds(command.host.env, all.values());
+  pruneCachedIds(command.io.env, all.values());
   await recordClusterId(command, context);
-  const text = addedText(name, previous, flags);
-  return done(text, { context: name, file: path, ...(staysReadOnly && { staysReadOnly: true }) });
+  const text = formatAdded(name, previous, flags);
+  return createReport(text, { context: name, file: path, ...(staysReadOnly && { staysReadOnly: true }) });
 };
 
 export const contextUse: Command = async (command) => {
   const isNone = command.flags.bool("none");
   if (isNone && command.args.length > 0) throw badArguments("--none takes no name");
-  const current = isNone ? undefined : nameArgument(command, "use");
-  const { path, contexts } = open(command);
-  const context = current === undefined ? undefined : contextNamed(contexts, current);
+  const current = isNone ? undefined : parseName(command, "use");
+  const { path, contexts } = loadContexts(command);
+  const context = current === undefined ? undefined : getContext(contexts, current);
   await writeContexts(path, { ...contexts, current });
   if (context !== undefined) await recordClusterId(command, context);
   const text = current === undefined ? "no context is in use" : `context ${current} is in use`;
-  return done(text, { context: current ?? null });
+  return createReport(text, { context: current ?? null });
 };
 
 export const contextRemove: Command = async (command) => {
-  const name = nameArgument(command, "remove");
-  const { path, contexts } = open(command);
-  contextNamed(contexts, name);
+  const name = parseName(command, "remove");
+  const { path, contexts } = loadContexts(command);
+  getContext(contexts, name);
   const all = new Map(contexts.all);
   all.delete(name);
   const wasInUse = contexts.current === name;
   await writeContexts(path, { current: wasInUse ? undefined : contexts.current, all });
-  pruneKnownIds(command.host.env, all.values());
+  pruneCachedIds(command.io.env, all.values());
   const text = `context ${name} removed${wasInUse ? "; no context is in use" : ""}`;
-  return done(text, { context: name, wasInUse });
+  return createReport(text, { context: name, wasInUse });
 };
 
 /** Returns the fields of a context with secrets redacted. */
 function redactedFields({ flags, isReadOnly }: Context): Readonly<Record<string, FlagValue>> {
-  const fields = [...flags].map(([name, value]) => [name, SECRETS.has(name) ? "(kept)" : value]);
+  const fields = [...flags].map(([name, value]) => [name, SECRET_FLAGS.has(name) ? "(kept)" : value]);
   return { ...Object.fromEntries(fields), ...(isReadOnly && { "read-only": true }) };
 }
 
 const text = (value: FlagValue | undefined): string => String(value ?? "");
-const endpointsText = ({ flags }: Context): string =>
+const formatEndpoints = ({ flags }: Context): string =>
   text(flags.get("endpoints") ?? flags.get("discovery-srv"));
 
 export const contextList: Command = (command) => {
   if (command.args.length > 0) throw badArguments("context list takes no arguments");
-  const { current, all } = open(command).contexts;
+  const { current, all } = loadContexts(command).contexts;
   const contexts = [...all.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const line = (context: Context): readonly string[] => {
+  const toRow = (context: Context): readonly string[] => {
     const { name, flags, isReadOnly } = context;
     const user = flags.has("user") ? `  user ${text(flags.get("user"))}` : "";
-    const about = `${endpointsText(context)}${user}${isReadOnly ? "  read-only" : ""}`;
-    return [`${name === current ? "*" : " "} ${name}`, about];
+    const details = `${formatEndpoints(context)}${user}${isReadOnly ? "  read-only" : ""}`;
+    return [`${name === current ? "*" : " "} ${name}`, details];
   };
   return Promise.resolve({
     kind: "listing",
     lines: () =>
       contexts.length === 0
         ? ["no contexts yet; context add makes one"]
-        : alignedLines(contexts.map(line), () => false),
+        : alignLines(contexts.map(toRow), () => false),
     table: () => ({
       header: ["in use", "name", "endpoints", "user", "read-only"],
       rows: contexts.map((context) => [
         context.name === current ? "*" : "",
         context.name,
-        endpointsText(context),
+        formatEndpoints(context),
         text(context.flags.get("user")),
         String(context.isReadOnly),
       ]),
@@ -182,13 +182,13 @@ export const contextList: Command = (command) => {
 };
 
 export const contextShow: Command = (command) => {
-  const { args, flags, host } = command;
+  const { args, flags, io } = command;
   if (args.length > 1) throw badArguments("context show takes one name");
   const [name] = args;
   const context =
     name === undefined
-      ? chooseContexts(flags, host.env).applied
-      : contextNamed(open(command).contexts, name);
+      ? chooseContexts(flags, io.env).applied
+      : getContext(loadContexts(command).contexts, name);
   if (context === undefined) throw badArguments("no context is in use");
   const fields = redactedFields(context);
   return Promise.resolve({

@@ -15,7 +15,7 @@ import { loadValueDiff } from "../../history/value-diff.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-argument.ts";
-import { whenFlag } from "../shared/time-flag.ts";
+import { parseTimeFlag } from "../shared/time-flag.ts";
 
 interface Bounds {
   readonly from: number | undefined;
@@ -27,7 +27,7 @@ interface Bounds {
 /**
  * Returns the first revision that `--since` selects. The bound is inclusive for a revision and exclusive for a time.
  */
-async function firstSince(keyHistory: History, since: TimeSpec): Promise<number> {
+async function resolveSince(keyHistory: History, since: TimeSpec): Promise<number> {
   try {
     return (await keyHistory.resolve(since)).revision + (since.revision === undefined ? 1 : 0);
   } catch (error) {
@@ -37,19 +37,19 @@ async function firstSince(keyHistory: History, since: TimeSpec): Promise<number>
 }
 
 /** Converts `--since` and `--until` to revisions. */
-async function bounds(
+async function resolveBounds(
   keyHistory: History,
   range: KeyRange,
   { flags }: CommandContext,
 ): Promise<Bounds> {
   const [since, until] = ["since", "until"].map((name) => {
     const text = flags.string(name);
-    return text === "" ? undefined : whenFlag(name, text);
+    return text === "" ? undefined : parseTimeFlag(name, text);
   });
   const to = until && (await keyHistory.resolve(until)).revision;
   if (since === undefined) return { from: undefined, to, isTruncated: false };
   const [requested, { revision }] = [
-    await firstSince(keyHistory, since),
+    await resolveSince(keyHistory, since),
     await keyHistory.oldest(range),
   ];
   return {
@@ -73,7 +73,7 @@ async function* oldestKnownVersion(
   }
 }
 
-async function* changesOf(
+async function* readChanges(
   keyHistory: History,
   range: KeyRange,
   { from, to }: Bounds,
@@ -110,17 +110,17 @@ async function coverageNote(keyHistory: History, range: KeyRange): Promise<strin
 const BATCH_SIZE = 200;
 
 export const history: Command = async (context) => {
-  const { args, flags, host, print, session } = context;
+  const { args, flags, io, print, session } = context;
   const range = keyRangeArgument("history", context);
   const limit = flags.number("limit");
   if (limit < 0) throw badArguments("--limit must not be negative");
-  const open = await session();
-  const keyHistory = await openHistory(open, range);
+  const openSession = await session();
+  const keyHistory = await openHistory(openSession, range);
   const compare = flags.bool("diff") ? await loadValueDiff() : undefined;
-  let width = 0;
+  let revisionWidth = 0;
   const lines = (change: Change, style: Style): readonly string[] =>
     compare === undefined
-      ? [changeLine(change, width, style)]
+      ? [changeLine(change, revisionWidth, style)]
       : changePatch(change, compare, style);
   const printChanges = (changes: readonly Change[]): Promise<void> =>
     print({
@@ -128,20 +128,20 @@ export const history: Command = async (context) => {
       lines: (style) => changes.flatMap((change) => lines(change, style)),
       json: () => changes.map(changeJson)[0],
     });
-  const batchSize = open.printer.format === "json" ? 1 : BATCH_SIZE;
+  const batchSize = openSession.printer.format === "json" ? 1 : BATCH_SIZE;
   let batch: Change[] = [];
-  const requested = await bounds(keyHistory, range, context);
-  for await (const change of changesOf(keyHistory, range, requested, limit)) {
-    width ||= String(change.revision).length;
+  const requested = await resolveBounds(keyHistory, range, context);
+  for await (const change of readChanges(keyHistory, range, requested, limit)) {
+    revisionWidth ||= String(change.revision).length;
     batch.push(change);
     if (batch.length < batchSize) continue;
     await printChanges(batch);
     batch = [];
   }
   if (batch.length > 0) await printChanges(batch);
-  if (width === 0 && !flags.bool("prefix")) await rejectIfPrefix(open, args[0] ?? "", keyHistory);
+  if (revisionWidth === 0 && !flags.bool("prefix")) await rejectIfPrefix(openSession, args[0] ?? "", keyHistory);
   const note =
-    host.stderrIsTTY || requested.isTruncated ? await coverageNote(keyHistory, range) : "";
-  if (note !== "") host.err(`${note}\n`);
+    io.stderrIsTTY || requested.isTruncated ? await coverageNote(keyHistory, range) : "";
+  if (note !== "") io.err(`${note}\n`);
   return undefined;
 };

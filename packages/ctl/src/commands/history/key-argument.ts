@@ -1,12 +1,12 @@
 /** Returns the key range that a history command operates on: one key or, with `--prefix`, a prefix. */
 import type { CommandContext } from "../../command.ts";
-import { type KeyRange, oneKey, withPrefix } from "../../input/key-range.ts";
+import { type KeyRange, singleKeyRange, prefixRange } from "../../input/key-range.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 export function keyRangeArgument(command: string, { args, flags }: CommandContext): KeyRange {
   const [key] = args;
   if (args.length > 1) throw badArguments(`${command} takes one key, or one prefix with --prefix`);
-  if (flags.bool("prefix")) return withPrefix(key ?? "");
+  if (flags.bool("prefix")) return prefixRange(key ?? "");
   if (key === undefined || key === "") throw badArguments(`${command} requires a key or --prefix`);
-  return oneKey(key);
+  return singleKeyRange(key);
 }

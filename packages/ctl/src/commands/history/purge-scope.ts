@@ -3,8 +3,8 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import type { Host } from "../../host/host.ts";
-import { type KeyRange, oneKey, withPrefix } from "../../input/key-range.ts";
+import type { Io } from "../../host/host.ts";
+import { type KeyRange, singleKeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/key-text.ts";
 import type { Session } from "../../session/session.ts";
 
@@ -16,12 +16,12 @@ export interface PurgeScope {
 }
 
 function exactScope(name: string): PurgeScope {
-  return { isExact: true, range: oneKey(name), text: `the key ${formatKey(toBytes(name))}` };
+  return { isExact: true, range: singleKeyRange(name), text: `the key ${formatKey(toBytes(name))}` };
 }
 
 export function prefixScope(name: string): PurgeScope {
   const text = name === "" ? "all keys" : `all keys that begin with ${formatKey(toBytes(name))}`;
-  return { isExact: false, range: withPrefix(name), text };
+  return { isExact: false, range: prefixRange(name), text };
 }
 
 /**
@@ -31,11 +31,11 @@ export function prefixScope(name: string): PurgeScope {
 export async function knownKeyScope(name: string, session: Session): Promise<PurgeScope> {
   const scope = exactScope(name);
   if ((await isKnown(scope.range, session)) !== false) return scope;
-  const remedy =
+  const hint =
     "check the name, or use --prefix for a prefix or for a key whose history has expired";
   throw new CtlError(
     ExitCode.error,
-    `${scope.text} was not found in the store or the history; ${remedy}`,
+    `${scope.text} was not found in the store or the history; ${hint}`,
   );
 }
 
@@ -43,20 +43,20 @@ export async function knownKeyScope(name: string, session: Session): Promise<Pur
  * Without a flag, a known key selects only itself, so that purging `/db/password` does not affect
  * `/db/password2`.
  */
-export async function inferScope(name: string, session: Session, host: Host): Promise<PurgeScope> {
+export async function inferScope(name: string, session: Session, io: Io): Promise<PurgeScope> {
   const [exact, prefix] = [exactScope(name), prefixScope(name)];
   if (name.endsWith("/")) return prefix;
   const isKey = await isKnown(exact.range, session);
   if (isKey === undefined) {
-    host.err(
+    io.err(
       `note: no read permission for ${exact.text}, so the name is treated as a prefix; use --exact to purge only the key\n`,
     );
   }
   if (isKey !== true) return prefix;
-  const longer = { ...prefix.range, key: Buffer.concat([exact.range.key, Buffer.of(0)]) };
+  const longerKeys = { ...prefix.range, key: Buffer.concat([exact.range.key, Buffer.of(0)]) };
   // Ignore errors: this query only decides whether to print the note, and may time out on a large prefix.
-  if ((await isKnown(longer, session).catch(() => false)) === true) {
-    host.err(
+  if ((await isKnown(longerKeys, session).catch(() => false)) === true) {
+    io.err(
       `note: this covers only ${exact.text}; use --prefix to include all keys that start with it\n`,
     );
   }

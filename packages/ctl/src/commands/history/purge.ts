@@ -9,7 +9,7 @@ import { pluralize, previewPurge } from "./purge-preview.ts";
 import { inferScope, knownKeyScope, prefixScope, type PurgeScope } from "./purge-scope.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { awaitKvorumRpc } from "../shared/kvorum-rpc.ts";
+import { withUnsupportedMessage } from "../shared/kvorum-rpc.ts";
 
 const UNSUPPORTED_MESSAGE =
   "etcd cannot purge the history of individual keys, only compact all keys; this command requires Kvorum";
@@ -26,25 +26,25 @@ interface Outcome {
 }
 
 export const historyPurge: Command = async (context) => {
-  const { flags, host, session, print } = context;
-  const scope = await awaitKvorumRpc(scopeOf(context), UNSUPPORTED_MESSAGE);
+  const { flags, io, session, print } = context;
+  const scope = await withUnsupportedMessage(resolveScope(context), UNSUPPORTED_MESSAGE);
   const { client, call, checkWritable } = await session();
   const mustErase = flags.bool("erase");
   if (flags.bool("dry-run")) {
-    return awaitKvorumRpc(previewPurge(client, scope, mustErase), UNSUPPORTED_MESSAGE);
+    return withUnsupportedMessage(previewPurge(client, scope, mustErase), UNSUPPORTED_MESSAGE);
   }
   await checkWritable();
-  if (!flags.bool("yes") && !(await promptYesNo(host, confirmationPrompt(scope, mustErase)))) {
+  if (!flags.bool("yes") && !(await promptYesNo(io, confirmationPrompt(scope, mustErase)))) {
     throw new CtlError(ExitCode.interrupted, "nothing was removed");
   }
-  const response = await awaitKvorumRpc(
+  const response = await withUnsupportedMessage(
     call((options) => client.history.purge(scope.range, options)),
     UNSUPPORTED_MESSAGE,
   );
   const isStillReadable = response.uncompacted > 0;
-  const request = { compactRevision: isStillReadable ? revisionOf(response) : 0, force: mustErase };
+  const request = { compactRevision: isStillReadable ? getRevision(response) : 0, force: mustErase };
   const erasure = mustErase || !isStillReadable ? await eraseFiles(client, request) : undefined;
-  const report = reportOf({ scope, response, erasure, mustErase });
+  const report = purgeReport({ scope, response, erasure, mustErase });
   if (!mustErase || isComplete(erasure!)) return report;
   await print(report);
   // Members of older releases do not record that a purged name was an exact key.
@@ -53,7 +53,7 @@ export const historyPurge: Command = async (context) => {
   throw new CtlError(ExitCode.error, text);
 };
 
-async function scopeOf({ args, flags, host, session }: CommandContext): Promise<PurgeScope> {
+async function resolveScope({ args, flags, io, session }: CommandContext): Promise<PurgeScope> {
   const [name] = args;
   const [isExact, isPrefix] = [flags.bool("exact"), flags.bool("prefix")];
   if (name === undefined || args.length > 1) {
@@ -65,7 +65,7 @@ async function scopeOf({ args, flags, host, session }: CommandContext): Promise<
     throw badArguments("the name is empty; to purge all keys, pass --prefix ''");
   }
   if (isExact) return knownKeyScope(name, await session());
-  return isPrefix ? prefixScope(name) : inferScope(name, await session(), host);
+  return isPrefix ? prefixScope(name) : inferScope(name, await session(), io);
 }
 
 function confirmationPrompt({ text, isExact }: PurgeScope, mustErase: boolean): string {
@@ -74,9 +74,9 @@ function confirmationPrompt({ text, isExact }: PurgeScope, mustErase: boolean): 
   return `This permanently removes the history of ${text}. ${currentValueNote}${compaction} Continue?`;
 }
 
-const revisionOf = ({ header }: PurgeResponse): number => header?.revision ?? 0;
+const getRevision = ({ header }: PurgeResponse): number => header?.revision ?? 0;
 
-function reportOf(outcome: Outcome): Listing {
+function purgeReport(outcome: Outcome): Listing {
   const { scope, response, erasure } = outcome;
   const { removed, hidden, compactRevision, uncompacted } = response;
   return {
@@ -92,7 +92,7 @@ function reportOf(outcome: Outcome): Listing {
       compactRevision,
       exact: scope.isExact,
       versions: removed + hidden,
-      revision: revisionOf(response),
+      revision: getRevision(response),
       uncompacted,
       erased: erasure !== undefined && isComplete(erasure),
       members: erasure?.members ?? [],
@@ -101,7 +101,7 @@ function reportOf(outcome: Outcome): Listing {
 }
 
 function erasureLines({ response, erasure, mustErase }: Outcome): string[] {
-  const revision = revisionOf(response);
+  const revision = getRevision(response);
   const compaction = `  kvorumctl compaction ${revision}`;
   if (erasure === undefined) {
     return [

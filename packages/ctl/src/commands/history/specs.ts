@@ -1,5 +1,5 @@
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
-import { ALWAYS_PREFIX, CHANGE_FLAGS } from "../shared/flags.ts";
+import { NOOP_PREFIX_FLAG, BULK_CHANGE_FLAGS } from "../shared/flags.ts";
 
 const group = "Key-value commands";
 const TIME_SYNTAX_HELP = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00). A plain number
@@ -120,7 +120,7 @@ ${TIME_SYNTAX_HELP}`,
       completes: "context",
     },
     { name: "exit-code", kind: "bool", usage: "exit with status 1 if there are differences" },
-    ALWAYS_PREFIX,
+    NOOP_PREFIX_FLAG,
   ],
   load: async () => (await import("./diff.ts")).diff,
 };
@@ -148,7 +148,7 @@ ${TIME_SYNTAX_HELP}`,
   flags: [
     PREFIX,
     { name: "to", kind: "string", usage: "time or revision to restore" },
-    ...CHANGE_FLAGS,
+    ...BULK_CHANGE_FLAGS,
     {
       name: "without-lease",
       kind: "bool",

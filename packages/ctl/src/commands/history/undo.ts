@@ -1,19 +1,19 @@
 /** `undo`: reverts a key, or all keys under a prefix, to an earlier state. */
 import { planUndo, type SkippedKeys, type UndoRequest } from "../../bulk/plan-undo.ts";
-import { checkPreviewFlags, runChange } from "../../bulk/run-change.ts";
+import { checkPreviewFlags, runBulkChange } from "../../bulk/run-change.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { rejectIfPrefix } from "../../history/prefix-hint.ts";
-import { beforeLastChange } from "../../history/last-change.ts";
+import { findUndoTarget } from "../../history/last-change.ts";
 import type { History } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-argument.ts";
-import { optionalWhen } from "../shared/time-flag.ts";
+import { optionalTimeFlag } from "../shared/time-flag.ts";
 
 /** Throws if two versions of the key have the timestamp `time`, which makes `--to` ambiguous. */
 async function rejectAmbiguousTime(
@@ -32,12 +32,12 @@ async function rejectAmbiguousTime(
   );
 }
 
-async function targetOf(
+async function resolveTarget(
   store: Store,
   { history, range }: Pick<UndoRequest, "history" | "range">,
   to: TimeSpec | undefined,
 ): Promise<Pick<UndoRequest, "revision" | "modRevision">> {
-  if (to === undefined) return beforeLastChange(store, history, range);
+  if (to === undefined) return findUndoTarget(store, history, range);
   const { revision, time } = await history.resolve(to);
   const isOneKey = range.rangeEnd.length === 0;
   if (isOneKey && time !== undefined && time === to.time) {
@@ -46,7 +46,7 @@ async function targetOf(
   return { revision };
 }
 
-function skipNotes({ leaseExpired, noHistory, unknown }: SkippedKeys, isOneKey: boolean): string[] {
+function skipNotes({ leaseExpired, noHistory, incomplete }: SkippedKeys, isOneKey: boolean): string[] {
   const notes: string[] = [];
   if (leaseExpired.count > 0) {
     notes.push(
@@ -58,41 +58,41 @@ function skipNotes({ leaseExpired, noHistory, unknown }: SkippedKeys, isOneKey: 
       `${noHistory.text} had a value that is no longer in the history, so nothing is changed there`,
     );
   }
-  if (unknown.text !== undefined && !(isOneKey && notes.length > 0)) {
-    notes.push(`${unknown.text}, so nothing is restored there`);
+  if (incomplete.warning !== undefined && !(isOneKey && notes.length > 0)) {
+    notes.push(`${incomplete.warning}, so nothing is restored there`);
   }
   return notes;
 }
 
 export const undo: Command = async (context) => {
-  const { args, flags, host, session } = context;
+  const { args, flags, io, session } = context;
   const range = keyRangeArgument("undo", context);
   const isOneKey = !flags.bool("prefix");
   // An unset, unquoted shell variable expands to no argument.
   if (args.length === 0) {
     throw badArguments("undo --prefix requires a prefix; for all keys, pass ''");
   }
-  const to = optionalWhen(flags, "to");
+  const to = optionalTimeFlag(flags, "to");
   if (!isOneKey && to === undefined) throw badArguments("undo --prefix requires --to");
   checkPreviewFlags(context);
-  const open = await session();
-  const history = await openHistory(open, range);
-  const target = await targetOf(open, { history, range }, to);
+  const openSession = await session();
+  const history = await openHistory(openSession, range);
+  const target = await resolveTarget(openSession, { history, range }, to);
   const request = { history, range, ...target, withoutLease: flags.bool("without-lease") };
   let notes: string[] = [];
-  await runChange(context, {
+  await runBulkChange(context, {
     plan: async (plan, store, bar) => {
       const skipped = await planUndo(plan, store, request, bar);
       notes = isOneKey && plan.length > 0 ? [] : skipNotes(skipped, isOneKey);
       if (plan.length > 0) return;
-      const isUnknown = skipped.noHistory.count > 0 || skipped.unknown.text !== undefined;
+      const isUnknown = skipped.noHistory.count > 0 || skipped.incomplete.warning !== undefined;
       if (notes.length > 0 && (isOneKey || isUnknown)) {
         throw new CtlError(ExitCode.error, notes.join("; "));
       }
       if (isOneKey) await rejectIfPrefix(store, args[0]!, history);
     },
-    remedy: () => `run undo again with --to ${target.revision}`,
+    resumeHint: () => `run undo again with --to ${target.revision}`,
   });
-  for (const note of notes) host.err(`${note}\n`);
+  for (const note of notes) io.err(`${note}\n`);
   return undefined;
 };

@@ -1,10 +1,10 @@
 import { planCopy } from "./plan-copy.ts";
-import { checkPreviewFlags, runChange } from "../../bulk/run-change.ts";
+import { checkPreviewFlags, runBulkChange } from "../../bulk/run-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { keyCount, formatKey } from "../../printers/key-text.ts";
+import { formatKeyCount, formatKey } from "../../printers/key-text.ts";
 import { rejectIfPrefix } from "../../history/prefix-hint.ts";
 import { badArguments } from "../shared/arguments.ts";
 
@@ -28,7 +28,7 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
   }
   const request = { source, destination, isPrefix, isMove, force: flags.bool("force") };
   let readRevision = 0;
-  await runChange(context, {
+  await runBulkChange(context, {
     isMove,
     plan: async (plan, store, bar) => {
       readRevision = await planCopy(plan, store, request, bar);
@@ -38,7 +38,7 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
     },
     summary: ({ changes, unchanged, revision }) => ({
       kind: "listing",
-      lines: () => [`${keyCount(changes + unchanged)} ${isMove ? "moved" : "copied"}`],
+      lines: () => [`${formatKeyCount(changes + unchanged)} ${isMove ? "moved" : "copied"}`],
       json: () => ({ revision: Math.max(revision, readRevision), keys: changes + unchanged }),
     }),
   });

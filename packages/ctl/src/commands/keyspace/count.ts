@@ -1,10 +1,10 @@
 import type { Command } from "../../command.ts";
-import { withPrefix } from "../../input/key-range.ts";
+import { prefixRange } from "../../input/key-range.ts";
 import { PinnedReader } from "../../keyspace/pages.ts";
 import { optionalPrefix } from "../shared/arguments.ts";
 
 export const count: Command = async ({ args, session }) => {
-  const range = withPrefix(optionalPrefix("count", args));
+  const range = prefixRange(optionalPrefix("count", args));
   const reader = new PinnedReader(await session());
   const keys = await reader.count(range);
   return {

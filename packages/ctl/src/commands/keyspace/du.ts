@@ -2,30 +2,30 @@
 import type { Command } from "../../command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { openSpinner } from "../../host/progress.ts";
-import { keyCount, formatKey, textField } from "../../printers/key-text.ts";
+import { formatKeyCount, formatKey, textField } from "../../printers/key-text.ts";
 import { retryOnCompaction } from "../../keyspace/pages.ts";
 import { readUsage, type Usage, type UsageSummary } from "./usage.ts";
-import { alignedLines } from "../../printers/columns.ts";
+import { alignLines } from "../../printers/columns.ts";
 import type { Report } from "../../report.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
 
-function usageJson({ name, isFolder, keys, bytes, modRevision }: Usage): object {
-  const identity = isFolder ? { ...textField("folder", name), keys } : textField("key", name);
+function usageJson({ name, isDirectory, keys, bytes, modRevision }: Usage): object {
+  const identity = isDirectory ? { ...textField("folder", name), keys } : textField("key", name);
   return { ...identity, bytes, modRevision };
 }
 
-function report({ revision, total, parts }: UsageSummary): Report {
-  const all = [
+function usageReport({ revision, total, parts }: UsageSummary): Report {
+  const rows = [
     ...parts.map((usage) => ({ ...usage, title: formatKey(usage.name) })),
     { ...total, title: "total" },
   ];
   return {
     kind: "listing",
     lines: () =>
-      alignedLines(
-        all.map(({ title, keys, bytes, modRevision }) => [
+      alignLines(
+        rows.map(({ title, keys, bytes, modRevision }) => [
           humanizeBytes(bytes),
-          keyCount(keys),
+          formatKeyCount(keys),
           `revision ${modRevision}`,
           title,
         ]),
@@ -33,7 +33,7 @@ function report({ revision, total, parts }: UsageSummary): Report {
       ),
     table: () => ({
       header: ["name", "keys", "size", "revision"],
-      rows: all.map(({ title, keys, bytes, modRevision }) => [
+      rows: rows.map(({ title, keys, bytes, modRevision }) => [
         title,
         String(keys),
         humanizeBytes(bytes),
@@ -50,17 +50,17 @@ function report({ revision, total, parts }: UsageSummary): Report {
   };
 }
 
-export const du: Command = async ({ args, flags, host, session }) => {
+export const du: Command = async ({ args, flags, io, session }) => {
   const prefix = optionalPrefix("du", args);
   const [depth, top] = [flags.number("depth"), flags.number("top")];
   if (depth < 0 || top < 0) throw badArguments("--depth and --top must not be negative");
   const separator = flags.string("separator");
   const query = { prefix, separator, depth, top: top === 0 ? undefined : top };
   const store = await session();
-  const spinner = await openSpinner(host, "reading");
-  const onProgress = (keys: number): void => spinner.show(keyCount(keys));
+  const spinner = await openSpinner(io, "reading");
+  const onProgress = (keys: number): void => spinner.show(formatKeyCount(keys));
   try {
-    return report(await retryOnCompaction(() => readUsage(store, query, onProgress)));
+    return usageReport(await retryOnCompaction(() => readUsage(store, query, onProgress)));
   } finally {
     spinner.end();
   }

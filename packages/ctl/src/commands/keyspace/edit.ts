@@ -2,8 +2,8 @@ import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { editKey } from "../shared/edit-key.ts";
 
-export const edit: Command = async ({ args, host, session }) => {
+export const edit: Command = async ({ args, io, session }) => {
   const [key = ""] = args;
   if (key === "" || args.length > 1) throw badArguments("edit takes one key");
-  return editKey(host, await session(), key);
+  return editKey(io, await session(), key);
 };

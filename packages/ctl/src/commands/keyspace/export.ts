@@ -5,20 +5,20 @@ import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { quote } from "../../go/quote.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { type KeyRange, withPrefix } from "../../input/key-range.ts";
-import { keyCount } from "../../printers/key-text.ts";
+import { type KeyRange, prefixRange } from "../../input/key-range.ts";
+import { formatKeyCount } from "../../printers/key-text.ts";
 import { FORMAT_NAMES, type FormatName, loadFormat } from "../../keyspace/files/formats.ts";
 import { prefixFields, recordFields } from "../../keyspace/files/record.ts";
 import { type Destination, openOutputStream } from "../../host/output-stream.ts";
 import { AtomicFile } from "../../host/atomic-file.ts";
-import { retryOnCompaction, type Page, pagesOf } from "../../keyspace/pages.ts";
+import { retryOnCompaction, type Page, readPages } from "../../keyspace/pages.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { unsupportedFormatError } from "../../printers/printer.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
-import { optionalWhen } from "../shared/time-flag.ts";
+import { optionalTimeFlag } from "../shared/time-flag.ts";
 
-function formatName(text: string): FormatName {
+function parseFormatName(text: string): FormatName {
   const name = FORMAT_NAMES.find((known) => known === text);
   if (name !== undefined) return name;
   throw new CtlError(ExitCode.badFeature, `unknown format ${quote(text)}, expected jsonl or yaml`);
@@ -37,31 +37,31 @@ async function* pagesToExport(
   range: KeyRange,
 ): AsyncGenerator<Page, void, void> {
   const store = await session();
-  const at = optionalWhen(flags, "at");
-  if (at === undefined) return yield* pagesOf(store, range);
+  const timeSpec = optionalTimeFlag(flags, "at");
+  if (timeSpec === undefined) return yield* readPages(store, range);
   const history = await openHistory(store, range);
-  const { revision } = await history.resolve(at);
+  const { revision } = await history.resolve(timeSpec);
   const unknown = new IncompleteRanges(revision);
   for await (const page of unknown.track(history.pages(range, { revision }))) {
     // An incomplete export would still declare its prefix, so `apply --prune` would delete the missing keys.
-    if (unknown.text !== undefined) {
-      throw new CtlError(ExitCode.error, `${unknown.text}; get --prefix --at shows the other keys`);
+    if (unknown.warning !== undefined) {
+      throw new CtlError(ExitCode.error, `${unknown.warning}; get --prefix --at shows the other keys`);
     }
     yield page;
   }
 }
 
-async function write(
+async function writeExport(
   context: CommandContext,
   emit: (text: string) => Promise<void>,
 ): Promise<ExportStats> {
   const prefix = optionalPrefix("export", context.args);
-  const format = await loadFormat(formatName(context.flags.string("format")));
+  const format = await loadFormat(parseFormatName(context.flags.string("format")));
   const written = { keys: 0, revision: 0 };
-  let text = format.write(prefixFields(toBytes(prefix)));
+  let text = format.formatEntry(prefixFields(toBytes(prefix)));
   try {
-    for await (const { kvs, revision } of pagesToExport(context, withPrefix(prefix))) {
-      for (const kv of kvs) text += format.write(recordFields(kv));
+    for await (const { kvs, revision } of pagesToExport(context, prefixRange(prefix))) {
+      for (const kv of kvs) text += format.formatEntry(recordFields(kv));
       await emit(text);
       text = "";
       written.keys += kvs.length;
@@ -69,7 +69,7 @@ async function write(
     }
   } catch (error) {
     // A pipe's reader cannot see the exit status, so mark the output as incomplete.
-    if (written.revision !== 0) await emit(format.write(INCOMPLETE)).catch(() => undefined);
+    if (written.revision !== 0) await emit(format.formatEntry(INCOMPLETE)).catch(() => undefined);
     throw error;
   }
   return written;
@@ -77,7 +77,7 @@ async function write(
 
 async function writeStream(context: CommandContext, stream: Destination): Promise<ExportStats> {
   try {
-    const written = await write(context, (text) => stream.append(text));
+    const written = await writeExport(context, (text) => stream.append(text));
     await stream.commit();
     return written;
   } finally {
@@ -99,30 +99,30 @@ function outputPath(flags: FlagValues): string {
 }
 
 export const exportKeys: Command = async (context) => {
-  const { flags, host, session } = context;
+  const { flags, io, session } = context;
   const path = outputPath(flags);
-  formatName(flags.string("format"));
+  parseFormatName(flags.string("format"));
   optionalPrefix("export", context.args);
-  optionalWhen(flags, "at");
+  optionalTimeFlag(flags, "at");
   const { format } = (await session()).printer;
   if (format !== "simple" && format !== "json") throw unsupportedFormatError(format);
   if (path === "") {
-    await write(context, (text) => {
-      host.out(Buffer.from(text));
-      return host.flush();
+    await writeExport(context, (text) => {
+      io.out(Buffer.from(text));
+      return io.flush();
     });
     return undefined;
   }
   const stream = await openOutputStream(path);
   const writeFile = () =>
-    AtomicFile.write(path, (file) => write(context, (text) => file.append(text)));
+    AtomicFile.write(path, (file) => writeExport(context, (text) => file.append(text)));
   const { keys, revision } = await (stream
     ? writeStream(context, stream)
     : retryOnCompaction(writeFile));
   if (stream?.isStdout === true) return undefined;
   return {
     kind: "listing",
-    lines: () => [`${keyCount(keys)} exported to ${path}`],
+    lines: () => [`${formatKeyCount(keys)} exported to ${path}`],
     json: () => ({ revision, keys, file: path }),
   };
 };

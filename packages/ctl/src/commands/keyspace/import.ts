@@ -1,7 +1,7 @@
 /** `import` and `apply`: write keys from a file. */
-import { planFile } from "./plan-file.ts";
-import { pruneScope } from "./prune-scope.ts";
-import { checkPreviewFlags, runChange, type Totals } from "../../bulk/run-change.ts";
+import { planFileSync } from "./plan-file.ts";
+import { resolvePruneScope } from "./prune-scope.ts";
+import { checkPreviewFlags, runBulkChange, type Totals } from "../../bulk/run-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import { quote } from "../../go/quote.ts";
@@ -9,19 +9,19 @@ import { withProgressBar } from "../../host/progress.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import { type KeyFile, readKeyFile } from "../../keyspace/files/key-file.ts";
-import { keyCount, formatKey } from "../../printers/key-text.ts";
+import { formatKeyCount, formatKey } from "../../printers/key-text.ts";
 import type { Report } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 const prefixFlag = ({ flags }: CommandContext): Uint8Array | undefined =>
   flags.changed("prefix") ? toBytes(flags.string("prefix")) : undefined;
 
-async function withFile(
+async function withKeyFile(
   context: CommandContext,
   name: string,
   use: (file: KeyFile) => Promise<void>,
 ): Promise<undefined> {
-  const { args, flags, host } = context;
+  const { args, flags, io } = context;
   const [path] = args;
   if (path === undefined || args.length > 1) throw badArguments(`${name} takes one file, or -`);
   checkPreviewFlags(context);
@@ -32,10 +32,10 @@ async function withFile(
     );
   }
   // A progress bar would interfere with typed input.
-  const isTyped = path === "-" && host.stdinIsTerminal;
-  const terminal = { stderrIsTTY: host.stderrIsTTY && !isTyped };
+  const isInteractive = path === "-" && io.stdinIsTerminal;
+  const terminal = { stderrIsTTY: io.stderrIsTTY && !isInteractive };
   const file = await withProgressBar(terminal, { title: "Reading", unit: "bytes" }, (bar) =>
-    readKeyFile(path, host, { format, prefix: prefixFlag(context), onProgress: bar.advance }),
+    readKeyFile(path, io, { format, prefix: prefixFlag(context), onProgress: bar.advance }),
   );
   try {
     await use(file);
@@ -59,7 +59,7 @@ async function rejectKeysOutside(file: KeyFile, prefix: Uint8Array | undefined):
 }
 
 function importReport({ changes: written, unchanged, revision }: Totals): Report {
-  const text = `${keyCount(written)} imported`;
+  const text = `${formatKeyCount(written)} imported`;
   return {
     kind: "listing",
     lines: () => [unchanged === 0 ? text : `${text}, ${unchanged} unchanged`],
@@ -68,7 +68,7 @@ function importReport({ changes: written, unchanged, revision }: Totals): Report
 }
 
 export const importKeys: Command = (context) =>
-  withFile(context, "import", async (file) => {
+  withKeyFile(context, "import", async (file) => {
     const { flags } = context;
     await rejectKeysOutside(file, prefixFlag(context));
     const request = {
@@ -76,19 +76,19 @@ export const importKeys: Command = (context) =>
       ignoresLeases: flags.bool("ignore-leases"),
       overwrites: flags.bool("force"),
     };
-    await runChange(context, {
-      plan: (plan, store, bar) => planFile(plan, store, request, bar),
+    await runBulkChange(context, {
+      plan: (plan, store, bar) => planFileSync(plan, store, request, bar),
       summary: importReport,
     });
   });
 
 export const apply: Command = (context) =>
-  withFile(context, "apply", async (file) => {
+  withKeyFile(context, "apply", async (file) => {
     const { flags } = context;
     const prune = flags.bool("prune")
-      ? await pruneScope(file, prefixFlag(context), flags.bool("force"))
+      ? await resolvePruneScope(file, prefixFlag(context), flags.bool("force"))
       : undefined;
     if (prune === undefined) await rejectKeysOutside(file, prefixFlag(context));
     const request = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };
-    await runChange(context, { plan: (plan, store, bar) => planFile(plan, store, request, bar) });
+    await runBulkChange(context, { plan: (plan, store, bar) => planFileSync(plan, store, request, bar) });
   });

@@ -1,17 +1,17 @@
 /** `ls`: lists the keys and directories directly under a prefix. */
 import type { Command } from "../../command.ts";
-import { keyCount, formatKey, textField } from "../../printers/key-text.ts";
+import { formatKeyCount, formatKey, textField } from "../../printers/key-text.ts";
 import { type Entry, readEntries } from "../../keyspace/directories.ts";
 import { retryOnCompaction } from "../../keyspace/pages.ts";
-import { alignedLines } from "../../printers/columns.ts";
+import { alignLines } from "../../printers/columns.ts";
 import { optionalPrefix } from "../shared/arguments.ts";
 
 function longLine({ name, isDirectory, keys, modRevision, version }: Entry): readonly string[] {
-  const details = isDirectory ? keyCount(keys) : `revision ${modRevision}, version ${version}`;
+  const details = isDirectory ? formatKeyCount(keys) : `revision ${modRevision}, version ${version}`;
   return [details, formatKey(name)];
 }
 
-function row({ name, isDirectory, keys, modRevision, version }: Entry): readonly string[] {
+function toRow({ name, isDirectory, keys, modRevision, version }: Entry): readonly string[] {
   const versionCells = isDirectory ? ["", ""] : [String(modRevision), String(version)];
   return [formatKey(name), String(keys), ...versionCells];
 }
@@ -31,11 +31,11 @@ export const ls: Command = async ({ args, flags, session }) => {
     kind: "listing",
     lines: () =>
       flags.bool("long")
-        ? alignedLines(entries.map(longLine), (column) => column === 0)
+        ? alignLines(entries.map(longLine), (column) => column === 0)
         : entries.map(({ name }) => formatKey(name)),
     table: () => ({
       header: ["name", "keys", "revision", "version"],
-      rows: entries.map(row),
+      rows: entries.map(toRow),
     }),
     json: () => ({ revision, entries: entries.map(entryJson) }),
   };

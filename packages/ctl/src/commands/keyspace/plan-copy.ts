@@ -3,11 +3,11 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { ProgressBar } from "../../host/progress.ts";
-import { oneKey, startsWith, withPrefix } from "../../input/key-range.ts";
+import { singleKeyRange, startsWith, prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/key-text.ts";
-import { pagesOf, type Store } from "../../keyspace/pages.ts";
+import { readPages, type Store } from "../../keyspace/pages.ts";
 import { overwriteError, type Plan, putEdit } from "../../bulk/plan.ts";
-import { isEmpty, readKeysToPlan } from "../../bulk/read-keys.ts";
+import { isRangeEmpty, readKeysForPlan } from "../../bulk/read-keys.ts";
 
 export interface CopyRequest {
   readonly source: string;
@@ -26,15 +26,15 @@ export async function planCopy(
   request: CopyRequest,
   bar: ProgressBar,
 ): Promise<number> {
-  const rangeOf = request.isPrefix ? withPrefix : oneKey;
-  const isDestinationEmpty = await isEmpty(store, rangeOf(request.destination));
-  const targetOf = renamer(request);
+  const toRange = request.isPrefix ? prefixRange : singleKeyRange;
+  const isDestinationEmpty = await isRangeEmpty(store, toRange(request.destination));
+  const toTargetKey = createKeyMapper(request);
   let revision = 0;
-  for await (const page of pagesOf(store, rangeOf(request.source))) {
-    const targets = page.kvs.map(({ key }) => targetOf(key));
-    const present = isDestinationEmpty ? [] : await readKeysToPlan(store, targets);
+  for await (const page of readPages(store, toRange(request.source))) {
+    const targets = page.kvs.map(({ key }) => toTargetKey(key));
+    const existingKvs = isDestinationEmpty ? [] : await readKeysForPlan(store, targets);
     for (const [i, from] of page.kvs.entries()) {
-      await planKey(plan, request, { from, target: targets[i]!, existing: present[i] });
+      await planKey(plan, request, { from, target: targets[i]!, existing: existingKvs[i] });
     }
     bar.advance(plan.length + plan.unchanged);
     ({ revision } = page);
@@ -42,7 +42,7 @@ export async function planCopy(
   return revision;
 }
 
-function renamer(request: CopyRequest): (key: Uint8Array) => Uint8Array {
+function createKeyMapper(request: CopyRequest): (key: Uint8Array) => Uint8Array {
   const [source, destination] = [toBytes(request.source), toBytes(request.destination)];
   return (key) => {
     const target = Buffer.concat([destination, key.subarray(source.length)]);

@@ -4,14 +4,14 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { fromBytes } from "../../go/byte-string.ts";
 import type { ProgressBar } from "../../host/progress.ts";
-import { withPrefix } from "../../input/key-range.ts";
+import { prefixRange } from "../../input/key-range.ts";
 import type { KeyFile } from "../../keyspace/files/key-file.ts";
 import type { KeyRecord } from "../../keyspace/files/record.ts";
-import { pagesOf, type Store } from "../../keyspace/pages.ts";
+import { readPages, type Store } from "../../keyspace/pages.ts";
 import { hexId } from "../../printers/rows.ts";
 import { overwriteError, type Plan, putEdit } from "../../bulk/plan.ts";
 import type { PruneScope } from "./prune-scope.ts";
-import { isEmpty, readKeysToPlan } from "../../bulk/read-keys.ts";
+import { isRangeEmpty, readKeysForPlan } from "../../bulk/read-keys.ts";
 
 export interface FileSyncRequest {
   readonly file: KeyFile;
@@ -22,7 +22,7 @@ export interface FileSyncRequest {
   readonly prune?: PruneScope | undefined;
 }
 
-export async function planFile(
+export async function planFileSync(
   plan: Plan,
   store: Store,
   request: FileSyncRequest,
@@ -33,15 +33,15 @@ export async function planFile(
   const ignoresLeases = request.ignoresLeases || file.isRelative;
   if (!ignoresLeases) await checkLeasesExist(store, file.leases);
   const isPrefixEmpty =
-    file.prefix !== undefined && (await isEmpty(store, withPrefix(fromBytes(file.prefix))));
+    file.prefix !== undefined && (await isRangeEmpty(store, prefixRange(fromBytes(file.prefix))));
   const isSame = (desired: KeyRecord, existing: KeyValue): boolean =>
     Buffer.compare(desired.value, existing.value) === 0 &&
     (ignoresLeases || desired.lease === existing.lease);
   for await (const records of file.records()) {
     const keys = records.map(({ key }) => key);
-    const present = isPrefixEmpty ? [] : await readKeysToPlan(store, keys);
+    const existingKvs = isPrefixEmpty ? [] : await readKeysForPlan(store, keys);
     for (const [i, desired] of records.entries()) {
-      const existing = present[i];
+      const existing = existingKvs[i];
       if (existing !== undefined && isSame(desired, existing)) {
         plan.unchanged++;
         continue;
@@ -61,8 +61,8 @@ async function planPrune(
   file: KeyFile,
   scope: PruneScope,
 ): Promise<void> {
-  const range = withPrefix(fromBytes(scope.prefix));
-  for await (const { kvs } of pagesOf(store, range, { keysOnly: !plan.keepsPrevious })) {
+  const range = prefixRange(fromBytes(scope.prefix));
+  for await (const { kvs } of readPages(store, range, { keysOnly: !plan.keepsPrevious })) {
     for (const { key, modRevision, value: previous } of kvs) {
       if (file.has(key)) continue;
       scope.check(key, plan.counts.create < file.keys);
@@ -77,7 +77,7 @@ async function checkLeasesExist(
   leases: ReadonlySet<bigint>,
 ): Promise<void> {
   for (const ID of leases) {
-    const { TTL } = await call((limits) => client.lease.timeToLive({ ID }, limits));
+    const { TTL } = await call((options) => client.lease.timeToLive({ ID }, options));
     if (TTL > 0) continue;
     const text = `lease ${hexId(ID)}, which the file references, does not exist; use --ignore-leases to write the keys without leases`;
     throw new CtlError(ExitCode.error, text);

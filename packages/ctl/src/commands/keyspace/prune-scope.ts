@@ -25,7 +25,7 @@ const formatPrefix = (prefix: Uint8Array): string =>
 const FORCE_HINT = "if this is intended, add --force";
 
 /** `prefixFlag` is the value of `--prefix`. With `force`, it is trusted even if the file declares no prefix. */
-export async function pruneScope(
+export async function resolvePruneScope(
   file: KeyFile,
   prefixFlag: Uint8Array | undefined,
   force: boolean,
@@ -57,7 +57,7 @@ export async function pruneScope(
   }
   return {
     prefix,
-    check: file.isRelative ? checkOverlap(prefix) : await checkDirectory(file, prefix),
+    check: file.isRelative ? createOverlapCheck(prefix) : await createDirectoryCheck(file, prefix),
   };
 }
 
@@ -65,7 +65,7 @@ export async function pruneScope(
  * The keys of a nested map are relative to the prefix, so only an overlap with existing keys can confirm the
  * prefix.
  */
-function checkOverlap(prefix: Uint8Array): PruneScope["check"] {
+function createOverlapCheck(prefix: Uint8Array): PruneScope["check"] {
   return (key, overlaps) => {
     if (overlaps) return;
     const reason = `no key in the file exists under --prefix ${formatPrefix(prefix)}, so --prune would delete all keys under it, such as ${formatKey(key)}`;
@@ -74,7 +74,7 @@ function checkOverlap(prefix: Uint8Array): PruneScope["check"] {
 }
 
 /** A file that declares no prefix covers the deepest directory that contains all of its keys. */
-async function checkDirectory(file: KeyFile, prefix: Uint8Array): Promise<PruneScope["check"]> {
+async function createDirectoryCheck(file: KeyFile, prefix: Uint8Array): Promise<PruneScope["check"]> {
   const common = await commonPrefix(file, prefix);
   if (common === undefined) {
     throw pruneError(
@@ -96,8 +96,8 @@ async function commonPrefix(file: KeyFile, prefix: Uint8Array): Promise<Buffer |
     for (const { key } of records) {
       if (!startsWith(key, prefix)) continue;
       common ??= Buffer.from(key);
-      const differs = common.findIndex((byte, i) => byte !== key[i]);
-      if (differs >= 0) common = common.subarray(0, differs);
+      const mismatchIndex = common.findIndex((byte, i) => byte !== key[i]);
+      if (mismatchIndex >= 0) common = common.subarray(0, mismatchIndex);
     }
   }
   return common;

@@ -1,6 +1,6 @@
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
-import { ALWAYS_PREFIX, CHANGE_FLAGS, SEPARATOR } from "../shared/flags.ts";
+import { NOOP_PREFIX_FLAG, BULK_CHANGE_FLAGS, SEPARATOR_FLAG } from "../shared/flags.ts";
 
 const group = "Key-value commands";
 const DIRECTORIES_HELP = `A directory is a key prefix that ends with the separator. The prefix is matched byte for byte, so end it
@@ -26,8 +26,8 @@ ${DIRECTORIES_HELP}`,
   group,
   extension: true,
   flags: [
-    ALWAYS_PREFIX,
-    SEPARATOR,
+    NOOP_PREFIX_FLAG,
+    SEPARATOR_FLAG,
     {
       name: "long",
       shorthand: "l",
@@ -54,8 +54,8 @@ ${DIRECTORIES_HELP}`,
   group,
   extension: true,
   flags: [
-    ALWAYS_PREFIX,
-    SEPARATOR,
+    NOOP_PREFIX_FLAG,
+    SEPARATOR_FLAG,
     { name: "depth", kind: "int", usage: "expand at most this many directory levels (0: all)" },
   ],
   load: async () => (await import("./tree.ts")).tree,
@@ -70,7 +70,7 @@ export const count: CommandSpec = {
   example: `  kvorumctl count /registry/pods/`,
   group,
   extension: true,
-  flags: [ALWAYS_PREFIX],
+  flags: [NOOP_PREFIX_FLAG],
   load: async () => (await import("./count.ts")).count,
 };
 
@@ -92,8 +92,8 @@ ${DIRECTORIES_HELP}`,
   group,
   extension: true,
   flags: [
-    ALWAYS_PREFIX,
-    SEPARATOR,
+    NOOP_PREFIX_FLAG,
+    SEPARATOR_FLAG,
     {
       name: "depth",
       kind: "int",
@@ -125,7 +125,7 @@ A trailing newline added by the editor is removed. To end a value with a newline
 const COPY_FLAGS: readonly FlagSpec[] = [
   { name: "prefix", kind: "bool", usage: "treat <source> and <destination> as prefixes" },
   { name: "force", kind: "bool", usage: "overwrite existing keys that have a different value" },
-  ...CHANGE_FLAGS,
+  ...BULK_CHANGE_FLAGS,
 ];
 
 export const cp: CommandSpec = {
@@ -189,7 +189,7 @@ recorded by ID. The first entry records the exported prefix.`,
   group,
   extension: true,
   flags: [
-    ALWAYS_PREFIX,
+    NOOP_PREFIX_FLAG,
     { name: "at", kind: "string", usage: "export from history at this time or revision" },
     {
       name: "format",
@@ -208,13 +208,13 @@ recorded by ID. The first entry records the exported prefix.`,
   load: async () => (await import("./export.ts")).exportKeys,
 };
 
-const IGNORE_LEASES: FlagSpec = {
+const IGNORE_LEASES_FLAG: FlagSpec = {
   name: "ignore-leases",
   kind: "bool",
   usage: "ignore leases in the file: existing keys keep theirs, and new keys get none",
 };
 
-const INPUT_FORMAT: FlagSpec = {
+const INPUT_FORMAT_FLAG: FlagSpec = {
   name: "format",
   kind: "string",
   usage: `input format, if auto-detection fails: ${INPUT_FORMATS.join(", ")}`,
@@ -253,8 +253,8 @@ Overwriting a different value requires --force. An interrupted import is safe to
   group,
   extension: true,
   flags: [
-    ...CHANGE_FLAGS,
-    INPUT_FORMAT,
+    ...BULK_CHANGE_FLAGS,
+    INPUT_FORMAT_FLAG,
     {
       name: "prefix",
       kind: "string",
@@ -262,7 +262,7 @@ Overwriting a different value requires --force. An interrupted import is safe to
       completes: "key",
     },
     { name: "force", kind: "bool", usage: "overwrite existing keys that have a different value" },
-    IGNORE_LEASES,
+    IGNORE_LEASES_FLAG,
   ],
   load: async () => (await import("./import.ts")).importKeys,
 };
@@ -283,8 +283,8 @@ writes in the file's first entry.`,
   group,
   extension: true,
   flags: [
-    ...CHANGE_FLAGS,
-    INPUT_FORMAT,
+    ...BULK_CHANGE_FLAGS,
+    INPUT_FORMAT_FLAG,
     {
       name: "prune",
       kind: "bool",
@@ -301,7 +301,7 @@ writes in the file's first entry.`,
       kind: "bool",
       usage: "let --prune use --prefix even if the file has no exported prefix",
     },
-    IGNORE_LEASES,
+    IGNORE_LEASES_FLAG,
   ],
   load: async () => (await import("./import.ts")).apply,
 };

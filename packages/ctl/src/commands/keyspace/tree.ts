@@ -2,7 +2,7 @@
 import type { Command } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { Style } from "../../host/style.ts";
-import { keyCount, formatKey, textField } from "../../printers/key-text.ts";
+import { formatKeyCount, formatKey, textField } from "../../printers/key-text.ts";
 import { readEntries, type Entry } from "../../keyspace/directories.ts";
 import { retryOnCompaction } from "../../keyspace/pages.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
@@ -18,23 +18,23 @@ interface Directory {
   readonly children: (Leaf | Directory)[];
 }
 
-const isFolder = (node: Leaf | Directory): node is Directory => "children" in node;
+const isExpanded = (node: Leaf | Directory): node is Directory => "children" in node;
 
 /** Builds the tree rooted at `prefix`. Directories that were not expanded are leaves. */
-export function keyTree(prefix: Uint8Array, entries: readonly Entry[]): Directory {
+export function buildKeyTree(prefix: Uint8Array, entries: readonly Entry[]): Directory {
   const root: Directory = { name: prefix, keys: 0, children: [] };
-  let open: Directory[] = [root];
+  let ancestors: Directory[] = [root];
   for (const entry of entries) {
     const { name, parents, keys } = entry;
-    const ancestorIndex = open.findLastIndex((directory) => contains(directory, name));
-    open = open.slice(0, Math.max(ancestorIndex, 0) + 1);
-    for (const end of parents.slice(open.length - 1)) {
+    const ancestorIndex = ancestors.findLastIndex((directory) => contains(directory, name));
+    ancestors = ancestors.slice(0, Math.max(ancestorIndex, 0) + 1);
+    for (const end of parents.slice(ancestors.length - 1)) {
       const directory: Directory = { name: name.subarray(0, end), keys: 0, children: [] };
-      open.at(-1)?.children.push(directory);
-      open.push(directory);
+      ancestors.at(-1)?.children.push(directory);
+      ancestors.push(directory);
     }
-    for (const directory of open) directory.keys += keys;
-    open.at(-1)?.children.push({ entry });
+    for (const directory of ancestors) directory.keys += keys;
+    ancestors.at(-1)?.children.push({ entry });
   }
   return root;
 }
@@ -43,21 +43,21 @@ function contains({ name }: Directory, key: Uint8Array): boolean {
   return Buffer.compare(key.subarray(0, name.length), name) === 0;
 }
 
-function draw(directory: Directory, indent: string, style: Style, lines: string[]): void {
+function appendLines(directory: Directory, indent: string, style: Style, lines: string[]): void {
   const last = directory.children.length - 1;
   for (const [i, node] of directory.children.entries()) {
     const [branch, childIndent] = i === last ? ["└── ", "    "] : ["├── ", "│   "];
-    const { name, keys } = isFolder(node) ? node : node.entry;
+    const { name, keys } = isExpanded(node) ? node : node.entry;
     const label = formatKey(name.subarray(directory.name.length));
-    const isCollapsed = !isFolder(node) && node.entry.isDirectory;
-    const countText = isFolder(node) || isCollapsed ? `  ${style.dim(keyCount(keys))}` : "";
-    lines.push(`${indent}${branch}${label}${countText}`);
-    if (isFolder(node)) draw(node, indent + childIndent, style, lines);
+    const isCollapsed = !isExpanded(node) && node.entry.isDirectory;
+    const countLabel = isExpanded(node) || isCollapsed ? `  ${style.dim(formatKeyCount(keys))}` : "";
+    lines.push(`${indent}${branch}${label}${countLabel}`);
+    if (isExpanded(node)) appendLines(node, indent + childIndent, style, lines);
   }
 }
 
 function nodeJson(node: Leaf | Directory): unknown {
-  if (!isFolder(node)) return entryJson(node.entry);
+  if (!isExpanded(node)) return entryJson(node.entry);
   const { name, keys, children } = node;
   return { ...textField("folder", name), keys, entries: children.map(nodeJson) };
 }
@@ -69,13 +69,13 @@ export const tree: Command = async ({ args, flags, session }) => {
   const query = { prefix, separator: flags.string("separator"), depth: depth || Infinity };
   const store = await session();
   const { revision, entries } = await retryOnCompaction(() => readEntries(store, query));
-  const root = keyTree(toBytes(prefix), entries);
+  const root = buildKeyTree(toBytes(prefix), entries);
   return {
     kind: "listing",
     lines: (style) => {
       const title = prefix === "" ? "all keys" : formatKey(root.name);
-      const lines = [`${title}  ${style.dim(keyCount(root.keys))}`];
-      draw(root, "", style, lines);
+      const lines = [`${title}  ${style.dim(formatKeyCount(root.keys))}`];
+      appendLines(root, "", style, lines);
       return lines;
     },
     json: () => ({ revision, keys: root.keys, entries: root.children.map(nodeJson) }),

@@ -4,14 +4,14 @@
  */
 import type { KeyValue } from "@kvorum/proto";
 import { toBytes } from "../../go/byte-string.ts";
-import { withPrefix } from "../../input/key-range.ts";
+import { prefixRange } from "../../input/key-range.ts";
 import { DirectorySplitter } from "../../keyspace/directories.ts";
-import { pagesOf, type Store } from "../../keyspace/pages.ts";
+import { readPages, type Store } from "../../keyspace/pages.ts";
 
 /** The usage of a single key, or of a directory and all its contents. */
 export interface Usage {
   readonly name: Uint8Array;
-  readonly isFolder: boolean;
+  readonly isDirectory: boolean;
   keys: number;
   /** The size of keys and values, excluding historical versions and storage overhead. */
   bytes: number;
@@ -39,26 +39,26 @@ const bySize = (a: Usage, b: Usage): number => b.bytes - a.bytes;
 
 class TopN {
   readonly #max: number;
-  #all: Usage[] = [];
+  #entries: Usage[] = [];
 
   constructor(max: number) {
     this.#max = max;
   }
 
   offer(bytes: number, usage: () => Usage): void {
-    const isFull = this.#all.length >= this.#max;
-    if (isFull && bytes <= (this.#all.at(-1)?.bytes ?? Infinity)) return;
-    this.#all = [...this.#all, usage()].sort(bySize).slice(0, this.#max);
+    const isFull = this.#entries.length >= this.#max;
+    if (isFull && bytes <= (this.#entries.at(-1)?.bytes ?? Infinity)) return;
+    this.#entries = [...this.#entries, usage()].sort(bySize).slice(0, this.#max);
   }
 
   get all(): readonly Usage[] {
-    return this.#all;
+    return this.#entries;
   }
 }
 
 class UsageAggregator {
   readonly #query: UsageQuery;
-  readonly #names: DirectorySplitter;
+  readonly #splitter: DirectorySplitter;
   readonly #directories: Usage[] = [];
   readonly #largest: TopN;
   /** The stack of directories that contain the current key. The first holds the total. */
@@ -66,15 +66,15 @@ class UsageAggregator {
 
   constructor(query: UsageQuery) {
     this.#query = query;
-    this.#names = new DirectorySplitter(query.prefix, query.separator);
+    this.#splitter = new DirectorySplitter(query.prefix, query.separator);
     this.#largest = new TopN(query.top ?? 0);
     this.#stack = [emptyDirectory(toBytes(query.prefix))];
   }
 
   add({ key, value, modRevision }: KeyValue): void {
     const bytes = key.length + value.length;
-    while (this.#stack.length > 1 && !isIn(key, this.#stack.at(-1) as Usage)) this.#pop();
-    const ends = this.#names.ends(key, this.#query.depth);
+    while (this.#stack.length > 1 && !isInDirectory(key, this.#stack.at(-1) as Usage)) this.#pop();
+    const ends = this.#splitter.ends(key, this.#query.depth);
     for (const finish of ends.slice(this.#stack.length - 1)) {
       const opened = emptyDirectory(Buffer.from(key.subarray(0, finish)));
       this.#stack.push(opened);
@@ -82,7 +82,7 @@ class UsageAggregator {
     }
     accumulate(this.#stack.at(-1) as Usage, { keys: 1, bytes, modRevision });
     if (this.#query.top === undefined) return;
-    const keyUsage = { isFolder: false, keys: 1, bytes, modRevision };
+    const keyUsage = { isDirectory: false, keys: 1, bytes, modRevision };
     this.#largest.offer(bytes, () => ({ name: Buffer.from(key), ...keyUsage }));
   }
 
@@ -101,20 +101,20 @@ class UsageAggregator {
 
 const emptyDirectory = (name: Uint8Array): Usage => ({
   name,
-  isFolder: true,
+  isDirectory: true,
   keys: 0,
   bytes: 0,
   modRevision: 0,
 });
 
-function isIn(key: Uint8Array, { name }: Usage): boolean {
+function isInDirectory(key: Uint8Array, { name }: Usage): boolean {
   return Buffer.compare(key.subarray(0, name.length), name) === 0;
 }
 
-function accumulate(usage: Usage, by: Pick<Usage, "keys" | "bytes" | "modRevision">): void {
-  usage.keys += by.keys;
-  usage.bytes += by.bytes;
-  usage.modRevision = Math.max(usage.modRevision, by.modRevision);
+function accumulate(usage: Usage, delta: Pick<Usage, "keys" | "bytes" | "modRevision">): void {
+  usage.keys += delta.keys;
+  usage.bytes += delta.bytes;
+  usage.modRevision = Math.max(usage.modRevision, delta.modRevision);
 }
 
 export async function readUsage(
@@ -123,12 +123,12 @@ export async function readUsage(
   onProgress: (keys: number) => void,
 ): Promise<UsageSummary> {
   const aggregator = new UsageAggregator(query);
-  let [keys, last] = [0, 0];
-  for await (const { kvs, revision } of pagesOf(store, withPrefix(query.prefix))) {
+  let [keys, lastRevision] = [0, 0];
+  for await (const { kvs, revision } of readPages(store, prefixRange(query.prefix))) {
     for (const kv of kvs) aggregator.add(kv);
     keys += kvs.length;
-    last = revision;
+    lastRevision = revision;
     onProgress(keys);
   }
-  return aggregator.finish(last);
+  return aggregator.finish(lastRevision);
 }

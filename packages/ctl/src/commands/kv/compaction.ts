@@ -8,11 +8,11 @@ import { printResult } from "../shared/print-result.ts";
 
 export const compaction: Command = async (context) => {
   const { args, flags, session } = context;
-  const [text] = args;
-  if (text === undefined || args.length !== 1) {
+  const [argument] = args;
+  if (argument === undefined || args.length !== 1) {
     throw badArguments("compaction command needs 1 argument");
   }
-  const revision = parseInt64(text, 10);
+  const revision = parseInt64(argument, 10);
   if (revision.error !== undefined) throw new CtlError(ExitCode.error, revision.error);
   const { client, call } = await session();
   const request = CompactionRequest.create({

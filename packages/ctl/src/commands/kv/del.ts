@@ -3,15 +3,15 @@ import { DeleteRangeRequest } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { quote } from "../../go/quote.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import type { Host } from "../../host/host.ts";
-import { fromKey, type KeyRange, oneKey, rangeOf, withPrefix } from "../../input/key-range.ts";
+import type { Io } from "../../host/host.ts";
+import { fromKeyRange, type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
 import { badArguments, TOO_MANY_ARGUMENTS, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
 
 /** Delay before a range is deleted without `--range`, so that the user can interrupt the command. */
 const RANGE_DELETE_DELAY_MS = 2_000;
 
-async function warn(host: Host, from: string, to: string): Promise<void> {
-  host.err(
+async function warnAndWait(io: Io, from: string, to: string): Promise<void> {
+  io.err(
     `Warning: Keys between ${quote(from)} and ${quote(to)} will be deleted. ` +
       "Please interrupt the command within next 2 seconds to cancel. " +
       "You can provide `--range` flag to avoid the delay.\n",
@@ -19,22 +19,22 @@ async function warn(host: Host, from: string, to: string): Promise<void> {
   await pause(RANGE_DELETE_DELAY_MS);
 }
 
-function keyRange(args: readonly string[], flags: FlagValues): KeyRange {
+function parseKeyRange(args: readonly string[], flags: FlagValues): KeyRange {
   const [key = "", end] = args;
-  if (flags.bool("prefix")) return withPrefix(key);
-  if (flags.bool("from-key")) return fromKey(key);
-  return end === undefined ? oneKey(key) : rangeOf(key, end);
+  if (flags.bool("prefix")) return prefixRange(key);
+  if (flags.bool("from-key")) return fromKeyRange(key);
+  return end === undefined ? singleKeyRange(key) : rangeBetween(key, end);
 }
 
 /**
- * Builds the request for `del`, on the command line or in a transaction. `onRange` is called for a range
+ * Builds the request for `del`, on the command line or in a transaction. `onUnconfirmedRange` is called for a range
  * without `--range`; by default it warns and gives the user time to interrupt.
  */
-export async function deleteRequest(
+export async function buildDeleteRequest(
   args: readonly string[],
   flags: FlagValues,
-  host: Host,
-  onRange: typeof warn = warn,
+  io: Io,
+  onUnconfirmedRange: typeof warnAndWait = warnAndWait,
 ): Promise<DeleteRangeRequest> {
   const [key, end] = args;
   if (key === undefined || args.length > 2) {
@@ -46,31 +46,31 @@ export async function deleteRequest(
   if (prefix && from) throw badArguments(PREFIX_FROM_KEY_CONFLICT);
   if (end !== undefined) {
     if (prefix || from) throw badArguments(TOO_MANY_ARGUMENTS);
-    if (!flags.bool("range")) await onRange(host, key, end);
+    if (!flags.bool("range")) await onUnconfirmedRange(io, key, end);
   }
-  return DeleteRangeRequest.create({ ...keyRange(args, flags), prevKv: flags.bool("prev-kv") });
+  return DeleteRangeRequest.create({ ...parseKeyRange(args, flags), prevKv: flags.bool("prev-kv") });
 }
 
 async function dryRun(context: CommandContext, range: KeyRange): Promise<undefined> {
-  const { runChange } = await import("../../bulk/run-change.ts");
+  const { runBulkChange } = await import("../../bulk/run-change.ts");
   const { planDeletion } = await import("./delete-range.ts");
-  await runChange(context, { plan: (plan, store) => planDeletion(plan, store, range) });
+  await runBulkChange(context, { plan: (plan, store) => planDeletion(plan, store, range) });
   return undefined;
 }
 
 /** Like etcdctl, deletes a range atomically in one request. In scripts, it neither prompts nor reads first. */
 export const del: Command = async (context) => {
-  const { args, flags, host, session } = context;
+  const { args, flags, io, session } = context;
   const isDryRun = flags.bool("dry-run");
   const isConfirmed = isDryRun || flags.bool("yes");
   const skipWarning = (): Promise<void> => Promise.resolve();
   if (flags.bool("diff")) (await import("../../bulk/run-change.ts")).checkPreviewFlags(context);
-  const request = await deleteRequest(args, flags, host, isConfirmed ? skipWarning : warn);
+  const request = await buildDeleteRequest(args, flags, io, isConfirmed ? skipWarning : warnAndWait);
   if (isDryRun) return dryRun(context, request);
   const store = await session();
-  if (request.rangeEnd.length > 0 && host.stdinIsTerminal && !isConfirmed) {
+  if (request.rangeEnd.length > 0 && io.stdinIsTerminal && !isConfirmed) {
     const { deleteIfConfirmed } = await import("./delete-range.ts");
-    return { kind: "del", response: await deleteIfConfirmed(host, store, request) };
+    return { kind: "del", response: await deleteIfConfirmed(io, store, request) };
   }
   const response = await store.call((options) => store.client.kv.deleteRange(request, options));
   return { kind: "del", response };

@@ -2,10 +2,10 @@ import { compare } from "@kvorum/client";
 import { type DeleteRangeRequest, type DeleteRangeResponse, RequestOp } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import type { Host } from "../../host/host.ts";
+import type { Io } from "../../host/host.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 import { confirmDeletion, isInteractive, CONFIRM_THRESHOLD } from "../../host/confirm.ts";
-import { pagesOf, PinnedReader, type Store } from "../../keyspace/pages.ts";
+import { readPages, PinnedReader, type Store } from "../../keyspace/pages.ts";
 import type { Session } from "../../session/session.ts";
 import type { Plan } from "../../bulk/plan.ts";
 
@@ -14,7 +14,7 @@ export async function planDeletion(
   store: Store,
   { key, rangeEnd }: KeyRange,
 ): Promise<void> {
-  for await (const { kvs } of pagesOf(
+  for await (const { kvs } of readPages(
     store,
     { key, rangeEnd },
     { keysOnly: !plan.keepsPrevious },
@@ -35,23 +35,23 @@ export async function planDeletion(
  * counted.
  */
 export async function deleteIfConfirmed(
-  host: Host,
+  io: Io,
   store: Session,
   request: DeleteRangeRequest,
 ): Promise<DeleteRangeResponse> {
   const { client, call } = store;
   const { key, rangeEnd } = request;
   const reader = new PinnedReader(store);
-  const count = isInteractive(host) ? await reader.count({ key, rangeEnd }) : 0;
-  if (count <= CONFIRM_THRESHOLD) return call((limits) => client.kv.deleteRange(request, limits));
+  const count = isInteractive(io) ? await reader.count({ key, rangeEnd }) : 0;
+  if (count <= CONFIRM_THRESHOLD) return call((options) => client.kv.deleteRange(request, options));
   await store.checkWritable();
-  await confirmDeletion(host, count);
+  await confirmDeletion(io, count);
   const noNewKeys = { ...compare(key, "createRevision", "<", reader.revision + 1), rangeEnd };
   const txn = {
     compare: [noNewKeys],
     success: [RequestOp.create({ requestDeleteRange: request })],
   };
-  const { header, responses } = await call((limits) => client.kv.txn(txn, limits));
+  const { header, responses } = await call((options) => client.kv.txn(txn, options));
   const deletion = responses[0]?.responseDeleteRange;
   if (deletion !== undefined) return { ...deletion, header };
   const text =

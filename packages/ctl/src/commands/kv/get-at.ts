@@ -12,37 +12,37 @@ import { ExitCode } from "../../exit-codes.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { selectKeys } from "./select-keys.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
-import { whenFlag } from "../shared/time-flag.ts";
+import { parseTimeFlag } from "../shared/time-flag.ts";
 
 /**
  * Calls `read` at the revision. Falls back to the history if that revision is compacted or versions were
  * purged.
  */
 export async function readAt(
-  { flags, host, session }: CommandContext,
+  { flags, io, session }: CommandContext,
   request: RangeRequest,
   read: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
   const store = await session();
   const history = await openHistory(store, request);
-  const { revision } = await history.resolve(whenFlag("at", flags.string("at")));
+  const { revision } = await history.resolve(parseTimeFlag("at", flags.string("at")));
   try {
     if (await history.isComplete(request, revision)) return await read({ ...request, revision });
   } catch (error) {
     if (!(error instanceof EtcdError) || !error.is(EtcdErrors.compacted)) throw error;
   }
   const kvs: KeyValue[] = [];
-  const unknown = new IncompleteRanges(revision);
-  for await (const page of unknown.track(history.pages(request, { revision }))) {
+  const incomplete = new IncompleteRanges(revision);
+  for await (const page of incomplete.track(history.pages(request, { revision }))) {
     for (const kv of page.kvs) kvs.push(kv);
   }
-  if (unknown.text !== undefined) {
-    if (kvs.length === 0) throw new CtlError(ExitCode.error, unknown.text);
-    if (request.rangeEnd.length > 0) host.err(`Warning: ${unknown.text}, so keys may be missing\n`);
+  if (incomplete.warning !== undefined) {
+    if (kvs.length === 0) throw new CtlError(ExitCode.error, incomplete.warning);
+    if (request.rangeEnd.length > 0) io.err(`Warning: ${incomplete.warning}, so keys may be missing\n`);
   }
   const { key } = request;
-  const { header } = await store.call((limits) =>
-    store.client.kv.range({ key, keysOnly: true }, limits),
+  const { header } = await store.call((options) =>
+    store.client.kv.range({ key, keysOnly: true }, options),
   );
   return { ...selectKeys(kvs, request), header };
 }

@@ -9,7 +9,7 @@ import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { fromKey, type KeyRange, oneKey, rangeOf, withPrefix } from "../../input/key-range.ts";
+import { fromKeyRange, type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
 import {
   badArguments,
   isSerializable,
@@ -17,12 +17,12 @@ import {
   PREFIX_FROM_KEY_CONFLICT,
 } from "../shared/arguments.ts";
 
-const ORDERS: Readonly<Record<string, number>> = {
+const SORT_ORDERS: Readonly<Record<string, number>> = {
   "": RangeRequest_SortOrder.NONE,
   ASCEND: RangeRequest_SortOrder.ASCEND,
   DESCEND: RangeRequest_SortOrder.DESCEND,
 };
-const TARGETS: Readonly<Record<string, number>> = {
+const SORT_TARGETS: Readonly<Record<string, number>> = {
   "": RangeRequest_SortTarget.KEY,
   CREATE: RangeRequest_SortTarget.CREATE,
   KEY: RangeRequest_SortTarget.KEY,
@@ -35,33 +35,33 @@ function badFeature(message: string): CtlError {
   return new CtlError(ExitCode.badFeature, message);
 }
 
-function keyRange(args: readonly string[], flags: FlagValues): KeyRange {
+function parseKeyRange(args: readonly string[], flags: FlagValues): KeyRange {
   const [key = "", end] = args;
   const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
   if (end !== undefined && (prefix || from)) throw badArguments(TOO_MANY_ARGUMENTS);
-  if (prefix) return withPrefix(key);
-  if (from) return fromKey(key);
-  return end === undefined ? oneKey(key) : rangeOf(key, end);
+  if (prefix) return prefixRange(key);
+  if (from) return fromKeyRange(key);
+  return end === undefined ? singleKeyRange(key) : rangeBetween(key, end);
 }
 
 /**
  * Omits the sort order for an ascending sort by key. The store already returns keys in that order, and an explicit
  * order makes it sort them again.
  */
-function sorting(flags: FlagValues): Pick<RangeRequest, "sortOrder" | "sortTarget"> {
+function parseSortFlags(flags: FlagValues): Pick<RangeRequest, "sortOrder" | "sortTarget"> {
   const order = flags.string("order");
-  const sortOrder = ORDERS[order.toUpperCase()];
+  const sortOrder = SORT_ORDERS[order.toUpperCase()];
   if (sortOrder === undefined) throw badFeature(`bad sort order ${order}`);
   const target = flags.string("sort-by");
-  const sortTarget = TARGETS[target.toUpperCase()];
+  const sortTarget = SORT_TARGETS[target.toUpperCase()];
   if (sortTarget === undefined) throw badFeature(`bad sort target ${target}`);
-  const natural =
+  const isStoreOrder =
     sortTarget === RangeRequest_SortTarget.KEY && sortOrder === RangeRequest_SortOrder.ASCEND;
-  return { sortTarget, sortOrder: natural ? RangeRequest_SortOrder.NONE : sortOrder };
+  return { sortTarget, sortOrder: isStoreOrder ? RangeRequest_SortOrder.NONE : sortOrder };
 }
 
 /** A bound of 0 or less means no bound. */
-function bounds(flags: FlagValues, minName: string, maxName: string): [number, number] {
+function parseRevisionBounds(flags: FlagValues, minName: string, maxName: string): [number, number] {
   const min = flags.number(minName);
   const max = flags.number(maxName);
   if (max > 0 && min > max) {
@@ -72,7 +72,7 @@ function bounds(flags: FlagValues, minName: string, maxName: string): [number, n
 }
 
 /** Builds the request for `get`, on the command line or in a transaction. */
-export function rangeRequest(args: readonly string[], flags: FlagValues): RangeRequest {
+export function buildRangeRequest(args: readonly string[], flags: FlagValues): RangeRequest {
   if (args.length === 0) {
     throw badArguments(
       "get command needs one argument as key and an optional argument as range_end",
@@ -86,10 +86,10 @@ export function rangeRequest(args: readonly string[], flags: FlagValues): RangeR
     );
   }
   const serializable = isSerializable(flags.string("consistency"));
-  const range = keyRange(args, flags);
-  const order = sorting(flags);
-  const [minCreateRevision, maxCreateRevision] = bounds(flags, "min-create-rev", "max-create-rev");
-  const [minModRevision, maxModRevision] = bounds(flags, "min-mod-rev", "max-mod-rev");
+  const range = parseKeyRange(args, flags);
+  const order = parseSortFlags(flags);
+  const [minCreateRevision, maxCreateRevision] = parseRevisionBounds(flags, "min-create-rev", "max-create-rev");
+  const [minModRevision, maxModRevision] = parseRevisionBounds(flags, "min-mod-rev", "max-mod-rev");
   return RangeRequest.create({
     ...range,
     ...order,
@@ -123,7 +123,7 @@ async function mergeChunks(chunks: AsyncIterable<RangeResponse>): Promise<RangeR
 
 export const get: Command = async (context) => {
   const { args, flags, session } = context;
-  const request = rangeRequest(args, flags);
+  const request = buildRangeRequest(args, flags);
   const isHistorical = flags.changed("at");
   if (isHistorical && flags.changed("rev")) {
     throw badArguments("--at and --rev are mutually exclusive");
@@ -138,7 +138,7 @@ export const get: Command = async (context) => {
   const response = !isHistorical
     ? await read(request)
     : await (await import("./get-at.ts")).readAt(context, request, read);
-  const isPlain = printer.isPlain === true;
+  const isPlain = printer.isStructured === true;
   if (flags.bool("count-only") && printer.format !== "fields" && !isPlain) {
     throw badArguments("--count-only is only for `--write-out=fields`");
   }

@@ -3,18 +3,18 @@ import type { Command } from "../../command.ts";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { parseInt64 } from "../../go/strconv.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { badArguments, parsedOr } from "../shared/arguments.ts";
+import { badArguments, unwrapParsed } from "../shared/arguments.ts";
 
 const USAGE_ERROR = "put command needs 1 argument and input from stdin or 2 arguments";
 
 /**
- * Builds the request for `put`, on the command line or in a transaction. `input` supplies the value if no
+ * Builds the request for `put`, on the command line or in a transaction. `readValue` supplies the value if no
  * argument does.
  */
-export async function putRequest(
+export async function buildPutRequest(
   args: readonly string[],
   flags: FlagValues,
-  input: () => Promise<Uint8Array>,
+  readValue: () => Promise<Uint8Array>,
 ): Promise<PutRequest> {
   const [key, argument] = args;
   if (key === undefined) throw badArguments(USAGE_ERROR);
@@ -24,26 +24,26 @@ export async function putRequest(
   }
   let value = argument;
   if (value === undefined && !ignoreValue) {
-    value = fromBytes(await input());
+    value = fromBytes(await readValue());
     if (value === "") throw badArguments(USAGE_ERROR);
   }
   const lease = parseInt64(flags.string("lease"), 16);
   return PutRequest.create({
     key: toBytes(key),
     value: toBytes(value ?? ""),
-    lease: parsedOr(lease, "bad lease ID (%s), expecting ID in Hex"),
+    lease: unwrapParsed(lease, "bad lease ID (%s), expecting ID in Hex"),
     prevKv: flags.bool("prev-kv"),
     ignoreValue,
     ignoreLease: flags.bool("ignore-lease"),
   });
 }
 
-export const put: Command = async ({ args, flags, host, session }) => {
-  const input = async (): Promise<Uint8Array> => {
+export const put: Command = async ({ args, flags, io, session }) => {
+  const readValue = async (): Promise<Uint8Array> => {
     const { readAll } = await import("../../host/stdin-lines.ts");
-    return readAll(host.stdin);
+    return readAll(io.stdin);
   };
-  const request = await putRequest(args, flags, input);
+  const request = await buildPutRequest(args, flags, readValue);
   const { client, call } = await session();
   return { kind: "put", response: await call((options) => client.kv.put(request, options)) };
 };

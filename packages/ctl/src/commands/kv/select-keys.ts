@@ -9,14 +9,14 @@ import {
 
 type Selection = Omit<RangeRequest, "key" | "rangeEnd" | "revision" | "serializable">;
 
-const FIELDS: Readonly<Record<number, "version" | "createRevision" | "modRevision">> = {
+const SORT_FIELDS: Readonly<Record<number, "version" | "createRevision" | "modRevision">> = {
   [RangeRequest_SortTarget.VERSION]: "version",
   [RangeRequest_SortTarget.CREATE]: "createRevision",
   [RangeRequest_SortTarget.MOD]: "modRevision",
 };
 
-function comparison(target: number): (a: KeyValue, b: KeyValue) => number {
-  const field = FIELDS[target];
+function createComparator(target: number): (a: KeyValue, b: KeyValue) => number {
+  const field = SORT_FIELDS[target];
   if (field !== undefined) return (a, b) => a[field] - b[field];
   const bytes = target === RangeRequest_SortTarget.VALUE ? "value" : "key";
   return (a, b) => Buffer.compare(a[bytes], b[bytes]);
@@ -43,7 +43,7 @@ export function selectKeys(kvs: readonly KeyValue[], request: Selection): RangeR
         isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision)
       );
     })
-    .toSorted(comparison(sortTarget));
+    .toSorted(createComparator(sortTarget));
   if (sortOrder === RangeRequest_SortOrder.DESCEND) selected.reverse();
   const isTruncated = limit > 0 && selected.length > limit;
   const limited = isTruncated ? selected.slice(0, limit) : selected;

@@ -1,5 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { CHANGE_FLAGS, CONSISTENCY } from "../shared/flags.ts";
+import { BULK_CHANGE_FLAGS, CONSISTENCY_FLAG } from "../shared/flags.ts";
 
 const group = "Key-value commands";
 
@@ -41,7 +41,7 @@ export const get: CommandSpec = {
   short: "Read a key or a range of keys",
   group,
   flags: [
-    CONSISTENCY,
+    CONSISTENCY_FLAG,
     {
       name: "order",
       kind: "string",
@@ -111,7 +111,7 @@ export const del: CommandSpec = {
       kind: "bool",
       usage: "delete [key, range_end) without the warning and the 2-second delay",
     },
-    ...CHANGE_FLAGS.map((flag) => ({
+    ...BULK_CHANGE_FLAGS.map((flag) => ({
       ...flag,
       extension: true,
     })),

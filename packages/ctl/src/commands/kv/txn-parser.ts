@@ -9,14 +9,14 @@ import { toBytes } from "../../go/byte-string.ts";
 import { quote, unquotePrefix } from "../../go/quote.ts";
 import { parseInt64, toSafeNumber } from "../../go/strconv.ts";
 
-const RESULTS: Readonly<Record<string, number>> = {
+const OPERATORS: Readonly<Record<string, number>> = {
   "=": Compare_CompareResult.EQUAL,
   "!=": Compare_CompareResult.NOT_EQUAL,
   ">": Compare_CompareResult.GREATER,
   "<": Compare_CompareResult.LESS,
 };
 
-interface Scanned {
+interface ScannedComparison {
   key: string;
   operator: string;
   operand: string;
@@ -27,8 +27,8 @@ interface Scanned {
 const trimLeadingSpace = (text: string): string => text.replace(/^[ \t\r\v\f]+/, "");
 
 /** Reads `"key") operator "operand"` as Go's Sscanf does with the format `%q) %s %q`. */
-function scanComparison(text: string): Scanned {
-  const scanned: Scanned = { key: "", operator: "", operand: "", count: 0 };
+function scanComparison(text: string): ScannedComparison {
+  const scanned: ScannedComparison = { key: "", operator: "", operand: "", count: 0 };
   const start = trimLeadingSpace(text);
   const key = unquotePrefix(start);
   if (key === undefined) return scanned;
@@ -46,28 +46,28 @@ function scanComparison(text: string): Scanned {
   return scanned;
 }
 
-function invalid(message: string): CtlError {
+function invalidInput(message: string): CtlError {
   return new CtlError(ExitCode.invalidInput, message);
 }
 
-function numberOf(operand: string, line: string): number {
+function parseNumber(operand: string, line: string): number {
   const parsed = parseInt64(operand, 10);
-  if (parsed.error !== undefined) throw invalid(`invalid txn compare request: ${line}`);
+  if (parsed.error !== undefined) throw invalidInput(`invalid txn compare request: ${line}`);
   return toSafeNumber(parsed.value);
 }
 
 /** Returns the target-specific fields of the comparison, or undefined for an unknown target. */
-function targetOf(target: string, operand: string, line: string): Partial<Compare> | undefined {
+function parseTarget(target: string, operand: string, line: string): Partial<Compare> | undefined {
   switch (target) {
     case "ver":
     case "version":
-      return { target: Compare_CompareTarget.VERSION, version: numberOf(operand, line) };
+      return { target: Compare_CompareTarget.VERSION, version: parseNumber(operand, line) };
     case "c":
     case "create":
-      return { target: Compare_CompareTarget.CREATE, createRevision: numberOf(operand, line) };
+      return { target: Compare_CompareTarget.CREATE, createRevision: parseNumber(operand, line) };
     case "m":
     case "mod":
-      return { target: Compare_CompareTarget.MOD, modRevision: numberOf(operand, line) };
+      return { target: Compare_CompareTarget.MOD, modRevision: parseNumber(operand, line) };
     case "val":
     case "value":
       return { target: Compare_CompareTarget.VALUE, value: toBytes(operand) };
@@ -82,19 +82,19 @@ function targetOf(target: string, operand: string, line: string): Partial<Compar
 /** Parses one comparison. Throws an invalid-input error with etcdctl's message. */
 export function parseCompare(line: string): Compare {
   const paren = line.indexOf("(");
-  if (paren < 0) throw invalid(`malformed comparison: ${line}`);
+  if (paren < 0) throw invalidInput(`malformed comparison: ${line}`);
   const target = line.slice(0, paren);
   const scanned = scanComparison(line.slice(paren + 1));
   if (scanned.count < 3) {
     const { key, operator, operand } = scanned;
     const got = `${target}(${quote(key)}) ${operator} ${quote(operand)}`;
-    throw invalid(`malformed comparison: ${line}; got ${got}`);
+    throw invalidInput(`malformed comparison: ${line}; got ${got}`);
   }
-  const compared = targetOf(target, scanned.operand, line);
-  if (compared === undefined) {
-    throw invalid(`malformed comparison: ${line} (unknown target ${target})`);
+  const targetFields = parseTarget(target, scanned.operand, line);
+  if (targetFields === undefined) {
+    throw invalidInput(`malformed comparison: ${line} (unknown target ${target})`);
   }
-  const result = RESULTS[scanned.operator];
+  const result = OPERATORS[scanned.operator];
   if (result === undefined) throw new CtlError(ExitCode.badConnection, "Unknown result op");
-  return Compare.create({ ...compared, result, key: toBytes(scanned.key) });
+  return Compare.create({ ...targetFields, result, key: toBytes(scanned.key) });
 }

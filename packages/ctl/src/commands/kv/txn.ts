@@ -5,20 +5,20 @@ import { ExitCode } from "../../exit-codes.ts";
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { localFlags } from "../../grammar/command-spec.ts";
 import { findCommand } from "../../grammar/find-command.ts";
-import { scannedFlags, scanArguments } from "../../grammar/flag-scan.ts";
-import { usageText } from "../../grammar/help-text.ts";
-import { multiline } from "../../host/escape.ts";
-import type { Host } from "../../host/host.ts";
+import { toFlagValues, scanArguments } from "../../grammar/flag-scan.ts";
+import { formatUsage } from "../../grammar/help-text.ts";
+import { markLineBreaks } from "../../host/escape.ts";
+import type { Io } from "../../host/host.ts";
 import { StdinLines } from "../../host/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
 import { parseCompare } from "./txn-parser.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { deleteRequest } from "./del.ts";
-import { rangeRequest } from "./get.ts";
-import { putRequest } from "./put.ts";
+import { buildDeleteRequest } from "./del.ts";
+import { buildRangeRequest } from "./get.ts";
+import { buildPutRequest } from "./put.ts";
 
 /** Returns the commands allowed in a transaction, with the dry-run and confirmation flags of `del` removed. */
-function operationsOf({ commands = [] }: CommandSpec): CommandSpec {
+function txnCommandSpec({ commands = [] }: CommandSpec): CommandSpec {
   const operations = ["put", "get", "del"]
     .flatMap((name) => commands.filter((spec) => spec.name === name))
     .map(({ flags = [], ...spec }) => ({
@@ -49,48 +49,48 @@ async function readBlock<T>(
 async function parseOperation(
   line: string,
   operations: CommandSpec,
-  host: Host,
+  io: Io,
 ): Promise<RequestOp> {
   const words = argify(line);
   if (words.length < 2) throw invalidInput(`invalid txn compare request: ${line}`);
   const found = findCommand(operations, words);
   const scanned = scanArguments(localFlags(found.path), found.args);
   if (scanned.error !== undefined && found.error === undefined) {
-    host.err(multiline(`${usageText(found.path)}\n`));
+    io.err(markLineBreaks(`${formatUsage(found.path)}\n`));
   }
   if (found.error !== undefined || scanned.error !== undefined || found.path.length < 2) {
     throw invalidInput(`invalid txn request: ${line}`);
   }
-  const flags = scannedFlags(localFlags(found.path), scanned);
+  const flags = toFlagValues(localFlags(found.path), scanned);
   const { args } = scanned;
   switch (found.path[1]?.name) {
     case "put": {
       const emptyInput = (): Promise<Uint8Array> => Promise.resolve(Buffer.alloc(0));
-      return RequestOp.create({ requestPut: await putRequest(args, flags, emptyInput) });
+      return RequestOp.create({ requestPut: await buildPutRequest(args, flags, emptyInput) });
     }
     case "get":
       if (flags.changed("at")) throw invalidInput("get in a transaction takes --rev, not --at");
-      return RequestOp.create({ requestRange: rangeRequest(args, flags) });
+      return RequestOp.create({ requestRange: buildRangeRequest(args, flags) });
     default:
-      return RequestOp.create({ requestDeleteRange: await deleteRequest(args, flags, host) });
+      return RequestOp.create({ requestDeleteRange: await buildDeleteRequest(args, flags, io) });
   }
 }
 
-export const txn: Command = async ({ args, flags, host, path, session }) => {
+export const txn: Command = async ({ args, flags, io, path, session }) => {
   if (args.length !== 0) throw badArguments("txn command does not accept argument");
   const { client, call } = await session();
-  const lines = new StdinLines(host.stdin);
+  const lines = new StdinLines(io.stdin);
   const prompt = (text: string): void => {
-    if (flags.bool("interactive")) host.out(`${text}\n`);
+    if (flags.bool("interactive")) io.out(`${text}\n`);
   };
-  const operations = operationsOf(path[0]);
-  const operation = (line: string): Promise<RequestOp> => parseOperation(line, operations, host);
+  const operations = txnCommandSpec(path[0]);
+  const parseLine = (line: string): Promise<RequestOp> => parseOperation(line, operations, io);
   prompt("compares:");
   const compare: Compare[] = await readBlock(lines, parseCompare);
   prompt("success requests (get, put, del):");
-  const success = await readBlock(lines, operation);
+  const success = await readBlock(lines, parseLine);
   prompt("failure requests (get, put, del):");
-  const failure = await readBlock(lines, operation);
+  const failure = await readBlock(lines, parseLine);
   const request = TxnRequest.create({ compare, success, failure });
   return { kind: "txn", response: await call((options) => client.kv.txn(request, options)) };
 };

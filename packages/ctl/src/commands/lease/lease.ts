@@ -4,8 +4,8 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { parseInt64, toSafeNumber } from "../../go/strconv.ts";
 import { toSeconds } from "../../grammar/flag-units.ts";
-import { badArguments, leaseIdArgument, parsedOr } from "../shared/arguments.ts";
-import { errorText } from "../../error-text.ts";
+import { badArguments, parseLeaseId, unwrapParsed } from "../shared/arguments.ts";
+import { formatError } from "../../error-text.ts";
 
 function singleArgument(args: readonly string[], message: string): string {
   const [argument] = args;
@@ -13,11 +13,11 @@ function singleArgument(args: readonly string[], message: string): string {
   return argument;
 }
 
-async function orFail<T>(promise: Promise<T>, exitCode: number, text = "%s"): Promise<T> {
+async function withExitCode<T>(promise: Promise<T>, exitCode: number, text = "%s"): Promise<T> {
   try {
     return await promise;
   } catch (error) {
-    const message = errorText(error);
+    const message = formatError(error);
     throw new CtlError(
       exitCode,
       text.replace("%s", () => message),
@@ -28,33 +28,33 @@ async function orFail<T>(promise: Promise<T>, exitCode: number, text = "%s"): Pr
 
 export const leaseGrant: Command = async ({ args, session }) => {
   const text = singleArgument(args, "lease grant command needs TTL argument");
-  const ttl = toSafeNumber(parsedOr(parseInt64(toSeconds(text), 10), "bad TTL (%s)"));
+  const ttl = toSafeNumber(unwrapParsed(parseInt64(toSeconds(text), 10), "bad TTL (%s)"));
   const { client, call } = await session();
   const granted = call((options) => client.lease.grant({ TTL: ttl }, options));
-  const response = await orFail(granted, ExitCode.error, "failed to grant lease (%s)");
+  const response = await withExitCode(granted, ExitCode.error, "failed to grant lease (%s)");
   return { kind: "leaseGrant", response };
 };
 
 export const leaseRevoke: Command = async ({ args, session }) => {
-  const id = leaseIdArgument(singleArgument(args, "lease revoke command needs 1 argument"));
+  const id = parseLeaseId(singleArgument(args, "lease revoke command needs 1 argument"));
   const { client, call } = await session();
   const revoked = call((options) => client.lease.revoke(id, options));
-  const response = await orFail(revoked, ExitCode.error, "failed to revoke lease (%s)");
+  const response = await withExitCode(revoked, ExitCode.error, "failed to revoke lease (%s)");
   return { kind: "leaseRevoke", id, response };
 };
 
 export const leaseTimeToLive: Command = async ({ args, flags, session }) => {
   const text = singleArgument(args, "lease timetolive command needs lease ID as argument");
   const { client, call } = await session();
-  const request = { ID: leaseIdArgument(text), keys: flags.bool("keys") };
+  const request = { ID: parseLeaseId(text), keys: flags.bool("keys") };
   const pending = call((options) => client.lease.timeToLive(request, options));
-  const response = await orFail(pending, ExitCode.badConnection);
+  const response = await withExitCode(pending, ExitCode.badConnection);
   return { kind: "leaseTimeToLive", response, keys: request.keys };
 };
 
 export const leaseList: Command = async ({ session }) => {
   const { client, call } = await session();
-  const response = await orFail(
+  const response = await withExitCode(
     call((options) => client.lease.leases(options)),
     ExitCode.badConnection,
   );
@@ -62,13 +62,13 @@ export const leaseList: Command = async ({ session }) => {
 };
 
 export const leaseKeepAlive: Command = async ({ args, flags, session, print }) => {
-  const id = leaseIdArgument(
+  const id = parseLeaseId(
     singleArgument(args, "lease keep-alive command needs lease ID as argument"),
   );
   const { client, call } = await session();
   if (flags.bool("once")) {
     const renewal = call((options) => client.lease.keepAliveOnce(id, options));
-    const response = await orFail(renewal, ExitCode.badConnection);
+    const response = await withExitCode(renewal, ExitCode.badConnection);
     return { kind: "leaseKeepAlive", response };
   }
   try {

@@ -1,5 +1,5 @@
 import { CtlError } from "../../ctl-error.ts";
-import { errorText } from "../../error-text.ts";
+import { formatError } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Session } from "../../session/session.ts";
 
@@ -15,7 +15,7 @@ export async function clusterEndpoints({
     const { members } = await call((options) => client.cluster.memberList(options));
     return members.flatMap((member) => member.clientURLs);
   } catch (error) {
-    const reason = errorText(error);
+    const reason = formatError(error);
     throw new CtlError(
       ExitCode.error,
       `failed to fetch endpoints from etcd cluster member list: ${reason}`,

@@ -3,20 +3,20 @@ import { SilentExit, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { clusterEndpoints } from "./cluster-endpoints.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
-import { errorText } from "../../error-text.ts";
+import { formatError } from "../../error-text.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { logLine } from "../../host/log.ts";
 import { withOffline } from "../../offline.ts";
 
 /** Defragments the data directory of a stopped member, like `etcdutl defrag`. */
-const defragOffline: Command = async ({ flags, host }) => {
+const defragOffline: Command = async ({ flags, io }) => {
   const path = flags.string("data-dir");
   const start = process.hrtime.bigint();
   try {
     const { bytesBefore, bytesAfter } = await withOffline((offline) =>
       offline.defragmentDataDir(path),
     );
-    logLine(host, "info", "finished defragmenting directory", {
+    logLine(io, "info", "finished defragmenting directory", {
       path,
       "size-before": humanizeBytes(bytesBefore),
       size: humanizeBytes(bytesAfter),
@@ -30,22 +30,22 @@ const defragOffline: Command = async ({ flags, host }) => {
 };
 
 export const defrag: Command = async (context) => {
-  const { explain, flags, host, session } = context;
+  const { explain, flags, io, session } = context;
   if (flags.changed("data-dir")) return defragOffline(context);
-  const open = await session();
+  const openSession = await session();
   let failures = 0;
-  for (const endpoint of await clusterEndpoints(open)) {
+  for (const endpoint of await clusterEndpoints(openSession)) {
     const start = process.hrtime.bigint();
     try {
-      await open.call((options) => open.client.maintenance.defragment(endpoint, options));
+      await openSession.call((options) => openSession.client.maintenance.defragment(endpoint, options));
       const took = elapsedSince(start);
       const text = `Finished defragmenting etcd member[${endpoint}]. took ${took}`;
       await printResult(context, text, { endpoint, took });
     } catch (error) {
       failures++;
-      const details = `took ${elapsedSince(start)}. (${errorText(error)})`;
+      const details = `took ${elapsedSince(start)}. (${formatError(error)})`;
       await explain(error);
-      host.err(`Failed to defragment etcd member[${endpoint}]. ${details}\n`);
+      io.err(`Failed to defragment etcd member[${endpoint}]. ${details}\n`);
     }
   }
   if (failures > 0) throw new SilentExit(ExitCode.error);

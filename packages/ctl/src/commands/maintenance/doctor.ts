@@ -21,7 +21,7 @@ function addUnresponsiveGaps(diagnosis: Diagnosis, { members }: ClusterState): D
 }
 
 export const doctor: Command = async (context) => {
-  const { args, flags, host } = context;
+  const { args, flags, io } = context;
   if (args.length > 0) throw badArguments("doctor takes no arguments");
   const skipped = flags.strings("skip");
   const unknown = skipped.find((name) => CHECKS.every((check) => check.name !== name));
@@ -30,7 +30,7 @@ export const doctor: Command = async (context) => {
     throw badArguments(`--skip: unknown check ${JSON.stringify(unknown)}; the checks are ${names}`);
   }
   const collector = await openCollector(await context.session());
-  const spinner = await openSpinner(host, "checking the members");
+  const spinner = await openSpinner(io, "checking the members");
   let state: ClusterState;
   try {
     state = await collector.collectDeep();

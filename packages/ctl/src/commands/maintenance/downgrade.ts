@@ -2,7 +2,7 @@ import { DowngradeRequest_DowngradeAction } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-function targetVersion(args: readonly string[]): string {
+function parseTargetVersion(args: readonly string[]): string {
   const [version] = args;
   if (version === undefined) throw badArguments("TARGET_VERSION not provided");
   if (args.length > 1) throw badArguments("too many arguments");
@@ -10,9 +10,9 @@ function targetVersion(args: readonly string[]): string {
   return version;
 }
 
-function withVersion(action: "validate" | "enable", code: number): Command {
+function createDowngradeCommand(action: "validate" | "enable", code: number): Command {
   return async ({ args, session }) => {
-    const version = targetVersion(args);
+    const version = parseTargetVersion(args);
     const { client, call } = await session();
     const response = await call((options) =>
       client.maintenance.downgrade({ action: code, version }, options),
@@ -21,11 +21,11 @@ function withVersion(action: "validate" | "enable", code: number): Command {
   };
 }
 
-export const downgradeValidate: Command = withVersion(
+export const downgradeValidate: Command = createDowngradeCommand(
   "validate",
   DowngradeRequest_DowngradeAction.VALIDATE,
 );
-export const downgradeEnable: Command = withVersion(
+export const downgradeEnable: Command = createDowngradeCommand(
   "enable",
   DowngradeRequest_DowngradeAction.ENABLE,
 );

@@ -1,7 +1,7 @@
 import { type MemberDetails, AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
-import { errorText } from "../../error-text.ts";
+import { formatError } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { EndpointHealth } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
@@ -10,7 +10,7 @@ import { elapsedSince } from "../shared/print-result.ts";
 
 const HEALTH_KEY = Buffer.from("health");
 
-async function activeAlarms({ client, call }: Session, endpoint: string): Promise<string> {
+async function describeAlarms({ client, call }: Session, endpoint: string): Promise<string> {
   try {
     const { alarms } = await call((options) =>
       client.maintenance.alarm({}, { ...options, endpoint }),
@@ -30,7 +30,7 @@ async function activeAlarms({ client, call }: Session, endpoint: string): Promis
  * An endpoint is healthy if a linearizable read through it succeeds and no alarm is active. Permission denied
  * counts as success, because the cluster responded.
  */
-async function healthOf(
+async function checkHealth(
   session: Session,
   endpoint: string,
   explain: CommandContext["explain"],
@@ -43,11 +43,11 @@ async function healthOf(
     );
   } catch (thrown) {
     const denied = thrown instanceof EtcdError && thrown.is(EtcdErrors.permissionDenied);
-    if (!denied) error = errorText(thrown);
+    if (!denied) error = formatError(thrown);
     await explain(thrown);
   }
   const took = elapsedSince(start);
-  if (error === "") error = await activeAlarms(session, endpoint);
+  if (error === "") error = await describeAlarms(session, endpoint);
   return { endpoint, health: error === "", took, error };
 }
 
@@ -57,12 +57,12 @@ async function warmUp({ client }: Session, endpoint: string): Promise<void> {
 }
 
 export const endpointHealth: Command = async ({ explain, session, print }) => {
-  const open = await session();
-  const endpoints = await clusterEndpoints(open);
-  if (endpoints[0] !== undefined) await warmUp(open, endpoints[0]);
+  const openSession = await session();
+  const endpoints = await clusterEndpoints(openSession);
+  if (endpoints[0] !== undefined) await warmUp(openSession, endpoints[0]);
   const items: EndpointHealth[] = [];
   await Promise.all(
-    endpoints.map(async (endpoint) => void items.push(await healthOf(open, endpoint, explain))),
+    endpoints.map(async (endpoint) => void items.push(await checkHealth(openSession, endpoint, explain))),
   );
   await print({ kind: "endpointHealth", items });
   if (items.some((item) => item.error !== "")) {
@@ -99,38 +99,38 @@ async function queryEach<T>(
   return { items, error };
 }
 
-export const endpointStatus: Command = async ({ explain, host, session, print }) => {
-  const open = await session();
-  const aboutByEndpoint = new Map<string, MemberDetails>();
+export const endpointStatus: Command = async ({ explain, io, session, print }) => {
+  const openSession = await session();
+  const detailsByEndpoint = new Map<string, MemberDetails>();
   const { items, error } = await queryEach(
-    await clusterEndpoints(open),
+    await clusterEndpoints(openSession),
     (endpoint) => {
-      const onAbout = (about: MemberDetails): void => void aboutByEndpoint.set(endpoint, about);
-      return open.call((options) =>
-        open.client.maintenance.status(endpoint, { ...options, onAbout }),
+      const onAbout = (about: MemberDetails): void => void detailsByEndpoint.set(endpoint, about);
+      return openSession.call((options) =>
+        openSession.client.maintenance.status(endpoint, { ...options, onAbout }),
       );
     },
     async (endpoint, failure) => {
       await explain(failure);
-      host.err(`Failed to get the status of endpoint ${endpoint} (${errorText(failure)})\n`);
+      io.err(`Failed to get the status of endpoint ${endpoint} (${formatError(failure)})\n`);
     },
   );
-  const statuses = items.map((item) => ({ ...item, about: aboutByEndpoint.get(item.endpoint) }));
+  const statuses = items.map((item) => ({ ...item, about: detailsByEndpoint.get(item.endpoint) }));
   await print({ kind: "endpointStatus", items: statuses });
   if (error !== undefined) throw new SilentExit(ExitCode.error);
   return undefined;
 };
 
-export const endpointHashKv: Command = async ({ explain, flags, host, session, print }) => {
-  const open = await session();
+export const endpointHashKv: Command = async ({ explain, flags, io, session, print }) => {
+  const openSession = await session();
   const revision = flags.number("rev");
   const { items, error } = await queryEach(
-    await clusterEndpoints(open),
+    await clusterEndpoints(openSession),
     (endpoint) =>
-      open.call((options) => open.client.maintenance.hashKV(endpoint, revision, options)),
+      openSession.call((options) => openSession.client.maintenance.hashKV(endpoint, revision, options)),
     async (endpoint, failure) => {
       await explain(failure);
-      host.err(`Failed to get the hash of endpoint ${endpoint} (${errorText(failure)})\n`);
+      io.err(`Failed to get the hash of endpoint ${endpoint} (${formatError(failure)})\n`);
     },
   );
   await print({ kind: "endpointHashKv", items });

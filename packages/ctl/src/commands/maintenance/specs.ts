@@ -55,7 +55,7 @@ The exit status is 0 if the cluster is healthy and 7 if a problem was found.`,
   load: async () => (await import("./doctor.ts")).doctor,
 };
 
-const CLUSTER: FlagSpec = {
+const CLUSTER_FLAG: FlagSpec = {
   name: "cluster",
   kind: "bool",
   usage: "target every member of the cluster, not only --endpoints",
@@ -87,7 +87,7 @@ export const defrag: CommandSpec = {
   use: "defrag",
   short: "Reclaim unused disk space on the members at --endpoints",
   group,
-  persistentFlags: [CLUSTER],
+  persistentFlags: [CLUSTER_FLAG],
   flags: [
     {
       name: "data-dir",
@@ -104,7 +104,7 @@ export const endpoint: CommandSpec = {
   use: "endpoint <subcommand>",
   short: "Show the health, status or KV hash of endpoints",
   group,
-  persistentFlags: [CLUSTER],
+  persistentFlags: [CLUSTER_FLAG],
   commands: [
     {
       name: "health",

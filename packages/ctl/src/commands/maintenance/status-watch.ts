@@ -1,9 +1,9 @@
 /** `status --watch`: keeps the status on screen and refreshes it. */
 import type { Diagnosis } from "../../diagnosis/run-checks.ts";
-import type { Host } from "../../host/host.ts";
+import type { Io } from "../../host/host.ts";
 import { requireTerminal } from "../../host/require-terminal.ts";
 import { displayWidth } from "../../printers/display-width.ts";
-import { frameOf, textLine } from "../../ui/frame.ts";
+import { singlePaneFrame, textLine } from "../../ui/frame.ts";
 import { isDumbTerminal, Terminal, terminalSize } from "../../ui/terminal/terminal.ts";
 
 const REFRESH_INTERVAL_MS = 2_000;
@@ -14,15 +14,15 @@ export class FindingTracker {
   #firstSeen: ReadonlyMap<string, number> | undefined;
 
   addStartTimes({ findings, gaps }: Diagnosis, now: number): Diagnosis {
-    const before = this.#firstSeen;
-    const keyOf = ({ check, where }: { check: string; where: string }): string =>
+    const previous = this.#firstSeen;
+    const toKey = ({ check, where }: { check: string; where: string }): string =>
       `${check} ${where}`;
     // Findings in the first poll get 0, because their start time is unknown.
-    const sinceOf = (key: string): number => (before === undefined ? 0 : (before.get(key) ?? now));
-    this.#firstSeen = new Map(findings.map((finding) => [keyOf(finding), sinceOf(keyOf(finding))]));
+    const getFirstSeen = (key: string): number => (previous === undefined ? 0 : (previous.get(key) ?? now));
+    this.#firstSeen = new Map(findings.map((finding) => [toKey(finding), getFirstSeen(toKey(finding))]));
     const dated = findings.map((finding) => ({
       ...finding,
-      since: finding.since ?? (this.#firstSeen?.get(keyOf(finding)) || undefined),
+      since: finding.since ?? (this.#firstSeen?.get(toKey(finding)) || undefined),
     }));
     return { findings: dated, gaps };
   }
@@ -33,21 +33,21 @@ export class FindingTracker {
  * are appended below the previous ones.
  */
 export async function watchStatus(
-  host: Host,
+  io: Io,
   poll: () => Promise<readonly string[]>,
 ): Promise<void> {
-  requireTerminal(host, "status --watch", "omit --watch to print the status once");
-  const { dim } = await host.styleOf("stdout");
-  const isDumb = isDumbTerminal(host.env);
+  requireTerminal(io, "status --watch", "omit --watch to print the status once");
+  const { dim } = await io.loadStyle("stdout");
+  const isDumb = isDumbTerminal(io.env);
   let displayed: readonly string[] = [];
   const draw = (): void => {
     const { columns, rows } = terminalSize();
     const screen = [...displayed.slice(0, rows - 1), dim("q quits")];
-    const below = displayed.length === 0 ? screen : ["", ...displayed];
-    const lines = (isDumb ? below : screen).map((text) => textLine(text));
+    const appended = displayed.length === 0 ? screen : ["", ...displayed];
+    const lines = (isDumb ? appended : screen).map((text) => textLine(text));
     // A dumb terminal wraps long lines, so they are not truncated.
-    const width = isDumb ? Math.max(columns, ...below.map(displayWidth)) : columns;
-    terminal.draw(frameOf(lines, width));
+    const width = isDumb ? Math.max(columns, ...appended.map(displayWidth)) : columns;
+    terminal.draw(singlePaneFrame(lines, width));
   };
   const stop = new AbortController();
   let failure: Error | undefined;

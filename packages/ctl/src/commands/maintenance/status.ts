@@ -18,7 +18,7 @@ import { badArguments } from "../shared/arguments.ts";
 
 const QUICK_CHECKS = CHECKS.filter(({ isQuick }) => isQuick === true);
 
-function report(state: ClusterState, diagnosis: Diagnosis): Listing {
+function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
   const rows = memberRows(state, diagnosis);
   return {
     kind: "listing",
@@ -44,13 +44,13 @@ function report(state: ClusterState, diagnosis: Diagnosis): Listing {
 async function watch(context: CommandContext): Promise<undefined> {
   const { FindingTracker, watchStatus } = await import("./status-watch.ts");
   const tracker = new FindingTracker();
-  const style = await context.host.styleOf("stdout");
+  const style = await context.io.loadStyle("stdout");
   let collector: Collector | undefined;
-  await watchStatus(context.host, async () => {
+  await watchStatus(context.io, async () => {
     collector ??= await openCollector(await context.session());
     const state = await collector.collect();
     const diagnosis = tracker.addStartTimes(diagnose(state, QUICK_CHECKS), state.now);
-    return report(state, diagnosis).lines(style);
+    return statusReport(state, diagnosis).lines(style);
   });
   return undefined;
 }
@@ -61,7 +61,7 @@ export const status: Command = async (context) => {
   if (flags.bool("watch")) return watch(context);
   const state = await (await openCollector(await context.session())).collect();
   const diagnosis = diagnose(state, QUICK_CHECKS);
-  await print(report(state, diagnosis));
+  await print(statusReport(state, diagnosis));
   if (diagnosis.findings.length > 0) throw new SilentExit(ExitCode.attention);
   return undefined;
 };

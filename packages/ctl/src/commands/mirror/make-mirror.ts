@@ -15,21 +15,21 @@ import {
 import { type Client, putOp } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { watchErrorText } from "../../error-text.ts";
+import { formatWatchError } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { withPrefix, startsWith } from "../../input/key-range.ts";
-import { keyCount } from "../../printers/key-text.ts";
+import { prefixRange, startsWith } from "../../input/key-range.ts";
+import { formatKeyCount } from "../../printers/key-text.ts";
 import { GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
-import { retryOnCompaction, pagesOf, type Store } from "../../keyspace/pages.ts";
+import { retryOnCompaction, readPages, type Store } from "../../keyspace/pages.ts";
 import type { Report } from "../../report.ts";
 import { withDestination } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-const PAGE_KEYS = 1000;
+const PAGE_SIZE = 1000;
 const REPORT_INTERVAL_MS = 30_000;
-const AFTER_KEY: Uint8Array = Buffer.of(0);
+const ZERO_BYTE: Uint8Array = Buffer.of(0);
 
 const PROBE_TTL_SECONDS = 60;
 
@@ -76,14 +76,14 @@ class Mirror {
   readonly #clusters: Clusters;
   readonly #prefix: string;
   readonly #destinationPrefix: Uint8Array;
-  readonly #operationsMax: number;
+  readonly #maxTxnOps: number;
   /** The number of keys written and deleted so far. */
   total = 0;
 
   constructor(clusters: Clusters, flags: FlagValues) {
     this.#clusters = clusters;
     this.#prefix = flags.string("prefix");
-    this.#operationsMax = Number(flags.bigint("max-txn-ops"));
+    this.#maxTxnOps = Number(flags.bigint("max-txn-ops"));
     const destPrefixFlag = flags.string("dest-prefix");
     // As in etcdctl, with `--rev` above 1 the prefix is stripped unless `--dest-prefix` supplies one.
     const keepsPrefix =
@@ -95,7 +95,7 @@ class Mirror {
     return Buffer.concat([this.#destinationPrefix, key.subarray(toBytes(this.#prefix).length)]);
   }
 
-  async check(): Promise<void> {
+  async checkForLoop(): Promise<void> {
     const [prefix, destinationPrefix] = [toBytes(this.#prefix), this.#destinationPrefix];
     await rejectLoop({ ...this.#clusters, prefix, destinationPrefix });
   }
@@ -105,9 +105,9 @@ class Mirror {
     const { source, destination } = this.#clusters;
     const { header } = await source.kv.range({ key: toBytes(this.#prefix || "foo") });
     const revision = header?.revision ?? 0;
-    let range = withPrefix(this.#prefix);
+    let range = prefixRange(this.#prefix);
     for (;;) {
-      const request = RangeRequest.create({ ...range, revision, limit: PAGE_KEYS });
+      const request = RangeRequest.create({ ...range, revision, limit: PAGE_SIZE });
       const { kvs, more } = await source.kv.range(request);
       for (const { key, value } of kvs) {
         await destination.kv.put(PutRequest.create({ key: this.#destinationKey(key), value }));
@@ -115,7 +115,7 @@ class Mirror {
       }
       const last = kvs.at(-1);
       if (!more || last === undefined) return revision;
-      range = { ...range, key: Buffer.concat([last.key, AFTER_KEY]) };
+      range = { ...range, key: Buffer.concat([last.key, ZERO_BYTE]) };
     }
   }
 
@@ -124,7 +124,7 @@ class Mirror {
     const { source, destination } = this.#clusters;
     const writer = new GuardedWriter<Step>({ client: destination, call });
     let [keys, revision] = [0, 0];
-    for await (const page of pagesOf({ client: source, call }, withPrefix(this.#prefix))) {
+    for await (const page of readPages({ client: source, call }, prefixRange(this.#prefix))) {
       for (const { key, value } of page.kvs) {
         await writer.add({ guards: [], operations: [putOp(this.#destinationKey(key), value)] });
         this.total++;
@@ -133,13 +133,13 @@ class Mirror {
       ({ revision } = page);
     }
     await writer.finish();
-    const lines = (): readonly string[] => [`${keyCount(keys)} copied`];
+    const lines = (): readonly string[] => [`${formatKeyCount(keys)} copied`];
     return { kind: "listing", lines, json: () => ({ revision, keys }) };
   }
 
   /** Replicates changes from a revision onward, until an error occurs. */
   async follow(startRevision: number): Promise<void> {
-    const watcher = this.#clusters.source.watch({ ...withPrefix(this.#prefix), startRevision });
+    const watcher = this.#clusters.source.watch({ ...prefixRange(this.#prefix), startRevision });
     for await (const response of watcher) await this.#replay(response);
   }
 
@@ -148,8 +148,8 @@ class Mirror {
     let revision = 0;
     for (const { type, kv } of events) {
       if (kv === undefined) continue;
-      const isNew = revision !== 0 && kv.modRevision > revision;
-      if (isNew || operations.length === this.#operationsMax) {
+      const isNewRevision = revision !== 0 && kv.modRevision > revision;
+      if (isNewRevision || operations.length === this.#maxTxnOps) {
         await this.#commit(operations);
         operations = [];
       }
@@ -172,10 +172,10 @@ class Mirror {
 }
 
 function destinationFlags(flags: FlagValues, endpoint: string): FlagValues {
-  const same = ["cert", "key", "cacert", "user", "password"] as const;
+  const destFlagNames = ["cert", "key", "cacert", "user", "password"] as const;
   return flags.with(
     new Map<string, string | boolean | readonly string[]>([
-      ...same.map((name) => [name, flags.string(`dest-${name}`)] as const),
+      ...destFlagNames.map((name) => [name, flags.string(`dest-${name}`)] as const),
       ["endpoints", [endpoint]],
       ["insecure-transport", flags.bool("dest-insecure-transport")],
       ["insecure-skip-tls-verify", false],
@@ -186,7 +186,7 @@ function destinationFlags(flags: FlagValues, endpoint: string): FlagValues {
 }
 
 async function run(context: CommandContext, destination: Client): Promise<Report | undefined> {
-  const { flags, host, session } = context;
+  const { flags, io, session } = context;
   const { client: source, call } = await session();
   if (flags.bool("no-dest-prefix") && flags.string("dest-prefix") !== "") {
     throw badArguments(
@@ -198,28 +198,28 @@ async function run(context: CommandContext, destination: Client): Promise<Report
     if (flags.changed("rev")) throw badArguments("--once and --rev are mutually exclusive");
     return retryOnCompaction(() => mirror.copyOnce(call));
   }
-  const timer = setInterval(() => host.out(`${mirror.total}\n`), REPORT_INTERVAL_MS);
+  const timer = setInterval(() => io.out(`${mirror.total}\n`), REPORT_INTERVAL_MS);
   try {
-    await mirror.check();
+    await mirror.checkForLoop();
     const rev = flags.number("rev");
     await mirror.follow(rev > 1 ? rev : (await mirror.copy()) + 1);
     return undefined;
   } catch (error) {
     if (error instanceof CtlError) throw error;
-    throw new CtlError(ExitCode.error, watchErrorText(error), { cause: error });
+    throw new CtlError(ExitCode.error, formatWatchError(error), { cause: error });
   } finally {
     clearInterval(timer);
   }
 }
 
 export const makeMirror: Command = async (context) => {
-  const { args, flags, host } = context;
+  const { args, flags, io } = context;
   const [endpoint] = args;
   if (endpoint === undefined || args.length !== 1) {
     throw badArguments("make-mirror takes one destination argument");
   }
   const prompt = "Destination Password: ";
-  return withDestination(destinationFlags(flags, endpoint), host, prompt, (destination) =>
+  return withDestination(destinationFlags(flags, endpoint), io, prompt, (destination) =>
     run(context, destination),
   );
 };

@@ -1,6 +1,6 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
-const TXN_OPS = 128n;
+const DEFAULT_MAX_TXN_OPS = 128n;
 
 export const makeMirror: CommandSpec = {
   name: "make-mirror",
@@ -18,7 +18,7 @@ export const makeMirror: CommandSpec = {
     {
       name: "max-txn-ops",
       kind: "uint",
-      default: TXN_OPS,
+      default: DEFAULT_MAX_TXN_OPS,
       usage: "maximum operations per transaction sent to the destination",
     },
     {

@@ -8,13 +8,13 @@ export function badArguments(message: string): CtlError {
 }
 
 /** Returns the parsed value. Otherwise throws a "bad arguments" error, with the reason in place of `%s`. */
-export function parsedOr<T>(parsed: Parsed<T>, message: string): T {
+export function unwrapParsed<T>(parsed: Parsed<T>, message: string): T {
   if (parsed.error === undefined) return parsed.value;
   throw badArguments(message.replace("%s", parsed.error));
 }
 
-export function leaseIdArgument(text: string): bigint {
-  return parsedOr(parseInt64(text, 16), "bad lease ID arg (%s), expecting ID in Hex");
+export function parseLeaseId(text: string): bigint {
+  return unwrapParsed(parseInt64(text, 16), "bad lease ID arg (%s), expecting ID in Hex");
 }
 
 /**

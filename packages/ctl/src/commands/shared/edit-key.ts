@@ -3,10 +3,10 @@ import { isUtf8 } from "node:buffer";
 import { putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
-import { errorText } from "../../error-text.ts";
+import { formatError } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { Draft, editorCommand, openEditor } from "../../host/editor.ts";
+import { DraftFile, editorCommand, openEditor } from "../../host/editor.ts";
 import {
   ConcurrentModificationError,
   GuardedWriter,
@@ -15,12 +15,12 @@ import {
 import { formatKey, textField } from "../../printers/key-text.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";
-import type { Host } from "../../host/host.ts";
+import type { Io } from "../../host/host.ts";
 import type { Session } from "../../session/session.ts";
 
 const NEWLINE = 0x0a;
 /** The shell's exit status for a program that does not exist. */
-const NOT_FOUND = 127;
+const COMMAND_NOT_FOUND_STATUS = 127;
 const EMPTY_VALUE: Uint8Array = Buffer.alloc(0);
 
 /** Rejects binary values, which an editor would corrupt or fail to display. */
@@ -39,7 +39,7 @@ function withoutAddedNewline(edited: Uint8Array, before: Uint8Array): Uint8Array
 }
 
 /** Writes the value if the key is unchanged since it was read. The key keeps its lease. */
-async function write(store: Store, key: Uint8Array, value: Uint8Array, before?: KeyValue) {
+async function writeIfUnchanged(store: Store, key: Uint8Array, value: Uint8Array, before?: KeyValue) {
   const writer = new GuardedWriter<Step>(store);
   const operations = [putOp(key, value, { ignoreLease: before !== undefined })];
   await writer.add({ guards: [{ key, modRevision: before?.modRevision ?? 0 }], operations });
@@ -52,15 +52,15 @@ function draftSavedError(error: unknown, key: Uint8Array, path: string): CtlErro
   const isConflict = error instanceof ConcurrentModificationError;
   const reason = isConflict
     ? `${formatKey(key)} has been modified concurrently by another client`
-    : errorText(error);
+    : formatError(error);
   const text = `${reason}; nothing was written, and your edits are saved in ${path}`;
   return new CtlError(ExitCode.error, text, { cause: error });
 }
 
-function report(key: Uint8Array, done: string, revision: number): Listing {
+function editReport(key: Uint8Array, outcome: string, revision: number): Listing {
   return {
     kind: "listing",
-    lines: () => [`${formatKey(key)} ${done}`],
+    lines: () => [`${formatKey(key)} ${outcome}`],
     json: () => {
       const isChanged = revision > 0;
       return { ...textField("key", key), changed: isChanged, ...(isChanged && { revision }) };
@@ -72,28 +72,28 @@ function report(key: Uint8Array, done: string, revision: number): Listing {
 async function runEditor(editor: string, path: string): Promise<Error | undefined> {
   const status = await openEditor(editor, path);
   if (status === 0) return undefined;
-  const hint = status === NOT_FOUND ? "; set EDITOR to your editor" : "";
+  const hint = status === COMMAND_NOT_FOUND_STATUS ? "; set EDITOR to your editor" : "";
   return new Error(`the editor (${editor}) exited with status ${status}${hint}`);
 }
 
-export async function editKey(host: Host, store: Session, name: string): Promise<Listing> {
+export async function editKey(io: Io, store: Session, name: string): Promise<Listing> {
   const key = toBytes(name);
   await store.checkWritable();
-  const editor = editorCommand(host);
-  const before = await store.call((limits) => store.client.kv.get(key, limits));
+  const editor = editorCommand(io);
+  const before = await store.call((options) => store.client.kv.get(key, options));
   const value = before?.value ?? EMPTY_VALUE;
   rejectBinary(key, value);
-  const draft = await Draft.create(name, value);
+  const draft = await DraftFile.create(name, value);
   let keepDraft = false;
   try {
     const failure = await runEditor(editor, draft.path);
     const text = withoutAddedNewline(await draft.read(), value);
     keepDraft = Buffer.compare(text, value) !== 0;
     if (failure !== undefined) throw failure;
-    if (!keepDraft) return report(key, "not changed", 0);
-    const revision = await write(store, key, text, before);
+    if (!keepDraft) return editReport(key, "not changed", 0);
+    const revision = await writeIfUnchanged(store, key, text, before);
     keepDraft = false;
-    return report(key, before === undefined ? "created" : "changed", revision);
+    return editReport(key, before === undefined ? "created" : "changed", revision);
   } catch (error) {
     throw keepDraft ? draftSavedError(error, key, draft.path) : error;
   } finally {

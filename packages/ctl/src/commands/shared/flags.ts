@@ -1,7 +1,7 @@
 import type { FlagSpec } from "../../grammar/command-spec.ts";
 
 /** A no-op `--prefix` for commands whose argument is always a prefix, because users pass it out of habit. */
-export const ALWAYS_PREFIX: FlagSpec = {
+export const NOOP_PREFIX_FLAG: FlagSpec = {
   name: "prefix",
   kind: "bool",
   usage: "no effect: the argument is always a prefix",
@@ -9,7 +9,7 @@ export const ALWAYS_PREFIX: FlagSpec = {
 };
 
 /** The flags of commands that change many keys. */
-export const CHANGE_FLAGS: readonly FlagSpec[] = [
+export const BULK_CHANGE_FLAGS: readonly FlagSpec[] = [
   { name: "dry-run", kind: "bool", usage: "print the changes without applying them" },
   {
     name: "diff",
@@ -19,7 +19,7 @@ export const CHANGE_FLAGS: readonly FlagSpec[] = [
   { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
 ];
 
-export const CONSISTENCY: FlagSpec = {
+export const CONSISTENCY_FLAG: FlagSpec = {
   name: "consistency",
   kind: "string",
   default: "l",
@@ -27,7 +27,7 @@ export const CONSISTENCY: FlagSpec = {
   choices: ["l", "s"],
 };
 
-export const SEPARATOR: FlagSpec = {
+export const SEPARATOR_FLAG: FlagSpec = {
   name: "separator",
   kind: "string",
   default: "/",

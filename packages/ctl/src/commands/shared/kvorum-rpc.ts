@@ -9,7 +9,7 @@ const EXIT_CODES: ReadonlyMap<number, ExitCode> = new Map([
 ]);
 
 /** Awaits the response of a Kvorum-only RPC. If the server does not implement it, throws `unsupportedMessage`. */
-export async function awaitKvorumRpc<T>(
+export async function withUnsupportedMessage<T>(
   response: Promise<T>,
   unsupportedMessage: string,
 ): Promise<T> {

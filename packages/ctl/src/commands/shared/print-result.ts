@@ -3,14 +3,14 @@ import type { CommandContext } from "../../command.ts";
 import { formatDuration } from "../../go/duration.ts";
 
 export function printResult(
-  { flags, host, print }: Pick<CommandContext, "flags" | "host" | "print">,
+  { flags, io, print }: Pick<CommandContext, "flags" | "io" | "print">,
   text: string,
   fields: Readonly<Record<string, unknown>>,
 ): Promise<void> {
   if (flags.string("output") !== "") {
     return print({ kind: "listing", lines: () => [text], json: () => fields });
   }
-  host.out(`${text}\n`);
+  io.out(`${text}\n`);
   return Promise.resolve();
 }
 

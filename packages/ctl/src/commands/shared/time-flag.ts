@@ -2,7 +2,7 @@ import type { FlagValues } from "../../grammar/flag-values.ts";
 import { parseTimeSpec, type TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "./arguments.ts";
 
-export function whenFlag(name: string, text: string): TimeSpec {
+export function parseTimeFlag(name: string, text: string): TimeSpec {
   const { value, error } = parseTimeSpec(text);
   if (value === undefined) throw badArguments(`--${name}: ${error}`);
   return value;
@@ -12,6 +12,6 @@ export function whenFlag(name: string, text: string): TimeSpec {
  * Returns undefined if the flag is not set. An empty value is rejected, because it is usually an unset
  * variable.
  */
-export function optionalWhen(flags: FlagValues, name: string): TimeSpec | undefined {
-  return flags.changed(name) ? whenFlag(name, flags.string(name)) : undefined;
+export function optionalTimeFlag(flags: FlagValues, name: string): TimeSpec | undefined {
+  return flags.changed(name) ? parseTimeFlag(name, flags.string(name)) : undefined;
 }

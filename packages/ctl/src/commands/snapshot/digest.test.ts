@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { DigestCheck } from "./digest.ts";
+import { DigestVerifier } from "./digest.ts";
 
 const pages = Buffer.alloc(1024, 7);
 const digest = createHash("sha256").update(pages).digest();
 
 function verifiedSize(...chunks: Buffer[]): number {
-  const check = new DigestCheck();
+  const check = new DigestVerifier();
   for (const chunk of chunks) check.add(chunk);
   check.verify();
   return check.size;

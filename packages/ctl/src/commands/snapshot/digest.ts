@@ -10,7 +10,7 @@ export function hasDigest(snapshotBytes: number): boolean {
 }
 
 /** Hashes all bytes except the last 32, which are the expected digest. */
-export class DigestCheck {
+export class DigestVerifier {
   readonly #hash = createHash("sha256");
   #tail: Buffer = Buffer.alloc(0);
   size = 0;
@@ -18,16 +18,16 @@ export class DigestCheck {
   add(bytes: Uint8Array): void {
     this.size += bytes.length;
     const all = Buffer.concat([this.#tail, bytes]);
-    const keep = Math.max(0, all.length - DIGEST_BYTES);
-    this.#hash.update(all.subarray(0, keep));
-    this.#tail = all.subarray(keep);
+    const tailOffset = Math.max(0, all.length - DIGEST_BYTES);
+    this.#hash.update(all.subarray(0, tailOffset));
+    this.#tail = all.subarray(tailOffset);
   }
 
   /** Throws unless the snapshot is complete and matches its digest. */
   verify(): void {
     if (!hasDigest(this.size)) throw new Error(`sha256 checksum not found [bytes: ${this.size}]`);
-    const found = this.#hash.digest();
-    if (found.equals(this.#tail)) return;
-    throw new Error(`expected sha256 [${this.#tail.join(" ")}], got [${found.join(" ")}]`);
+    const actual = this.#hash.digest();
+    if (actual.equals(this.#tail)) return;
+    throw new Error(`expected sha256 [${this.#tail.join(" ")}], got [${actual.join(" ")}]`);
   }
 }

@@ -26,7 +26,7 @@ async function dataDirectoryWarning(path: string): Promise<string | undefined> {
   return `recent writes may be missing: etcd's WAL (${hasWal ? walDir : "its --wal-dir"}) is not replayed; to include them, start etcd on that data directory and use "snapshot save"`;
 }
 
-export const snapshotRestore: Command = async ({ args, flags, host }) => {
+export const snapshotRestore: Command = async ({ args, flags, io }) => {
   const [path] = args;
   if (path === undefined || args.length !== 1) {
     throw badArguments("snapshot restore requires exactly one argument");
@@ -50,14 +50,14 @@ export const snapshotRestore: Command = async ({ args, flags, host }) => {
     markCompacted,
     // Log the path that the user passed instead of its temporary copy.
     log: (message, fields) =>
-      logLine(host, "info", message, "path" in fields ? { ...fields, path } : fields),
+      logLine(io, "info", message, "path" in fields ? { ...fields, path } : fields),
   };
   const spoolFallbacks = [dirname(dataDir), dataDir];
-  await withSnapshotFile({ host, path, operation: "open", spoolFallbacks }, async (file) => {
+  await withSnapshotFile({ io, path, operation: "open", spoolFallbacks }, async (file) => {
     const warning = hasDigest((await stat(file)).size)
       ? undefined
       : await dataDirectoryWarning(path);
-    if (warning !== undefined) logLine(host, "warn", warning, { path });
+    if (warning !== undefined) logLine(io, "warn", warning, { path });
     await withOffline((offline) => offline.restoreSnapshot({ ...options, snapshotPath: file }));
   });
   return undefined;

@@ -1,16 +1,16 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { errorText } from "../../error-text.ts";
+import { formatError } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { MILLISECOND } from "../../go/duration.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { LINE_BREAK } from "../../host/escape.ts";
-import type { Host } from "../../host/host.ts";
+import type { Io } from "../../host/host.ts";
 import { type Destination, openOutputStream, type OutputStream } from "../../host/output-stream.ts";
 import { openProgress, type Progress } from "../../host/progress.ts";
 import { AtomicFile } from "../../host/atomic-file.ts";
-import { DigestCheck } from "./digest.ts";
+import { DigestVerifier } from "./digest.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
@@ -32,25 +32,25 @@ interface SnapshotInfo {
 /** Copies the server's snapshot to the destination, verifies it and commits it. */
 async function receive(
   { session, endpoint, path, progress }: Download,
-  to: Destination,
+  destination: Destination,
 ): Promise<SnapshotInfo> {
   const { client, flags } = session;
   // A large database takes longer than the default timeout, so only an explicit --command-timeout applies.
-  const isLimited = flags.changed("command-timeout");
-  const timeoutMs = isLimited ? flags.number("command-timeout") / MILLISECOND : 0;
+  const hasTimeout = flags.changed("command-timeout");
+  const timeoutMs = hasTimeout ? flags.number("command-timeout") / MILLISECOND : 0;
   const received: SnapshotInfo = { version: "", skipped: "" };
   const onSkipped = (names: string): void => void (received.skipped = names);
-  const partial = flags.bool("skip-damaged") ? { onSkipped } : {};
+  const skipOptions = flags.bool("skip-damaged") ? { onSkipped } : {};
   const start = process.hrtime.bigint();
-  const digest = new DigestCheck();
-  for await (const part of client.maintenance.snapshot(endpoint, { timeoutMs, ...partial })) {
+  const digest = new DigestVerifier();
+  for await (const part of client.maintenance.snapshot(endpoint, { timeoutMs, ...skipOptions })) {
     if (digest.size === 0) {
       received.version = part.version;
       progress.log("opened snapshot stream; downloading", {});
       progress.log("fetching snapshot", { endpoint });
     }
     digest.add(part.blob);
-    await to.append(part.blob);
+    await destination.append(part.blob);
     progress.advance(digest.size, digest.size + part.remainingBytes);
   }
   progress.log("completed snapshot read; closing", {});
@@ -61,7 +61,7 @@ async function receive(
     took: elapsedSince(start),
     "etcd-version": received.version,
   });
-  await to.commit();
+  await destination.commit();
   progress.log("saved", { path });
   return received;
 }
@@ -69,7 +69,7 @@ async function receive(
 async function receiveFile(download: Download): Promise<SnapshotInfo> {
   const { path, progress } = download;
   const file = await AtomicFile.create(path).catch((error: unknown) => {
-    throw new Error(`could not open ${path}.part (${errorText(error)})`, { cause: error });
+    throw new Error(`could not open ${path}.part (${formatError(error)})`, { cause: error });
   });
   progress.log("created temporary db file", { path: file.partPath });
   try {
@@ -80,27 +80,27 @@ async function receiveFile(download: Download): Promise<SnapshotInfo> {
 }
 
 async function save(context: CommandContext, path: string, stream?: OutputStream): Promise<void> {
-  const { host, session } = context;
-  const open = await session();
-  const [endpoint, ...others] = open.endpoints;
+  const { io, session } = context;
+  const openedSession = await session();
+  const [endpoint, ...others] = openedSession.endpoints;
   if (endpoint === undefined || others.length > 0) {
-    const all = open.endpoints.join(" ");
+    const all = openedSession.endpoints.join(" ");
     throw new CtlError(
       ExitCode.interrupted,
       `snapshot must be requested to one selected node, not multiple [${all}]`,
     );
   }
-  const progress = await openProgress(host, `saving snapshot of ${endpoint}`);
+  const progress = await openProgress(io, `saving snapshot of ${endpoint}`);
   let received: SnapshotInfo;
   try {
-    const download = { session: open, endpoint, path, progress };
+    const download = { session: openedSession, endpoint, path, progress };
     received = await (stream === undefined ? receiveFile(download) : receive(download, stream));
   } catch (error) {
     const isCorrupt = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
     const hint = isCorrupt
       ? "; use --skip-damaged to save everything except the corrupt records"
       : "";
-    throw new CtlError(ExitCode.interrupted, `${errorText(error)}${hint}`, { cause: error });
+    throw new CtlError(ExitCode.interrupted, `${formatError(error)}${hint}`, { cause: error });
   } finally {
     progress.end();
   }
@@ -109,16 +109,16 @@ async function save(context: CommandContext, path: string, stream?: OutputStream
   if (stream?.isStdout !== true) {
     await printResult(context, `Snapshot saved at ${path}${versionLine}`, { file: path, version });
   }
-  if (skipped !== "") host.err(`Skipped corrupt records: ${skipped}\n`);
+  if (skipped !== "") io.err(`Skipped corrupt records: ${skipped}\n`);
 }
 
 /** Returns a host whose output, including the password prompt, cannot end up in the snapshot stream. */
-function hostAvoidingStream(host: Host, stream: OutputStream): Host {
-  const err = (text: string): void => (stream.isStderr ? undefined : host.err(text));
-  const out: Host["out"] = (data) =>
-    stream.isStdout ? err(Buffer.from(data).toString()) : host.out(data);
+function divertOutput(io: Io, stream: OutputStream): Io {
+  const err = (text: string): void => (stream.isStderr ? undefined : io.err(text));
+  const out: Io["out"] = (data) =>
+    stream.isStdout ? err(Buffer.from(data).toString()) : io.out(data);
   // Prototype inheritance keeps the stdin getter lazy; a spread would invoke it and open stdin.
-  return Object.assign(Object.create(host) as Host, { out, err });
+  return Object.assign(Object.create(io) as Io, { out, err });
 }
 
 async function saveToStream(
@@ -131,10 +131,10 @@ async function saveToStream(
       "cannot write a snapshot to a terminal; redirect the output or specify a file",
     );
   }
-  const host = hostAvoidingStream(context.host, stream);
-  const session = await openSession(context.path, context.flags, host);
+  const io = divertOutput(context.io, stream);
+  const session = await openSession(context.path, context.flags, io);
   try {
-    await save({ ...context, host, session: () => Promise.resolve(session) }, path, stream);
+    await save({ ...context, io, session: () => Promise.resolve(session) }, path, stream);
   } finally {
     session.close();
   }

@@ -1,7 +1,7 @@
 /** The snapshot commands. `save` comes from etcdctl. `status` and `restore` come from etcdutl and need no server. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
-const MEMORY_MAP_BYTES = 10_737_418_240n;
+const DEFAULT_MMAP_BYTES = 10_737_418_240n;
 
 const restore: CommandSpec = {
   name: "restore",
@@ -49,7 +49,7 @@ const restore: CommandSpec = {
       name: "initial-memory-map-size",
       kind: "uint",
       unit: "bytes",
-      default: MEMORY_MAP_BYTES,
+      default: DEFAULT_MMAP_BYTES,
       usage: "no effect: accepted for compatibility with etcdutl",
     },
     {

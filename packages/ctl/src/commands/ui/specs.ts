@@ -1,5 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { ALWAYS_PREFIX, SEPARATOR } from "../shared/flags.ts";
+import { NOOP_PREFIX_FLAG, SEPARATOR_FLAG } from "../shared/flags.ts";
 
 export const ui: CommandSpec = {
   name: "ui",
@@ -17,8 +17,8 @@ If your RBAC permissions cover only part of the keyspace, pass a prefix within t
   extension: true,
   flags: [
     { name: "read-only", kind: "bool", usage: "disable all actions that write" },
-    ALWAYS_PREFIX,
-    SEPARATOR,
+    NOOP_PREFIX_FLAG,
+    SEPARATOR_FLAG,
   ],
   load: async () => (await import("./ui.ts")).ui,
 };

@@ -9,24 +9,24 @@ import type { EditKey } from "../../ui/keys/key-writer.ts";
 import { runUi } from "../../ui/run.ts";
 import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
-import type { Host } from "../../host/host.ts";
+import type { Io } from "../../host/host.ts";
 
-function editorFor(host: Host, session: Session): EditKey {
+function createEditor(io: Io, session: Session): EditKey {
   return async (key) => {
     const { editKey } = await import("../shared/edit-key.ts");
-    return (await editKey(host, session, key)).lines(unstyled).join(" ");
+    return (await editKey(io, session, key)).lines(unstyled).join(" ");
   };
 }
 
-export const ui: Command = async ({ args, flags, host, path }) => {
-  requireTerminal(host, "ui", "in scripts, use ls, get and status instead");
+export const ui: Command = async ({ args, flags, io, path }) => {
+  requireTerminal(io, "ui", "in scripts, use ls, get and status instead");
   const prefix = optionalPrefix("ui", args);
   const separator = flags.string("separator");
   if (separator === "") throw badArguments("--separator must not be empty");
   let isOnScreen = false;
   // Client messages would garble the screen, and the UI shows the connection state itself.
-  const err = (text: string): void => (isOnScreen ? undefined : host.err(text));
-  const session = await openSession(path, flags, { ...host, err });
+  const err = (text: string): void => (isOnScreen ? undefined : io.err(text));
+  const session = await openSession(path, flags, { ...io, err });
   try {
     const collector = await openCollector(session);
     const collect = () => collector.collect();
@@ -37,8 +37,8 @@ export const ui: Command = async ({ args, flags, host, path }) => {
         () => false,
         (error: unknown) => error instanceof CtlError,
       ));
-    const edit = isReadOnly ? undefined : editorFor(host, session);
-    const isDumb = isDumbTerminal(host.env);
+    const edit = isReadOnly ? undefined : createEditor(io, session);
+    const isDumb = isDumbTerminal(io.env);
     isOnScreen = true;
     await runUi({ session, collect, prefix, separator, edit, isDumb });
   } finally {

@@ -1,5 +1,5 @@
 import type { Command } from "../../command.ts";
-import { multiline } from "../../host/escape.ts";
+import { markLineBreaks } from "../../host/escape.ts";
 import { API_VERSION, ETCD_VERSION, VERSION } from "../../version.ts";
 import { printResult } from "../shared/print-result.ts";
 
@@ -9,6 +9,6 @@ export const version: Command = async (context) => {
     `API version: ${API_VERSION}\n` +
     `etcd compatibility: ${ETCD_VERSION}`;
   const fields = { version: VERSION, apiVersion: API_VERSION, etcdCompatibility: ETCD_VERSION };
-  await printResult(context, multiline(text), fields);
+  await printResult(context, markLineBreaks(text), fields);
   return undefined;
 };

@@ -4,7 +4,7 @@
 import type { WatchOptions } from "@kvorum/client";
 import { quote } from "../../go/quote.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { type KeyRange, oneKey, rangeOf, withPrefix } from "../../input/key-range.ts";
+import { type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 export interface WatchTarget {
@@ -24,35 +24,35 @@ export function keysFromEnvironment(env: NodeJS.ProcessEnv): readonly string[] {
   return key === "" ? [] : [key, end].filter((text) => text !== "");
 }
 
-/** `dashAt` is the number of `args` before the `--`. The arguments after it are the command to run. */
-export function watchTarget(
+/** `dashIndex` is the number of `args` before the `--`. The arguments after it are the command to run. */
+export function parseWatchTarget(
   args: readonly string[],
-  dashAt: number | undefined,
-  fromEnvironment: readonly string[],
+  dashIndex: number | undefined,
+  envKeys: readonly string[],
 ): WatchTarget {
-  const keyArgs = dashAt === undefined ? args : args.slice(0, dashAt);
-  const command = dashAt === undefined ? [] : args.slice(dashAt);
-  if (dashAt !== undefined && command.length === 0) {
+  const keyArgs = dashIndex === undefined ? args : args.slice(0, dashIndex);
+  const command = dashIndex === undefined ? [] : args.slice(dashIndex);
+  if (dashIndex !== undefined && command.length === 0) {
     throw badArguments("bad number of arguments (found separator --, but no commands)");
   }
-  if (keyArgs.length > 0 && fromEnvironment.length > 0) {
+  if (keyArgs.length > 0 && envKeys.length > 0) {
     throw badArguments("bad number of arguments (found conflicting environment key)");
   }
-  const keys = fromEnvironment.length > 0 ? fromEnvironment : keyArgs;
-  if (keys.length === 0 && dashAt === undefined) throw badArguments("bad number of arguments");
+  const keys = envKeys.length > 0 ? envKeys : keyArgs;
+  if (keys.length === 0 && dashIndex === undefined) throw badArguments("bad number of arguments");
   return { keys, command };
 }
 
-function keyRange([key, end, ...more]: readonly string[], prefix: boolean): KeyRange {
+function parseKeyRange([key, end, ...extra]: readonly string[], prefix: boolean): KeyRange {
   if (key === undefined) throw badArguments("bad number of arguments");
-  if (end === undefined || more.length > 0) return prefix ? withPrefix(key) : oneKey(key);
+  if (end === undefined || extra.length > 0) return prefix ? prefixRange(key) : singleKeyRange(key);
   if (prefix) throw badArguments("`range_end` and `--prefix` are mutually exclusive");
-  return rangeOf(key, end);
+  return rangeBetween(key, end);
 }
 
-export function watchOptions(keys: readonly string[], flags: FlagValues): WatchOptions & KeyRange {
+export function buildWatchOptions(keys: readonly string[], flags: FlagValues): WatchOptions & KeyRange {
   return {
-    ...keyRange(keys, flags.bool("prefix")),
+    ...parseKeyRange(keys, flags.bool("prefix")),
     startRevision: flags.number("rev"),
     prevKv: flags.bool("prev-kv"),
     progressNotify: flags.bool("progress-notify"),

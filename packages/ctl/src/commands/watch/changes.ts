@@ -3,7 +3,7 @@ import { type Event, Origin, type WatchResponse, EtcdError } from "@kvorum/proto
 import type { CommandContext } from "../../command.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { changeJson, changeLine, changePatch } from "../../history/change-text.ts";
-import { type Change, changeOf } from "../../history/history.ts";
+import { type Change, eventToChange } from "../../history/history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
 
 export type ResponsePrinter = (response: WatchResponse) => Promise<void>;
@@ -28,7 +28,7 @@ class EventTimes {
   }
 
   /** Returns the time of a revision in Unix milliseconds. */
-  async timeOf(revision: number): Promise<number | undefined> {
+  async getTime(revision: number): Promise<number | undefined> {
     if (this.#last?.revision !== revision) {
       const arrival = revision > this.#startRevision ? Date.now() : undefined;
       this.#last = { revision, time: (await this.#queryTime(revision)) ?? arrival };
@@ -50,15 +50,15 @@ class EventTimes {
   }
 }
 
-export async function changePrinter(
+export async function createChangePrinter(
   { flags, print }: CommandContext,
   store: Store,
 ): Promise<ResponsePrinter> {
-  const compare = flags.bool("diff") ? await loadValueDiff() : undefined;
+  const diffValues = flags.bool("diff") ? await loadValueDiff() : undefined;
   const times = flags.bool("time") ? new EventTimes(store) : undefined;
   const withTime = async (event: Event): Promise<Change> => {
-    const change = changeOf(event);
-    const time = await times?.timeOf(change.revision);
+    const change = eventToChange(event);
+    const time = await times?.getTime(change.revision);
     return time === undefined ? change : { ...change, origin: Origin.create({ time }) };
   };
   return async (response) => {
@@ -68,9 +68,9 @@ export async function changePrinter(
       await print({
         kind: "listing",
         lines: (style) =>
-          compare === undefined
+          diffValues === undefined
             ? [changeLine(change, 0, style)]
-            : changePatch(change, compare, style),
+            : changePatch(change, diffValues, style),
         json: () => changeJson(change),
       });
     }

@@ -4,15 +4,15 @@ import { WatchCompactedError, type Watcher } from "@kvorum/client";
 import { SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { quote } from "../../go/quote.ts";
-import type { Host } from "../../host/host.ts";
+import type { Io } from "../../host/host.ts";
 import { runProgram } from "../../host/run-program.ts";
 import type { CommandContext } from "../../command.ts";
 import type { ResponsePrinter } from "./changes.ts";
-import { watchErrorText } from "../../error-text.ts";
+import { formatWatchError } from "../../error-text.ts";
 
-function environmentOf(host: Host, response: WatchResponse, event: Event): NodeJS.ProcessEnv {
+function eventEnv(io: Io, response: WatchResponse, event: Event): NodeJS.ProcessEnv {
   return {
-    ...host.env,
+    ...io.env,
     ETCD_WATCH_REVISION: String(response.header?.revision ?? 0),
     ETCD_WATCH_EVENT_TYPE: quote(event.type === 0 ? "PUT" : "DELETE"),
     ETCD_WATCH_KEY: quote(event.kv?.key ?? EMPTY_BYTES),
@@ -22,15 +22,15 @@ function environmentOf(host: Host, response: WatchResponse, event: Event): NodeJ
 
 /** Runs the command once per event, sequentially. A failure terminates the watch. */
 async function runForEachEvent(
-  host: Host,
+  io: Io,
   command: readonly string[],
   response: WatchResponse,
 ): Promise<void> {
   for (const event of response.events) {
-    const failure = await runProgram(command, environmentOf(host, response, event));
+    const failure = await runProgram(command, eventEnv(io, response, event));
     if (failure !== undefined) {
       const words = command.map((word) => quote(word)).join(" ");
-      host.err(`command [${words}] error (${failure.text})\n`);
+      io.err(`command [${words}] error (${failure.message})\n`);
       throw new SilentExit(ExitCode.error);
     }
   }
@@ -62,12 +62,12 @@ async function handleResponse(
 ): Promise<void> {
   if (printer !== undefined) await printer(response);
   if (response.created) return;
-  const { isPlain } = (await context.session()).printer;
-  if (response.events.length === 0 && isPlain !== true) {
-    context.host.out(`progress notify: ${response.header?.revision ?? 0}\n`);
+  const { isStructured } = (await context.session()).printer;
+  if (response.events.length === 0 && isStructured !== true) {
+    context.io.out(`progress notify: ${response.header?.revision ?? 0}\n`);
   }
   if (printer === undefined) await context.print({ kind: "watch", response });
-  if (command.length > 0) await runForEachEvent(context.host, command, response);
+  if (command.length > 0) await runForEachEvent(context.io, command, response);
 }
 
 /** Prints responses until the watch closes. If the server canceled it, also prints the reason. */
@@ -84,7 +84,7 @@ export async function follow(
       next = await responses.next();
     } catch (error) {
       await context.explain(error);
-      context.host.err(`watch was canceled (${watchErrorText(error)})\n`);
+      context.io.err(`watch was canceled (${formatWatchError(error)})\n`);
       await context.print({ kind: "watch", response: canceledResponse(error, header) });
       return;
     }

@@ -3,26 +3,26 @@ import type { Watcher } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { scanArguments, scannedFlags } from "../../grammar/flag-scan.ts";
+import { scanArguments, toFlagValues } from "../../grammar/flag-scan.ts";
 import { StdinLines } from "../../host/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { watchOptions, type WatchTarget, watchTarget } from "./arguments.ts";
+import { buildWatchOptions, type WatchTarget, parseWatchTarget } from "./arguments.ts";
 import { follow } from "./follow.ts";
-import { commandOf } from "../../grammar/command-spec.ts";
+import { leafCommand } from "../../grammar/command-spec.ts";
 
 class InteractiveWatch {
   readonly #context: CommandContext;
-  readonly #fromEnvironment: readonly string[];
+  readonly #envKeys: readonly string[];
   readonly #watchers = new Set<Watcher>();
   readonly #fail: (error: unknown) => void;
   /** Rejects when a watch fails with an error that terminates the command. */
   readonly failed: Promise<never>;
 
-  constructor(context: CommandContext, fromEnvironment: readonly string[]) {
+  constructor(context: CommandContext, envKeys: readonly string[]) {
     this.#context = context;
-    this.#fromEnvironment = fromEnvironment;
-    const { promise, reject } = withRejection();
+    this.#envKeys = envKeys;
+    const { promise, reject } = createRejectable();
     this.failed = promise;
     this.#fail = reject;
   }
@@ -48,24 +48,24 @@ class InteractiveWatch {
   }
 
   #printError(text: string): void {
-    this.#context.host.err(`${text}\n`);
+    this.#context.io.err(`${text}\n`);
   }
 
   async #watch(words: readonly string[], line: string): Promise<void> {
-    if (words.length === 0 && this.#fromEnvironment.length === 0) {
+    if (words.length === 0 && this.#envKeys.length === 0) {
       this.#printError(`Invalid command ${line} (command type or key is not provided)`);
       return;
     }
-    const flagSpecs = (commandOf(this.#context.path).flags ?? []).filter(
+    const flagSpecs = (leafCommand(this.#context.path).flags ?? []).filter(
       ({ extension }) => extension !== true,
     );
     const scanned = scanArguments(flagSpecs, words);
     if (scanned.error !== undefined) throw badArguments(scanned.error);
-    const target = watchTarget(scanned.args, scanned.dashAt, this.#fromEnvironment);
+    const target = parseWatchTarget(scanned.args, scanned.dashIndex, this.#envKeys);
     const { client } = await this.#context.session();
     let watcher: Watcher;
     try {
-      watcher = client.watch(watchOptions(target.keys, scannedFlags(flagSpecs, scanned)));
+      watcher = client.watch(buildWatchOptions(target.keys, toFlagValues(flagSpecs, scanned)));
     } catch (error) {
       this.#printError(`Invalid command ${line} (${(error as Error).message})`);
       return;
@@ -81,7 +81,7 @@ class InteractiveWatch {
   }
 }
 
-function withRejection(): { promise: Promise<never>; reject: (error: unknown) => void } {
+function createRejectable(): { promise: Promise<never>; reject: (error: unknown) => void } {
   let reject: (error: unknown) => void = () => undefined;
   const promise = new Promise<never>((_, rejectPromise) => (reject = rejectPromise));
   promise.catch(() => undefined); // Prevents an unhandled rejection while nothing awaits the promise.
@@ -91,11 +91,11 @@ function withRejection(): { promise: Promise<never>; reject: (error: unknown) =>
 /** Never resolves: even EOF on stdin is an error. */
 export async function watchInteractive(
   context: CommandContext,
-  fromEnvironment: readonly string[],
+  envKeys: readonly string[],
 ): Promise<never> {
   await context.session();
-  const interactive = new InteractiveWatch(context, fromEnvironment);
-  const lines = new StdinLines(context.host.stdin);
+  const interactive = new InteractiveWatch(context, envKeys);
+  const lines = new StdinLines(context.io.stdin);
   try {
     for (;;) {
       const line = await Promise.race([lines.next(), interactive.failed]);

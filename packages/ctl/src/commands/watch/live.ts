@@ -1,9 +1,9 @@
 /** `watch --live PREFIX`: shows the keys in a table that updates as they change. */
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { errorText } from "../../error-text.ts";
+import { formatError } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { withPrefix } from "../../input/key-range.ts";
+import { prefixRange } from "../../input/key-range.ts";
 import { LiveRows } from "../../ui/live/live-rows.ts";
 import { showLiveTable } from "../../ui/live/live-table.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -11,19 +11,19 @@ import { badArguments } from "../shared/arguments.ts";
 /** Maximum number of keys loaded at the start. Other keys appear when they change. */
 const KEYS_MAX = 10_000;
 
-const NO_TERMINAL =
+const NO_TERMINAL_MESSAGE =
   "watch --live requires stdout to be a terminal; omit --live to print the events";
-const DUMB_TERMINAL =
+const DUMB_TERMINAL_MESSAGE =
   "watch --live requires a terminal with cursor control, but TERM is dumb; omit --live to print the events";
 
 export async function watchLive(context: CommandContext): Promise<undefined> {
-  const { args, host } = context;
-  if (!host.stdoutIsTerminal) throw new CtlError(ExitCode.badFeature, NO_TERMINAL);
-  if (host.env["TERM"] === "dumb") throw new CtlError(ExitCode.badFeature, DUMB_TERMINAL);
+  const { args, io } = context;
+  if (!io.stdoutIsTerminal) throw new CtlError(ExitCode.badFeature, NO_TERMINAL_MESSAGE);
+  if (io.env["TERM"] === "dumb") throw new CtlError(ExitCode.badFeature, DUMB_TERMINAL_MESSAGE);
   if (args.length > 1) throw badArguments("watch --live takes one prefix");
   const [prefix = ""] = args;
   const { client, call } = await context.session();
-  const range = withPrefix(prefix);
+  const range = prefixRange(prefix);
   const { kvs, header } = await call((options) =>
     client.kv.range({ ...range, limit: KEYS_MAX }, options),
   );
@@ -33,10 +33,10 @@ export async function watchLive(context: CommandContext): Promise<undefined> {
   const watcher = client.watch({ ...range, startRevision: revision + 1, hasLeader: true });
   const title = prefix === "" ? "all keys" : prefix;
   try {
-    const hasKeyboard = host.stdinIsTerminal;
+    const hasKeyboard = io.stdinIsTerminal;
     await showLiveTable({ title, rows, responses: watcher, hasKeyboard });
   } catch (error) {
-    throw new CtlError(ExitCode.interrupted, `watch was canceled (${errorText(error)})`, {
+    throw new CtlError(ExitCode.interrupted, `watch was canceled (${formatError(error)})`, {
       cause: error,
     });
   } finally {

@@ -1,7 +1,7 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { openErrorText, osErrorText } from "../../host/os-error.ts";
+import { formatOpenError, formatOsError } from "../../host/os-error.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
@@ -36,14 +36,14 @@ export class PositionFile {
       text = await readFile(this.#path, "utf8");
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw ioError(osErrorText("open", error, this.#path), error);
+      throw ioError(formatOsError("open", error, this.#path), error);
     }
     const stored = parse(text);
     if (stored === undefined) throw this.#invalidFileError("is not a watch --resume-file");
     const { cluster, key, rangeEnd } = this.#identity;
     if (stored["cluster"] !== cluster) throw this.#invalidFileError("belongs to another cluster");
-    const isSame = stored["key"] === key && stored["rangeEnd"] === rangeEnd;
-    if (!isSame) throw this.#invalidFileError("belongs to a watch on other keys");
+    const isSameRange = stored["key"] === key && stored["rangeEnd"] === rangeEnd;
+    if (!isSameRange) throw this.#invalidFileError("belongs to a watch on other keys");
     return Number(stored["revision"]);
   }
 
@@ -54,7 +54,7 @@ export class PositionFile {
       await writeFile(temporary, `${JSON.stringify({ ...this.#identity, revision })}\n`);
       await rename(temporary, this.#path);
     } catch (error) {
-      throw ioError(`could not write ${this.#path} (${openErrorText(error, temporary)})`, error);
+      throw ioError(`could not write ${this.#path} (${formatOpenError(error, temporary)})`, error);
     }
   }
 

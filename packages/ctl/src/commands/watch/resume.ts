@@ -5,7 +5,7 @@
 import { WatchCompactedError, type WatchOptions } from "@kvorum/client";
 import { Event, Event_EventType, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
 import type { KeyRange } from "../../input/key-range.ts";
-import { pagesOf, type Store } from "../../keyspace/pages.ts";
+import { readPages, type Store } from "../../keyspace/pages.ts";
 import type { Change } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { PositionFile } from "./position-file.ts";
@@ -22,7 +22,7 @@ type Responses = AsyncGenerator<WatchResponse, void, void>;
 /** Yields the missed changes, and returns the revision that it caught up to. */
 type CatchUp = AsyncGenerator<WatchResponse, number, void>;
 
-function eventOf({ key, revision, before, after }: Change): Event {
+function toEvent({ key, revision, before, after }: Change): Event {
   return Event.create({
     type: after === undefined ? Event_EventType.DELETE : Event_EventType.PUT,
     kv: after ?? KeyValue.create({ key, modRevision: revision }),
@@ -71,9 +71,9 @@ class ResumedWatch {
         const { created, events, header } = response;
         if (created || events.length > 0 || watch.progressNotify === true) yield response;
         const isCurrent = !created || options.startRevision === 0;
-        const reached =
+        const reachedRevision =
           events.at(-1)?.kv?.modRevision ?? (isCurrent ? header?.revision : undefined);
-        await this.#advanceTo(reached ?? 0);
+        await this.#advanceTo(reachedRevision ?? 0);
       }
     } finally {
       watcher.cancel();
@@ -91,7 +91,7 @@ class ResumedWatch {
       const [newest] = changes;
       const revision = Math.max(newest?.revision ?? 0, compactRevision);
       const header = ResponseHeader.create({ revision });
-      yield WatchResponse.create({ header, events: changes.toReversed().map(eventOf) });
+      yield WatchResponse.create({ header, events: changes.toReversed().map(toEvent) });
       return revision;
     }
     warn(
@@ -103,24 +103,24 @@ class ResumedWatch {
   /** Yields all current keys as synthetic put events. */
   async *#list(compactRevision: number): CatchUp {
     const { store, watch } = this.#options;
-    let reached = 0;
-    for await (const { kvs, revision } of pagesOf(store, watch)) {
-      reached = revision;
+    let reachedRevision = 0;
+    for await (const { kvs, revision } of readPages(store, watch)) {
+      reachedRevision = revision;
       if (kvs.length === 0) continue;
       const header = ResponseHeader.create({ revision });
       const events = kvs.map((kv) => Event.create({ kv }));
       yield WatchResponse.create({ header, events, compactRevision });
     }
-    return reached;
+    return reachedRevision;
   }
 }
 
 /** Reads the position file before the watch starts, so that an invalid file fails the command. */
-export async function resumedWatch(options: ResumedWatchOptions): Promise<Responses> {
+export async function resumeWatch(options: ResumedWatchOptions): Promise<Responses> {
   const { store, watch, path } = options;
   const { key } = watch;
-  const { header } = await store.call((limits) =>
-    store.client.kv.range({ key, keysOnly: true }, limits),
+  const { header } = await store.call((callOptions) =>
+    store.client.kv.range({ key, keysOnly: true }, callOptions),
   );
   const file = new PositionFile(path, { range: watch, clusterId: header?.clusterId ?? 0n });
   return new ResumedWatch(options, file, await file.read()).run();

@@ -5,7 +5,7 @@ import { type Check, CLUSTER, type Finding, type Gap, checkEachMember } from "..
 
 export const access: Check = { name: "access", examine };
 
-const PRIVATE = new BlockList();
+const PRIVATE_NETWORKS = new BlockList();
 for (const [network, bits] of [
   ["10.0.0.0", 8],
   ["100.64.0.0", 10],
@@ -14,13 +14,13 @@ for (const [network, bits] of [
   ["172.16.0.0", 12],
   ["192.168.0.0", 16],
 ] as const) {
-  PRIVATE.addSubnet(network, bits);
+  PRIVATE_NETWORKS.addSubnet(network, bits);
 }
-PRIVATE.addAddress("::1", "ipv6");
-PRIVATE.addSubnet("fc00::", 7, "ipv6");
-PRIVATE.addSubnet("fe80::", 10, "ipv6");
+PRIVATE_NETWORKS.addAddress("::1", "ipv6");
+PRIVATE_NETWORKS.addSubnet("fc00::", 7, "ipv6");
+PRIVATE_NETWORKS.addSubnet("fe80::", 10, "ipv6");
 
-/** Reports whether a URL has a wildcard or a public IP address. Host names are not resolved. */
+/** Reports whether a URL has a wildcard or a public IP address. Io names are not resolved. */
 function isExposed(url: string): boolean {
   const host = /^https?:\/\/(\[[^\]]*\]|[^:/]*)/.exec(url)?.[1];
   // A URL without a host is a Unix socket.
@@ -28,7 +28,7 @@ function isExposed(url: string): boolean {
   const address = host.replaceAll(/[[\]]/g, "");
   if (["", "0.0.0.0", "::"].includes(address)) return true;
   const family = isIP(address);
-  return family !== 0 && !PRIVATE.check(address, family === 4 ? "ipv4" : "ipv6");
+  return family !== 0 && !PRIVATE_NETWORKS.check(address, family === 4 ? "ipv4" : "ipv6");
 }
 
 function exposedUrls({ clientUrls, deep: { settings } }: MemberState): readonly string[] {
@@ -38,27 +38,27 @@ function exposedUrls({ clientUrls, deep: { settings } }: MemberState): readonly 
 
 function examine(state: ClusterState): readonly (Finding | Gap)[] {
   const { members, isAuthEnabled } = state;
-  const unknown = checkEachMember(
+  const gaps = checkEachMember(
     state,
     ({ deep }) => deep.settings,
     () => [],
   );
   const exposed = members.filter((member) => exposedUrls(member).length > 0);
-  if (exposed.length === 0) return unknown;
+  if (exposed.length === 0) return gaps;
   if ("missing" in isAuthEnabled) {
-    return [...unknown, { where: CLUSTER, reason: isAuthEnabled.missing }];
+    return [...gaps, { where: CLUSTER, reason: isAuthEnabled.missing }];
   }
-  return [...unknown, ...exposed.flatMap((member) => finding(member, isAuthEnabled.value))];
+  return [...gaps, ...exposed.flatMap((member) => finding(member, isAuthEnabled.value))];
 }
 
-function finding(member: MemberState, hasUsers: boolean): readonly Finding[] {
+function finding(member: MemberState, isAuthEnabled: boolean): readonly Finding[] {
   const urls = exposedUrls(member);
   const [first = ""] = urls;
   const plaintextUrl = urls.find((url) => url.startsWith("http:"));
   const hasTls = plaintextUrl === undefined;
-  const isAuthenticated = hasUsers || (hasTls && requiresClientCertificates(member));
+  const isAuthenticated = isAuthEnabled || (hasTls && requiresClientCertificates(member));
   if (hasTls && isAuthenticated) return [];
-  const lacks = [...(hasTls ? [] : ["no TLS"]), ...(isAuthenticated ? [] : ["no authentication"])];
+  const missingProtections = [...(hasTls ? [] : ["no TLS"]), ...(isAuthenticated ? [] : ["no authentication"])];
   const risk = isAuthenticated
     ? "anyone on the network path can read data and passwords"
     : "anyone who can reach it can read and write all keys";
@@ -66,7 +66,7 @@ function finding(member: MemberState, hasUsers: boolean): readonly Finding[] {
     {
       where: member.name,
       severity: "warning",
-      problem: `${plaintextUrl ?? first} is exposed to all networks with ${lacks.join(" and ")}: ${risk}`,
+      problem: `${plaintextUrl ?? first} is exposed to all networks with ${missingProtections.join(" and ")}: ${risk}`,
       next: [
         "listen on private addresses only (--listen-client-urls), or secure it:",
         ...(hasTls ? [] : ["--cert-file=FILE --key-file=FILE, and https: in its URLs"]),

@@ -8,9 +8,9 @@ const ALARM = /memberID:(\d+)\s+alarm:(\w+)/;
 export const alarms: Check = { name: "alarms", isQuick: true, examine };
 
 function examine(state: ClusterState): readonly Finding[] {
-  const texts = responsiveMembers(state).flatMap(([, { errors }]) => errors);
+  const errorMessages = responsiveMembers(state).flatMap(([, { errors }]) => errors);
   const raised = new Map(
-    texts.flatMap((text) => {
+    errorMessages.flatMap((text) => {
       const [, id, kind] = ALARM.exec(text) ?? [];
       return id === undefined || kind === undefined ? [] : [[`${id} ${kind}`, { id, kind }]];
     }),

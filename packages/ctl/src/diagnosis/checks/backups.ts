@@ -16,16 +16,16 @@ const SNAPSHOT_COUNT_METRIC = "etcd_disk_backend_snapshot_duration_seconds_count
 export const backups: Check = { name: "backups", examine };
 
 function examine(state: ClusterState): readonly (Finding | Gap)[] {
-  const all = responsiveMembers(state).map(([member]) => member);
-  if (all.length < state.members.length) {
+  const responsive = responsiveMembers(state).map(([member]) => member);
+  if (responsive.length < state.members.length) {
     return [gap("a member that is down may have served a backup")];
   }
-  const starts = all.map(({ metrics }) => processStartTime(valueOf(metrics)));
+  const starts = responsive.map(({ metrics }) => processStartTime(valueOf(metrics)));
   if (starts.includes(undefined)) return [gap("not all members report their start time")];
   // A member may have served a backup just before its last restart, so treat its start time as a possible backup time.
-  const latestPossible = Math.max(...starts.map(Number), ...all.map(lastBackupTime));
-  if (all.length === 0 || state.now - latestPossible < DAYS_MAX * DAY_MS) return [];
-  if (all.some(hasUndatedBackup)) {
+  const latestPossible = Math.max(...starts.map(Number), ...responsive.map(lastBackupTime));
+  if (responsive.length === 0 || state.now - latestPossible < DAYS_MAX * DAY_MS) return [];
+  if (responsive.some(hasUndatedBackup)) {
     return [gap("etcd does not report the time of its last snapshot")];
   }
   return [

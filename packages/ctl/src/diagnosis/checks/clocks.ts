@@ -2,18 +2,18 @@
 import type { ClusterState } from "../observations.ts";
 import { type Check, checkEachMember } from "../finding.ts";
 
-const SKEW_MAX_MS = 2_000;
+const MAX_SKEW_MS = 2_000;
 
 export const clocks: Check = {
   name: "clocks",
   examine: (state) => {
-    const median = medianOf(state);
+    const median = medianClockOffset(state);
     return checkEachMember(
       state,
       ({ deep }) => deep.clock,
       ({ aheadMs, errorMs }, { name }) => {
         const skew = aheadMs - median;
-        if (Math.abs(skew) - errorMs <= SKEW_MAX_MS) return [];
+        if (Math.abs(skew) - errorMs <= MAX_SKEW_MS) return [];
         const seconds = Math.round(Math.abs(skew) / 1000).toLocaleString("en");
         const direction = skew > 0 ? "ahead of" : "behind";
         return [
@@ -29,7 +29,7 @@ export const clocks: Check = {
   },
 };
 
-function medianOf({ members }: ClusterState): number {
+function medianClockOffset({ members }: ClusterState): number {
   const all = members.flatMap(({ deep: { clock } }) =>
     "value" in clock ? [clock.value.aheadMs] : [],
   );

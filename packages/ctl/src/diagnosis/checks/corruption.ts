@@ -6,7 +6,7 @@ export const corruption: Check = {
   examine: (state) =>
     checkEachMember(
       state,
-      ({ deep }) => kvorumMetric(deep.afterHash, "kvorum_damaged_records"),
+      ({ deep }) => kvorumMetric(deep.metricsAfterHash, "kvorum_damaged_records"),
       (count, { name, endpoint }) => {
         if (count === 0) return [];
         return [

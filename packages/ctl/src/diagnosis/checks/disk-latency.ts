@@ -4,7 +4,7 @@ import { slowSeries } from "../histogram.ts";
 import { processStartTime } from "../metrics.ts";
 
 /** The KvorumSlowDisk alert uses the same threshold. */
-const SYNC_SECONDS = 0.5;
+const SLOW_FSYNC_SECONDS = 0.5;
 
 export const diskLatency: Check = {
   name: "disk",
@@ -13,7 +13,7 @@ export const diskLatency: Check = {
       state,
       ({ metrics }) => metrics,
       (metrics, { name }) =>
-        slowSeries(metrics, "etcd_disk_wal_fsync_duration_seconds", SYNC_SECONDS).map(
+        slowSeries(metrics, "etcd_disk_wal_fsync_duration_seconds", SLOW_FSYNC_SECONDS).map(
           ({ slow, total, seconds }) => ({
             where: name,
             severity: "warning",

@@ -13,7 +13,7 @@ interface FileDescriptors {
 export const fileLimit: Check = {
   name: "files",
   examine: (state) =>
-    checkEachMember(state, fileDescriptorsOf, ({ open, limit }, { name }): Finding[] => {
+    checkEachMember(state, readFileDescriptors, ({ open, limit }, { name }): Finding[] => {
       const isFull = open / limit > USAGE_MAX;
       if (!isFull && limit >= FILES_MIN) return [];
       const problem = isFull
@@ -32,7 +32,7 @@ export const fileLimit: Check = {
     }),
 };
 
-function fileDescriptorsOf({ metrics }: MemberState): Observation<FileDescriptors> {
+function readFileDescriptors({ metrics }: MemberState): Observation<FileDescriptors> {
   if ("missing" in metrics) return metrics;
   const open = metrics.value.value("process_open_fds");
   const limit = metrics.value.value("process_max_fds");

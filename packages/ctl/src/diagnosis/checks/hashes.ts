@@ -15,9 +15,9 @@ function examine(state: ClusterState): readonly (Finding | Gap)[] {
         : hash,
     (memberHash, { name }) => {
       const compared = comparableHashes(all, memberHash);
-      const same = compared.filter(({ hash }) => hash === memberHash.hash).length;
+      const matchingCount = compared.filter(({ hash }) => hash === memberHash.hash).length;
       // The majority is assumed to be correct. Without a majority, every member is reported.
-      return same * 2 > compared.length ? [] : [finding(name, compared.length)];
+      return matchingCount * 2 > compared.length ? [] : [finding(name, compared.length)];
     },
   );
 }

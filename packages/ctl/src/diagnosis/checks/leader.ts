@@ -1,15 +1,15 @@
 /** Detects a cluster without a leader, and members that are partitioned from the leader. */
-import { quorumOf } from "@kvorum/proto";
+import { quorumSize } from "@kvorum/proto";
 import { responsiveMembers, type ClusterState } from "../observations.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 
 export const leader: Check = { name: "leader", isQuick: true, examine };
 
 function examine(state: ClusterState): readonly Finding[] {
-  const all = responsiveMembers(state);
-  const leaderless = all.filter(([, status]) => status.leader === 0n);
+  const responsive = responsiveMembers(state);
+  const leaderless = responsive.filter(([, status]) => status.leader === 0n);
   if (leaderless.length === 0) return [];
-  if (leaderless.length < all.length) {
+  if (leaderless.length < responsive.length) {
     return leaderless.map(([{ name }]) => ({
       where: name,
       severity: "critical",
@@ -19,18 +19,18 @@ function examine(state: ClusterState): readonly Finding[] {
   }
   const voters = state.members.filter(({ isLearner }) => !isLearner);
   const up = voters.filter(({ status }) => "value" in status).length;
-  const needed = quorumOf(voters.length);
+  const needed = quorumSize(voters.length);
   const lacksQuorum = up < needed;
-  const why = lacksQuorum
+  const reason = lacksQuorum
     ? `${up} of ${voters.length} voters are responding, and quorum requires ${needed}`
     : "";
   return [
     {
       where: CLUSTER,
       severity: "critical",
-      problem: `no leader, so writes fail${lacksQuorum ? `: ${why}` : ""}`,
+      problem: `no leader, so writes fail${lacksQuorum ? `: ${reason}` : ""}`,
       next: lacksQuorum
-        ? ["start the members that are down", ...recoverySteps(all)]
+        ? ["start the members that are down", ...recoverySteps(responsive)]
         : ["wait for the election; if it fails, check the network between the peer ports"],
     },
   ];

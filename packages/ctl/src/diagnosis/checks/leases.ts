@@ -10,12 +10,12 @@ const MIN_KEY_RATIO = 0.5;
 
 export const leases: Check = {
   name: "leases",
-  examine: ({ leases: fact }) => {
-    if ("missing" in fact) return [{ where: CLUSTER, reason: fact.missing }];
+  examine: ({ leases: sample }) => {
+    if ("missing" in sample) return [{ where: CLUSTER, reason: sample.missing }];
     return [
-      ...coverageGaps(fact.value),
-      ...unusedLeases(fact.value),
-      ...oversizedLeases(fact.value),
+      ...coverageGaps(sample.value),
+      ...unusedLeases(sample.value),
+      ...oversizedLeases(sample.value),
     ];
   },
 };
@@ -44,9 +44,9 @@ function unusedLeases({ count, keys }: LeaseSample): readonly Finding[] {
 }
 
 function oversizedLeases({ keys }: LeaseSample): readonly Finding[] {
-  const all = keys.reduce((sum, lease) => sum + lease.keys, 0);
+  const totalKeys = keys.reduce((sum, lease) => sum + lease.keys, 0);
   return keys
-    .filter((lease) => lease.keys >= KEYS_MIN && lease.keys > MIN_KEY_RATIO * all)
+    .filter((lease) => lease.keys >= KEYS_MIN && lease.keys > MIN_KEY_RATIO * totalKeys)
     .map((lease) => ({
       where: CLUSTER,
       severity: "warning",

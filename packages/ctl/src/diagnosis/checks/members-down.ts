@@ -1,5 +1,5 @@
 /** Detects unresponsive members, and reports how many more failures the cluster can tolerate. */
-import { quorumOf } from "@kvorum/proto";
+import { quorumSize } from "@kvorum/proto";
 import { shellQuote } from "../../host/shell-quote.ts";
 import { hexId } from "../../printers/rows.ts";
 import type { ClusterState, MemberState } from "../observations.ts";
@@ -44,7 +44,7 @@ function examine(member: MemberState, state: ClusterState): Finding[] {
 function failureTolerance({ members }: ClusterState): number {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const up = voters.filter(({ status }) => "value" in status).length;
-  return up - quorumOf(voters.length);
+  return up - quorumSize(voters.length);
 }
 
 /** Returns the service name, inferred from the members that respond. */

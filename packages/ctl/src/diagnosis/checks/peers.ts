@@ -6,7 +6,7 @@ import { slowSeries } from "../histogram.ts";
 import { type Metrics, processStartTime } from "../metrics.ts";
 
 /** Matches the threshold of the KvorumSlowPeer alert. */
-const ROUND_TRIP_SECONDS = 0.15;
+const SLOW_ROUND_TRIP_SECONDS = 0.15;
 
 export const peers: Check = {
   name: "peers",
@@ -24,7 +24,7 @@ function slowPeers(
   { members }: ClusterState,
 ): readonly Finding[] {
   const series = "etcd_network_peer_round_trip_time_seconds";
-  return slowSeries(metrics, series, ROUND_TRIP_SECONDS).flatMap(
+  return slowSeries(metrics, series, SLOW_ROUND_TRIP_SECONDS).flatMap(
     ({ labels, slow, total, seconds }) => {
       const peer = members.find(({ id }) => hexId(id) === labels["To"]);
       // The metrics of removed members are still reported.

@@ -17,7 +17,7 @@ export const settings: Check = {
       ({ deep }) => deep.settings,
       () => [],
     ),
-    ...COMPARED_SETTINGS.flatMap((name) => differences(state, name)),
+    ...COMPARED_SETTINGS.flatMap((name) => findDifferences(state, name)),
   ],
 };
 
@@ -31,7 +31,7 @@ function settingValue(member: MemberState, name: string): string | undefined {
   return quota === undefined ? valueOf(member.deep.settings)?.get(name) : String(quota);
 }
 
-function differences({ members }: ClusterState, name: string): readonly Finding[] {
+function findDifferences({ members }: ClusterState, name: string): readonly Finding[] {
   const known = members.flatMap((member) => {
     const value = settingValue(member, name);
     return value === undefined ? [] : [{ value, who: member.name }];
@@ -39,16 +39,16 @@ function differences({ members }: ClusterState, name: string): readonly Finding[
   const byValue = groupBy(known, ({ value }) => value);
   if (byValue.size < 2) return [];
   const [[mostCommon] = [""]] = [...byValue].toSorted(([, a], [, b]) => b.length - a.length);
-  const texts = [...byValue].map(
-    ([value, own]) => `${value} (${own.map(({ who }) => who).join(", ")})`,
+  const parts = [...byValue].map(
+    ([value, holders]) => `${value} (${holders.map(({ who: memberName }) => memberName).join(", ")})`,
   );
   return [
     {
       where: CLUSTER,
       severity: "warning",
-      problem: `--${name} differs between members: ${texts.join(", ")}`,
+      problem: `--${name} differs between members: ${parts.join(", ")}`,
       next: [
-        canSet(members, name)
+        canSetClusterWide(members, name)
           ? `kvorumctl config set ${name} ${mostCommon}`
           : "give all members the same value, and restart them one by one",
       ],
@@ -57,7 +57,7 @@ function differences({ members }: ClusterState, name: string): readonly Finding[
 }
 
 /** True if the setting can be changed cluster-wide. etcd and Kvorum 0.1.0 members only support flags. */
-export function canSet(members: readonly MemberState[], name: string): boolean {
+export function canSetClusterWide(members: readonly MemberState[], name: string): boolean {
   const isSetting = (CLUSTER_SETTINGS as readonly string[]).includes(name) && name !== MODE;
   return isSetting && members.every(({ about }) => about !== undefined);
 }

@@ -6,7 +6,7 @@ import { Metrics } from "../metrics.ts";
 export const NOW: number = Date.parse("2026-12-21T12:00:00Z");
 const [MIB, GIB] = [1 << 20, 2 ** 30];
 
-export function statusOf(id: number, overrides: Partial<StatusResponse> = {}): StatusResponse {
+export function memberStatus(id: number, overrides: Partial<StatusResponse> = {}): StatusResponse {
   return StatusResponse.create({
     header: ResponseHeader.create({ memberId: BigInt(id), revision: 1000 }),
     version: "3.7.1",
@@ -40,11 +40,11 @@ export function metrics(
   return { value: new Metrics(lines.join("\n")) };
 }
 
-export function deep(overrides: Partial<DeepObservations> = {}): DeepObservations {
+export function deepObservations(overrides: Partial<DeepObservations> = {}): DeepObservations {
   return {
     settings: { value: new Map([["auto-compaction-retention", "0"]]) },
     hash: { value: { hash: 7, compactRevision: 900 } },
-    afterHash: metrics(),
+    metricsAfterHash: metrics(),
     lagging: { value: 0 },
     clock: { value: { aheadMs: 0, errorMs: 500 } },
     ...overrides,
@@ -60,11 +60,11 @@ export function member(id: number, overrides: Partial<MemberState> = {}): Member
     hasStarted: true,
     clientUrls: [`http://127.0.0.1:${id}`],
     endpoint: `127.0.0.1:${id}`,
-    status: { value: statusOf(id) },
+    status: { value: memberStatus(id) },
     about: { version: "0.2.0", clusterVersion: "0.2.0", certificates: [] },
     metrics: metrics(),
     certificateExpiry: undefined,
-    deep: deep(),
+    deep: deepObservations(),
     ...overrides,
   };
 }

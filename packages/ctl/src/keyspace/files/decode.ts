@@ -8,29 +8,29 @@ const BOLT_MAGIC = Buffer.of(0xed, 0xda, 0x0c, 0xed);
 const BOLT_MAGIC_OFFSET = 16;
 const NEWLINE = 0x0a;
 /** The magic bytes of zip, zstd, xz and bzip2 files. */
-const ARCHIVES = ["504b0304", "28b52ffd", "fd377a58", "425a6839"];
+const ARCHIVE_MAGICS = ["504b0304", "28b52ffd", "fd377a58", "425a6839"];
 
 export function countLines(text: string): number {
   let count = 0;
-  for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count++;
+  for (let offset = text.indexOf("\n"); offset >= 0; offset = text.indexOf("\n", offset + 1)) count++;
   return count;
 }
 
 /** Detects UTF-16 from a byte order mark or from two leading ASCII characters. */
-function utf16Of(start: Buffer): string | undefined {
+function detectUtf16(start: Buffer): string | undefined {
   const hex = start.toString("hex", 0, 4);
   if (/^fffe(?!0000)|^(?:(?!00)..00){2}/.test(hex)) return "utf-16le";
   return /^feff|^(?:00(?!00)..){2}/.test(hex) ? "utf-16be" : undefined;
 }
 
-function binaryProblem(start: Buffer): string | undefined {
+function describeBinaryInput(start: Buffer): string | undefined {
   if (start.indexOf(BOLT_MAGIC) === BOLT_MAGIC_OFFSET) {
     return "this is a snapshot, not a key file; restore it with kvorumctl snapshot restore";
   }
-  if (ARCHIVES.includes(start.toString("hex", 0, 4))) {
+  if (ARCHIVE_MAGICS.includes(start.toString("hex", 0, 4))) {
     return "this is an archive; extract it first (only gzip is read directly)";
   }
-  if (utf16Of(start) !== undefined || !start.subarray(0, SNIFFED_BYTES).includes(0)) {
+  if (detectUtf16(start) !== undefined || !start.subarray(0, SNIFFED_BYTES).includes(0)) {
     return undefined;
   }
   return "this is binary data, not JSON, YAML or .env in UTF-8 or UTF-16; to store it as one value, use kvorumctl put KEY < FILE";
@@ -38,14 +38,14 @@ function binaryProblem(start: Buffer): string | undefined {
 
 /** Returns the length of `bytes` without a trailing multi-byte character, which may continue in the next chunk. */
 function completeLength(bytes: Buffer): number {
-  for (let at = bytes.length - 1; at >= Math.max(0, bytes.length - 3); at--) {
-    if (bytes[at]! >= 0xc0) return at;
-    if (bytes[at]! < 0x80) break;
+  for (let offset = bytes.length - 1; offset >= Math.max(0, bytes.length - 3); offset--) {
+    if (bytes[offset]! >= 0xc0) return offset;
+    if (bytes[offset]! < 0x80) break;
   }
   return bytes.length;
 }
 
-function notUtf8(bytes: Buffer, firstLine: number): InputError {
+function invalidUtf8Error(bytes: Buffer, firstLine: number): InputError {
   let line = firstLine;
   for (let start = 0; ; line++) {
     const end = bytes.indexOf(NEWLINE, start);
@@ -68,7 +68,7 @@ function utf8Decoder(): Decoder {
       chunk === undefined ? rest : rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
     const complete = chunk === undefined ? bytes : bytes.subarray(0, completeLength(bytes));
     rest = bytes.subarray(complete.length);
-    if (!isUtf8(complete)) throw notUtf8(complete, line);
+    if (!isUtf8(complete)) throw invalidUtf8Error(complete, line);
     return complete.toString("utf8");
   };
 }
@@ -85,15 +85,15 @@ function utf16Decoder(encoding: string): Decoder {
 }
 
 /** Yields the decoded text in chunks, without a byte order mark. */
-export async function* textOf(bytes: AsyncGenerator<Buffer>): AsyncGenerator<string> {
-  const { head, all } = await peek(bytes, SNIFFED_BYTES);
+export async function* decodeText(bytes: AsyncGenerator<Buffer>): AsyncGenerator<string> {
+  const { head, stream } = await peek(bytes, SNIFFED_BYTES);
   const start = Buffer.concat(head);
-  const problem = binaryProblem(start);
-  const utf16 = utf16Of(start);
+  const problem = describeBinaryInput(start);
+  const utf16 = detectUtf16(start);
   const decode = utf16 === undefined ? utf8Decoder() : utf16Decoder(utf16);
   let line = 1;
   let isFirst = true;
-  for await (const chunk of all) {
+  for await (const chunk of stream) {
     if (problem !== undefined) throw new InputError(undefined, problem);
     const text = decode(chunk, line);
     line += countLines(text);

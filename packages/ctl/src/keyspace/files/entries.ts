@@ -5,7 +5,7 @@ import type { FileEntry } from "./record.ts";
 import { chooseShape, type ReadOptions } from "./shapes/choose-shape.ts";
 import { relativeRecord, requirePrefix } from "./shapes/relative-keys.ts";
 import type { Shape } from "./shapes/shape.ts";
-import { ASSIGNMENT, variablesOf } from "./syntax/env.ts";
+import { ASSIGNMENT, parseEnv } from "./syntax/env.ts";
 import { jsonFragments } from "./syntax/json-chunks.ts";
 
 export interface EntryOptions extends ReadOptions {
@@ -22,7 +22,7 @@ const FLOW_YAML_LENGTH_MAX = 4 * MIB;
 
 const loadYaml = () => import("./syntax/yaml-chunks.ts");
 
-function syntaxOf(start: string, { format, isEnvByName }: EntryOptions): Syntax {
+function detectSyntax(start: string, { format, isEnvByName }: EntryOptions): Syntax {
   if (format === "env" || format === "yaml") return format;
   if (format === "json" || format === "jsonl" || /^\s*(?:[{[]|$)/.test(start)) return "json";
   const first = start.split(/[\r\n]/).find((line) => !/^\s*(?:#|$)/.test(line)) ?? "";
@@ -42,25 +42,25 @@ async function sniff(
   text: AsyncGenerator<string>,
   options: EntryOptions,
 ): Promise<{ syntax: Syntax; chunks: AsyncGenerator<string> }> {
-  const { head, all } = await peek(text, SNIFFED_LENGTH);
+  const { head, stream } = await peek(text, SNIFFED_LENGTH);
   const start = head.join("");
-  const syntax = syntaxOf(start, options);
+  const syntax = detectSyntax(start, options);
   const { format } = options;
   const mayBeFlow =
     format !== "json" && format !== "jsonl" && /^\s*(?:\[|\{\s*[a-z'])/i.test(start);
-  if (syntax !== "json" || !mayBeFlow) return { syntax, chunks: all };
-  const longer = await peek(all, FLOW_YAML_LENGTH_MAX);
-  const whole = longer.isComplete ? longer.head.join("") : undefined;
-  const isFlow = whole !== undefined && !isJson(whole) && (await loadYaml()).isYaml(whole);
-  return { syntax: isFlow ? "yaml" : "json", chunks: longer.all };
+  if (syntax !== "json" || !mayBeFlow) return { syntax, chunks: stream };
+  const longer = await peek(stream, FLOW_YAML_LENGTH_MAX);
+  const fullText = longer.isComplete ? longer.head.join("") : undefined;
+  const isFlow = fullText !== undefined && !isJson(fullText) && (await loadYaml()).isYaml(fullText);
+  return { syntax: isFlow ? "yaml" : "json", chunks: longer.stream };
 }
 
-async function* envEntries(
+async function* parseEnvEntries(
   chunks: AsyncIterable<string>,
   options: ReadOptions,
 ): AsyncGenerator<FileEntry> {
   let prefix: Buffer | undefined;
-  for await (const { name, value, line } of variablesOf(chunks)) {
+  for await (const { name, value, line } of parseEnv(chunks)) {
     if (prefix === undefined) {
       prefix = requirePrefix(options.prefix, "a .env file");
       yield { line, prefix, startsDocument: false, isFromFlag: true };
@@ -69,12 +69,12 @@ async function* envEntries(
   }
 }
 
-export async function* entriesOf(
+export async function* parseEntries(
   text: AsyncGenerator<string>,
   options: EntryOptions,
 ): AsyncGenerator<FileEntry> {
   const { syntax, chunks } = await sniff(text, options);
-  if (syntax === "env") return yield* envEntries(chunks, options);
+  if (syntax === "env") return yield* parseEnvEntries(chunks, options);
   const parseChunks = syntax === "json" ? jsonFragments : (await loadYaml()).yamlFragments;
   let shape: Shape | undefined;
   for await (const fragment of parseChunks(chunks, options.format !== "map")) {

@@ -2,7 +2,7 @@
 import { formatKey } from "../../printers/key-text.ts";
 import { InputError } from "./input-error.ts";
 import { KeyIndex } from "./key-index.ts";
-import { countText, KEY_NAME_BYTES_MAX, KEYS_MAX, LEASES_MAX, sizeText } from "./limits.ts";
+import { formatCount, KEY_NAME_BYTES_MAX, KEYS_MAX, LEASES_MAX, formatSizeLimit } from "./limits.ts";
 import type { LocatedRecord, PrefixEntry } from "./record.ts";
 
 export class FileSummary {
@@ -12,13 +12,13 @@ export class FileSummary {
   isPartial = false;
   isRelative = false;
   /** The prefix of the document that is being read. */
-  #current: Uint8Array | undefined;
+  #documentPrefix: Uint8Array | undefined;
 
   addPrefix({ line, prefix, startsDocument, isFromFlag }: PrefixEntry): void {
     this.isRelative = isFromFlag === true;
-    const isFirst = this.index.size === 0 && this.#current === undefined;
+    const isFirst = this.index.size === 0 && this.#documentPrefix === undefined;
     if (!isFirst && !startsDocument) throw new InputError(line, "prefix must come first");
-    this.#current = prefix;
+    this.#documentPrefix = prefix;
     if (isFirst) this.prefix = prefix;
     if (this.prefix !== undefined && Buffer.compare(prefix, this.prefix) === 0) return;
     // A file that concatenates exports of different prefixes does not cover any single prefix.
@@ -27,7 +27,7 @@ export class FileSummary {
   }
 
   addRecord({ line, key, lease }: LocatedRecord): void {
-    const prefix = this.#current;
+    const prefix = this.#documentPrefix;
     if (key.length === 0) throw new InputError(line, "key must not be empty");
     if (prefix !== undefined && Buffer.compare(key.subarray(0, prefix.length), prefix) !== 0) {
       throw new InputError(
@@ -42,9 +42,9 @@ export class FileSummary {
   }
 
   #exceededLimit(): string | undefined {
-    if (this.index.size > KEYS_MAX) return `${countText(KEYS_MAX)} keys`;
-    if (this.leases.size > LEASES_MAX) return `${countText(LEASES_MAX)} leases`;
+    if (this.index.size > KEYS_MAX) return `${formatCount(KEYS_MAX)} keys`;
+    if (this.leases.size > LEASES_MAX) return `${formatCount(LEASES_MAX)} leases`;
     const hasLongNames = this.index.nameBytes > KEY_NAME_BYTES_MAX;
-    return hasLongNames ? `${sizeText(KEY_NAME_BYTES_MAX)} of key names` : undefined;
+    return hasLongNames ? `${formatSizeLimit(KEY_NAME_BYTES_MAX)} of key names` : undefined;
   }
 }

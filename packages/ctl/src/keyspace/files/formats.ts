@@ -27,12 +27,12 @@ export type InputFormat = (typeof INPUT_FORMATS)[number];
 
 export interface OutputFormat {
   /** Formats one entry, including the trailing newline. */
-  readonly write: (fields: Fields) => string;
+  readonly formatEntry: (fields: Fields) => string;
 }
 
 /** Loads the YAML library only if it is needed. */
 export async function loadFormat(name: FormatName): Promise<OutputFormat> {
-  if (name === "yaml") return { write: (await import("../../printers/yaml-writer.ts")).yamlEntry };
-  const { plainJson } = await import("../../plain-json.ts");
-  return { write: (fields) => `${plainJson(fields)}\n` };
+  if (name === "yaml") return { formatEntry: (await import("../../printers/yaml-writer.ts")).formatYamlEntry };
+  const { toSafeJson } = await import("../../plain-json.ts");
+  return { formatEntry: (fields) => `${toSafeJson(fields)}\n` };
 }

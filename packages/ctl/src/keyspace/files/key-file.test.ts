@@ -6,16 +6,16 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { ExitCode } from "../../exit-codes.ts";
-import { MemoryHost } from "../../testing/memory-host.ts";
+import { MemoryIo } from "../../testing/memory-host.ts";
 import { readKeyFile } from "./key-file.ts";
-import { assertKeys, assertRejected, readInput, recordsOf } from "./testing/read-input.ts";
+import { assertKeys, assertRejected, readInput, collectRecords } from "./testing/read-input.ts";
 
 const entry = (key: string): string => `{"key":"${key}","value":""}\n`;
 
 test("an error includes its line number", async () => {
-  const good = Array.from({ length: 6999 }, (_, i) => entry(`${10_000 + i}`)).join("");
+  const validLines = Array.from({ length: 6999 }, (_, i) => entry(`${10_000 + i}`)).join("");
   const cases: readonly (readonly [string | Buffer, RegExp])[] = [
-    [`${good}{"key":"x","value":"cut o`, /^standard input:7000: not valid JSON$/],
+    [`${validLines}{"key":"x","value":"cut o`, /^standard input:7000: not valid JSON$/],
     [`{"key":"x","value":\n${entry("y")}${entry("z")}`, /:1: not valid JSON$/],
     ['{\n "key": "a",\n "value": secret\n}', /:3: not valid JSON$/],
     [`[\n${entry("a")},\n${entry("b")}`, /:5: not valid JSON$/],
@@ -100,7 +100,7 @@ test("a named pipe is read to its end, and its records can be read again", {
   execFileSync("mkfifo", [path]);
   let onProgress = (): void => {};
   const hasRead = new Promise<void>((resolve) => (onProgress = resolve));
-  const reading = readKeyFile(path, new MemoryHost([]), { onProgress });
+  const reading = readKeyFile(path, new MemoryIo([]), { onProgress });
   const pipe = await open(path, "w");
   await pipe.write('{"prefix":"/"}\n');
   await hasRead;
@@ -109,12 +109,12 @@ test("a named pipe is read to its end, and its records can be read again", {
   const file = await reading;
   for (let pass = 0; pass < 2; pass++) {
     assert.deepEqual(
-      (await recordsOf(file)).map(({ line }) => line),
+      (await collectRecords(file)).map(({ line }) => line),
       [2, 4],
     );
   }
   await file.close();
-  await assert.rejects(readKeyFile(directory, new MemoryHost([])), {
+  await assert.rejects(readKeyFile(directory, new MemoryIo([])), {
     exitCode: ExitCode.io,
     message: /is a directory$/,
   });

@@ -1,23 +1,23 @@
 /** Reads a key file exactly once, validates all of it, and spools its records for any number of passes. */
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import type { Host } from "../../host/host.ts";
+import type { Io } from "../../host/host.ts";
 import { Spool } from "../../input/spool.ts";
-import { textOf, countLines } from "./decode.ts";
-import { entriesOf, type EntryOptions } from "./entries.ts";
+import { decodeText, countLines } from "./decode.ts";
+import { parseEntries, type EntryOptions } from "./entries.ts";
 import { FileSummary } from "./file-summary.ts";
 import { InputError } from "./input-error.ts";
 import type { LocatedRecord } from "./record.ts";
 import type { ReadOptions } from "./shapes/choose-shape.ts";
-import { bytesOf, inputName, type OnProgress } from "./source.ts";
-import { countText, ENTRY_BYTES_MAX, ENTRY_LINES_MAX, sizeText } from "./limits.ts";
+import { readInputBytes, inputName, type OnProgress } from "./source.ts";
+import { formatCount, ENTRY_BYTES_MAX, ENTRY_LINES_MAX, formatSizeLimit } from "./limits.ts";
 
 class EntrySizeGuard {
   #lastEntryLine = 1;
   #length = 0;
   #lines = 0;
 
-  entryEnded(line: number): void {
+  onEntryEnd(line: number): void {
     this.#lastEntryLine = line;
     this.#length = 0;
     this.#lines = 0;
@@ -26,7 +26,7 @@ class EntrySizeGuard {
   async *watch(chunks: AsyncIterable<string>): AsyncGenerator<string> {
     for await (const chunk of chunks) {
       if (this.#length > ENTRY_BYTES_MAX || this.#lines > ENTRY_LINES_MAX) {
-        const limit = `${sizeText(ENTRY_BYTES_MAX)} or ${countText(ENTRY_LINES_MAX)} lines`;
+        const limit = `${formatSizeLimit(ENTRY_BYTES_MAX)} or ${formatCount(ENTRY_LINES_MAX)} lines`;
         const text = `the entry that starts here exceeds ${limit}, the limit for one entry or nested map; split it, or list the keys in the format of export`;
         throw new InputError(this.#lastEntryLine, text);
       }
@@ -76,7 +76,7 @@ function decodeRecord(bytes: Buffer): LocatedRecord {
   };
 }
 
-async function fill(
+async function spoolEntries(
   spool: Spool,
   text: AsyncGenerator<string>,
   options: EntryOptions,
@@ -84,11 +84,11 @@ async function fill(
   const guard = new EntrySizeGuard();
   const summary = new FileSummary();
   const header = Buffer.alloc(HEADER.bytes);
-  for await (const entry of entriesOf(guard.watch(text), options)) {
+  for await (const entry of parseEntries(guard.watch(text), options)) {
     if ("isPartial" in entry) summary.isPartial = true;
     else if ("prefix" in entry) summary.addPrefix(entry);
     else {
-      guard.entryEnded(entry.line);
+      guard.onEntryEnd(entry.line);
       summary.addRecord(entry);
       header.writeBigInt64BE(entry.lease, HEADER.lease);
       header.writeUIntBE(entry.line, HEADER.line, LINE_BYTES);
@@ -102,15 +102,15 @@ async function fill(
 /** Reads a file, a pipe, or stdin for "-". Throws with the line number of the first error. */
 export async function readKeyFile(
   path: string,
-  host: Host,
+  io: Io,
   options: KeyFileOptions = {},
 ): Promise<KeyFile> {
   const name = inputName(path);
   const spool = new Spool();
-  const text = textOf(bytesOf(path, host, options.onProgress));
+  const text = decodeText(readInputBytes(path, io, options.onProgress));
   const isEnvByName = path.endsWith(".env");
   try {
-    const { index, prefix, isPartial, isRelative, leases } = await fill(spool, text, {
+    const { index, prefix, isPartial, isRelative, leases } = await spoolEntries(spool, text, {
       ...options,
       isEnvByName,
     });

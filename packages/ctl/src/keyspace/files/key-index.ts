@@ -7,7 +7,7 @@ import { KeyLog } from "./key-log.ts";
 const LOAD_MAX = 0.75;
 
 /** FNV-1a with a final mixing step, because FNV's low bits are poorly distributed. */
-function hashOf(key: Uint8Array): number {
+function hashKey(key: Uint8Array): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key[i]!, 0x01000193);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
@@ -17,13 +17,13 @@ function hashOf(key: Uint8Array): number {
 /** Each slot holds two numbers: a hash, and the key's position plus 1 (0 if the slot is free). */
 function insert(table: Uint32Array, hash: number, position: number): void {
   const mask = table.length - 1;
-  let at = (hash << 1) & mask;
-  while (table[at + 1] !== 0) at = (at + 2) & mask;
-  table[at] = hash;
-  table[at + 1] = position + 1;
+  let slot = (hash << 1) & mask;
+  while (table[slot + 1] !== 0) slot = (slot + 2) & mask;
+  table[slot] = hash;
+  table[slot + 1] = position + 1;
 }
 
-const tableFor = (keys: number): Uint32Array =>
+const allocateTable = (keys: number): Uint32Array =>
   new Uint32Array(2 * 2 ** Math.ceil(Math.log2((keys + 1) / LOAD_MAX)));
 
 export class KeyIndex {
@@ -43,7 +43,7 @@ export class KeyIndex {
     const log = this.#log;
     if (this.#table !== undefined || (log.length > 0 && Buffer.compare(key, log.last) <= 0)) {
       if (this.has(key)) return false;
-      insert(this.#ensureCapacity(), hashOf(key), log.length);
+      insert(this.#ensureCapacity(), hashKey(key), log.length);
     }
     log.add(key);
     return true;
@@ -52,10 +52,10 @@ export class KeyIndex {
   has(key: Uint8Array): boolean {
     const table = this.#table;
     if (table === undefined) return this.#binarySearch(key);
-    const hash = hashOf(key);
+    const hash = hashKey(key);
     const mask = table.length - 1;
-    for (let at = (hash << 1) & mask; table[at + 1] !== 0; at = (at + 2) & mask) {
-      if (table[at] === hash && this.#log.at(table[at + 1]! - 1).equals(key)) return true;
+    for (let slot = (hash << 1) & mask; table[slot + 1] !== 0; slot = (slot + 2) & mask) {
+      if (table[slot] === hash && this.#log.at(table[slot + 1]! - 1).equals(key)) return true;
     }
     return false;
   }
@@ -71,14 +71,14 @@ export class KeyIndex {
   }
 
   #ensureCapacity(): Uint32Array {
-    const old = this.#table;
-    if (old !== undefined && this.size < (old.length / 2) * LOAD_MAX) return old;
-    const table = tableFor(this.size);
-    if (old === undefined) {
-      for (let i = 0; i < this.size; i++) insert(table, hashOf(this.#log.at(i)), i);
+    const oldTable = this.#table;
+    if (oldTable !== undefined && this.size < (oldTable.length / 2) * LOAD_MAX) return oldTable;
+    const table = allocateTable(this.size);
+    if (oldTable === undefined) {
+      for (let i = 0; i < this.size; i++) insert(table, hashKey(this.#log.at(i)), i);
     } else {
-      for (let at = 0; at < old.length; at += 2) {
-        if (old[at + 1] !== 0) insert(table, old[at]!, old[at + 1]! - 1);
+      for (let slot = 0; slot < oldTable.length; slot += 2) {
+        if (oldTable[slot + 1] !== 0) insert(table, oldTable[slot]!, oldTable[slot + 1]! - 1);
       }
     }
     this.#table = table;

@@ -2,7 +2,7 @@
 import { VarintReader, writeVarint } from "@kvorum/proto";
 
 /** As in an SSTable block, the key at each restart point is stored in full, so that decoding can start there. */
-const GROUP_KEYS = 16;
+const RESTART_INTERVAL = 16;
 const PAGE_BYTES = 256 * 1024;
 /** Two varints of up to 5 bytes each: the shared and unshared key lengths. */
 const HEADER_BYTES_MAX = 10;
@@ -15,28 +15,28 @@ export class KeyLog {
   last: Buffer = Buffer.alloc(0);
   readonly #pages: Buffer[] = [];
   readonly #pageLengths: number[] = [];
-  readonly #groupPages: number[] = [];
-  readonly #groupOffsets: number[] = [];
+  readonly #restartPages: number[] = [];
+  readonly #restartOffsets: number[] = [];
   #lastBuffer: Buffer = Buffer.alloc(0);
   /** Decode buffer, large enough for the longest key. */
   #decoded: Buffer = Buffer.alloc(0);
 
   add(key: Uint8Array): void {
-    const startsGroup = this.length % GROUP_KEYS === 0;
-    const sharedMax = startsGroup ? 0 : Math.min(key.length, this.last.length);
+    const isRestart = this.length % RESTART_INTERVAL === 0;
+    const maxShared = isRestart ? 0 : Math.min(key.length, this.last.length);
     let shared = 0;
-    while (shared < sharedMax && key[shared] === this.last[shared]) shared++;
-    const rest = key.subarray(shared);
-    const index = this.#ensureCapacity(HEADER_BYTES_MAX + rest.length);
+    while (shared < maxShared && key[shared] === this.last[shared]) shared++;
+    const unshared = key.subarray(shared);
+    const index = this.#ensureCapacity(HEADER_BYTES_MAX + unshared.length);
     const page = this.#pages[index]!;
     const start = this.#pageLengths[index]!;
-    if (startsGroup) {
-      this.#groupPages.push(index);
-      this.#groupOffsets.push(start);
+    if (isRestart) {
+      this.#restartPages.push(index);
+      this.#restartOffsets.push(start);
     }
-    const at = writeVarint(page, writeVarint(page, start, shared), rest.length);
-    page.set(rest, at);
-    this.#pageLengths[index] = at + rest.length;
+    const at = writeVarint(page, writeVarint(page, start, shared), unshared.length);
+    page.set(unshared, at);
+    this.#pageLengths[index] = at + unshared.length;
     this.length++;
     if (key.length > this.#lastBuffer.length) {
       this.#lastBuffer = Buffer.alloc(2 * key.length);
@@ -48,20 +48,20 @@ export class KeyLog {
 
   /** The returned bytes are overwritten by the next call. */
   at(position: number): Buffer {
-    const group = Math.floor(position / GROUP_KEYS);
-    let index = this.#groupPages[group]!;
-    const reader = new VarintReader(this.#pages[index]!, this.#groupOffsets[group]);
+    const restart = Math.floor(position / RESTART_INTERVAL);
+    let index = this.#restartPages[restart]!;
+    const reader = new VarintReader(this.#pages[index]!, this.#restartOffsets[restart]);
     let length = 0;
-    for (let i = group * GROUP_KEYS; i <= position; i++) {
-      if (reader.at === this.#pageLengths[index]) {
+    for (let i = restart * RESTART_INTERVAL; i <= position; i++) {
+      if (reader.pos === this.#pageLengths[index]) {
         reader.bytes = this.#pages[++index]!;
-        reader.at = 0;
+        reader.pos = 0;
       }
       length = reader.next();
-      const end = reader.next() + reader.at;
+      const end = reader.next() + reader.pos;
       const page = reader.bytes;
-      for (let at = reader.at; at < end; at++) this.#decoded[length++] = page[at]!;
-      reader.at = end;
+      for (let at = reader.pos; at < end; at++) this.#decoded[length++] = page[at]!;
+      reader.pos = end;
     }
     return this.#decoded.subarray(0, length);
   }

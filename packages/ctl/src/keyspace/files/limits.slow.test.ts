@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { assertRejected, readInput } from "./testing/read-input.ts";
 
-function* endless(start: string, repeated: string): Generator<Buffer> {
+function* endlessInput(start: string, repeated: string): Generator<Buffer> {
   yield Buffer.from(start);
   const chunk = Buffer.from(repeated.repeat(Math.ceil(65_536 / repeated.length)));
   for (;;) yield chunk;
@@ -11,13 +11,13 @@ function* endless(start: string, repeated: string): Generator<Buffer> {
 test("endless input is rejected", async () => {
   const tooLong = /the entry that starts here exceeds 32 MiB/;
   const line = `${"y".repeat(99)}\n`;
-  await assertRejected(endless("", line), tooLong);
-  await assertRejected(endless('{"key":"a","value":"', "y"), tooLong);
-  await assertRejected(endless("A='", "y\n"), tooLong);
-  await assertRejected(endless("", "---\n"), /10,000 empty documents/);
-  await assertRejected(endless("", "["), /100 levels deep/);
-  await assertRejected(endless('{"a":[', "1,"), /250,000 elements/);
-  await assertRejected(endless("", "\0"), /binary data/);
+  await assertRejected(endlessInput("", line), tooLong);
+  await assertRejected(endlessInput('{"key":"a","value":"', "y"), tooLong);
+  await assertRejected(endlessInput("A='", "y\n"), tooLong);
+  await assertRejected(endlessInput("", "---\n"), /10,000 empty documents/);
+  await assertRejected(endlessInput("", "["), /100 levels deep/);
+  await assertRejected(endlessInput('{"a":[', "1,"), /250,000 elements/);
+  await assertRejected(endlessInput("", "\0"), /binary data/);
 });
 
 test("YAML that is parsed in one unit is limited in size", async () => {

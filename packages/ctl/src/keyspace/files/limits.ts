@@ -21,8 +21,8 @@ export const EMPTY_DOCUMENTS_MAX = 10_000;
 export const ALIAS_VALUES_MAX = 1_000_000;
 export const ALIAS_BYTES_MAX: number = 256 * MIB;
 
-export const countText = (count: number): string =>
+export const formatCount = (count: number): string =>
   String(count).replaceAll(/\B(?=(\d{3})+$)/g, ",");
 
-export const sizeText = (bytes: number): string =>
+export const formatSizeLimit = (bytes: number): string =>
   bytes >= 1024 * MIB ? `${bytes / 1024 / MIB} GiB` : `${bytes / MIB} MiB`;

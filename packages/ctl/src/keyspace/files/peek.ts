@@ -4,7 +4,7 @@ export interface Peeked<T> {
   /** True if `head` is the whole stream. */
   readonly isComplete: boolean;
   /** The entire stream, including `head`. */
-  readonly all: AsyncGenerator<T>;
+  readonly stream: AsyncGenerator<T>;
 }
 
 /** Reads until `length` bytes or characters have arrived, or the stream ends. */
@@ -19,7 +19,7 @@ export async function peek<T extends { readonly length: number }>(
     if (next.done === true) isComplete = true;
     else size += head[head.push(next.value) - 1]!.length;
   }
-  async function* all(): AsyncGenerator<T> {
+  async function* stream(): AsyncGenerator<T> {
     try {
       yield* head;
       yield* chunks;
@@ -27,5 +27,5 @@ export async function peek<T extends { readonly length: number }>(
       await chunks.return(undefined);
     }
   }
-  return { head, isComplete, all: all() };
+  return { head, isComplete, stream: stream() };
 }

@@ -8,12 +8,12 @@ import { loadPlainPrinter } from "../../printers/plain/plain-printer.ts";
 import type { Printer } from "../../printers/printer.ts";
 import { FORMAT_NAMES, type FormatName, loadFormat } from "./formats.ts";
 import { type KeyRecord, prefixFields, recordFields } from "./record.ts";
-import { awkwardBytes, awkwardText } from "./testing/arbitraries.ts";
-import { assertKeys, readInput, recordsOf } from "./testing/read-input.ts";
-import { exactScalar, yamlDocument } from "../../printers/yaml-writer.ts";
+import { edgeCaseBytes, edgeCaseText } from "./testing/arbitraries.ts";
+import { assertKeys, readInput, collectRecords } from "./testing/read-input.ts";
+import { exactScalar, stringifyYaml } from "../../printers/yaml-writer.ts";
 
-const RUNS = { seed: 7, numRuns: 50 };
-const NONE = Buffer.alloc(0);
+const FC_OPTIONS = { seed: 7, numRuns: 50 };
+const EMPTY_PREFIX = Buffer.alloc(0);
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
 const record = (key: string, value: string): KeyRecord => ({
@@ -23,57 +23,57 @@ const record = (key: string, value: string): KeyRecord => ({
 });
 
 const chunkSizes = fc.constantFrom(61, 65_536);
-const someRecords = fc.uniqueArray(
+const arbitraryRecords = fc.uniqueArray(
   fc.record({
-    key: awkwardBytes.filter((key) => key.length > 0),
-    value: awkwardBytes,
+    key: edgeCaseBytes.filter((key) => key.length > 0),
+    value: edgeCaseBytes,
     lease: fc.constantFrom(0n, 7587862094563246631n, -5n),
   }),
   { selector: ({ key }) => hex(key), maxLength: 6 },
 );
 
-async function assertSame(
+async function assertParsesTo(
   text: string | Buffer,
   records: readonly KeyRecord[],
   chunkBytes: number,
 ) {
   const file = await readInput(text, { chunkBytes });
-  const plain = ({ key, value, lease }: KeyRecord) => [hex(key), hex(value), lease];
-  assert.deepEqual((await recordsOf(file)).map(plain), records.map(plain));
+  const toComparable = ({ key, value, lease }: KeyRecord) => [hex(key), hex(value), lease];
+  assert.deepEqual((await collectRecords(file)).map(toComparable), records.map(toComparable));
   assert.ok(records.every(({ key }) => file.has(key)));
   assert.equal(file.isPartial, false);
   return file;
 }
 
-async function exported(format: FormatName, records: readonly KeyRecord[], prefix: Buffer = NONE) {
-  const { write } = await loadFormat(format);
-  return [prefixFields(prefix), ...records.map(recordFields)].map(write).join("");
+async function exportRecords(format: FormatName, records: readonly KeyRecord[], prefix: Buffer = EMPTY_PREFIX) {
+  const { formatEntry } = await loadFormat(format);
+  return [prefixFields(prefix), ...records.map(recordFields)].map(formatEntry).join("");
 }
 
 for (const format of FORMAT_NAMES) {
   test(`all prefixes, keys and values round-trip through ${format}`, async () => {
     const property = fc.asyncProperty(
-      awkwardBytes,
-      someRecords,
+      edgeCaseBytes,
+      arbitraryRecords,
       chunkSizes,
-      async (prefix, some, size) => {
-        const records = some.map((one) => ({ ...one, key: Buffer.concat([prefix, one.key]) }));
-        const file = await assertSame(await exported(format, records, prefix), records, size);
+      async (prefix, generated, size) => {
+        const records = generated.map((one) => ({ ...one, key: Buffer.concat([prefix, one.key]) }));
+        const file = await assertParsesTo(await exportRecords(format, records, prefix), records, size);
         assert.equal(hex(file.prefix!), hex(prefix));
       },
     );
-    await fc.assert(property, RUNS);
+    await fc.assert(property, FC_OPTIONS);
   });
 
   test(`${format} has no raw control characters`, async () => {
     const records = [record("a\u001b[31m", "\u0085\u202etxt"), record("b", "\u007f\n \n")];
-    assert.doesNotMatch(await exported(format, records), /[^\P{C}\n]/u);
+    assert.doesNotMatch(await exportRecords(format, records), /[^\P{C}\n]/u);
   });
 }
 
 test("YAML prints multi-line values as blocks, unless they need escapes to be exact", async () => {
   const values = ["x: 1\n \ny: yes\n", "8080", " \n", "a\tb"];
-  const text = await exported(
+  const text = await exportRecords(
     "yaml",
     values.map((value, i) => record(`/${i}`, value)),
   );
@@ -94,7 +94,7 @@ const PRINTERS: Record<string, () => Promise<Printer> | Printer> = {
 for (const [name, load] of Object.entries(PRINTERS)) {
   test(`all keys and values round-trip through ${name}`, async () => {
     const property = fc.asyncProperty(
-      someRecords,
+      arbitraryRecords,
       chunkSizes,
       fc.boolean(),
       async (records, size, isTerminal) => {
@@ -106,34 +106,34 @@ for (const [name, load] of Object.entries(PRINTERS)) {
         const response = RangeResponse.create({ header, kvs, count: kvs.length });
         const output = new Output(undefined, isTerminal ? 80 : undefined);
         (await load()).print({ kind: "get", response, valueOnly: false }, output);
-        await assertSame(output.stdout, records, size);
+        await assertParsesTo(output.stdout, records, size);
       },
     );
-    await fc.assert(property, RUNS);
+    await fc.assert(property, FC_OPTIONS);
   });
 }
 
 test("all values round-trip through a Consul export", async () => {
-  const values = fc.array(awkwardBytes, { maxLength: 6 });
-  const property = fc.asyncProperty(values, chunkSizes, async (all, size) => {
-    const records = all.map((value, i) => ({ key: Buffer.from(`app/${i}`), value, lease: 0n }));
+  const values = fc.array(edgeCaseBytes, { maxLength: 6 });
+  const property = fc.asyncProperty(values, chunkSizes, async (generatedValues, size) => {
+    const records = generatedValues.map((value, i) => ({ key: Buffer.from(`app/${i}`), value, lease: 0n }));
     const items = records.map(({ key, value }) => ({
       key: key.toString(),
       flags: 0,
       value: base64(value),
     }));
-    await assertSame(JSON.stringify(items, undefined, "\t"), records, size);
+    await assertParsesTo(JSON.stringify(items, undefined, "\t"), records, size);
   });
-  await fc.assert(property, RUNS);
+  await fc.assert(property, FC_OPTIONS);
 });
 
 test("all text round-trips through a nested map and .env", async () => {
-  const property = fc.asyncProperty(awkwardText, chunkSizes, async (text, chunkBytes) => {
+  const property = fc.asyncProperty(edgeCaseText, chunkSizes, async (text, chunkBytes) => {
     const flags = { prefix: "/p/", chunkBytes };
     await assertKeys(JSON.stringify({ a: { b: text } }), { "/p/a/b": text }, flags);
-    await assertKeys(yamlDocument({ a: { b: exactScalar(text) } }), { "/p/a/b": text }, flags);
+    await assertKeys(stringifyYaml({ a: { b: exactScalar(text) } }), { "/p/a/b": text }, flags);
     const quoted = text.replaceAll(/["\\$]/g, "\\$&").replaceAll("\r", "\\r");
     if (!text.includes("\0")) await assertKeys(`A="${quoted}"\r\n`, { "/p/A": text }, flags);
   });
-  await fc.assert(property, RUNS);
+  await fc.assert(property, FC_OPTIONS);
 });

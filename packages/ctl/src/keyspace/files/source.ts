@@ -3,24 +3,24 @@ import { open } from "node:fs/promises";
 import { pipeline, Readable } from "node:stream";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import type { Host } from "../../host/host.ts";
-import { osErrorText, withOsError } from "../../host/os-error.ts";
+import type { Io } from "../../host/host.ts";
+import { formatOsError, withOsError } from "../../host/os-error.ts";
 import { InputError } from "./input-error.ts";
-import { INPUT_BYTES_MAX, sizeText } from "./limits.ts";
+import { INPUT_BYTES_MAX, formatSizeLimit } from "./limits.ts";
 import { peek } from "./peek.ts";
 
 export type OnProgress = (bytesRead: number, totalBytes: number | undefined) => void;
 
 const STDIN = "-";
 const CHUNK_BYTES = 64 * 1024;
-const GZIP = Buffer.of(0x1f, 0x8b);
+const GZIP_MAGIC = Buffer.of(0x1f, 0x8b);
 
 export const inputName = (path: string): string => (path === STDIN ? "standard input" : path);
 
-const tooLarge = (): InputError =>
+const tooLargeError = (): InputError =>
   new InputError(
     undefined,
-    `larger than ${sizeText(INPUT_BYTES_MAX)}; split it into several files`,
+    `larger than ${formatSizeLimit(INPUT_BYTES_MAX)}; split it into several files`,
   );
 
 async function* fileChunks(path: string, onSize: (bytes: number) => void): AsyncGenerator<Buffer> {
@@ -41,35 +41,35 @@ async function* fileChunks(path: string, onSize: (bytes: number) => void): Async
   }
 }
 
-async function* stdinChunks({ stdin }: Host): AsyncGenerator<Buffer> {
+async function* stdinChunks({ stdin }: Io): AsyncGenerator<Buffer> {
   try {
     yield* stdin as AsyncIterable<Buffer>;
   } catch (error) {
-    throw new CtlError(ExitCode.io, osErrorText("read", error, inputName(STDIN)), { cause: error });
+    throw new CtlError(ExitCode.io, formatOsError("read", error, inputName(STDIN)), { cause: error });
   }
 }
 
 async function* rawChunks(
   path: string,
-  host: Host,
+  io: Io,
   onProgress?: OnProgress,
 ): AsyncGenerator<Buffer> {
   let total: number | undefined;
   let read = 0;
   const onSize = (bytes: number): void => {
-    if (bytes > INPUT_BYTES_MAX) throw tooLarge();
+    if (bytes > INPUT_BYTES_MAX) throw tooLargeError();
     total = bytes;
   };
   // A process spawned by Node.js gets a socket as stdin, which cannot be opened through /dev/stdin.
   const isStdin = path === STDIN || path === "/dev/stdin";
-  for await (const chunk of isStdin ? stdinChunks(host) : fileChunks(path, onSize)) {
+  for await (const chunk of isStdin ? stdinChunks(io) : fileChunks(path, onSize)) {
     read += chunk.length;
     onProgress?.(read, total);
     yield chunk;
   }
 }
 
-async function* gunzipped(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+async function* gunzip(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const { createGunzip } = await import("node:zlib");
   const source = Readable.from(chunks, { objectMode: false });
   try {
@@ -86,17 +86,17 @@ async function* gunzipped(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
 }
 
 /** Yields the content of a file, or of stdin for "-", decompressing gzip. */
-export async function* bytesOf(
+export async function* readInputBytes(
   path: string,
-  host: Host,
+  io: Io,
   onProgress?: OnProgress,
 ): AsyncGenerator<Buffer> {
-  const { head, all } = await peek(rawChunks(path, host, onProgress), GZIP.length);
-  const isGzip = Buffer.concat(head).subarray(0, GZIP.length).equals(GZIP);
+  const { head, stream } = await peek(rawChunks(path, io, onProgress), GZIP_MAGIC.length);
+  const isGzip = Buffer.concat(head).subarray(0, GZIP_MAGIC.length).equals(GZIP_MAGIC);
   let size = 0;
-  for await (const chunk of isGzip ? gunzipped(all) : all) {
+  for await (const chunk of isGzip ? gunzip(stream) : stream) {
     size += chunk.length;
-    if (size > INPUT_BYTES_MAX) throw tooLarge();
+    if (size > INPUT_BYTES_MAX) throw tooLargeError();
     yield chunk;
   }
 }

@@ -12,9 +12,9 @@ export class MemoryStore {
   keys: readonly string[];
   revision = 10;
   /** Requests for revisions below this one fail. */
-  compacted = 0;
+  compactRevision = 0;
   /** Requests with a higher limit time out. */
-  limitMax = Infinity;
+  maxLimit = Infinity;
   readonly requests: Partial<RangeRequest>[] = [];
   onResponse: (requests: number) => void = () => undefined;
 
@@ -25,35 +25,35 @@ export class MemoryStore {
   get session(): Store {
     const range = (input: Partial<RangeRequest>): Promise<RangeResponse> => this.#range(input);
     const client = { kv: { range } } as unknown as Store["client"];
-    return { client, call: (make) => make({}) };
+    return { client, call: (rpc) => rpc({}) };
   }
 
   #range(input: Partial<RangeRequest>): Promise<RangeResponse> {
     const { key = new Uint8Array(), rangeEnd = new Uint8Array(), limit = 0, revision = 0 } = input;
     this.requests.push(input);
-    if (revision !== 0 && revision < this.compacted) {
+    if (revision !== 0 && revision < this.compactRevision) {
       return Promise.reject(EtcdError.from(EtcdErrors.compacted));
     }
-    if (limit > this.limitMax) return Promise.reject(EtcdError.from(EtcdErrors.deadlineExceeded));
-    const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
-    const found = this.keys
+    if (limit > this.maxLimit) return Promise.reject(EtcdError.from(EtcdErrors.deadlineExceeded));
+    const isOpenEnded = rangeEnd.length === 1 && rangeEnd[0] === 0;
+    const matching = this.keys
       .map((text) => Buffer.from(text))
       .filter((one) => Buffer.compare(one, key) >= 0)
-      .filter((one) => isOpen || Buffer.compare(one, rangeEnd) < 0);
+      .filter((one) => isOpenEnded || Buffer.compare(one, rangeEnd) < 0);
     const returned =
-      input.countOnly === true ? [] : found.slice(0, limit === 0 ? undefined : limit);
+      input.countOnly === true ? [] : matching.slice(0, limit === 0 ? undefined : limit);
     const response = RangeResponse.create({
       header: ResponseHeader.create({ revision: this.revision }),
-      kvs: returned.map((one) => ({ ...EMPTY, key: one })),
-      more: returned.length < found.length,
-      count: found.length,
+      kvs: returned.map((one) => ({ ...KV_DEFAULTS, key: one })),
+      more: returned.length < matching.length,
+      count: matching.length,
     });
     this.onResponse(this.requests.length);
     return Promise.resolve(response);
   }
 }
 
-const EMPTY = {
+const KV_DEFAULTS = {
   value: new Uint8Array(),
   createRevision: 1,
   modRevision: 1,

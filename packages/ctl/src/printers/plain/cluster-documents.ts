@@ -17,7 +17,7 @@ function memberFields(member: Member): Fields {
   };
 }
 
-interface Members {
+interface MemberReport {
   readonly response: {
     readonly header: ResponseHeader | undefined;
     readonly member?: Member | undefined;
@@ -25,11 +25,11 @@ interface Members {
   };
 }
 
-export function membersDocument({ response }: Members): Document {
+export function membersDocument({ response }: MemberReport): Document {
   const { header, member, members } = response;
   const changed = member === undefined ? {} : { member: memberFields(member) };
   const fields = { clusterId: header?.clusterId, ...changed, members: members.map(memberFields) };
-  return { fields, each: "members" };
+  return { fields, listField: "members" };
 }
 
 export function healthDocument({ items }: ReportOf<"endpointHealth">): Document {
@@ -39,10 +39,10 @@ export function healthDocument({ items }: ReportOf<"endpointHealth">): Document 
     took,
     error: error === "" ? undefined : error,
   }));
-  return { fields: { endpoints }, each: "endpoints" };
+  return { fields: { endpoints }, listField: "endpoints" };
 }
 
-function storage(status: StatusResponse): Fields {
+function storageFields(status: StatusResponse): Fields {
   return {
     storageVersion: status.storageVersion,
     dbSize: status.dbSize,
@@ -63,7 +63,7 @@ function statusFields({ endpoint, response: status, about }: EndpointStatus): Fi
     leader: status.leader === 0n ? undefined : status.leader,
     errors: status.errors,
     revision: header?.revision,
-    ...storage(status),
+    ...storageFields(status),
     raftTerm: status.raftTerm,
     raftIndex: status.raftIndex,
     raftAppliedIndex: status.raftAppliedIndex,
@@ -73,7 +73,7 @@ function statusFields({ endpoint, response: status, about }: EndpointStatus): Fi
 }
 
 export function statusDocument({ items }: ReportOf<"endpointStatus">): Document {
-  return { fields: { endpoints: items.map(statusFields) }, each: "endpoints" };
+  return { fields: { endpoints: items.map(statusFields) }, listField: "endpoints" };
 }
 
 export function endpointHashDocument({ items }: ReportOf<"endpointHashKv">): Document {
@@ -83,7 +83,7 @@ export function endpointHashDocument({ items }: ReportOf<"endpointHashKv">): Doc
     hashRevision: response.hashRevision,
     compactRevision: response.compactRevision,
   }));
-  return { fields: { endpoints }, each: "endpoints" };
+  return { fields: { endpoints }, listField: "endpoints" };
 }
 
 export function alarmDocument({ response }: ReportOf<"alarm">): Document {
@@ -91,5 +91,5 @@ export function alarmDocument({ response }: ReportOf<"alarm">): Document {
     memberId: memberID,
     alarm: ALARM_NAMES.get(alarm) ?? alarm,
   }));
-  return { fields: { alarms }, each: "alarms" };
+  return { fields: { alarms }, listField: "alarms" };
 }

@@ -1,7 +1,7 @@
 /** A response as plain data, from which all `--output` formats are rendered. */
 import { textField } from "../key-text.ts";
-import { kubernetesObject } from "./kubernetes.ts";
-import { JsonText, jsonText } from "./json-text.ts";
+import { parseKubernetesObject } from "./kubernetes.ts";
+import { JsonText, formatJson } from "./json-text.ts";
 import { StoredValue } from "./stored-value.ts";
 
 /**
@@ -13,20 +13,20 @@ export type Fields = Readonly<Record<string, unknown>>;
 export interface Document {
   readonly fields: Fields;
   /** The name of the field that holds the list of results. Templates and tables print one line per entry. */
-  readonly each?: string;
+  readonly listField?: string;
 }
 
 /** Returns the entries of the list field, or the whole document as one entry if it has no list. */
-export function entriesOf({ fields, each }: Document): readonly Fields[] {
-  return each === undefined ? [fields] : ((fields[each] ?? []) as readonly Fields[]);
+export function getEntries({ fields, listField }: Document): readonly Fields[] {
+  return listField === undefined ? [fields] : ((fields[listField] ?? []) as readonly Fields[]);
 }
 
-const idText = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
+const formatId = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
 
 function valueFields(name: string, value: StoredValue): Fields {
   const { json } = value;
   if (json !== undefined) return { [name]: json };
-  const object = kubernetesObject(value.bytes);
+  const object = parseKubernetesObject(value.bytes);
   return { ...(object && { kubernetes: object }), ...textField(name, value.bytes) };
 }
 
@@ -35,7 +35,7 @@ function valueFields(name: string, value: StoredValue): Fields {
  * in hexadecimal.
  */
 export function toJsonData(value: unknown): unknown {
-  if (typeof value === "bigint") return idText(value);
+  if (typeof value === "bigint") return formatId(value);
   if (typeof value === "number") return Number.isSafeInteger(value) ? value : String(value);
   if (Array.isArray(value)) return value.map(toJsonData);
   if (typeof value !== "object" || value === null) return value;
@@ -49,11 +49,11 @@ export function toJsonData(value: unknown): unknown {
 }
 
 /** Formats a field inline: a list of scalars is comma-separated, and other nested values are JSON. */
-export function inlineText(value: unknown): string {
+export function formatInline(value: unknown): string {
   const plain = toJsonData(value);
   if (plain === undefined || plain === null) return "";
   if (typeof plain === "string") return plain;
-  if (plain instanceof JsonText || !Array.isArray(plain)) return jsonText(plain, false);
+  if (plain instanceof JsonText || !Array.isArray(plain)) return formatJson(plain, false);
   const isSimple = plain.every((item) => typeof item !== "object");
-  return isSimple ? plain.join(",") : jsonText(plain, false);
+  return isSimple ? plain.join(",") : formatJson(plain, false);
 }

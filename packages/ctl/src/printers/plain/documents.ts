@@ -32,17 +32,17 @@ function permission({ permType, key, rangeEnd }: Permission): Fields {
 function listing({ json }: ReportOf<"listing">): Document {
   const fields = json() as Fields;
   const isObject = (value: unknown): boolean => typeof value === "object" && value !== null;
-  const each = Object.entries(fields).find(
+  const listEntry = Object.entries(fields).find(
     ([, value]) => Array.isArray(value) && value.every(isObject),
   );
-  return each === undefined ? { fields } : { fields, each: each[0] };
+  return listEntry === undefined ? { fields } : { fields, listField: listEntry[0] };
 }
 
-type Documents = {
+type Converters = {
   readonly [K in ReportKind]: (report: ReportOf<K>) => Document | readonly Document[];
 };
 
-const DOCUMENTS: Documents = {
+const CONVERTERS: Converters = {
   listing,
   get: getDocument,
   put: ({ response }) => putDocument(response),
@@ -59,7 +59,7 @@ const DOCUMENTS: Documents = {
   },
   leaseLost: ({ id }) => toDocument({ id, exists: false }),
   leaseList: ({ response }) => {
-    return { fields: { leases: response.leases.map(({ ID }) => ({ id: ID })) }, each: "leases" };
+    return { fields: { leases: response.leases.map(({ ID }) => ({ id: ID })) }, listField: "leases" };
   },
   memberAdd: membersDocument,
   memberRemove: membersDocument,
@@ -76,22 +76,22 @@ const DOCUMENTS: Documents = {
     toDocument({ done: text, revision: response.header?.revision }),
   authStatus: ({ response: { enabled, authRevision } }) => toDocument({ enabled, authRevision }),
   roleGet: ({ role, response }) => {
-    return { fields: { role, permissions: response.perm.map(permission) }, each: "permissions" };
+    return { fields: { role, permissions: response.perm.map(permission) }, listField: "permissions" };
   },
   roleList: ({ response }) => {
-    return { fields: { roles: response.roles.map((name) => ({ name })) }, each: "roles" };
+    return { fields: { roles: response.roles.map((name) => ({ name })) }, listField: "roles" };
   },
   userGet: ({ name, response }) => toDocument({ name, roles: response.roles }),
   userList: ({ response }) => {
-    return { fields: { users: response.users.map((name) => ({ name })) }, each: "users" };
+    return { fields: { users: response.users.map((name) => ({ name })) }, listField: "users" };
   },
   snapshotStatus: ({ status }) => toDocument({ ...status }),
   hashKv: ({ hash }) => toDocument({ ...hash }),
 };
 
 /** Returns one document per response, or one per event for a watch. */
-export function documentsOf(report: Report): readonly Document[] {
-  const convert = DOCUMENTS[report.kind] as (report: Report) => Document | readonly Document[];
+export function toDocuments(report: Report): readonly Document[] {
+  const convert = CONVERTERS[report.kind] as (report: Report) => Document | readonly Document[];
   const result = convert(report);
   return Array.isArray(result) ? (result as readonly Document[]) : [result as Document];
 }

@@ -24,22 +24,22 @@ export class JsonText {
   }
 
   /** Parses the text for field access. Numbers that JavaScript would round become strings. */
-  parsed(): unknown {
+  toValue(): unknown {
     const tokens = this.text.match(TOKENS) ?? [];
     const exact = tokens.map((token) => (LONG_NUMBER.test(token) ? `"${token}"` : token));
     return JSON.parse(exact.join(""));
   }
 }
 
-function compact(value: unknown): string {
+function stringifyCompact(value: unknown): string {
   if (value instanceof JsonText) return (value.text.match(TOKENS) ?? []).join("");
-  if (Array.isArray(value)) return `[${value.map(compact).join(",")}]`;
+  if (Array.isArray(value)) return `[${value.map(stringifyCompact).join(",")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${compact(member)}`).join(",")}}`;
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${stringifyCompact(member)}`).join(",")}}`;
 }
 
-function indented(json: string): string {
+function indentJson(json: string): string {
   let [text, indent, previous] = ["", "\n", ""];
   for (const token of json.match(TOKENS) ?? []) {
     const isEnd = token === "}" || token === "]";
@@ -54,7 +54,7 @@ function indented(json: string): string {
 }
 
 /** Serializes to single-line or indented JSON. Both are safe to print on a terminal. */
-export function jsonText(value: unknown, isPretty: boolean): string {
-  const line = compact(value);
-  return (isPretty ? indented(line) : line).replaceAll(CONTROL_CHARACTERS, escapeControl);
+export function formatJson(value: unknown, isPretty: boolean): string {
+  const line = stringifyCompact(value);
+  return (isPretty ? indentJson(line) : line).replaceAll(CONTROL_CHARACTERS, escapeControl);
 }

@@ -24,7 +24,7 @@ function keyFields(kv: KeyValue, isKeyOnly = false): Fields {
 
 const previous = (kv: KeyValue | undefined): Fields => ({ previous: kv && keyFields(kv) });
 
-function range({ count, kvs, more }: RangeResponse): Fields {
+function rangeFields({ count, kvs, more }: RangeResponse): Fields {
   return { count, more, kvs: kvs.map((kv) => keyFields(kv)) };
 }
 
@@ -48,14 +48,14 @@ export function getDocument({ response, holds = "pairs" }: ReportOf<"get">): Doc
     },
   };
   // Tables and templates read `rows`, which lacks `valueText`. It is non-enumerable, so JSON and YAML omit it.
-  return { fields: Object.defineProperty(fields, "rows", { value: rows }), each: "rows" };
+  return { fields: Object.defineProperty(fields, "rows", { value: rows }), listField: "rows" };
 }
 
 export function putDocument(response: PutResponse): Document {
   return { fields: { revision: response.header?.revision, ...previous(response.prevKv) } };
 }
 
-function deletion({ deleted, prevKvs }: DeleteRangeResponse): Fields {
+function deleteFields({ deleted, prevKvs }: DeleteRangeResponse): Fields {
   return {
     deleted,
     previous: prevKvs.length === 0 ? undefined : prevKvs.map((kv) => keyFields(kv)),
@@ -63,14 +63,14 @@ function deletion({ deleted, prevKvs }: DeleteRangeResponse): Fields {
 }
 
 export function delDocument(response: DeleteRangeResponse): Document {
-  return { fields: { revision: response.header?.revision, ...deletion(response) } };
+  return { fields: { revision: response.header?.revision, ...deleteFields(response) } };
 }
 
 function txn({ succeeded, responses }: TxnResponse): Fields {
   const results = responses.map((one): Fields => {
-    if (one.responseRange !== undefined) return { get: range(one.responseRange) };
+    if (one.responseRange !== undefined) return { get: rangeFields(one.responseRange) };
     if (one.responsePut !== undefined) return { put: previous(one.responsePut.prevKv) };
-    if (one.responseDeleteRange !== undefined) return { del: deletion(one.responseDeleteRange) };
+    if (one.responseDeleteRange !== undefined) return { del: deleteFields(one.responseDeleteRange) };
     return { txn: one.responseTxn && txn(one.responseTxn) };
   });
   return { succeeded, responses: results };
@@ -88,7 +88,7 @@ export function watchDocuments(response: WatchResponse): readonly Document[] {
   if (events.length === 0) return [{ fields: { event: "progress", revision } }];
   return events.map(({ type, kv, prevKv }) => {
     const isPut = type === 0;
-    const own = kv === undefined ? {} : keyFields(kv, !isPut);
-    return { fields: { event: isPut ? "put" : "delete", ...own, ...previous(prevKv) } };
+    const kvFields = kv === undefined ? {} : keyFields(kv, !isPut);
+    return { fields: { event: isPut ? "put" : "delete", ...kvFields, ...previous(prevKv) } };
   });
 }

@@ -19,35 +19,35 @@ const OBJECT = 2;
 const METADATA = 1;
 const [API_VERSION, KIND] = [1, 2];
 const [NAME, NAMESPACE] = [1, 3];
-const WIRE_BYTES = 2;
+const WIRE_TYPE_LEN = 2;
 
 /** Returns the length-delimited fields of a message by field number. The last occurrence wins. */
-function parts(message: Uint8Array): ReadonlyMap<number, Buffer> {
-  const found = new Map<number, Buffer>();
+function decodeBytesFields(message: Uint8Array): ReadonlyMap<number, Buffer> {
+  const fields = new Map<number, Buffer>();
   const reader = new BinaryReader(message);
   while (reader.pos < reader.end) {
     const tag = reader.tag();
-    if ((tag & 7) === WIRE_BYTES) found.set(tag >>> 3, Buffer.from(reader.bytes()));
+    if ((tag & 7) === WIRE_TYPE_LEN) fields.set(tag >>> 3, Buffer.from(reader.bytes()));
     else reader.skip(tag);
   }
   reader.expectEnd(message.length);
-  return found;
+  return fields;
 }
 
-export function kubernetesObject(value: Buffer): KubernetesObject | undefined {
+export function parseKubernetesObject(value: Buffer): KubernetesObject | undefined {
   if (!value.subarray(0, MAGIC.length).equals(MAGIC)) return undefined;
   try {
-    const unknown = parts(value.subarray(MAGIC.length));
-    const type = parts(unknown.get(TYPE_META) ?? Buffer.alloc(0));
-    const object = parts(unknown.get(OBJECT) ?? Buffer.alloc(0));
-    const metadata = parts(object.get(METADATA) ?? Buffer.alloc(0));
-    const text = (from: ReadonlyMap<number, Buffer>, field: number): string =>
+    const unknown = decodeBytesFields(value.subarray(MAGIC.length));
+    const type = decodeBytesFields(unknown.get(TYPE_META) ?? Buffer.alloc(0));
+    const object = decodeBytesFields(unknown.get(OBJECT) ?? Buffer.alloc(0));
+    const metadata = decodeBytesFields(object.get(METADATA) ?? Buffer.alloc(0));
+    const getString = (from: ReadonlyMap<number, Buffer>, field: number): string =>
       from.get(field)?.toString("utf8") ?? "";
     return {
-      apiVersion: text(type, API_VERSION),
-      kind: text(type, KIND),
-      namespace: text(metadata, NAMESPACE),
-      name: text(metadata, NAME),
+      apiVersion: getString(type, API_VERSION),
+      kind: getString(type, KIND),
+      namespace: getString(metadata, NAMESPACE),
+      name: getString(metadata, NAME),
       bytes: value.length,
     };
   } catch {

@@ -22,10 +22,10 @@ async function print(
   return output.stdout.toString("latin1");
 }
 
-const valueIn = async (value: string | Uint8Array): Promise<string | undefined> =>
+const printedValueFields = async (value: string | Uint8Array): Promise<string | undefined> =>
   /"key":"k",(.*),"createRevision"/.exec(await print("json", value))?.[1];
 
-function message(fields: Readonly<Record<number, string | Uint8Array>>): Buffer {
+function encodeMessage(fields: Readonly<Record<number, string | Uint8Array>>): Buffer {
   const writer = new BinaryWriter();
   for (const [number, value] of Object.entries(fields)) {
     writer.uint32(Number(number) * 8 + 2);
@@ -36,13 +36,13 @@ function message(fields: Readonly<Record<number, string | Uint8Array>>): Buffer 
 
 test("a value is embedded as JSON if it is an object or array, and as text otherwise", async () => {
   assert.equal(
-    await valueIn(' {"b": 1.10, "a": [ ], "b": 12345678901234567890}'),
+    await printedValueFields(' {"b": 1.10, "a": [ ], "b": 12345678901234567890}'),
     '"value":{"b":1.10,"a":[],"b":12345678901234567890},"valueText":" {\\"b\\": 1.10, \\"a\\": [ ], \\"b\\": 12345678901234567890}"',
   );
-  assert.equal(await valueIn("10"), '"value":"10"');
-  assert.equal(await valueIn("{10"), '"value":"{10"');
-  assert.equal(await valueIn('{"a":"\u202e"}'), '"value":{"a":"\\u202e"}');
-  assert.equal(await valueIn(Buffer.of(0xff)), '"valueBase64":"/w=="');
+  assert.equal(await printedValueFields("10"), '"value":"10"');
+  assert.equal(await printedValueFields("{10"), '"value":"{10"');
+  assert.equal(await printedValueFields('{"a":"\u202e"}'), '"value":{"a":"\\u202e"}');
+  assert.equal(await printedValueFields(Buffer.of(0xff)), '"valueBase64":"/w=="');
 });
 
 test("JSON is indented on a terminal", async () => {
@@ -58,16 +58,16 @@ test("JSON is indented on a terminal", async () => {
 });
 
 test("Kubernetes objects are identified", async () => {
-  const type = message({ 1: "v1", 2: "Pod" });
-  const metadata = message({ 1: "web-1", 3: "shop" });
+  const type = encodeMessage({ 1: "v1", 2: "Pod" });
+  const metadata = encodeMessage({ 1: "web-1", 3: "shop" });
   const value = Buffer.concat([
     Buffer.from("k8s\0"),
-    message({ 1: type, 2: message({ 1: metadata }) }),
+    encodeMessage({ 1: type, 2: encodeMessage({ 1: metadata }) }),
   ]);
-  const about = `{"apiVersion":"v1","kind":"Pod","namespace":"shop","name":"web-1","bytes":${value.length}}`;
-  assert.ok((await valueIn(value))?.startsWith(`"kubernetes":${about},`));
+  const expected = `{"apiVersion":"v1","kind":"Pod","namespace":"shop","name":"web-1","bytes":${value.length}}`;
+  assert.ok((await printedValueFields(value))?.startsWith(`"kubernetes":${expected},`));
   assert.match(await print("table", value), /Pod shop\/web-1 \(v1, \d+ bytes\)/);
-  assert.doesNotMatch((await valueIn(value.subarray(0, -1))) ?? "", /kubernetes/);
+  assert.doesNotMatch((await printedValueFields(value.subarray(0, -1))) ?? "", /kubernetes/);
 });
 
 test("a template preserves the bytes of keys and values and the digits of long numbers", async () => {

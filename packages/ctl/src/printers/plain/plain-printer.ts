@@ -6,8 +6,8 @@ import type { Report } from "../../report.ts";
 import type { Output } from "../output.ts";
 import type { Printer } from "../printer.ts";
 import { toJsonData } from "./document.ts";
-import { documentsOf } from "./documents.ts";
-import { jsonText } from "./json-text.ts";
+import { toDocuments } from "./documents.ts";
+import { formatJson } from "./json-text.ts";
 
 /**
  * Reports its format as "json", so that commands emit one structured document per result, as for `--write-out=json`.
@@ -16,25 +16,25 @@ function plainPrinter(
   print: (report: Report, output: Output) => void,
   end?: (output: Output) => void,
 ): Printer {
-  return { format: "json", isPlain: true, print, ...(end && { end }) };
+  return { format: "json", isStructured: true, print, ...(end && { end }) };
 }
 
 function jsonPrinter(): Printer {
   return plainPrinter((report, output) => {
-    for (const { fields } of documentsOf(report)) {
-      output.block(`${jsonText(toJsonData(fields), output.columns !== undefined)}\n`);
+    for (const { fields } of toDocuments(report)) {
+      output.block(`${formatJson(toJsonData(fields), output.columns !== undefined)}\n`);
     }
   });
 }
 
 async function yamlPrinter(): Promise<Printer> {
-  const { yamlText } = await import("./yaml-text.ts");
+  const { formatYaml } = await import("./yaml-text.ts");
   let isFirst = true;
   return plainPrinter((report, output) => {
-    for (const { fields } of documentsOf(report)) {
+    for (const { fields } of toDocuments(report)) {
       if (!isFirst) output.line("---");
       isFirst = false;
-      output.block(yamlText(toJsonData(fields)));
+      output.block(formatYaml(toJsonData(fields)));
     }
   });
 }
@@ -43,7 +43,7 @@ async function templatePrinter(text: string): Promise<Printer> {
   const { parseTemplate } = await import("./template.ts");
   const template = parseTemplate(text);
   return plainPrinter((report, output) => {
-    for (const document of documentsOf(report)) template.render(document, output);
+    for (const document of toDocuments(report)) template.render(document, output);
   });
 }
 

@@ -5,14 +5,14 @@ import { ExitCode } from "../../exit-codes.ts";
 import type { Report } from "../../report.ts";
 import type { Output } from "../output.ts";
 
-function pairsOfTxn({ responses }: TxnResponse): readonly KeyValue[] {
+function collectTxnKvs({ responses }: TxnResponse): readonly KeyValue[] {
   return responses.flatMap(({ responseRange, responseTxn }) => [
     ...(responseRange?.kvs ?? []),
-    ...(responseTxn === undefined ? [] : pairsOfTxn(responseTxn)),
+    ...(responseTxn === undefined ? [] : collectTxnKvs(responseTxn)),
   ]);
 }
 
-function pairsOf(report: Report): readonly KeyValue[] | undefined {
+function collectKvs(report: Report): readonly KeyValue[] | undefined {
   switch (report.kind) {
     case "get":
       return report.response.kvs;
@@ -21,7 +21,7 @@ function pairsOf(report: Report): readonly KeyValue[] | undefined {
     case "del":
       return report.response.prevKvs;
     case "txn":
-      return pairsOfTxn(report.response);
+      return collectTxnKvs(report.response);
     case "watch":
       return report.response.events.flatMap(({ type, kv }) =>
         type === 0 && kv !== undefined ? [kv] : [],
@@ -32,10 +32,10 @@ function pairsOf(report: Report): readonly KeyValue[] | undefined {
 }
 
 export function writeValues(report: Report, output: Output): void {
-  const pairs = pairsOf(report);
-  if (pairs === undefined) {
-    const text = "-o raw prints key values, but this command returns none; use -o json";
-    throw new CtlError(ExitCode.badFeature, text);
+  const kvs = collectKvs(report);
+  if (kvs === undefined) {
+    const message = "-o raw prints key values, but this command returns none; use -o json";
+    throw new CtlError(ExitCode.badFeature, message);
   }
-  for (const { value } of pairs) output.writeRaw(value);
+  for (const { value } of kvs) output.writeRaw(value);
 }

@@ -7,7 +7,7 @@ import { textField } from "../key-text.ts";
 import { JsonText } from "./json-text.ts";
 
 const [BRACE, BRACKET] = [0x7b, 0x5b];
-const SPACES: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d]);
+const WHITESPACE_BYTES: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d]);
 
 function isCompact(json: string): boolean {
   try {
@@ -35,7 +35,7 @@ export class StoredValue {
    * "ten" is replaced with 10.
    */
   get json(): JsonText | undefined {
-    const first = this.bytes.find((byte) => !SPACES.has(byte));
+    const first = this.bytes.find((byte) => !WHITESPACE_BYTES.has(byte));
     const text = first === BRACE || first === BRACKET ? this.text : undefined;
     return text === undefined ? undefined : JsonText.parse(text);
   }

@@ -4,16 +4,16 @@ import type { Report } from "../../report.ts";
 import { truncate } from "../display-width.ts";
 import type { Output } from "../output.ts";
 import { drawTable } from "../draw-table.ts";
-import { reportRows, type Rows } from "../rows.ts";
-import { entriesOf, type Fields, inlineText } from "./document.ts";
-import { documentsOf } from "./documents.ts";
-import { kubernetesObject } from "./kubernetes.ts";
+import { reportRows, type TableData } from "../rows.ts";
+import { getEntries, type Fields, formatInline } from "./document.ts";
+import { toDocuments } from "./documents.ts";
+import { parseKubernetesObject } from "./kubernetes.ts";
 import { StoredValue } from "./stored-value.ts";
 
 const VALUE_MAX = 60;
 
-function valueCell({ bytes, text }: StoredValue): string {
-  const object = kubernetesObject(bytes);
+function formatValueCell({ bytes, text }: StoredValue): string {
+  const object = parseKubernetesObject(bytes);
   if (object !== undefined) {
     const { apiVersion, kind, name, namespace } = object;
     const path = namespace === "" ? name : `${namespace}/${name}`;
@@ -23,30 +23,30 @@ function valueCell({ bytes, text }: StoredValue): string {
   return truncate(formatKey(bytes), VALUE_MAX);
 }
 
-function cell(value: unknown): string {
-  if (value instanceof StoredValue) return valueCell(value);
+function formatCell(value: unknown): string {
+  if (value instanceof StoredValue) return formatValueCell(value);
   if (value instanceof Uint8Array) return formatKey(value);
-  return formatKey(Buffer.from(inlineText(value)));
+  return formatKey(Buffer.from(formatInline(value)));
 }
 
 const isNested = (value: unknown): boolean =>
   Array.isArray(value) && value.some((item) => typeof item === "object");
 
 /** Converts "modRevision" to "mod revision". */
-const title = (name: string): string =>
+const toColumnTitle = (name: string): string =>
   name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
 /** Columns that may be omitted on a narrow terminal, least important first. */
-const OPTIONAL = ["create revision", "lease", "version", "mod revision"];
+const OPTIONAL_COLUMNS = ["create revision", "lease", "version", "mod revision"];
 
-function rowsOf(entries: readonly Fields[]): Rows {
-  const isShown = (name: string): boolean =>
+function toTableData(entries: readonly Fields[]): TableData {
+  const isVisible = (name: string): boolean =>
     entries.some(({ [name]: value }) => value !== undefined && !isNested(value));
   // A field that is undefined in the first entry keeps its position.
-  const names = [...new Set(entries.flatMap(Object.keys))].filter(isShown);
-  const header = names.map(title);
-  const rows = entries.map((entry) => names.map((name) => cell(entry[name])));
-  const optional = OPTIONAL.filter((name) => header.includes(name));
+  const names = [...new Set(entries.flatMap(Object.keys))].filter(isVisible);
+  const header = names.map(toColumnTitle);
+  const rows = entries.map((entry) => names.map((name) => formatCell(entry[name])));
+  const optional = OPTIONAL_COLUMNS.filter((name) => header.includes(name));
   return { header, rows, optional, isLeftAligned: true };
 }
 
@@ -56,13 +56,13 @@ export class TableCollector {
 
   add(report: Report, output: Output): void {
     const rows = reportRows(report);
-    const entries = rows === undefined ? documentsOf(report).flatMap(entriesOf) : [];
+    const entries = rows === undefined ? toDocuments(report).flatMap(getEntries) : [];
     if (rows !== undefined) drawTable(rows, output);
     else if (report.kind === "listing") this.#entries.push(...entries);
-    else if (entries.length > 0) drawTable(rowsOf(entries), output);
+    else if (entries.length > 0) drawTable(toTableData(entries), output);
   }
 
   end(output: Output): void {
-    if (this.#entries.length > 0) drawTable(rowsOf(this.#entries), output);
+    if (this.#entries.length > 0) drawTable(toTableData(this.#entries), output);
   }
 }

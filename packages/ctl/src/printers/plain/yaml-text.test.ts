@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { parse } from "yaml";
-import { isSafe } from "../../host/escape.ts";
+import { isPrintableLine } from "../../host/escape.ts";
 import { JsonText } from "./json-text.ts";
-import { yamlText } from "./yaml-text.ts";
+import { formatYaml } from "./yaml-text.ts";
 
 const UNITS =
   "a|#|: |-|'|\"|\\| |\t|\n|\n|\r|\0|\u001b|\u007f|\u0085|\u00a0|\u200e|\u202e|\u2028|\ufeff|😀|a long run of words";
@@ -14,8 +14,8 @@ test("YAML has no control characters, and its names and values round-trip", () =
   const property = fc.property(text, text, (name, value) => {
     const data = { [name]: [value], value };
     for (const given of [data, JsonText.parse(JSON.stringify(data))]) {
-      const yaml = yamlText({ given });
-      assert.ok(yaml.split("\n").every(isSafe));
+      const yaml = formatYaml({ given });
+      assert.ok(yaml.split("\n").every(isPrintableLine));
       assert.deepEqual(parse(yaml), { given: data });
     }
   });

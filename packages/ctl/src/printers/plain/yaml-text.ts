@@ -1,6 +1,6 @@
 /** Formats plain data as readable YAML, with multi-line strings as blocks. */
 import { parseDocument, visit } from "yaml";
-import { exactScalar, yamlDocument } from "../yaml-writer.ts";
+import { exactScalar, stringifyYaml } from "../yaml-writer.ts";
 import { JsonText } from "./json-text.ts";
 
 /** Parses JSON as YAML, so that long numbers keep all digits and the style matches the rest of the document. */
@@ -18,15 +18,15 @@ function fromJson({ text }: JsonText): unknown {
   return document.contents;
 }
 
-function nodes(value: unknown): unknown {
+function toYamlNodes(value: unknown): unknown {
   if (typeof value === "string") return exactScalar(value);
   if (value instanceof JsonText) return fromJson(value);
-  if (Array.isArray(value)) return value.map(nodes);
+  if (Array.isArray(value)) return value.map(toYamlNodes);
   if (typeof value !== "object" || value === null) return value;
-  return new Map(Object.entries(value).map(([name, member]) => [exactScalar(name), nodes(member)]));
+  return new Map(Object.entries(value).map(([name, member]) => [exactScalar(name), toYamlNodes(member)]));
 }
 
 /** The result ends with a newline. */
-export function yamlText(value: unknown): string {
-  return yamlDocument(nodes(value));
+export function formatYaml(value: unknown): string {
+  return stringifyYaml(toYamlNodes(value));
 }

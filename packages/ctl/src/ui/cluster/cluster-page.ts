@@ -22,70 +22,70 @@ const QUICK_CHECKS = CHECKS.filter(({ isQuick }) => isQuick === true);
 const CHART_HEIGHT_MAX = 8;
 const [SIZE_WIDTH, NUMBER_WIDTH] = [8, 7];
 const formatInteger = (value: number): string => Math.round(value).toLocaleString("en");
-const sizeText = (bytes: number | undefined): string =>
+const formatSize = (bytes: number | undefined): string =>
   bytes === undefined ? "" : humanizeBytes(bytes);
 
 interface Column extends Omit<Cell, "text"> {
   readonly title: string;
-  readonly textOf: (row: MemberRow, rate: RequestRate) => string | undefined;
+  readonly format: (row: MemberRow, rate: RequestRate) => string | undefined;
   /** Omitted on narrow terminals. */
   readonly isOptional?: true;
 }
 
 const COLUMNS: readonly Column[] = [
-  { title: "MEMBER", textOf: ({ member }) => sanitize(member.name) },
-  { title: "ROLE", width: 8, textOf: ({ role }) => role },
-  { title: "HEALTH", width: 9, textOf: ({ health }) => health },
-  { title: "VERSION", width: 12, isOptional: true, textOf: ({ release }) => release },
+  { title: "MEMBER", format: ({ member }) => sanitize(member.name) },
+  { title: "ROLE", width: 8, format: ({ role }) => role },
+  { title: "HEALTH", width: 9, format: ({ health }) => health },
+  { title: "VERSION", width: 12, isOptional: true, format: ({ release }) => release },
   {
     title: "SIZE",
     width: SIZE_WIDTH,
     alignRight: true,
-    textOf: ({ member }) => sizeText(valueOf(member.status)?.dbSize),
+    format: ({ member }) => formatSize(valueOf(member.status)?.dbSize),
   },
   {
     title: "IN USE",
     width: SIZE_WIDTH,
     alignRight: true,
     isOptional: true,
-    textOf: ({ member }) => sizeText(valueOf(member.status)?.dbSizeInUse),
+    format: ({ member }) => formatSize(valueOf(member.status)?.dbSizeInUse),
   },
   {
     title: "BEHIND",
     width: NUMBER_WIDTH,
     alignRight: true,
-    textOf: ({ behind }) => behind?.toLocaleString("en"),
+    format: ({ behind }) => behind?.toLocaleString("en"),
   },
   {
     title: "REQ/S",
     width: NUMBER_WIDTH,
     alignRight: true,
-    textOf: ({ member }, rate) => {
-      const requests = rate.of(member);
+    format: ({ member }, rate) => {
+      const requests = rate.forMember(member);
       return requests === undefined ? undefined : formatInteger(requests);
     },
   },
 ];
 /** The minimum terminal width for showing all columns. */
-const WIDE_COLUMNS = 76;
+const FULL_TABLE_MIN_WIDTH = 76;
 
 export class ClusterPage implements Page {
   readonly name = "cluster";
   readonly hints: readonly Hint[] = [];
   readonly #rate = new RequestRate();
-  #facts: ClusterState | undefined;
+  #state: ClusterState | undefined;
   filter = "";
 
   /** Called with each poll result, even while another page is visible. */
-  update(facts: ClusterState): void {
-    this.#facts = facts;
-    this.#rate.add(facts);
+  update(state: ClusterState): void {
+    this.#state = state;
+    this.#rate.add(state);
   }
 
   /** A warning that the displayed keys may be stale; undefined if the cluster is reachable and has a leader. */
   get warning(): string | undefined {
-    if (this.#facts === undefined) return undefined;
-    const statuses = this.#facts.members.map(({ status }) => status);
+    if (this.#state === undefined) return undefined;
+    const statuses = this.#state.members.map(({ status }) => status);
     const responses = statuses.flatMap((status) => ("value" in status ? [status.value] : []));
     const [first] = statuses;
     if (responses.length === 0 && first !== undefined && "missing" in first) {
@@ -106,14 +106,14 @@ export class ClusterPage implements Page {
 
   panes({ columns, rows }: Size): readonly Pane[] {
     const pane = { row: 0, column: 0, width: columns };
-    const facts = this.#facts;
-    if (facts === undefined) return [{ ...pane, lines: [textLine("…", "dim")] }];
-    const diagnosis = diagnose(facts, QUICK_CHECKS);
-    const members = memberRows(facts, diagnosis).filter(({ member }) =>
+    const state = this.#state;
+    if (state === undefined) return [{ ...pane, lines: [textLine("…", "dim")] }];
+    const diagnosis = diagnose(state, QUICK_CHECKS);
+    const members = memberRows(state, diagnosis).filter(({ member }) =>
       member.name.includes(this.filter),
     );
     const visible = COLUMNS.filter(
-      ({ isOptional }) => columns >= WIDE_COLUMNS || isOptional !== true,
+      ({ isOptional }) => columns >= FULL_TABLE_MIN_WIDTH || isOptional !== true,
     );
     const top = [
       {
@@ -136,7 +136,7 @@ export class ClusterPage implements Page {
     const health: CellStyle = row.health === "ok" ? "good" : "bad";
     const cells = columns.map((column) => ({
       ...column,
-      text: column.textOf(row, this.#rate) ?? "",
+      text: column.format(row, this.#rate) ?? "",
       style: column.title === "HEALTH" ? health : undefined,
     }));
     return { cells };
@@ -158,26 +158,26 @@ export class ClusterPage implements Page {
 
 /** Highlights the first line of each finding. Its remedy follows on indented lines. */
 function findingLines(diagnosis: Diagnosis, columns: number): readonly Line[] {
-  const styleOf = (text: string): CellStyle | undefined => {
+  const lineStyle = (text: string): CellStyle | undefined => {
     if (diagnosis.findings.length === 0) return "dim";
     return text.startsWith(" ") ? undefined : "bad";
   };
   return diagnosisLines(diagnosis, unstyled).flatMap((text) =>
-    wrapWords(text, columns).map((row) => textLine(row, styleOf(text))),
+    wrapWords(text, columns).map((row) => textLine(row, lineStyle(text))),
   );
 }
 
 const BLOCKS = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
-const STEPS = BLOCKS.length - 1;
+const LEVELS_PER_ROW = BLOCKS.length - 1;
 
 /** Draws a bar chart as one string per row. The newest value is on the right, and the largest fills the height. */
 function barChart(values: readonly number[], width: number, height: number): string[] {
   const visible = values.slice(-width);
   const peak = Math.max(...visible, Number.MIN_VALUE);
-  const heights = visible.map((value) => Math.ceil((value / peak) * height * STEPS));
+  const heights = visible.map((value) => Math.ceil((value / peak) * height * LEVELS_PER_ROW));
   return Array.from({ length: height }, (_, row) => {
-    const below = (height - 1 - row) * STEPS;
-    const blocks = heights.map((bar) => BLOCKS[Math.max(0, Math.min(bar - below, STEPS))]);
+    const below = (height - 1 - row) * LEVELS_PER_ROW;
+    const blocks = heights.map((bar) => BLOCKS[Math.max(0, Math.min(bar - below, LEVELS_PER_ROW))]);
     return blocks.join("").padStart(width);
   });
 }

@@ -3,8 +3,8 @@
  * focus here, and Escape returns it to the list.
  */
 import { formatKey } from "../../printers/key-text.ts";
-import { authorOf, kindOf } from "../../history/change-text.ts";
-import { timestampText } from "../../printers/wall-time.ts";
+import { formatAuthor, getChangeKind } from "../../history/change-text.ts";
+import { formatTimestamp } from "../../printers/wall-time.ts";
 import { leaseId } from "../../printers/rows.ts";
 import type { UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
@@ -14,7 +14,7 @@ import type { Key } from "../terminal/ink-renderer.tsx";
 import { wrapLine } from "../wrap.ts";
 import { type HistoryEntry, KeyDetails } from "./key-details.ts";
 
-const NO_RETAINED_HISTORY =
+const NO_HISTORY_MESSAGE =
   "this server has no history before its last compaction; Kvorum retains a day";
 const BACK_KEYS: ReadonlySet<Key> = new Set(["escape", "left", "backspace"]);
 
@@ -38,7 +38,7 @@ export class DetailsPane {
     const current = this.#details?.name;
     if (name !== undefined && current !== undefined && Buffer.compare(current, name) === 0) return;
     this.#details = name && new KeyDetails(this.#context.session, name);
-    this.leave();
+    this.resetView();
     if (this.#details !== undefined) this.#read((details) => details.refresh());
   }
 
@@ -53,12 +53,12 @@ export class DetailsPane {
     this.#historyCursor = new ListCursor();
     this.#read(async (details) => {
       await details.readHistory();
-      if (details.discardsHistory) this.#context.notify(NO_RETAINED_HISTORY);
+      if (details.discardsHistory) this.#context.notify(NO_HISTORY_MESSAGE);
     });
   }
 
   /** Switches back to the value and returns the focus to the list. */
-  leave(): void {
+  resetView(): void {
     this.isFocused = false;
     this.#view = "value";
     this.#scroll = new ListCursor();
@@ -73,7 +73,7 @@ export class DetailsPane {
     if (isHistory && isEnter) this.#switchView("change");
     else if (!isEnter && !BACK_KEYS.has(key)) return false;
     else if (this.#view === "change") this.#switchView("history");
-    else if (key !== "right") this.leave();
+    else if (key !== "right") this.resetView();
     return true;
   }
 
@@ -92,7 +92,7 @@ export class DetailsPane {
     const { columns, rows } = size;
     if (this.#view === "value") {
       const value = details.lines(columns).map((line) => textLine(line));
-      return scrolled(value, this.#scroll, rows, this.isFocused ? "" : "; Enter scrolls");
+      return viewportLines(value, this.#scroll, rows, this.isFocused ? "" : "; Enter scrolls");
     }
     const { history } = details;
     if (history === undefined) return [textLine("…", "dim")];
@@ -100,7 +100,7 @@ export class DetailsPane {
     if (this.#view === "history" || selected === undefined) {
       return historyLines(history, this.#historyCursor, size);
     }
-    return scrolled(diffLines(selected, columns), this.#scroll, rows, "");
+    return viewportLines(diffLines(selected, columns), this.#scroll, rows, "");
   }
 
   #switchView(view: "history" | "change"): void {
@@ -132,7 +132,7 @@ function metadataLines({ kv, isLoaded, errorMessage }: KeyDetails): readonly Lin
 }
 
 /** Returns the visible part of a long text. `hint` tells the user how to see the rest. */
-function scrolled(
+function viewportLines(
   lines: readonly Line[],
   cursor: ListCursor,
   rows: number,
@@ -141,22 +141,22 @@ function scrolled(
   // Text has no selected line, so the cursor marks the first visible line.
   cursor.fit(Math.max(1, lines.length - rows + 1), 1);
   const visible = lines.slice(cursor.index, cursor.index + rows);
-  const below = lines.length - cursor.index - rows;
-  if (below <= 0) return visible;
-  return [...visible.slice(0, -1), textLine(`… ${below + 1} more lines${hint}`, "dim")];
+  const hiddenBelow = lines.length - cursor.index - rows;
+  if (hiddenBelow <= 0) return visible;
+  return [...visible.slice(0, -1), textLine(`… ${hiddenBelow + 1} more lines${hint}`, "dim")];
 }
 
 function changeLine({ change }: HistoryEntry, isSelected: boolean): Line {
   const { revision, origin } = change;
   const time = origin?.time ?? 0;
   const cells = [
-    { text: time === 0 ? `revision ${revision}` : timestampText(time), width: 23 },
-    { text: [kindOf(change), authorOf(change)].filter(Boolean).join(" ") },
+    { text: time === 0 ? `revision ${revision}` : formatTimestamp(time), width: 23 },
+    { text: [getChangeKind(change), formatAuthor(change)].filter(Boolean).join(" ") },
   ];
   return listLine(cells, isSelected);
 }
 
-function styleOf(line: string): CellStyle | undefined {
+function diffLineStyle(line: string): CellStyle | undefined {
   if (line.startsWith("+")) return "good";
   if (line.startsWith("-")) return "bad";
   return line.startsWith("@@") ? "dim" : undefined;
@@ -166,7 +166,7 @@ function styleOf(line: string): CellStyle | undefined {
 function diffLines({ diff }: HistoryEntry, columns: number): readonly Line[] {
   return diff.flatMap((line) => {
     const [sign, text] = [line.slice(0, 1), line.slice(1)];
-    return wrapLine(text, columns - 1).map((row) => textLine(sign + row, styleOf(line)));
+    return wrapLine(text, columns - 1).map((row) => textLine(sign + row, diffLineStyle(line)));
   });
 }
 
@@ -175,19 +175,19 @@ function historyLines(
   cursor: ListCursor,
   { columns, rows }: Size,
 ): readonly Line[] {
-  const listed = Math.min(history.length, Math.max(2, Math.floor(rows * HISTORY_FRACTION)));
-  cursor.fit(history.length, listed);
+  const listHeight = Math.min(history.length, Math.max(2, Math.floor(rows * HISTORY_FRACTION)));
+  cursor.fit(history.length, listHeight);
   const { top, index } = cursor;
   const selected = history[index];
   if (selected === undefined) return [textLine("no recorded changes", "dim")];
   const changes = history
-    .slice(top, top + listed)
+    .slice(top, top + listHeight)
     .map((entry, i) => changeLine(entry, top + i === index));
   const diff = diffLines(selected, columns);
   const start = new ListCursor();
   return [
     ...changes,
     EMPTY_LINE,
-    ...scrolled(diff, start, rows - listed - 1, "; Enter shows them"),
+    ...viewportLines(diff, start, rows - listHeight - 1, "; Enter shows them"),
   ];
 }

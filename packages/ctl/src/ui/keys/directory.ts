@@ -4,13 +4,13 @@
  */
 import type { KeyValue, RangeResponse } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
-import { prefixEnd, withPrefix } from "../../input/key-range.ts";
+import { prefixEnd, prefixRange } from "../../input/key-range.ts";
 import { DirectorySplitter } from "../../keyspace/directories.ts";
 import { nextKey, type Store } from "../../keyspace/pages.ts";
 import { seekNearEnd } from "./seek-near-end.ts";
-import { errorSummary } from "../../session/error-summary.ts";
+import { summarizeError } from "../../session/error-summary.ts";
 
-export interface Item {
+export interface DirectoryItem {
   /** The full key. A directory's name ends with the separator. */
   readonly name: Uint8Array;
   readonly isDirectory: boolean;
@@ -21,7 +21,7 @@ export interface Item {
 }
 
 interface Batch {
-  readonly items: readonly Item[];
+  readonly items: readonly DirectoryItem[];
   /** The first unread key; undefined at the end of the directory. */
   readonly next: Uint8Array | undefined;
 }
@@ -32,26 +32,26 @@ const PAGE_SIZE_MAX = 10_000;
 export class Directory {
   readonly prefix: Uint8Array;
   /** Sorted by name. */
-  items: readonly Item[] = [];
+  items: readonly DirectoryItem[] = [];
   /** The error message of the last failed read. */
   errorMessage: string | undefined;
   readonly #store: Store;
   readonly #separator: string;
-  readonly #names: DirectorySplitter;
+  readonly #splitter: DirectorySplitter;
   readonly #end: Uint8Array;
   #start: Uint8Array;
   #next: Uint8Array | undefined;
   #limit = PAGE_SIZE_MIN;
   /** The expanded subdirectories, sorted by name. */
-  #opened: Item[] = [];
+  #expanded: DirectoryItem[] = [];
 
   constructor(store: Store, prefix: Uint8Array, separator: string) {
     const text = fromBytes(prefix);
-    const { key, rangeEnd } = withPrefix(text);
+    const { key, rangeEnd } = prefixRange(text);
     this.prefix = prefix;
     this.#store = store;
     this.#separator = separator;
-    this.#names = new DirectorySplitter(text, separator);
+    this.#splitter = new DirectorySplitter(text, separator);
     this.#start = key;
     this.#next = key;
     this.#end = rangeEnd;
@@ -63,15 +63,15 @@ export class Directory {
 
   /** True if loading started in the middle of the directory, after a jump. */
   get startsMidway(): boolean {
-    return Buffer.compare(this.#start, withPrefix(fromBytes(this.prefix)).key) !== 0;
+    return Buffer.compare(this.#start, prefixRange(fromBytes(this.prefix)).key) !== 0;
   }
 
   get canReadMore(): boolean {
     return !this.isComplete && this.errorMessage === undefined;
   }
 
-  get opened(): readonly Item[] {
-    return this.#opened;
+  get expanded(): readonly DirectoryItem[] {
+    return this.#expanded;
   }
 
   async readMore(): Promise<void> {
@@ -86,25 +86,25 @@ export class Directory {
       this.#limit = Math.min(this.#limit * 2, PAGE_SIZE_MAX);
       this.errorMessage = undefined;
     } catch (error) {
-      this.errorMessage = errorSummary(error);
+      this.errorMessage = summarizeError(error);
     }
   }
 
   /** Discards the loaded entries and restarts at `name`, by default at the first key. */
-  startAt(name: Uint8Array = withPrefix(fromBytes(this.prefix)).key): void {
+  startAt(name: Uint8Array = prefixRange(fromBytes(this.prefix)).key): void {
     this.#start = name;
     this.#next = name;
-    this.#opened = [];
+    this.#expanded = [];
     this.items = [];
   }
 
   /** Loads the entries around `name`, without loading all entries before it. */
-  async readUpTo(name: Uint8Array): Promise<void> {
-    const isAhead = (): boolean =>
+  async readAround(name: Uint8Array): Promise<void> {
+    const isPastLoaded = (): boolean =>
       this.#next !== undefined && Buffer.compare(name, this.#next) >= 0;
-    if (isAhead()) await this.readMore();
-    if (isAhead() || Buffer.compare(name, this.#start) < 0) {
-      const [end] = this.#names.ends(name, 1);
+    if (isPastLoaded()) await this.readMore();
+    if (isPastLoaded() || Buffer.compare(name, this.#start) < 0) {
+      const [end] = this.#splitter.ends(name, 1);
       this.startAt(name.subarray(0, end));
       await this.readMore();
     }
@@ -117,7 +117,7 @@ export class Directory {
       count: (from) => this.#countFrom(from, this.#end),
       next: async (name) => (await this.#readKeys(nextKey(name), 1, this.#end)).kvs[0]?.key,
     });
-    const [end] = this.#names.ends(position, 1);
+    const [end] = this.#splitter.ends(position, 1);
     this.startAt(position.subarray(0, end));
     while (this.canReadMore) await this.readMore();
   }
@@ -126,7 +126,7 @@ export class Directory {
    * Reloads the visible entries, including keys created between them. Resolves to a function that applies the result,
    * so that the caller can preserve its selection. Expanded directories stay expanded.
    */
-  async reload(visible: readonly Item[]): Promise<() => void> {
+  async reload(visible: readonly DirectoryItem[]): Promise<() => void> {
     this.errorMessage = undefined;
     const [first, last] = [visible[0], visible.at(-1)];
     if (first === undefined || last === undefined) {
@@ -136,36 +136,36 @@ export class Directory {
     }
     const from = first === this.items[0] ? this.#start : first.name;
     const until = this.items[this.indexOf(last.name) + 1]?.name ?? this.#next;
-    const fresh = await this.#readBetween(from, until);
-    return () => this.#replace(first.name, until, fresh);
+    const reloaded = await this.#readBetween(from, until);
+    return () => this.#replace(first.name, until, reloaded);
   }
 
-  #replace(from: Uint8Array, until: Uint8Array | undefined, fresh: readonly Item[]): void {
+  #replace(from: Uint8Array, until: Uint8Array | undefined, reloaded: readonly DirectoryItem[]): void {
     const start = this.indexOf(from);
     const end = until === undefined ? this.items.length : this.indexOf(until);
-    const old = new Map(this.items.slice(start, end).map((item) => [idOf(item), item]));
-    for (const item of fresh) {
-      const { open, keys } = old.get(idOf(item)) ?? {};
-      Object.assign(item, { open, keys });
+    const previous = new Map(this.items.slice(start, end).map((item) => [itemId(item), item]));
+    for (const item of reloaded) {
+      const { open, keys: keyCount } = previous.get(itemId(item)) ?? {};
+      Object.assign(item, { open, keys: keyCount });
     }
-    this.items = [...this.items.slice(0, start), ...fresh, ...this.items.slice(end)];
-    const others = this.#opened.filter((item) => !old.has(idOf(item)));
-    this.#opened = sortByName([...others, ...fresh.filter(({ open }) => open !== undefined)]);
+    this.items = [...this.items.slice(0, start), ...reloaded, ...this.items.slice(end)];
+    const others = this.#expanded.filter((item) => !previous.has(itemId(item)));
+    this.#expanded = sortByName([...others, ...reloaded.filter(({ open }) => open !== undefined)]);
   }
 
-  open(item: Item): Directory {
+  open(item: DirectoryItem): Directory {
     item.open = new Directory(this.#store, item.name, this.#separator);
-    this.#opened = sortByName([...this.#opened, item]);
+    this.#expanded = sortByName([...this.#expanded, item]);
     return item.open;
   }
 
-  close(item: Item): void {
+  close(item: DirectoryItem): void {
     item.open = undefined;
-    this.#opened = this.#opened.filter((other) => other !== item);
+    this.#expanded = this.#expanded.filter((other) => other !== item);
   }
 
   /** Returns the subdirectory that contains `name` or is named `name`, if any. */
-  subdirectoryOf(name: Uint8Array): Item | undefined {
+  findSubdirectory(name: Uint8Array): DirectoryItem | undefined {
     const index = this.indexOf(name);
     const candidates = [this.items[index], this.items[index - 1]];
     return candidates.find(
@@ -178,7 +178,7 @@ export class Directory {
     let [low, high] = [0, this.items.length];
     while (low < high) {
       const middle = (low + high) >> 1;
-      const isBefore = Buffer.compare((this.items[middle] as Item).name, name) < 0;
+      const isBefore = Buffer.compare((this.items[middle] as DirectoryItem).name, name) < 0;
       if (isBefore) low = middle + 1;
       else high = middle;
     }
@@ -186,33 +186,33 @@ export class Directory {
   }
 
   /** Counts the keys in a subdirectory, and stores the result in `item.keys`. */
-  async count(item: Item): Promise<void> {
+  async count(item: DirectoryItem): Promise<void> {
     item.keys = await this.#countFrom(item.name, prefixEnd(item.name));
   }
 
   async #countFrom(key: Uint8Array, rangeEnd: Uint8Array): Promise<number> {
     const { client, call } = this.#store;
     const range = { key, rangeEnd, countOnly: true };
-    return (await call((limits) => client.kv.range(range, limits))).count;
+    return (await call((options) => client.kv.range(range, options))).count;
   }
 
   /** Reads all entries from `from` up to `until`, or to the end of the directory. */
-  async #readBetween(from: Uint8Array, until: Uint8Array | undefined): Promise<readonly Item[]> {
+  async #readBetween(from: Uint8Array, until: Uint8Array | undefined): Promise<readonly DirectoryItem[]> {
     const isBefore = (name: Uint8Array): boolean =>
       until === undefined || Buffer.compare(name, until) < 0;
-    const found: Item[] = [];
+    const items: DirectoryItem[] = [];
     for (let next: Uint8Array | undefined = from; next !== undefined && isBefore(next); ) {
       const batch = await this.#read(next, PAGE_SIZE_MIN, until);
-      found.push(...batch.items.filter(({ name }) => isBefore(name)));
+      items.push(...batch.items.filter(({ name }) => isBefore(name)));
       next = batch.next;
     }
-    return found;
+    return items;
   }
 
   /** The server counts all keys up to `end`, so pass the tightest possible bound. */
   async #read(from: Uint8Array, limit: number, end: Uint8Array = this.#end): Promise<Batch> {
     const { kvs, more } = await this.#readKeys(from, limit, end);
-    const items: Item[] = [];
+    const items: DirectoryItem[] = [];
     for (const kv of kvs) this.#add(items, kv);
     const [last, lastKey] = [items.at(-1), kvs.at(-1)?.key];
     if (!more || last === undefined || lastKey === undefined) return { items, next: undefined };
@@ -224,11 +224,11 @@ export class Directory {
   #readKeys(key: Uint8Array, limit: number, rangeEnd: Uint8Array): Promise<RangeResponse> {
     const { client, call } = this.#store;
     const range = { key, rangeEnd, keysOnly: true, limit };
-    return call((limits) => client.kv.range(range, limits));
+    return call((options) => client.kv.range(range, options));
   }
 
-  #add(items: Item[], { key }: KeyValue): void {
-    const [end] = this.#names.ends(key, 1);
+  #add(items: DirectoryItem[], { key }: KeyValue): void {
+    const [end] = this.#splitter.ends(key, 1);
     const last = items.at(-1);
     const isListed =
       end !== undefined && last?.isDirectory === true && equalsPrefix(last.name, key, end);
@@ -237,10 +237,10 @@ export class Directory {
   }
 }
 
-const sortByName = (items: readonly Item[]): Item[] =>
+const sortByName = (items: readonly DirectoryItem[]): DirectoryItem[] =>
   items.toSorted((a, b) => Buffer.compare(a.name, b.name));
 
-const idOf = ({ name, isDirectory }: Item): string =>
+const itemId = ({ name, isDirectory }: DirectoryItem): string =>
   `${isDirectory ? "d" : "k"}${fromBytes(name)}`;
 
 const equalsPrefix = (name: Uint8Array, key: Uint8Array, end: number): boolean =>

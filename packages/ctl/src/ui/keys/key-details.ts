@@ -1,12 +1,12 @@
 /** Loads the value and the history of one key. */
 import type { KeyValue } from "@kvorum/proto";
-import { oneKey } from "../../input/key-range.ts";
+import { singleKeyRange } from "../../input/key-range.ts";
 import { fromBytes } from "../../go/byte-string.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { type Change } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
-import { errorSummary } from "../../session/error-summary.ts";
+import { summarizeError } from "../../session/error-summary.ts";
 import { normalizeWidth, valueLines } from "./value-lines.ts";
 import { wrapLine } from "../wrap.ts";
 
@@ -24,7 +24,7 @@ export class KeyDetails {
   kv: KeyValue | undefined;
   #lines: readonly string[] = [];
   /** Caches `#lines`, wrapped to the last requested width. */
-  #rows: { readonly width: number; readonly lines: readonly string[] } | undefined;
+  #wrapped: { readonly width: number; readonly lines: readonly string[] } | undefined;
   /** Undefined until `readHistory` is called. */
   history: readonly HistoryEntry[] | undefined;
   /** True if the server discards history at each compaction. */
@@ -39,10 +39,10 @@ export class KeyDetails {
 
   /** Returns the value, wrapped to `width` columns. */
   lines(width: number): readonly string[] {
-    if (this.#rows?.width !== width) {
-      this.#rows = { width, lines: this.#lines.flatMap((line) => wrapLine(line, width)) };
+    if (this.#wrapped?.width !== width) {
+      this.#wrapped = { width, lines: this.#lines.flatMap((line) => wrapLine(line, width)) };
     }
-    return this.#rows.lines;
+    return this.#wrapped.lines;
   }
 
   /** Reads the value if it has changed. */
@@ -51,34 +51,34 @@ export class KeyDetails {
     const lastRevision = this.kv?.modRevision ?? 0;
     try {
       const request = { key: this.name, minModRevision: lastRevision === 0 ? 0 : lastRevision + 1 };
-      const { kvs, count } = await call((limits) => client.kv.range(request, limits));
+      const { kvs, count } = await call((options) => client.kv.range(request, options));
       const hasChanged = kvs.length > 0 || count === 0 || !this.isLoaded;
       this.isLoaded = true;
       this.errorMessage = undefined;
       if (!hasChanged) return;
       this.kv = kvs[0];
       this.#lines = this.kv === undefined ? [] : valueLines(this.kv.value);
-      this.#rows = undefined;
+      this.#wrapped = undefined;
       if (this.history !== undefined) await this.readHistory();
     } catch (error) {
-      this.errorMessage = errorSummary(error);
+      this.errorMessage = summarizeError(error);
     }
   }
 
   async readHistory(): Promise<void> {
-    const range = oneKey(fromBytes(this.name));
+    const range = singleKeyRange(fromBytes(this.name));
     try {
-      const [past, compare] = [await openHistory(this.#store, range), await loadValueDiff()];
-      const found: HistoryEntry[] = [];
-      for await (const change of past.changes(range, { limit: CHANGES_MAX })) {
+      const [source, compare] = [await openHistory(this.#store, range), await loadValueDiff()];
+      const entries: HistoryEntry[] = [];
+      for await (const change of source.changes(range, { limit: CHANGES_MAX })) {
         const diff = compare(change.before?.value, change.after?.value).map(normalizeWidth);
-        found.push({ change, diff });
+        entries.push({ change, diff });
       }
-      this.history = found;
-      this.discardsHistory = !past.survivesCompaction;
+      this.history = entries;
+      this.discardsHistory = !source.survivesCompaction;
     } catch (error) {
       this.history = [];
-      this.errorMessage = errorSummary(error);
+      this.errorMessage = summarizeError(error);
     }
   }
 }

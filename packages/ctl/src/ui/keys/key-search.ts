@@ -1,8 +1,8 @@
 /** Scans key names for a substring, page by page, and lists the matches found so far. */
 import { formatKey } from "../../printers/key-text.ts";
-import { retryOnCompaction, pagesOf, type Store } from "../../keyspace/pages.ts";
-import { withPrefix } from "../../input/key-range.ts";
-import { errorSummary } from "../../session/error-summary.ts";
+import { retryOnCompaction, readPages, type Store } from "../../keyspace/pages.ts";
+import { prefixRange } from "../../input/key-range.ts";
+import { summarizeError } from "../../session/error-summary.ts";
 import { type Line, listLine, type Size, textLine } from "../frame.ts";
 import { ListCursor } from "../list-cursor.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
@@ -43,7 +43,7 @@ export class KeySearch implements KeyList {
     const matches = this.#matches
       .slice(top, top + rows - 1)
       .map((name, i) => listLine([{ text: normalizeWidth(formatKey(name)) }], top + i === index));
-    return [textLine(this.#errorMessage ?? this.#progressText(), "dim"), ...matches];
+    return [textLine(this.#errorMessage ?? this.#formatProgress(), "dim"), ...matches];
   }
 
   /** Search results are not refreshed. */
@@ -51,7 +51,7 @@ export class KeySearch implements KeyList {
     return Promise.resolve();
   }
 
-  #progressText(): string {
+  #formatProgress(): string {
     const { length } = this.#matches;
     const count = `${length === MATCHES_MAX ? "the first " : ""}${length.toLocaleString("en")}`;
     return `${count} of ${this.#scanned.toLocaleString("en")} keys${this.#isDone ? "" : " so far"}`;
@@ -63,33 +63,33 @@ export class KeySearch implements KeyList {
 
   async run(onProgress: () => void): Promise<void> {
     try {
-      await retryOnCompaction(() => this.#read(onProgress));
+      await retryOnCompaction(() => this.#scan(onProgress));
     } catch (error) {
-      this.#errorMessage = errorSummary(error);
+      this.#errorMessage = summarizeError(error);
     }
     this.#isDone = true;
     onProgress();
   }
 
-  async #read(onProgress: () => void): Promise<void> {
-    const found: Uint8Array[] = [];
+  async #scan(onProgress: () => void): Promise<void> {
+    const matches: Uint8Array[] = [];
     // Smart case: the search is case-sensitive only if the text contains an uppercase letter.
     const ignoreCase = this.text === this.text.toLowerCase();
     this.#scanned = 0;
-    for await (const { kvs } of pagesOf(this.#store, withPrefix(this.#prefix), {
+    for await (const { kvs } of readPages(this.#store, prefixRange(this.#prefix), {
       keysOnly: true,
     })) {
       if (this.#isStopped) return;
       for (const { key } of kvs) {
         const name = Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("utf8");
         if ((ignoreCase ? name.toLowerCase() : name).includes(this.text)) {
-          found.push(Buffer.from(key));
+          matches.push(Buffer.from(key));
         }
       }
       this.#scanned += kvs.length;
-      this.#matches = found.slice(0, MATCHES_MAX);
+      this.#matches = matches.slice(0, MATCHES_MAX);
       onProgress();
-      if (found.length >= MATCHES_MAX) return;
+      if (matches.length >= MATCHES_MAX) return;
     }
   }
 }

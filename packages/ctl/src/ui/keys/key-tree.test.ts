@@ -8,7 +8,7 @@ const KEYS = ["/a/b/1", "/a/b/2", "/a/c", "/a//d", "/ab/x", "z"];
 const SIZE = { columns: 40, rows: 10 };
 
 /** Returns a tree, and a function that waits for the visible rows to load and returns them. */
-function treeOf(keys: Iterable<string>, prefix = "") {
+function createTree(keys: Iterable<string>, prefix = "") {
   const store = new MemoryStore(keys);
   const session = store.session as Session;
   const tree = new KeyTree({ session, prefix, separator: "/", redraw: () => undefined });
@@ -29,7 +29,7 @@ function treeOf(keys: Iterable<string>, prefix = "") {
 }
 
 test("directories expand and collapse, and the selection is preserved", async () => {
-  const { tree, rows } = treeOf(KEYS);
+  const { tree, rows } = createTree(KEYS);
   assert.deepEqual(await rows(), ["> ▸ /a/ 4", "  ▸ /ab/ 1", "    z"]);
   tree.onKey("return");
   assert.deepEqual(await rows(), [
@@ -53,7 +53,7 @@ test("directories expand and collapse, and the selection is preserved", async ()
 });
 
 test("created and deleted keys do not move the selection", async () => {
-  const { store, tree, rows } = treeOf(["b", "d"]);
+  const { store, tree, rows } = createTree(["b", "d"]);
   await rows();
   tree.onKey("down");
   store.keys = ["a", "b", "c", "d", "e"];
@@ -67,7 +67,7 @@ test("created and deleted keys do not move the selection", async () => {
 });
 
 test("an empty prefix displays a placeholder until its first key is created", async () => {
-  const { store, tree, rows } = treeOf([], "/none/");
+  const { store, tree, rows } = createTree([], "/none/");
   assert.deepEqual(await rows(), [">   no keys"]);
   store.keys = ["/none/x"];
   store.revision++;
@@ -76,8 +76,8 @@ test("an empty prefix displays a placeholder until its first key is created", as
 });
 
 test("only the visible keys of a large directory are read", async () => {
-  const many = Array.from({ length: 30_000 }, (_, i) => `/big/${String(i).padStart(6, "0")}`);
-  const { store, tree, rows } = treeOf([...many, "/small/1"]);
+  const bigDirKeys = Array.from({ length: 30_000 }, (_, i) => `/big/${String(i).padStart(6, "0")}`);
+  const { store, tree, rows } = createTree([...bigDirKeys, "/small/1"]);
   assert.deepEqual(await rows(), ["> ▸ /big/ 30,000", "  ▸ /small/ 1"]);
   tree.onKey("return");
   await rows();

@@ -1,18 +1,18 @@
 /** The keys as a tree of expandable directories. Only visible rows are loaded. */
 import { toBytes } from "../../go/byte-string.ts";
-import { startsWith, withPrefix } from "../../input/key-range.ts";
+import { startsWith, prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/key-text.ts";
 import type { UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { type Line, listLine, type Size } from "../frame.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
-import { Directory, type Item } from "./directory.ts";
+import { Directory, type DirectoryItem } from "./directory.ts";
 import type { KeyList, SelectedKey } from "./key-list.ts";
 import { normalizeWidth } from "./value-lines.ts";
 
 const COUNT_WIDTH = 10;
-const NAMELESS = "(key with the directory's name)";
+const EMPTY_NAME_LABEL = "(key with the directory's name)";
 
 type TreeContext = Pick<UiContext, "session" | "prefix" | "separator" | "redraw">;
 
@@ -31,19 +31,19 @@ export class KeyTree implements KeyList {
   }
 
   get selected(): SelectedKey | undefined {
-    return this.#row?.item;
+    return this.#selectedRow?.item;
   }
 
-  get #row(): Row | undefined {
+  get #selectedRow(): Row | undefined {
     return rowAt(this.#root, this.#cursor.index);
   }
 
   onKey(key: Key): boolean {
     const before = this.#cursor.index;
     if (!this.#cursor.onKey(key, rowCount(this.#root))) return this.#expandOrCollapse(key);
-    const row = this.#row;
+    const row = this.#selectedRow;
     const isFromBelow = this.#cursor.index < before || key === "end" || key === "G";
-    if (row?.kind === "after" && isFromBelow) this.#showEnd(row.directory);
+    if (row?.kind === "after" && isFromBelow) this.#jumpToEnd(row.directory);
     return true;
   }
 
@@ -54,7 +54,7 @@ export class KeyTree implements KeyList {
     const indexes = Array.from({ length: Math.min(height, count - top) }, (_, i) => top + i);
     this.#visible = indexes.flatMap((i) => rowAt(this.#root, i) ?? []);
     this.#loadVisible(this.#visible.slice(index - top));
-    return this.#visible.map((row, i) => lineOf(row, top + i === index, columns));
+    return this.#visible.map((row, i) => renderRow(row, top + i === index, columns));
   }
 
   async refresh(): Promise<void> {
@@ -76,11 +76,11 @@ export class KeyTree implements KeyList {
   async reveal(name: Uint8Array): Promise<void> {
     let directory: Directory | undefined = this.#root;
     while (directory !== undefined) {
-      await directory.readUpTo(name);
+      await directory.readAround(name);
       // The key may be newer than the loaded entries, and a refresh covers only the visible rows.
       const position = directory.indexOf(name);
       (await directory.reload(directory.items.slice(Math.max(0, position - 1), position + 1)))();
-      const parent: Item | undefined = directory.subdirectoryOf(name);
+      const parent: DirectoryItem | undefined = directory.findSubdirectory(name);
       directory = parent && (parent.open ?? directory.open(parent));
       if (parent?.name.length === name.length) break;
     }
@@ -88,15 +88,15 @@ export class KeyTree implements KeyList {
   }
 
   #select(name: Uint8Array): void {
-    this.#cursor.index = indexOf(this.#root, name);
+    this.#cursor.index = findRowIndex(this.#root, name);
   }
 
   /** Returns 0 if the request fails. */
   async #currentRevision(): Promise<number> {
     const { client, call } = this.#context.session;
-    const { key } = withPrefix(this.#context.prefix);
+    const { key } = prefixRange(this.#context.prefix);
     try {
-      const { header } = await call((limits) => client.kv.range({ key, keysOnly: true }, limits));
+      const { header } = await call((options) => client.kv.range({ key, keysOnly: true }, options));
       return header?.revision ?? 0;
     } catch {
       return 0; // The rows display the error.
@@ -104,7 +104,7 @@ export class KeyTree implements KeyList {
   }
 
   #expandOrCollapse(key: Key): boolean {
-    const row = this.#row;
+    const row = this.#selectedRow;
     if (row === undefined) return false;
     const { item, directory, kind } = row;
     const isOpen = item?.open !== undefined;
@@ -128,11 +128,11 @@ export class KeyTree implements KeyList {
   }
 
   /** Selects the last entry of a partially loaded directory. */
-  #showEnd(directory: Directory): void {
+  #jumpToEnd(directory: Directory): void {
     this.#loader.run(async () => {
       await directory.readEnd();
       const last = directory.items.at(-1);
-      const isStillSelected = this.#row?.directory === directory;
+      const isStillSelected = this.#selectedRow?.directory === directory;
       if (last !== undefined && isStillSelected) this.#select(last.name);
       this.#context.redraw();
     });
@@ -164,16 +164,16 @@ async function countKeys(rows: readonly Row[]): Promise<void> {
   await Promise.all(counts);
 }
 
-function lineOf({ kind, directory, item, depth }: Row, isSelected: boolean, columns: number): Line {
+function renderRow({ kind, directory, item, depth }: Row, isSelected: boolean, columns: number): Line {
   const indent = "  ".repeat(Math.min(depth, Math.floor(columns / 6)));
   if (item === undefined) {
     const text = kind === "before" ? "… earlier keys: Enter" : placeholderText(directory);
     return listLine([{ text: `${indent}  ${text}`, style: "dim" }], isSelected);
   }
   const own = item.name.subarray(directory.prefix.length);
-  const name = own.length === 0 ? NAMELESS : normalizeWidth(formatKey(own));
-  const sign = item.isDirectory ? (item.open === undefined ? "▸ " : "▾ ") : "  ";
-  const cells = [{ text: `${indent}${sign}${name}` }];
+  const name = own.length === 0 ? EMPTY_NAME_LABEL : normalizeWidth(formatKey(own));
+  const marker = item.isDirectory ? (item.open === undefined ? "▸ " : "▾ ") : "  ";
+  const cells = [{ text: `${indent}${marker}${name}` }];
   if (!item.isDirectory) return listLine(cells, isSelected);
   const count = item.keys?.toLocaleString("en") ?? "";
   return listLine(
@@ -195,7 +195,7 @@ interface Row {
   /** The directory that contains the row. */
   readonly directory: Directory;
   /** Undefined in the "before" and "after" rows, which are placeholders for unloaded keys. */
-  readonly item?: Item | undefined;
+  readonly item?: DirectoryItem | undefined;
   readonly depth: number;
 }
 
@@ -205,20 +205,20 @@ const trailingRows = ({ isComplete, items }: Directory): number =>
   !isComplete || items.length === 0 ? 1 : 0;
 
 function rowCount(directory: Directory): number {
-  const inside = directory.opened.map(({ open }) => (open === undefined ? 0 : rowCount(open)));
+  const nestedRows = directory.expanded.map(({ open }) => (open === undefined ? 0 : rowCount(open)));
   const own = leadingRows(directory) + directory.items.length + trailingRows(directory);
-  return inside.reduce((sum, count) => sum + count, own);
+  return nestedRows.reduce((sum, count) => sum + count, own);
 }
 
 function rowAt(directory: Directory, index: number, depth = 0): Row | undefined {
   if (index < leadingRows(directory)) return { kind: "before", directory, depth };
   let skipped = leadingRows(directory);
-  for (const { name, open } of directory.opened) {
+  for (const { name, open } of directory.expanded) {
     const position = directory.indexOf(name) + skipped;
     if (index <= position || open === undefined) break;
-    const inside = rowCount(open);
-    if (index <= position + inside) return rowAt(open, index - position - 1, depth + 1);
-    skipped += inside;
+    const nestedRows = rowCount(open);
+    if (index <= position + nestedRows) return rowAt(open, index - position - 1, depth + 1);
+    skipped += nestedRows;
   }
   const item = directory.items[index - skipped];
   if (item !== undefined) return { kind: "item", directory, item, depth };
@@ -227,12 +227,12 @@ function rowAt(directory: Directory, index: number, depth = 0): Row | undefined 
 }
 
 /** Returns the index of the row with this name, or its insertion point. */
-function indexOf(directory: Directory, name: Uint8Array): number {
+function findRowIndex(directory: Directory, name: Uint8Array): number {
   let skipped = leadingRows(directory);
-  for (const { name: other, open } of directory.opened) {
+  for (const { name: other, open } of directory.expanded) {
     if (open === undefined || Buffer.compare(other, name) >= 0) break;
     const position = directory.indexOf(other) + skipped;
-    if (startsWith(name, other)) return position + 1 + indexOf(open, name);
+    if (startsWith(name, other)) return position + 1 + findRowIndex(open, name);
     skipped += rowCount(open);
   }
   return directory.indexOf(name) + skipped;

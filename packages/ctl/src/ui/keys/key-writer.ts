@@ -2,8 +2,8 @@
 import { deleteOp, putOp } from "@kvorum/client";
 import type { RequestOp } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
-import { oneKey, withPrefix } from "../../input/key-range.ts";
-import { keyCount, formatKey } from "../../printers/key-text.ts";
+import { singleKeyRange, prefixRange } from "../../input/key-range.ts";
+import { formatKeyCount, formatKey } from "../../printers/key-text.ts";
 import {
   ConcurrentModificationError,
   type Guard,
@@ -14,9 +14,9 @@ import { Plan } from "../../bulk/plan.ts";
 import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { writePlan } from "../../bulk/write-plan.ts";
 import type { Store } from "../../keyspace/pages.ts";
-import { beforeLastChange } from "../../history/last-change.ts";
+import { findUndoTarget } from "../../history/last-change.ts";
 import { openHistory } from "../../history/open-history.ts";
-import { summary } from "../../history/value-text.ts";
+import { summarizeValue } from "../../history/value-text.ts";
 import type { SuspendFor } from "../context.ts";
 import type { SelectedKey } from "./key-list.ts";
 
@@ -56,16 +56,16 @@ export class KeyWriter {
   /** Prepares to revert the last change of a key. */
   async prepareUndo({ name, isDirectory }: SelectedKey): Promise<PendingWrite> {
     if (isDirectory) throw new Error("select a key; for a directory, use kvorumctl undo --prefix");
-    const range = oneKey(fromBytes(name));
-    const past = await openHistory(this.#store, range);
-    const target = await beforeLastChange(this.#store, past, range);
-    const { plan, skipped } = await this.#planUndo({ history: past, range, ...target });
+    const range = singleKeyRange(fromBytes(name));
+    const history = await openHistory(this.#store, range);
+    const target = await findUndoTarget(this.#store, history, range);
+    const { plan, skipped } = await this.#planUndo({ history, range, ...target });
     const [edit] = plan.largest?.change ?? [];
     if (skipped.leaseExpired.count > 0) {
       throw new Error("the previous version's lease no longer exists");
     }
     if (edit === undefined) {
-      const isUnknown = skipped.noHistory.count > 0 || skipped.unknown.text !== undefined;
+      const isUnknown = skipped.noHistory.count > 0 || skipped.incomplete.warning !== undefined;
       throw new Error(
         `the previous version ${isUnknown ? "is no longer available" : "is identical"}`,
       );
@@ -74,7 +74,7 @@ export class KeyWriter {
     const effect =
       value === undefined
         ? `undo the creation: delete ${formatKey(name)}`
-        : `revert ${formatKey(name)} to ${summary(value)}`;
+        : `revert ${formatKey(name)} to ${summarizeValue(value)}`;
     return {
       question: `${effect}?`,
       run: async () => {
@@ -90,18 +90,18 @@ export class KeyWriter {
    */
   async prepareRestore({ target, revision, count }: Deletion): Promise<PendingWrite> {
     const { name, isDirectory } = target;
-    const range = (isDirectory ? withPrefix : oneKey)(fromBytes(name));
-    const past = await openHistory(this.#store, range);
-    const order = { history: past, range, revision: revision - 1, onlyDeleted: true };
-    const { plan, skipped } = await this.#planUndo(order);
+    const range = (isDirectory ? prefixRange : singleKeyRange)(fromBytes(name));
+    const history = await openHistory(this.#store, range);
+    const undoRequest = { history, range, revision: revision - 1, onlyDeleted: true };
+    const { plan, skipped } = await this.#planUndo(undoRequest);
     const { length } = plan;
     const reason =
       skipped.leaseExpired.count > 0 ? "lease expired or key rewritten" : "rewritten since";
     if (length === 0) throw new Error(`nothing to restore (${reason}): ${formatKey(name)}`);
-    const what = isDirectory ? `${keyCount(length)} in ${formatKey(name)}` : formatKey(name);
+    const description = isDirectory ? `${formatKeyCount(length)} in ${formatKey(name)}` : formatKey(name);
     const skippedNote = length < count ? `, skipping ${count - length} (${reason})` : "";
     return {
-      question: `undo the deletion: restore ${what}${skippedNote}?`,
+      question: `undo the deletion: restore ${description}${skippedNote}?`,
       run: async () => {
         try {
           await this.#write(plan);
@@ -111,7 +111,7 @@ export class KeyWriter {
             cause: error,
           });
         }
-        return `restored ${what}`;
+        return `restored ${description}`;
       },
     };
   }
@@ -135,21 +135,21 @@ export class KeyWriter {
     const { client, call } = this.#store;
     const { name, isDirectory } = target;
     if (isDirectory) {
-      const range = withPrefix(fromBytes(name));
-      const { count } = await call((limits) =>
-        client.kv.range({ ...range, countOnly: true }, limits),
+      const range = prefixRange(fromBytes(name));
+      const { count } = await call((options) =>
+        client.kv.range({ ...range, countOnly: true }, options),
       );
       return {
-        question: `delete the ${keyCount(count)} in ${formatKey(name)}?`,
+        question: `delete the ${formatKeyCount(count)} in ${formatKey(name)}?`,
         run: async () => {
-          const { deleted, header } = await call((limits) => client.kv.deleteRange(range, limits));
+          const { deleted, header } = await call((options) => client.kv.deleteRange(range, options));
           // If nothing was deleted, the header's revision belongs to another client's write.
           if (deleted === 0) throw new Error(`${formatKey(name)} is already deleted`);
           return { target, revision: header?.revision ?? 0, count: deleted };
         },
       };
     }
-    const [kv] = (await call((limits) => client.kv.range({ key: name, keysOnly: true }, limits)))
+    const [kv] = (await call((options) => client.kv.range({ key: name, keysOnly: true }, options)))
       .kvs;
     if (kv === undefined) throw new Error(`${formatKey(name)} is already deleted`);
     return {
@@ -161,11 +161,11 @@ export class KeyWriter {
     };
   }
 
-  async #planUndo(order: Omit<UndoRequest, "withoutLease">) {
+  async #planUndo(undoRequest: Omit<UndoRequest, "withoutLease">) {
     await this.#plan?.close();
     const plan = new Plan();
     this.#plan = plan;
-    return { plan, skipped: await planUndo(plan, this.#store, { ...order, withoutLease: false }) };
+    return { plan, skipped: await planUndo(plan, this.#store, { ...undoRequest, withoutLease: false }) };
   }
 
   async #write(plan: Plan): Promise<void> {

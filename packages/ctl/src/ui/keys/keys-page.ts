@@ -1,9 +1,9 @@
 /** The keys page: a tree of keys, next to the selected key's value or history. */
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { startsWith } from "../../input/key-range.ts";
-import { keyCount } from "../../printers/key-text.ts";
+import { formatKeyCount } from "../../printers/key-text.ts";
 import { formatKey } from "../../printers/key-text.ts";
-import { type Hint, type Page, READ_ONLY, type UiContext } from "../context.ts";
+import { type Hint, type Page, READ_ONLY_MESSAGE, type UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
 import { detailsWidth, listWidth, splitView } from "../split-view.ts";
@@ -25,7 +25,7 @@ const WRITE_HINTS: readonly Hint[] = [
   ["^D", "delete"],
 ];
 
-const NO_DIRECTORY_HISTORY = "select a key; for a directory, use kvorumctl history --prefix";
+const NO_DIRECTORY_HISTORY_MESSAGE = "select a key; for a directory, use kvorumctl history --prefix";
 
 export class KeysPage implements Page {
   readonly name = "keys";
@@ -68,7 +68,7 @@ export class KeysPage implements Page {
 
   #setSearch(text: string): void {
     this.#search?.stop();
-    this.#details.leave();
+    this.#details.resetView();
     this.#search = undefined;
     if (text === "") return;
     const search = new KeySearch(this.#context.session, this.#context.prefix, text);
@@ -114,28 +114,28 @@ export class KeysPage implements Page {
   #onAction(key: Key): boolean {
     const { selected } = this.#list;
     if (key === "n") {
-      if (this.#writer === undefined) this.#context.notify(READ_ONLY);
+      if (this.#writer === undefined) this.#context.notify(READ_ONLY_MESSAGE);
       else this.#promptForNewKey();
       return true;
     }
     if (key === "u") {
-      this.#write((writer) => this.#undo(writer, selected));
+      this.#runWrite((writer) => this.#undo(writer, selected));
       return true;
     }
     if (selected === undefined) return false;
     switch (key) {
       case "h":
-        if (selected.isDirectory) this.#context.notify(NO_DIRECTORY_HISTORY);
+        if (selected.isDirectory) this.#context.notify(NO_DIRECTORY_HISTORY_MESSAGE);
         else this.#details.showHistory();
         return true;
       case "w":
         this.#context.watch(fromBytes(selected.name));
         return true;
       case "e":
-        this.#write((writer) => this.#edit(writer, selected));
+        this.#runWrite((writer) => this.#edit(writer, selected));
         return true;
       case "ctrl-d":
-        this.#write((writer) => this.#delete(writer, selected));
+        this.#runWrite((writer) => this.#delete(writer, selected));
         return true;
       default:
         return false;
@@ -151,9 +151,9 @@ export class KeysPage implements Page {
     return splitView(size, list, this.#details.lines(details));
   }
 
-  #write(task: (writer: KeyWriter) => Promise<void>): void {
+  #runWrite(task: (writer: KeyWriter) => Promise<void>): void {
     const writer = this.#writer;
-    if (writer === undefined) this.#context.notify(READ_ONLY);
+    if (writer === undefined) this.#context.notify(READ_ONLY_MESSAGE);
     else void this.#context.runTask(() => task(writer));
   }
 
@@ -167,8 +167,8 @@ export class KeysPage implements Page {
         () => undefined,
       );
       const { count } = await deleting;
-      const what = selected.isDirectory ? keyCount(count) : formatKey(selected.name);
-      this.#context.notify(`${what} deleted; u restores ${count === 1 ? "it" : "them"}`);
+      const description = selected.isDirectory ? formatKeyCount(count) : formatKey(selected.name);
+      this.#context.notify(`${description} deleted; u restores ${count === 1 ? "it" : "them"}`);
       await this.refresh();
     });
   }
@@ -184,10 +184,10 @@ export class KeysPage implements Page {
     if (pending === undefined) return;
     const { question, run } = await pending;
     this.#context.confirm(question, async () => {
-      const done = await run();
+      const message = await run();
       this.#deletions = this.#deletions.filter((other) => other !== deletion);
       await (deletion === undefined ? this.refresh() : this.#reveal(deletion.target.name));
-      this.#context.notify(done);
+      this.#context.notify(message);
     });
   }
 
@@ -201,7 +201,7 @@ export class KeysPage implements Page {
       if (text === "") return;
       const name = toBytes(text);
       context.prompt(`value of ${formatKey(name)}: `, "", (value) =>
-        this.#write((writer) => this.#create(writer, name, toBytes(value))),
+        this.#runWrite((writer) => this.#create(writer, name, toBytes(value))),
       );
     });
   }

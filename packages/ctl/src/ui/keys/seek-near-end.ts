@@ -27,9 +27,9 @@ export async function seekNearEnd(
     // Keys usually share long prefixes, so one request per byte is usually enough.
     let probe = sampleByte + 1;
     while (high - low > 1) {
-      const found = await count(Buffer.concat([position, Buffer.of(probe)]));
-      if (found < FOLLOWING_MIN) high = probe;
-      else [low, following] = [probe, found];
+      const keyCount = await count(Buffer.concat([position, Buffer.of(probe)]));
+      if (keyCount < FOLLOWING_MIN) high = probe;
+      else [low, following] = [probe, keyCount];
       probe = (low + high) >> 1;
     }
     position = Buffer.concat([position, Buffer.of(low)]);

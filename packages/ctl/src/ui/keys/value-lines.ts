@@ -1,8 +1,8 @@
 /** Formats values for display: text as it is, JSON pretty-printed, and binary data as a hex dump. */
 import { isUtf8 } from "node:buffer";
 import { fromBytes } from "../../go/byte-string.ts";
-import { jsonLines } from "../../history/pretty-json.ts";
-import { linesOf } from "../../history/value-text.ts";
+import { prettyJsonLines } from "../../history/pretty-json.ts";
+import { toDisplayLines } from "../../history/value-text.ts";
 
 const BYTES_PER_LINE = 8;
 /** Hex dumps are truncated to this many bytes. */
@@ -33,11 +33,11 @@ export const normalizeWidth = (line: string): string =>
 
 export function valueLines(value: Uint8Array): readonly string[] {
   if (!isUtf8(value)) return hexDump(value);
-  const lines = linesOf(value);
-  const isShort = lines.length === 1 && value.length <= JSON_MAX;
-  const pretty = isShort ? jsonLines(fromBytes(value)) : undefined;
+  const lines = toDisplayLines(value);
+  const canPrettyPrint = lines.length === 1 && value.length <= JSON_MAX;
+  const pretty = canPrettyPrint ? prettyJsonLines(fromBytes(value)) : undefined;
   const isPlain = pretty === undefined;
-  return (isPlain ? lines : pretty.flatMap((line) => linesOf(Buffer.from(line, "utf8")))).map(
+  return (isPlain ? lines : pretty.flatMap((line) => toDisplayLines(Buffer.from(line, "utf8")))).map(
     normalizeWidth,
   );
 }

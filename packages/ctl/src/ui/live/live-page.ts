@@ -2,14 +2,14 @@
 import type { Watcher } from "@kvorum/client";
 import type { Event } from "@kvorum/proto";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
-import { withPrefix } from "../../input/key-range.ts";
+import { prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/key-text.ts";
-import { ageText } from "../../printers/age-text.ts";
+import { formatAge } from "../../printers/age-text.ts";
 import { SelectList } from "../select-list.ts";
 import type { Hint, Page, UiContext } from "../context.ts";
 import { normalizeWidth } from "../keys/value-lines.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
-import { errorSummary } from "../../session/error-summary.ts";
+import { summarizeError } from "../../session/error-summary.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
 
 const [AGE_WIDTH, REVISION_WIDTH, KEY_FRACTION] = [6, 9, 0.45];
@@ -63,7 +63,7 @@ export class LivePage implements Page {
   #errorMessage = "";
   #keyWidth = 0;
   readonly #rows = new SelectList<RecentChange>({
-    nameOf: ({ key }) => formatKey(key),
+    getName: ({ key }) => formatKey(key),
     pinFirst: true,
     cells: (change) => this.#cells(change),
   });
@@ -110,13 +110,13 @@ export class LivePage implements Page {
 
   #header(): Line {
     if (this.#errorMessage !== "") return textLine(this.#errorMessage, "bad");
-    const where = this.#prefix === "" ? "all keys" : formatKey(toBytes(this.#prefix));
+    const scope = this.#prefix === "" ? "all keys" : formatKey(toBytes(this.#prefix));
     const { count } = this.#changes;
     const state =
       count === 0
         ? "waiting for changes"
         : `${count.toLocaleString("en")} ${count === 1 ? "change" : "changes"}`;
-    return textLine(`${where}: ${state}`, "dim");
+    return textLine(`${scope}: ${state}`, "dim");
   }
 
   #cells({ key, value, revision, time }: RecentChange): Line["cells"] {
@@ -125,13 +125,13 @@ export class LivePage implements Page {
       { text: normalizeWidth(formatKey(key)), width: this.#keyWidth },
       { text, ...(value === undefined && { style: "bad" as const }) },
       { text: String(revision), width: REVISION_WIDTH, alignRight: true },
-      { text: ageText(time, performance.now()), width: AGE_WIDTH, alignRight: true },
+      { text: formatAge(time, performance.now()), width: AGE_WIDTH, alignRight: true },
     ];
   }
 
   async #watch(): Promise<void> {
     const changes = this.#changes;
-    const watcher = this.#context.session.client.watch(withPrefix(this.#prefix));
+    const watcher = this.#context.session.client.watch(prefixRange(this.#prefix));
     this.#watcher = watcher;
     try {
       for await (const { events } of watcher) {
@@ -141,7 +141,7 @@ export class LivePage implements Page {
       }
     } catch (error) {
       if (this.#watcher !== watcher) return;
-      this.#errorMessage = errorSummary(error);
+      this.#errorMessage = summarizeError(error);
       this.#watcher = undefined;
     }
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Event, KeyValue } from "@kvorum/proto";
-import { DELETED_VISIBLE_MS, displayText, LiveRows } from "./live-rows.ts";
+import { DELETED_VISIBLE_MS, formatForDisplay, LiveRows } from "./live-rows.ts";
 
 const pair = (key: string, value: string, modRevision: number): KeyValue =>
   KeyValue.create({ key: Buffer.from(key), value: Buffer.from(value), modRevision, version: 1 });
@@ -40,7 +40,7 @@ test("a key that is recreated counts as existing", () => {
 });
 
 test("unprintable text is quoted", () => {
-  assert.equal(displayText(Buffer.from("plain text ключ")), "plain text ключ");
-  assert.equal(displayText(Buffer.from("two\nlines")), String.raw`"two\nlines"`);
-  assert.equal(displayText(Uint8Array.of(0xff)), String.raw`"\xff"`);
+  assert.equal(formatForDisplay(Buffer.from("plain text ключ")), "plain text ключ");
+  assert.equal(formatForDisplay(Buffer.from("two\nlines")), String.raw`"two\nlines"`);
+  assert.equal(formatForDisplay(Uint8Array.of(0xff)), String.raw`"\xff"`);
 });

@@ -21,17 +21,17 @@ export interface LiveRow {
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/u;
 
 /** Returns text on one line: plain text unchanged, anything else quoted. */
-export function displayText(bytes: Uint8Array): string {
+export function formatForDisplay(bytes: Uint8Array): string {
   const text = fromBytes(bytes);
   return UNPRINTABLE.test(text) ? quote(bytes) : text;
 }
 
-function rowOf(pair: KeyValue, changedAt: number | undefined): LiveRow {
+function toLiveRow(kv: KeyValue, changedAt: number | undefined): LiveRow {
   return {
-    key: displayText(pair.key),
-    value: displayText(pair.value),
-    version: pair.version,
-    modRevision: pair.modRevision,
+    key: formatForDisplay(kv.key),
+    value: formatForDisplay(kv.value),
+    version: kv.version,
+    modRevision: kv.modRevision,
     changedAt,
     isDeleted: false,
   };
@@ -51,8 +51,8 @@ export class LiveRows {
     return [...this.#rows.values()].filter((row) => !row.isDeleted).length;
   }
 
-  load(pairs: readonly KeyValue[], revision: number): void {
-    for (const pair of pairs) this.#rows.set(fromBytes(pair.key), rowOf(pair, undefined));
+  load(kvs: readonly KeyValue[], revision: number): void {
+    for (const kv of kvs) this.#rows.set(fromBytes(kv.key), toLiveRow(kv, undefined));
     this.#revision = revision;
   }
 
@@ -61,7 +61,7 @@ export class LiveRows {
       if (kv === undefined) continue;
       const id = fromBytes(kv.key);
       const before = this.#rows.get(id);
-      const row = rowOf(kv, now);
+      const row = toLiveRow(kv, now);
       const deleted = { ...row, value: before?.value ?? "", isDeleted: true };
       this.#rows.set(id, type === 0 ? row : deleted);
       this.#revision = Math.max(this.#revision, kv.modRevision);

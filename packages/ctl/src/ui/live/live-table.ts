@@ -1,9 +1,9 @@
 /** The table of `watch --live`. It is drawn below the shell prompt and stays on screen after the command exits. */
 import type { WatchResponse } from "@kvorum/proto";
 import { escapeCell } from "../../host/escape.ts";
-import { ageText } from "../../printers/age-text.ts";
+import { formatAge } from "../../printers/age-text.ts";
 import { displayWidth } from "../../printers/display-width.ts";
-import { type CellStyle, escapeFrame, type Frame, frameOf, type Line, textLine } from "../frame.ts";
+import { type CellStyle, escapeFrame, type Frame, singlePaneFrame, type Line, textLine } from "../frame.ts";
 import { terminalSize } from "../terminal/terminal.ts";
 import type { LiveRow, LiveRows } from "./live-rows.ts";
 
@@ -28,7 +28,7 @@ export interface LiveTableOptions {
   readonly hasKeyboard: boolean;
 }
 
-function tableLine(texts: readonly string[], columns: number, style?: CellStyle): Line {
+function tableLine(values: readonly string[], columns: number, style?: CellStyle): Line {
   const keyWidth = Math.max(KEY_WIDTH_MIN, Math.floor((columns - NUMBERS_WIDTH) * KEY_FRACTION));
   const numbers = [VERSION_WIDTH, REVISION_WIDTH, AGE_WIDTH];
   const layout = [
@@ -36,13 +36,13 @@ function tableLine(texts: readonly string[], columns: number, style?: CellStyle)
     {},
     ...numbers.map((width) => ({ width, alignRight: true })),
   ];
-  return { cells: texts.map((text, i) => ({ ...layout[i], text, style })) };
+  return { cells: values.map((text, i) => ({ ...layout[i], text, style })) };
 }
 
 function rowLine(row: LiveRow, now: number, columns: number): Line {
   const { key, value, modRevision, changedAt, isDeleted } = row;
   const version = isDeleted ? "deleted" : String(row.version);
-  const age = changedAt === undefined ? "before" : ageText(changedAt, now);
+  const age = changedAt === undefined ? "before" : formatAge(changedAt, now);
   const isRecent = changedAt !== undefined && now - changedAt < HIGHLIGHT_MS;
   const style = isDeleted ? "bad" : isRecent ? "good" : undefined;
   return tableLine([key, value, version, String(modRevision), age], columns, style);
@@ -66,7 +66,7 @@ function tableFrame({ title, rows }: LiveTableOptions, now: number): Frame {
   ];
   const hidden = visible.length - capacity;
   if (hidden > 0) lines.push(textLine(`… and ${hidden} more with older changes`, "dim"));
-  return frameOf(lines, columns - 1);
+  return singlePaneFrame(lines, columns - 1);
 }
 
 /** Displays the table until the user quits or the stream ends. Rejects if the stream fails. */
@@ -88,7 +88,7 @@ export async function showLiveTable(options: LiveTableOptions): Promise<void> {
     nextFrameAt = now + IDLE_INTERVAL_MS;
     view.update(escapeFrame(tableFrame(options, now)));
   };
-  const follow = async (): Promise<void> => {
+  const consumeEvents = async (): Promise<void> => {
     for await (const { events } of options.responses) {
       options.rows.apply(events, performance.now());
       nextFrameAt = 0;
@@ -97,7 +97,7 @@ export async function showLiveTable(options: LiveTableOptions): Promise<void> {
   draw();
   const timer = setInterval(draw, FRAME_INTERVAL_MS);
   try {
-    await Promise.race([follow(), view.exited]);
+    await Promise.race([consumeEvents(), view.exited]);
   } finally {
     clearInterval(timer);
     view.unmount();

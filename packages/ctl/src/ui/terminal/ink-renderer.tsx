@@ -23,7 +23,7 @@ const KEY_NAMES: readonly (readonly [keyof InkKey, Key])[] = [
   ["delete", "backspace"],
 ];
 
-function keyOf(input: string, key: InkKey): Key {
+function decodeKey(input: string, key: InkKey): Key {
   if (key.escape) return "escape";
   const name = input === "\n" ? "return" : KEY_NAMES.find(([flag]) => key[flag])?.[1];
   if (key.ctrl) return `ctrl-${name ?? input}`;
@@ -32,7 +32,7 @@ function keyOf(input: string, key: InkKey): Key {
 }
 
 function Keyboard({ onKey }: { onKey: (key: Key) => void }): ReactNode {
-  useInput((input, key) => onKey(keyOf(input, key)));
+  useInput((input, key) => onKey(decodeKey(input, key)));
   return null;
 }
 

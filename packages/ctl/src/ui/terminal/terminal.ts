@@ -7,8 +7,8 @@ import { KeyStream } from "./key-stream.ts";
 
 const CSI = "\u001b[";
 /** Switches to the alternate screen, hides the cursor and disables line wrapping. */
-const ENTER = `${CSI}?1049h${CSI}?25l${CSI}?7l`;
-const LEAVE = `${CSI}?7h${CSI}?25h${CSI}?1049l`;
+const ENTER_FULL_SCREEN = `${CSI}?1049h${CSI}?25l${CSI}?7l`;
+const LEAVE_FULL_SCREEN = `${CSI}?7h${CSI}?25h${CSI}?1049l`;
 /** Puts the shell prompt on a new line. */
 const LEAVE_DUMB = "\r\n";
 /** If the process is still running this long after SIGTSTP, the signal was ignored. */
@@ -74,7 +74,7 @@ export class Terminal {
     view.exited.catch(onError);
     this.#active = { keys, writer, view };
     process.stdin.setRawMode(true).setEncoding("utf8").on("data", keys.feed).resume();
-    if (!isDumb) process.stdout.write(ENTER);
+    if (!isDumb) process.stdout.write(ENTER_FULL_SCREEN);
     process.stdout.on("resize", this.#invalidate);
     this.#invalidate();
   }
@@ -106,7 +106,7 @@ export class Terminal {
     process.stdin.off("data", this.#active.keys.feed).setRawMode(false).pause();
     this.#active = undefined;
     process.stdout.off("resize", this.#invalidate);
-    process.stdout.write(this.#options.isDumb ? LEAVE_DUMB : LEAVE);
+    process.stdout.write(this.#options.isDumb ? LEAVE_DUMB : LEAVE_FULL_SCREEN);
   }
 
   readonly #invalidate = (): void => {
@@ -116,12 +116,12 @@ export class Terminal {
   };
 
   readonly #onKey = (key: Key): void => {
-    if (key === "ctrl-z") this.#stop();
+    if (key === "ctrl-z") this.#suspend();
     else this.#options.onKey(key);
   };
 
   /** Stops the process until the shell's `fg`. Without job control, the terminal reopens immediately. */
-  #stop(): void {
+  #suspend(): void {
     this.close();
     const resume = (): void => {
       clearTimeout(timer);

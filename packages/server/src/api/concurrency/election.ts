@@ -11,28 +11,28 @@ import {
   ResignResponse,
   updateInQueue,
 } from "@kvorum/proto";
-import type { KvPort, MemberPort } from "../../member/ports.ts";
+import type { KvInterface, MemberInterface } from "../../member/ports.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
-import { Headers } from "../header.ts";
-import { type ResponseStream, serverStreamFor, unaryFor } from "../caller-scope.ts";
-import { untilWritable } from "../until-writable.ts";
+import { ResponseHeaders } from "../header.ts";
+import { type ResponseStream, scopedServerStream, scopedUnary } from "../caller-scope.ts";
+import { waitForWritable } from "../until-writable.ts";
 import { findLeader, type ObservedLeader, observeLeader } from "./leaders.ts";
-import { type Held, WaitQueue } from "./wait-queue.ts";
+import { type HeldKey, WaitQueue } from "./wait-queue.ts";
 import { throwWithoutCode, withoutErrorCodes } from "./without-error-codes.ts";
 
 /** The Election service. `campaign` returns a key; the caller is the leader for as long as that key exists. */
-export function electionMethods(member: MemberPort): MethodRegistration[] {
-  const headers = new Headers(member);
+export function electionMethods(member: MemberInterface): MethodRegistration[] {
+  const headers = new ResponseHeaders(member);
   const { complete } = headers;
   return [
-    openEnded(unaryFor(member, Election.campaign, withoutErrorCodes(campaign), complete)),
-    unaryFor(
+    openEnded(scopedUnary(member, Election.campaign, withoutErrorCodes(campaign), complete)),
+    scopedUnary(
       member,
       Election.proclaim,
       withoutErrorCodes((scoped, { leader, value }) => proclaim(scoped, leader, value)),
       complete,
     ),
-    unaryFor(
+    scopedUnary(
       member,
       Election.leader,
       withoutErrorCodes(async (scoped, { name }) => {
@@ -41,10 +41,10 @@ export function electionMethods(member: MemberPort): MethodRegistration[] {
         return toLeaderResponse(headers, found);
       }),
     ),
-    serverStreamFor(member, Election.observe, (scoped, { name }, stream) =>
+    scopedServerStream(member, Election.observe, (scoped, { name }, stream) =>
       observe(observeLeader(scoped, Buffer.from(name), stream.call.signal), headers, stream),
     ),
-    unaryFor(
+    scopedUnary(
       member,
       Election.resign,
       withoutErrorCodes((scoped, { leader }) => resign(scoped, leader)),
@@ -54,7 +54,7 @@ export function electionMethods(member: MemberPort): MethodRegistration[] {
 }
 
 function campaign(
-  member: MemberPort,
+  member: MemberInterface,
   request: CampaignRequest,
   { signal }: Call,
 ): Promise<CampaignResponse> {
@@ -64,18 +64,18 @@ function campaign(
 }
 
 /** As in etcd, the header comes from the transaction that entered the election. */
-function toCampaignResponse({ name, key, lease, entry }: Held): CampaignResponse {
+function toCampaignResponse({ name, key, lease, entry }: HeldKey): CampaignResponse {
   const leader = { name, key, rev: entry.createRevision, lease };
   return CampaignResponse.create({ header: entry.header, leader });
 }
 
-function toLeaderResponse(headers: Headers, { revision, kv }: ObservedLeader): LeaderResponse {
+function toLeaderResponse(headers: ResponseHeaders, { revision, kv }: ObservedLeader): LeaderResponse {
   return LeaderResponse.create({ header: headers.create(revision), kv });
 }
 
 /** If the request specifies no lease, the key keeps its current lease. */
 async function proclaim(
-  member: KvPort,
+  member: KvInterface,
   leader: LeaderKey | undefined,
   value: Uint8Array,
 ): Promise<ProclaimResponse> {
@@ -87,7 +87,7 @@ async function proclaim(
 }
 
 /** Resigning succeeds even if the caller is not the leader. */
-async function resign(member: KvPort, leader: LeaderKey | undefined): Promise<ResignResponse> {
+async function resign(member: KvInterface, leader: LeaderKey | undefined): Promise<ResignResponse> {
   const { key, rev } = requireLeaderKey(leader);
   const { header } = await member.txn(leaveQueue(key, rev));
   return ResignResponse.create({ header });
@@ -101,12 +101,12 @@ function requireLeaderKey(leader: LeaderKey | undefined): LeaderKey {
 /** Runs until the call is canceled or a read fails. */
 async function observe(
   leaders: AsyncIterable<ObservedLeader>,
-  headers: Headers,
+  headers: ResponseHeaders,
   { call, sink }: ResponseStream<LeaderResponse>,
 ): Promise<void> {
   try {
     for await (const leader of leaders) {
-      if (!sink.write(toLeaderResponse(headers, leader))) await untilWritable(call, sink);
+      if (!sink.write(toLeaderResponse(headers, leader))) await waitForWritable(call, sink);
     }
   } catch (error) {
     throwWithoutCode(error);

@@ -5,7 +5,7 @@ import { findLeader, type ObservedLeader, observeLeader } from "./leaders.ts";
 
 const name = Buffer.from("e");
 
-const observed = ({ kv }: ObservedLeader): string =>
+const formatLeader = ({ kv }: ObservedLeader): string =>
   `${Buffer.from(kv.key).toString()}=${Buffer.from(kv.value).toString()}`;
 
 async function take(
@@ -16,7 +16,7 @@ async function take(
   while (taken.length < count) {
     const { done, value } = await leaders.next();
     assert.ok(done !== true, `ended after ${taken.join()}`);
-    taken.push(observed(value));
+    taken.push(formatLeader(value));
   }
   return taken;
 }
@@ -28,7 +28,7 @@ test("every leader and value is observed in order, even by a slow reader", async
   const first = leaders.next();
   await watch.settle();
   watch.t.put("e/1", "a");
-  assert.equal(observed((await first).value!), "e/1=a");
+  assert.equal(formatLeader((await first).value!), "e/1=a");
   watch.t.put("e/2", "b");
   watch.t.put("e/1", "c");
   watch.t.put("e/3", "d");
@@ -72,5 +72,5 @@ test("an election without candidates has no leader", async () => {
   const { member, watch } = await openLocalMember();
   assert.equal(await findLeader(member, name), undefined);
   watch.t.put("e/1", "a");
-  assert.equal(observed((await findLeader(member, name))!), "e/1=a");
+  assert.equal(formatLeader((await findLeader(member, name))!), "e/1=a");
 });

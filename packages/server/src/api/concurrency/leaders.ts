@@ -8,7 +8,7 @@ import {
   RequestOp,
   TxnRequest,
 } from "@kvorum/proto";
-import type { KvPort, MemberPort } from "../../member/ports.ts";
+import type { KvInterface, MemberInterface } from "../../member/ports.ts";
 import { watchKeys } from "./watch-keys.ts";
 
 /** The revision argument that selects the latest revision. */
@@ -22,14 +22,14 @@ export interface ObservedLeader {
 
 /** The head of the queue as of `readRevision`. `revision` is the store revision at the time of the read. */
 interface QueueHead {
-  readonly at: number;
+  readonly readRevision: number;
   readonly revision: number;
   readonly leader: KeyValue | undefined;
 }
 
 /** Returns the election's leader, or undefined if there are no candidates. Propagates read errors. */
 export async function findLeader(
-  member: KvPort,
+  member: KvInterface,
   name: Uint8Array,
 ): Promise<ObservedLeader | undefined> {
   const { revision, leader } = await readHead(member, queuePrefix(name), LATEST);
@@ -42,44 +42,44 @@ export async function findLeader(
  * Propagates read errors.
  */
 export async function* observeLeader(
-  member: MemberPort,
+  member: MemberInterface,
   name: Uint8Array,
   signal: AbortSignal,
 ): AsyncGenerator<ObservedLeader, void, void> {
   const prefix = queuePrefix(name);
-  let at = LATEST;
+  let readRevision = LATEST;
   while (!signal.aborted) {
-    const head = await readHead(member, prefix, at);
+    const head = await readHead(member, prefix, readRevision);
     if (head.leader !== undefined) yield { revision: head.revision, kv: head.leader };
-    at = yield* followLeader(member, prefix, head, signal);
+    readRevision = yield* followLeader(member, prefix, head, signal);
   }
 }
 
 /** Historical revisions use a serializable read. Falls back to the latest revision if `readRevision` is compacted. */
-async function readHead(member: KvPort, prefix: Uint8Array, at: number): Promise<QueueHead> {
-  const requestRange = { ...queueHead(prefix), revision: at, serializable: at !== LATEST };
+async function readHead(member: KvInterface, prefix: Uint8Array, readRevision: number): Promise<QueueHead> {
+  const requestRange = { ...queueHead(prefix), revision: readRevision, serializable: readRevision !== LATEST };
   const success = [RequestOp.create({ requestRange })];
   try {
     const { header, responses } = await member.txn(TxnRequest.create({ success }));
     const revision = header?.revision ?? 0;
-    return { at: at || revision, revision, leader: responses[0]?.responseRange?.kvs[0] };
+    return { readRevision: readRevision || revision, revision, leader: responses[0]?.responseRange?.kvs[0] };
   } catch (error) {
     const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
-    if (at === LATEST || !isCompacted) throw error;
+    if (readRevision === LATEST || !isCompacted) throw error;
     return readHead(member, prefix, LATEST);
   }
 }
 
 /** Yields updates to the leader's value. Returns the revision at which the leader may have changed. */
 async function* followLeader(
-  member: MemberPort,
+  member: MemberInterface,
   prefix: Uint8Array,
-  { at, leader }: QueueHead,
+  { readRevision, leader }: QueueHead,
   signal: AbortSignal,
 ): AsyncGenerator<ObservedLeader, number, void> {
   const { key, rangeEnd } = queueHead(prefix);
   const range = leader === undefined ? { key, rangeEnd } : { key: leader.key };
-  const watcher = { ...range, startRevision: at + 1 };
+  const watcher = { ...range, startRevision: readRevision + 1 };
   for await (const { header, events } of watchKeys(member, [watcher], signal)) {
     for (const { type, kv } of events) {
       if (kv === undefined) continue;

@@ -7,24 +7,24 @@ import {
   type UnlockRequest,
   UnlockResponse,
 } from "@kvorum/proto";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
-import { Headers } from "../header.ts";
-import { unaryFor } from "../caller-scope.ts";
+import { ResponseHeaders } from "../header.ts";
+import { scopedUnary } from "../caller-scope.ts";
 import { WaitQueue } from "./wait-queue.ts";
 import { withoutErrorCodes } from "./without-error-codes.ts";
 
 /** The Lock service. `lock` returns a key; the caller holds the lock for as long as that key exists. */
-export function lockMethods(member: MemberPort): MethodRegistration[] {
-  const { complete } = new Headers(member);
+export function lockMethods(member: MemberInterface): MethodRegistration[] {
+  const { complete } = new ResponseHeaders(member);
   return [
-    openEnded(unaryFor(member, Lock.lock, withoutErrorCodes(lock), complete)),
-    unaryFor(member, Lock.unlock, withoutErrorCodes(unlock), complete),
+    openEnded(scopedUnary(member, Lock.lock, withoutErrorCodes(lock), complete)),
+    scopedUnary(member, Lock.unlock, withoutErrorCodes(unlock), complete),
   ];
 }
 
 async function lock(
-  member: MemberPort,
+  member: MemberInterface,
   { name, lease }: LockRequest,
   { signal }: Call,
 ): Promise<LockResponse> {
@@ -33,7 +33,7 @@ async function lock(
   return LockResponse.create({ header, key });
 }
 
-async function unlock(member: MemberPort, { key }: UnlockRequest): Promise<UnlockResponse> {
+async function unlock(member: MemberInterface, { key }: UnlockRequest): Promise<UnlockResponse> {
   const { header } = await member.deleteRange(DeleteRangeRequest.create({ key }));
   return UnlockResponse.create({ header });
 }

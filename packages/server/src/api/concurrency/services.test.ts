@@ -21,7 +21,7 @@ async function serve(
 }
 
 /** Resolves once a blocked call has created its key and is watching its predecessor. */
-async function untilBlocked(local: LocalMember): Promise<void> {
+async function waitUntilBlocked(local: LocalMember): Promise<void> {
   while (local.watch.watchable.counts.watchers < 2) {
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -46,7 +46,7 @@ test("a stopping server cancels waiting calls immediately and deletes their keys
     async (api, local) => {
       await api.call(Lock.lock, { name, lease: 1n });
       const waiting = api.failure(Lock.lock, { name, lease: 2n });
-      await untilBlocked(local);
+      await waitUntilBlocked(local);
       // The grace period exceeds the test timeout, so this passes only if the waiting call is canceled.
       const stopped = api.server.stop(600_000);
       assert.deepEqual(await waiting, { code: 14, text: "etcdserver: server stopped" });
@@ -63,7 +63,7 @@ test("a call that requires a leader stops waiting when the leader is lost", () =
     async (api, local) => {
       await api.call(Election.campaign, { name, lease: 1n });
       const waiting = api.failure(Election.campaign, { name, lease: 2n }, { hasleader: "true" });
-      await untilBlocked(local);
+      await waitUntilBlocked(local);
       local.member.loseLeader();
       assert.deepEqual(await waiting, { code: 14, text: "etcdserver: no leader" });
     },
@@ -76,7 +76,7 @@ test("a candidate whose key was deleted while waiting does not become leader", (
     async (api, local) => {
       await api.call(Election.campaign, { name, lease: 1n });
       const waiting = api.failure(Election.campaign, { name, lease: 2n });
-      await untilBlocked(local);
+      await waitUntilBlocked(local);
       local.revokeLease(2n);
       assert.deepEqual(await waiting, { code: 2, text: "election: not leader" });
     },

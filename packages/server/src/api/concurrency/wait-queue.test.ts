@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdErrors } from "@kvorum/proto";
 import { type LocalMember, openLocalMember, ASSIGNED_LEASE } from "../testing/local-member.ts";
-import { type Held, WaitQueue } from "./wait-queue.ts";
+import { type HeldKey, WaitQueue } from "./wait-queue.ts";
 
 const name = Buffer.from("q");
 
 /** A call that the test can abort. */
 class Contender {
   readonly abort: () => void;
-  readonly held: Promise<Held>;
+  readonly held: Promise<HeldKey>;
   #isSettled = false;
 
   constructor(local: LocalMember, lease: bigint, value?: string) {
@@ -101,12 +101,12 @@ test("a repeated call with a different value updates the value and keeps its pos
 test("a call that shares its key with an aborted call keeps waiting", async () => {
   const local = await openLocalMember(1n, 2n);
   await new Contender(local, 1n).held;
-  const given = new Contender(local, 2n);
+  const aborted = new Contender(local, 2n);
   await local.watch.settle();
   const repeated = new Contender(local, 2n);
   await local.watch.settle();
-  given.abort();
-  await assert.rejects(given.held);
+  aborted.abort();
+  await assert.rejects(aborted.held);
   await local.watch.settle();
   assert.deepEqual(local.keys(), ["q/1", "q/2"]);
   local.watch.t.delete("q/1");

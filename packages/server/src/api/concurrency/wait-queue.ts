@@ -26,7 +26,7 @@ import {
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { watchKeys } from "./watch-keys.ts";
 
 /** TTL of the lease granted for a call that has none. Only the client can keep it alive. */
@@ -41,7 +41,7 @@ export interface AcquireRequest {
 }
 
 /** A key at the head of its queue. */
-export interface Held {
+export interface HeldKey {
   readonly name: Uint8Array;
   readonly key: Uint8Array;
   readonly lease: bigint;
@@ -57,11 +57,11 @@ interface Waiter {
 }
 
 export class WaitQueue {
-  readonly #member: MemberPort;
+  readonly #member: MemberInterface;
   readonly #lostError: EtcdStatus;
 
   /** `lostError` is thrown if a call's key is deleted before it reaches the head, for example on lease expiry. */
-  constructor(member: MemberPort, lostError: EtcdStatus) {
+  constructor(member: MemberInterface, lostError: EtcdStatus) {
     this.#member = member;
     this.#lostError = lostError;
   }
@@ -71,13 +71,13 @@ export class WaitQueue {
    * with an `EtcdError`, including on abort. The key is then removed from the queue, unless it was already at
    * the head before the call or the deletion fails.
    */
-  acquire({ name, lease, value }: AcquireRequest, signal: AbortSignal): Promise<Held> {
+  acquire({ name, lease, value }: AcquireRequest, signal: AbortSignal): Promise<HeldKey> {
     // Copy the bytes, because they would pin the whole request buffer during a potentially long wait.
-    const own = { name: Buffer.from(name), lease, value: value && Buffer.from(value) };
-    return lease === 0n ? this.#acquireWithNewLease(own, signal) : this.#acquire(own, signal);
+    const current = { name: Buffer.from(name), lease, value: value && Buffer.from(value) };
+    return lease === 0n ? this.#acquireWithNewLease(current, signal) : this.#acquire(current, signal);
   }
 
-  async #acquireWithNewLease(params: AcquireRequest, signal: AbortSignal): Promise<Held> {
+  async #acquireWithNewLease(params: AcquireRequest, signal: AbortSignal): Promise<HeldKey> {
     const request = LeaseGrantRequest.create({ TTL: LEASE_TTL_SECONDS });
     const { ID: lease } = await this.#member.leaseGrant(request);
     try {
@@ -88,7 +88,7 @@ export class WaitQueue {
     }
   }
 
-  async #acquire(params: AcquireRequest, signal: AbortSignal): Promise<Held> {
+  async #acquire(params: AcquireRequest, signal: AbortSignal): Promise<HeldKey> {
     const { name, lease, value } = params;
     const prefix = queuePrefix(name);
     const key = queueKey(prefix, lease);
@@ -103,19 +103,19 @@ export class WaitQueue {
       await ignoreFailure(this.#member.txn(leaveQueue(key, entry.createRevision)));
       // This call shared its key with an earlier call, whose cleanup has deleted it. That happens when a client retries
       // right after canceling, so enqueue this call again.
-      const wasSharedKey = entry.before !== undefined && this.#isLost(error);
+      const wasSharedKey = entry.existing !== undefined && this.#isLostError(error);
       if (wasSharedKey && !signal.aborted) return this.#acquire(params, signal);
       throw error;
     }
   }
 
-  #isLost(error: unknown): boolean {
+  #isLostError(error: unknown): boolean {
     return error instanceof EtcdError && error.is(this.#lostError);
   }
 
   /** Updates the value of a preexisting key if it differs. */
   async #updateValue({ key, lease }: Waiter, entry: QueueEntry, value: Uint8Array): Promise<void> {
-    if (entry.before === undefined || Buffer.compare(entry.before.value, value) === 0) return;
+    if (entry.existing === undefined || Buffer.compare(entry.existing.value, value) === 0) return;
     const request = updateInQueue(key, entry.createRevision, { value, lease });
     const { succeeded } = await this.#member.txn(request);
     if (!succeeded) throw EtcdError.from(this.#lostError);
@@ -127,8 +127,8 @@ export class WaitQueue {
     signal: AbortSignal,
   ): Promise<ResponseHeader | undefined> {
     // The key was already at the head before this call, so it stays even if the call is aborted.
-    if (entry.isHead && entry.before !== undefined) return entry.header;
-    const header = entry.isHead ? entry.header : await this.#untilHead(waiter, entry, signal);
+    if (entry.isHead && entry.existing !== undefined) return entry.header;
+    const header = entry.isHead ? entry.header : await this.#watchForHead(waiter, entry, signal);
     if (signal.aborted) throw EtcdError.from(EtcdErrors.contextCanceled);
     return header;
   }
@@ -137,7 +137,7 @@ export class WaitQueue {
    * Reads are linearizable. Otherwise a partitioned member could see its key at the head of the queue long
    * after the rest of the cluster had deleted it.
    */
-  async #untilHead(
+  async #watchForHead(
     { prefix, key }: Waiter,
     { createRevision }: QueueEntry,
     signal: AbortSignal,
@@ -146,16 +146,16 @@ export class WaitQueue {
     const success = ranges.map((requestRange) => RequestOp.create({ requestRange }));
     while (!signal.aborted) {
       const { header, responses } = await this.#member.txn(TxnRequest.create({ success }));
-      const [own, before] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
-      if (own?.createRevision !== createRevision) throw EtcdError.from(this.#lostError);
+      const [current, before] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
+      if (current?.createRevision !== createRevision) throw EtcdError.from(this.#lostError);
       if (before === undefined) return header;
-      await this.#untilOneIsDeleted([key, before.key], (header?.revision ?? 0) + 1, signal);
+      await this.#waitForDeletion([key, before.key], (header?.revision ?? 0) + 1, signal);
     }
     return undefined;
   }
 
   /** Resolves when one of the keys is deleted, `startRevision` is compacted, or the call is aborted. */
-  async #untilOneIsDeleted(
+  async #waitForDeletion(
     keys: readonly Uint8Array[],
     startRevision: number,
     signal: AbortSignal,

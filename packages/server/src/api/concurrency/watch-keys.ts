@@ -1,6 +1,6 @@
 import { WatchCreateRequest, type WatchResponse } from "@kvorum/proto";
 import { createDeferred } from "../../lib/deferred.ts";
-import type { WatchPort } from "../../member/ports.ts";
+import type { WatchInterface } from "../../member/ports.ts";
 
 /**
  * Yields events for the given watchers, one response at a time. The member sends the next response only after
@@ -8,7 +8,7 @@ import type { WatchPort } from "../../member/ports.ts";
  * been compacted.
  */
 export async function* watchKeys(
-  member: WatchPort,
+  member: WatchInterface,
   watchers: readonly Partial<WatchCreateRequest>[],
   signal: AbortSignal,
 ): AsyncGenerator<WatchResponse, void, void> {

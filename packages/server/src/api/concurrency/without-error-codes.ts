@@ -1,5 +1,5 @@
 import { EtcdError } from "@kvorum/proto";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import type { Call } from "../../rpc/service.ts";
 import { RpcError, StatusCode } from "../../rpc/status.ts";
 import type { ClientHandler } from "../caller-scope.ts";
@@ -9,7 +9,7 @@ import type { ClientHandler } from "../caller-scope.ts";
  * other services, so they preserve error messages but lose the status codes.
  */
 export function withoutErrorCodes<Request, Response>(
-  handler: (scoped: MemberPort, request: Request, call: Call) => Promise<Response>,
+  handler: (scoped: MemberInterface, request: Request, call: Call) => Promise<Response>,
 ): ClientHandler<Request, Response> {
   return (scoped, request, call) =>
     handler(scoped, request, call).catch((error: unknown) => throwWithoutCode(error));

@@ -11,7 +11,7 @@ import type { MemberDetails, MethodDefinition } from "@kvorum/proto";
 import type { Clock, Log } from "../../env/env.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import type { InvariantError } from "../../lib/assert.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { RpcServer } from "../../rpc/server.ts";
 import { createApi } from "../api.ts";
 import type { JoinConfig } from "../invitations.ts";
@@ -24,15 +24,15 @@ export interface LogLine {
 }
 
 function recordLog(lines: LogLine[]): Log {
-  const at = (level: string) => (msg: string, fields?: LogLine["fields"]) => {
+  const recordAt = (level: string) => (msg: string, fields?: LogLine["fields"]) => {
     lines.push({ level, msg, fields });
   };
   const log: Log = {
-    debug: at("debug"),
-    info: at("info"),
-    warn: at("warn"),
-    error: at("error"),
-    fatal: at("fatal"),
+    debug: recordAt("debug"),
+    info: recordAt("info"),
+    warn: recordAt("warn"),
+    error: recordAt("error"),
+    fatal: recordAt("fatal"),
     enabled: (level) => level !== "debug",
   };
   return log;
@@ -52,7 +52,7 @@ export const EMPTY_JOIN_CONFIG: JoinConfig = {
   files: () => Promise.resolve([]),
 };
 
-export const ABOUT: MemberDetails = {
+export const MEMBER_DETAILS: MemberDetails = {
   version: "1.2.3",
   clusterVersion: "1.2.0",
   certificates: [{ side: "client", use: "server", daysLeft: 5 }],
@@ -68,7 +68,7 @@ export interface ServeOptions {
 }
 
 /** Serves the member's API on a free loopback port until the test ends. */
-export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
+export async function serveApi(member: MemberInterface, options: ServeOptions = {}) {
   const lines: LogLine[] = [];
   const violations: InvariantError[] = [];
   const api = createApi({
@@ -76,7 +76,7 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
     clock: options.clock ?? nodeClock,
     log: recordLog(lines),
     slowRequestMs: options.slowRequestMs ?? 60_000,
-    about: () => ABOUT,
+    getDetails: () => MEMBER_DETAILS,
     joinConfig: EMPTY_JOIN_CONFIG,
     onInvariantViolation: (error) => violations.push(error),
   });
@@ -93,7 +93,7 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
   const { port } = await server.listen(address);
   const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
 
-  function headers(metadata: Record<string, string>): Metadata {
+  function toMetadata(metadata: Record<string, string>): Metadata {
     const result = new Metadata();
     for (const [key, value] of Object.entries(metadata)) result.set(key, value);
     return result;
@@ -111,7 +111,7 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
         (message: Request) => method.requestType.encode(message),
         (bytes) => method.responseType.decode(bytes),
         method.requestType.create(request),
-        headers(metadata),
+        toMetadata(metadata),
         (error, response) => {
           if (error !== null) reject(error);
           else if (response !== undefined) resolve(response);
@@ -143,7 +143,7 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
       method.path,
       (message: Request) => method.requestType.encode(message),
       (bytes) => method.responseType.decode(bytes),
-      headers(metadata),
+      toMetadata(metadata),
     );
     return new BidiStream(method, duplex);
   }
@@ -159,17 +159,17 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
       (bytes) => method.responseType.decode(bytes),
       method.requestType.create(request),
     );
-    const all: Response[] = [];
-    responses.on("data", (response: Response) => all.push(response));
+    const collected: Response[] = [];
+    responses.on("data", (response: Response) => collected.push(response));
     await once(responses, "end");
-    return all;
+    return collected;
   }
 
   const close = closeAfterTest(async () => {
     client.close();
     await server.stop(0);
   });
-  return { call, failure, stream, collect, close, port, server, lines, broken: violations };
+  return { call, failure, stream, collect, close, port, server, lines, violations };
 }
 
 /** A bidirectional stream, read one response at a time. */

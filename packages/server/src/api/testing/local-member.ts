@@ -8,7 +8,7 @@ import {
 import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
 import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
 import { TestWatch } from "../../mvcc/testing/test-watch.ts";
-import { scriptMember, type ScriptedMember } from "./scripted-member.ts";
+import { createScriptedMember, type ScriptedMember } from "./scripted-member.ts";
 
 /** The ID that the member assigns to a granted lease. */
 export const ASSIGNED_LEASE = 0xabcn;
@@ -24,32 +24,32 @@ export interface LocalMember {
   revokeLease(id: bigint): void;
 }
 
-const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
+const decode = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
 export async function openLocalMember(...leases: readonly bigint[]): Promise<LocalMember> {
   const watch = await TestWatch.open();
   const { store } = watch.t;
-  const table = new Set(leases);
+  const leaseIds = new Set(leases);
   const revokeLease = (id: bigint): void => {
     for (const [key, lease] of [...watch.t.leases.keys]) if (lease === id) watch.t.delete(key);
-    table.delete(id);
+    leaseIds.delete(id);
   };
-  const member = scriptMember({
-    range: async ({ key, rangeEnd }) => watch.t.range(text(key), text(rangeEnd)),
-    put: async (request) => applyPut(store, request, table),
-    txn: async (request) => applyTxn(store, request, { leases: table }),
+  const member = createScriptedMember({
+    range: async ({ key, rangeEnd }) => watch.t.range(decode(key), decode(rangeEnd)),
+    put: async (request) => applyPut(store, request, leaseIds),
+    txn: async (request) => applyTxn(store, request, { leases: leaseIds }),
     deleteRange: async (request) => applyDeleteRange(store, DeleteRangeRequest.create(request)),
     openWatchStream: (sink) => watch.watchable.openStream(sink),
     leaseGrant: async ({ TTL }) => {
-      table.add(ASSIGNED_LEASE);
+      leaseIds.add(ASSIGNED_LEASE);
       return LeaseGrantResponse.create({ ID: ASSIGNED_LEASE, TTL });
     },
     leaseRevoke: async ({ ID }) => {
-      if (!table.has(ID)) throw EtcdError.from(EtcdErrors.leaseNotFound);
+      if (!leaseIds.has(ID)) throw EtcdError.from(EtcdErrors.leaseNotFound);
       revokeLease(ID);
       return LeaseRevokeResponse.create();
     },
   });
-  const keys = (): string[] => watch.t.range("\0", "\0").kvs.map(({ key }) => text(key));
-  return { member, watch, leases: table, keys, revokeLease };
+  const keys = (): string[] => watch.t.range("\0", "\0").kvs.map(({ key }) => decode(key));
+  return { member, watch, leases: leaseIds, keys, revokeLease };
 }

@@ -1,6 +1,6 @@
 /** A stub member. Methods that the test does not override throw "not scripted". */
 import { EtcdError, type WatchCreateRequest, WatchResponse } from "@kvorum/proto";
-import type { MemberPort, WatchSink, WatchStreamPort } from "../../member/ports.ts";
+import type { MemberInterface, WatchSink, WatchStreamInterface } from "../../member/ports.ts";
 
 export const CLUSTER_ID = 0xcdf818194e3a8c32n;
 export const MEMBER_ID = 0x8e9e05c52164694dn;
@@ -9,7 +9,7 @@ function notScripted(): never {
   throw new EtcdError(2, "not scripted");
 }
 
-export interface ScriptedMember extends MemberPort {
+export interface ScriptedMember extends MemberInterface {
   leaderId: bigint;
   isLearner: boolean;
   currentRevision: number;
@@ -18,7 +18,7 @@ export interface ScriptedMember extends MemberPort {
 }
 
 /** Records the requests to a watch stream. */
-export class ScriptedWatchStream implements WatchStreamPort {
+export class ScriptedWatchStream implements WatchStreamInterface {
   readonly sink: WatchSink;
   readonly created: WatchCreateRequest[] = [];
   readonly canceled: number[] = [];
@@ -62,11 +62,11 @@ export class ScriptedWatchStream implements WatchStreamPort {
 }
 
 /** Returns a `releases` stub for a cluster where another member, m3, runs the given release. */
-export function releasesWith(release: string, isConnected = true): MemberPort["releases"] {
+export function stubPeerRelease(release: string, isConnected = true): MemberInterface["releases"] {
   return () => Promise.resolve([{ id: 0xabn, name: "m3", release, isConnected }]);
 }
 
-export function scriptMember(script: Partial<ScriptedMember> = {}): ScriptedMember {
+export function createScriptedMember(script: Partial<ScriptedMember> = {}): ScriptedMember {
   const leaderLostListeners = new Set<() => void>();
   const watchStreams: ScriptedWatchStream[] = [];
   const member: ScriptedMember = {
@@ -90,15 +90,15 @@ export function scriptMember(script: Partial<ScriptedMember> = {}): ScriptedMemb
       return stream;
     },
     isAuthEnabled: false,
-    as: () => member,
-    from: () => member,
+    withCredentials: () => member,
+    withClient: () => member,
     history: {
       changes: notScripted,
       rangeAt: notScripted,
       revisionAt: notScripted,
       purge: notScripted,
       erase: notScripted,
-      isExpiry: () => false,
+      isLeaseExpiry: () => false,
     },
     invitations: { create: notScripted, join: notScripted },
     settings: { change: notScripted, list: notScripted },

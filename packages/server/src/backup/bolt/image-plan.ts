@@ -24,7 +24,7 @@ export async function planImage(
   pageSize: number = DEFAULT_PAGE_SIZE,
 ): Promise<ImagePlan> {
   const pages = new PageAllocator();
-  const names = new TreeLayout({ pageSize, pages, inline: false });
+  const rootBucket = new TreeLayout({ pageSize, pages, inline: false });
   for (const bucket of buckets) {
     const tree = new TreeLayout({ pageSize, pages, inline: true });
     for await (const batch of bucket.lengths()) {
@@ -32,9 +32,9 @@ export async function planImage(
     }
     const root = tree.finish();
     const inlineBytes = root.kind === "inline" ? root.contentBytes : 0;
-    names.add(Buffer.byteLength(bucket.name), BUCKET_HEADER_BYTES + inlineBytes);
+    rootBucket.add(Buffer.byteLength(bucket.name), BUCKET_HEADER_BYTES + inlineBytes);
   }
-  const root = names.finish();
+  const root = rootBucket.finish();
   return {
     pageSize,
     root: root.kind === "page" ? root.id : 0,

@@ -5,7 +5,7 @@
 import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import type { EntrySlice } from "../../lib/entry-slice.ts";
-import { imageBytesOf } from "../digest.ts";
+import { sizeWithoutDigest } from "../digest.ts";
 import type { RandomAccessSource } from "../random-access-source.ts";
 import { decodeMeta, META_BYTES, type Meta } from "./meta.ts";
 import { decodeLeaf, type LeafElement } from "./page-decoder.ts";
@@ -37,7 +37,7 @@ export class ImageReader {
   static async open(source: RandomAccessSource): Promise<ImageReader> {
     const meta = await readMeta(source);
     const needed = meta.highWater * meta.pageSize;
-    const available = imageBytesOf(source.size);
+    const available = sizeWithoutDigest(source.size);
     if (needed > available) {
       const pages = `${meta.highWater} pages of ${meta.pageSize} bytes`;
       const reason = `truncated: ${pages} need ${needed} bytes, but the file has ${available}`;
@@ -65,11 +65,11 @@ export class ImageReader {
     const root = { page: this.meta.root, offset: 0 };
     for await (const elements of readTree(this.#pages, root, visitor)) {
       // Copy the elements, because reading a bucket reuses their memory.
-      yield* elements.map((element) => this.#copyOf(element));
+      yield* elements.map((element) => this.#toBucketReference(element));
     }
   }
 
-  #copyOf(element: LeafElement): BucketReference {
+  #toBucketReference(element: LeafElement): BucketReference {
     const { isBucket, offset, offsetOfValue } = element;
     const key = Buffer.from(element.key);
     if (!isBucket) {

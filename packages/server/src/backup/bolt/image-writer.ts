@@ -31,7 +31,7 @@ export async function* writeImage(
   slabs.allocate(pageSize).set(encodeMetaPage({ ...meta, txid: IMAGE_TXID - 1 }));
 
   const pages = new PageAllocator();
-  const names = new TreeWriter({ pageSize, pages, inline: false, buckets: true, slabs });
+  const rootBucket = new TreeWriter({ pageSize, pages, inline: false, buckets: true, slabs });
   for (const bucket of buckets) {
     const tree = new TreeWriter({ pageSize, pages, inline: true, buckets: false, slabs });
     for await (const batch of bucket.entries()) {
@@ -44,12 +44,12 @@ export async function* writeImage(
       );
       yield* slabs.takeFull();
     }
-    names.add(EntrySlice.of(Buffer.from(bucket.name), tree.finish()));
+    rootBucket.add(EntrySlice.of(Buffer.from(bucket.name), tree.finish()));
   }
-  names.finish();
+  rootBucket.finish();
   assert(
     pages.highWater === highWater,
     `image has ${pages.highWater} pages, ${highWater} were planned`,
   );
-  yield* slabs.takeRest();
+  yield* slabs.takeRemaining();
 }

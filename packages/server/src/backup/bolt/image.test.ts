@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { bytesSource } from "../random-access-source.ts";
-import { anyBuckets, imageOf, numberedBucket, plain, readImage } from "../testing/images.ts";
+import { anyBuckets, buildImage, numberedBucket, toHexEntries, readImage } from "../testing/images.ts";
 import { type BucketSource, memoryBucket } from "./bucket-source.ts";
 import { planImage } from "./image-plan.ts";
 import { ImageReader } from "./image-reader.ts";
@@ -13,8 +13,8 @@ test("arbitrary buckets round-trip through an image", async () => {
   await fc.assert(
     fc.asyncProperty(anyBuckets, fc.constantFrom(1024, 4096, 16_384), async (buckets, pageSize) => {
       const sources = [...buckets].map(([name, entries]) => memoryBucket(name, entries));
-      const image = await imageOf(sources, pageSize);
-      const expected = [...buckets].map(([name, entries]) => [name, plain(entries)]);
+      const image = await buildImage(sources, pageSize);
+      const expected = [...buckets].map(([name, entries]) => [name, toHexEntries(entries)]);
       assert.deepEqual(await readImage(image), expected);
     }),
     { numRuns: 20 },
@@ -38,7 +38,7 @@ const shapes = [
 for (const { what, buckets } of shapes) {
   test(`the plan predicts the size and root of an image with ${what}`, async () => {
     const plan = await planImage(buckets);
-    const image = await imageOf(buckets);
+    const image = await buildImage(buckets);
     assert.equal(image.length, plan.bytes);
     const reader = await ImageReader.open(bytesSource("image", image));
     assert.deepEqual(
@@ -48,13 +48,13 @@ for (const { what, buckets } of shapes) {
     const read = await readImage(image);
     assert.deepEqual(
       read.map(([name, entries]) => [name, entries.length]),
-      await Promise.all(buckets.map(async (bucket) => [bucket.name, await countOf(bucket)])),
+      await Promise.all(buckets.map(async (bucket) => [bucket.name, await countEntries(bucket)])),
     );
   });
 }
 
 test("small sequential entries fill their pages completely", async () => {
-  const image = await imageOf([numberedBucket("key", 20_000, { key: 17, value: 280 })]);
+  const image = await buildImage([numberedBucket("key", 20_000, { key: 17, value: 280 })]);
   const payload = 20_000 * (16 + 17 + 280);
   assert.ok(image.length < payload * 1.03, `${image.length} bytes for ${payload}`);
 });
@@ -80,7 +80,7 @@ test("out-of-order keys are rejected", async () => {
       }
     },
   };
-  await assert.rejects(imageOf([backwards]), /out of order/);
+  await assert.rejects(buildImage([backwards]), /out of order/);
 });
 
 test("the source is read lazily, one batch at a time, while the image is written", async () => {
@@ -107,7 +107,7 @@ test("the source is read lazily, one batch at a time, while the image is written
   await pages.return(undefined);
 });
 
-async function countOf(bucket: BucketSource): Promise<number> {
+async function countEntries(bucket: BucketSource): Promise<number> {
   let count = 0;
   for await (const batch of bucket.entries()) {
     count += batch.length;

@@ -45,7 +45,7 @@ export function encodeMetaPage(meta: Meta): Buffer {
   page.writeBigUInt64LE(meta.freelist === undefined ? NO_FREELIST : BigInt(meta.freelist), 48);
   writeUint64(page, meta.highWater, 56);
   writeUint64(page, meta.txid, 64);
-  page.writeBigUInt64LE(checksumOf(page), CHECKSUM_OFFSET);
+  page.writeBigUInt64LE(metaChecksum(page), CHECKSUM_OFFSET);
   return page;
 }
 
@@ -54,9 +54,9 @@ export function decodeMeta(page: Buffer): Meta | string {
   if (page.length < META_BYTES) return "file too short for a meta page";
   if (page.readUInt32LE(16) !== MAGIC) return "invalid database: bad magic";
   if (page.readUInt32LE(20) !== VERSION) return `version mismatch: ${page.readUInt32LE(20)}`;
-  if (page.readBigUInt64LE(CHECKSUM_OFFSET) !== checksumOf(page)) return "checksum error";
+  if (page.readBigUInt64LE(CHECKSUM_OFFSET) !== metaChecksum(page)) return "checksum error";
   const pageSize = page.readUInt32LE(24);
-  if (!isPageSize(pageSize)) return `invalid page size ${pageSize}`;
+  if (!isValidPageSize(pageSize)) return `invalid page size ${pageSize}`;
   const freelist = page.readBigUInt64LE(48);
   return {
     pageSize,
@@ -67,11 +67,11 @@ export function decodeMeta(page: Buffer): Meta | string {
   };
 }
 
-function checksumOf(page: Buffer): bigint {
+function metaChecksum(page: Buffer): bigint {
   return fnv64a(page.subarray(PAGE_HEADER_BYTES, CHECKSUM_OFFSET));
 }
 
-function isPageSize(bytes: number): boolean {
+function isValidPageSize(bytes: number): boolean {
   const isPowerOfTwo = (bytes & (bytes - 1)) === 0;
   return isPowerOfTwo && bytes >= PAGE_SIZE_MIN && bytes <= PAGE_SIZE_MAX;
 }

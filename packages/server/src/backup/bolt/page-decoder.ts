@@ -28,7 +28,7 @@ export interface Page {
 
 interface ElementExtent {
   readonly index: number;
-  readonly at: number;
+  readonly pos: number;
   readonly keyStart: number;
   readonly valueStart: number;
   readonly end: number;
@@ -41,10 +41,10 @@ export class LeafElement extends EntrySlice {
   readonly offset: number;
   readonly offsetOfValue: number;
 
-  constructor(page: Page, { at, keyStart, valueStart, end }: ElementExtent, isBucket: boolean) {
+  constructor(page: Page, { pos, keyStart, valueStart, end }: ElementExtent, isBucket: boolean) {
     super(page.bytes, keyStart, valueStart, end);
     this.isBucket = isBucket;
-    this.offset = page.offset + at;
+    this.offset = page.offset + pos;
     this.offsetOfValue = page.offset + valueStart;
   }
 }
@@ -66,19 +66,19 @@ export function decodeLeaf(page: Page): LeafElement[] {
   const elements: LeafElement[] = [];
   let last: LeafElement | undefined = undefined;
   for (let index = 0; index < header.count; index++) {
-    const at = PAGE_HEADER_BYTES + ELEMENT_BYTES * index;
-    const flags = readUint32(bytes, at);
+    const pos = PAGE_HEADER_BYTES + ELEMENT_BYTES * index;
+    const flags = readUint32(bytes, pos);
     if (flags > BUCKET_ELEMENT_FLAG) {
-      throw corrupt(page, at, `leaf element ${index} has unknown flags ${flags}`);
+      throw corruptPageError(page, pos, `leaf element ${index} has unknown flags ${flags}`);
     }
-    const keyStart = at + readUint32(bytes, at + 4);
-    const valueStart = keyStart + readUint32(bytes, at + 8);
-    const end = valueStart + readUint32(bytes, at + 12);
-    const extent = { index, at, keyStart, valueStart, end };
+    const keyStart = pos + readUint32(bytes, pos + 4);
+    const valueStart = keyStart + readUint32(bytes, pos + 8);
+    const end = valueStart + readUint32(bytes, pos + 12);
+    const extent = { index, pos, keyStart, valueStart, end };
     assertInside(page, extent);
     const element = new LeafElement(page, extent, flags !== 0);
     if (last !== undefined && last.compare(element) >= 0) {
-      throw notAscending(page, at, last.key, element.key);
+      throw keyOrderError(page, pos, last.key, element.key);
     }
     elements.push(element);
     last = element;
@@ -90,18 +90,18 @@ export function decodeBranch(page: Page): BranchElement[] {
   assertFlags(page, PAGE_FLAG.branch);
   assertCount(page);
   const { bytes, header } = page;
-  if (header.count === 0) throw corrupt(page, 0, "branch without children");
+  if (header.count === 0) throw corruptPageError(page, 0, "branch without children");
   const elements: BranchElement[] = [];
   for (let index = 0; index < header.count; index++) {
-    const at = PAGE_HEADER_BYTES + ELEMENT_BYTES * index;
-    const keyStart = at + bytes.readUInt32LE(at);
-    const end = keyStart + bytes.readUInt32LE(at + 4);
-    assertInside(page, { index, at, keyStart, valueStart: end, end });
+    const pos = PAGE_HEADER_BYTES + ELEMENT_BYTES * index;
+    const keyStart = pos + bytes.readUInt32LE(pos);
+    const end = keyStart + bytes.readUInt32LE(pos + 4);
+    assertInside(page, { index, pos, keyStart, valueStart: end, end });
     const key = bytes.subarray(keyStart, end);
     const last = elements.at(-1)?.key;
     // Keys are short, so comparing them in JavaScript is cheaper than a native call.
-    if (last !== undefined && compareBytes(last, key) >= 0) throw notAscending(page, at, last, key);
-    elements.push({ key, child: readUint64(bytes, at + 8), offset: page.offset + at });
+    if (last !== undefined && compareBytes(last, key) >= 0) throw keyOrderError(page, pos, last, key);
+    elements.push({ key, child: readUint64(bytes, pos + 8), offset: page.offset + pos });
   }
   return elements;
 }
@@ -109,30 +109,30 @@ export function decodeBranch(page: Page): BranchElement[] {
 export function assertFlags(page: Page, flags: number): void {
   if (page.header.flags !== flags) {
     const found = pageTypeName(page.header.flags);
-    throw corrupt(page, 8, `type is ${found}, expected ${pageTypeName(flags)}`);
+    throw corruptPageError(page, 8, `type is ${found}, expected ${pageTypeName(flags)}`);
   }
 }
 
-export function corrupt(page: Page, at: number, problem: string): CorruptionError {
-  return new CorruptionError(page.file, page.offset + at, `page ${page.header.id}: ${problem}`);
+export function corruptPageError(page: Page, pos: number, problem: string): CorruptionError {
+  return new CorruptionError(page.file, page.offset + pos, `page ${page.header.id}: ${problem}`);
 }
 
 function assertCount(page: Page): void {
   if (PAGE_HEADER_BYTES + ELEMENT_BYTES * page.header.count > page.bytes.length) {
-    throw corrupt(page, 10, `${page.header.count} elements do not fit`);
+    throw corruptPageError(page, 10, `${page.header.count} elements do not fit`);
   }
 }
 
-function assertInside(page: Page, { index, at, keyStart, valueStart, end }: ElementExtent): void {
+function assertInside(page: Page, { index, pos, keyStart, valueStart, end }: ElementExtent): void {
   const dataStart = PAGE_HEADER_BYTES + ELEMENT_BYTES * page.header.count;
   if (keyStart < dataStart || end > page.bytes.length) {
     const range = `[${keyStart}, ${end})`;
-    throw corrupt(page, at, `element ${index} points outside of the page: ${range}`);
+    throw corruptPageError(page, pos, `element ${index} points outside of the page: ${range}`);
   }
-  if (valueStart === keyStart) throw corrupt(page, at, `element ${index} has an empty key`);
+  if (valueStart === keyStart) throw corruptPageError(page, pos, `element ${index} has an empty key`);
 }
 
-function notAscending(page: Page, at: number, last: Uint8Array, key: Uint8Array): CorruptionError {
+function keyOrderError(page: Page, pos: number, last: Uint8Array, key: Uint8Array): CorruptionError {
   const [before, after] = [last, key].map((bytes) => asBuffer(bytes).toString("hex"));
-  return corrupt(page, at, `key ${after} after ${before}`);
+  return corruptPageError(page, pos, `key ${after} after ${before}`);
 }

@@ -2,7 +2,7 @@
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import type { RandomAccessSource } from "../random-access-source.ts";
 import type { Meta } from "./meta.ts";
-import { corrupt, type Page } from "./page-decoder.ts";
+import { corruptPageError, type Page } from "./page-decoder.ts";
 import { PageStreams } from "./page-streams.ts";
 import { FIRST_DATA_PAGE, readPageHeader } from "./page.ts";
 
@@ -37,10 +37,10 @@ export class PageReader {
    * reference, which is reported if the id is invalid.
    */
   async read(id: number, referenceOffset: number, visitor?: PageVisitor): Promise<Page> {
-    const offset = this.#offsetOf(id, referenceOffset);
+    const offset = this.#pageOffset(id, referenceOffset);
     const first = await this.#streams.read(offset, this.#meta.pageSize);
-    const page = this.#open(id, offset, first);
-    const bytes = this.#bytesOf(page);
+    const page = this.#decodeHeader(id, offset, first);
+    const bytes = this.#pageLength(page);
     visitor?.visit(page, bytes / first.length);
     return bytes === first.length
       ? page
@@ -49,17 +49,17 @@ export class PageReader {
 
   /** A synchronous `read`. Returns undefined unless the page is already buffered. */
   readBuffered(id: number, referenceOffset: number, visitor?: PageVisitor): Page | undefined {
-    const offset = this.#offsetOf(id, referenceOffset);
-    const first = this.#streams.buffered(offset, this.#meta.pageSize);
+    const offset = this.#pageOffset(id, referenceOffset);
+    const first = this.#streams.readBuffered(offset, this.#meta.pageSize);
     if (first === undefined) return undefined;
-    const page = this.#open(id, offset, first);
-    const bytes = this.#bytesOf(page);
+    const page = this.#decodeHeader(id, offset, first);
+    const bytes = this.#pageLength(page);
     if (bytes !== first.length) return undefined;
     visitor?.visit(page, 1);
     return page;
   }
 
-  #offsetOf(id: number, referenceOffset: number): number {
+  #pageOffset(id: number, referenceOffset: number): number {
     const { pageSize, highWater } = this.#meta;
     if (!Number.isSafeInteger(id) || id < FIRST_DATA_PAGE || id >= highWater) {
       const bounds = `[${FIRST_DATA_PAGE}, ${highWater})`;
@@ -69,7 +69,7 @@ export class PageReader {
   }
 
   /** Decodes and checks the header of a page, without reading its overflow pages. */
-  #open(id: number, offset: number, bytes: Buffer): Page {
+  #decodeHeader(id: number, offset: number, bytes: Buffer): Page {
     const header = readPageHeader(bytes);
     if (header.id !== id) {
       throw new CorruptionError(this.file, offset, `page ${id} has id ${header.id} in its header`);
@@ -78,11 +78,11 @@ export class PageReader {
   }
 
   /** Returns the length of the page, including its overflow pages. */
-  #bytesOf(page: Page): number {
+  #pageLength(page: Page): number {
     const { id, overflow } = page.header;
     const { pageSize, highWater } = this.#meta;
     if (id + 1 + overflow > highWater) {
-      throw corrupt(page, 12, `overflow ${overflow} exceeds the high water mark ${highWater}`);
+      throw corruptPageError(page, 12, `overflow ${overflow} exceeds the high water mark ${highWater}`);
     }
     return (1 + overflow) * pageSize;
   }

@@ -19,7 +19,7 @@ export class PageSlabs {
   /** Allocates `bytes` bytes for the next pages of the file. The memory is not zeroed. */
   allocate(bytes: number): Buffer {
     if (this.#used + bytes > this.#slab.length) {
-      this.#close();
+      this.#sealSlab();
       this.#slab = this.#pool.acquire(bytes);
     }
     const start = this.#used;
@@ -35,8 +35,8 @@ export class PageSlabs {
   }
 
   /** Returns the remaining slabs. Call this after the last page. */
-  takeRest(): Buffer[] {
-    this.#close();
+  takeRemaining(): Buffer[] {
+    this.#sealSlab();
     return this.takeFull();
   }
 
@@ -45,7 +45,7 @@ export class PageSlabs {
     this.#pool.release(Buffer.from(buffer));
   }
 
-  #close(): void {
+  #sealSlab(): void {
     if (this.#used > 0) this.#full.push(this.#slab.subarray(0, this.#used));
     this.#slab = Buffer.alloc(0);
     this.#used = 0;

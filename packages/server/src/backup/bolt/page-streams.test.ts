@@ -42,18 +42,18 @@ async function readPages(
 }
 
 test("sequential pages are read ahead, even when interleaved with other reads", async () => {
-  const leaves = Array.from({ length: 2000 }, (_none, at) => at);
-  const alone = await readPages(leaves);
-  assert.ok(alone.length < 25, `${alone.length} reads`);
+  const leaves = Array.from({ length: 2000 }, (_none, index) => index);
+  const leafReads = await readPages(leaves);
+  assert.ok(leafReads.length < 25, `${leafReads.length} reads`);
   const withBranches = leaves.flatMap((leaf) =>
     leaf % 50 === 0 ? [3000 + leaf / 50, leaf] : leaf,
   );
-  const both = await readPages(withBranches);
-  assert.ok(both.length < 2 * alone.length, `${both.length} reads`);
+  const mixedReads = await readPages(withBranches);
+  assert.ok(mixedReads.length < 2 * leafReads.length, `${mixedReads.length} reads`);
 });
 
 test("scattered pages are read without readahead", async () => {
-  const scattered = Array.from({ length: 500 }, (_none, at) => (at * 1597) % PAGES);
+  const scattered = Array.from({ length: 500 }, (_none, index) => (index * 1597) % PAGES);
   const lengths = await readPages(scattered);
   assert.deepEqual(new Set(lengths), new Set([PAGE_BYTES]));
 });
@@ -61,12 +61,12 @@ test("scattered pages are read without readahead", async () => {
 test("memory use does not depend on the file size", async () => {
   const source = new RecordingSource();
   await readPages(
-    Array.from({ length: PAGES }, (_none, at) => at),
+    Array.from({ length: PAGES }, (_none, index) => index),
     source,
   );
   assert.ok(source.allocatedBytes < source.size / 4, `${source.allocatedBytes} bytes`);
 });
 
 test("readahead stops at the end of the file", async () => {
-  await readPages(Array.from({ length: 1000 }, (_none, at) => PAGES - 1000 + at));
+  await readPages(Array.from({ length: 1000 }, (_none, index) => PAGES - 1000 + index));
 });

@@ -25,9 +25,9 @@ export class PageStreams {
   }
 
   /** A synchronous `read`. Returns undefined unless the range is already buffered. */
-  buffered(offset: number, length: number): Buffer | undefined {
+  readBuffered(offset: number, length: number): Buffer | undefined {
     for (const stream of this.#streams) {
-      const bytes = stream.buffered(offset, length);
+      const bytes = stream.readBuffered(offset, length);
       if (bytes !== undefined) return bytes;
     }
     return undefined;
@@ -35,7 +35,7 @@ export class PageStreams {
 
   /** The range must lie below the high water mark. The returned bytes are valid until the next call. */
   async read(offset: number, length: number): Promise<Buffer> {
-    const index = this.#streams.findIndex((stream) => stream.reaches(offset));
+    const index = this.#streams.findIndex((stream) => stream.canContinueAt(offset));
     if (index !== 0) {
       const [stream = new PageStream(this.#source, this.#meta)] =
         index > 0 ? this.#streams.splice(index, 1) : [];
@@ -68,33 +68,33 @@ class PageStream {
   }
 
   /** True if the offset is in the current window or directly after it. */
-  reaches(offset: number): boolean {
+  canContinueAt(offset: number): boolean {
     return offset >= this.#windowStart && offset <= this.#windowStart + this.#window.length;
   }
 
-  buffered(offset: number, length: number): Buffer | undefined {
+  readBuffered(offset: number, length: number): Buffer | undefined {
     const start = offset - this.#windowStart;
     const end = start + length;
     return start < 0 || end > this.#window.length ? undefined : this.#window.subarray(start, end);
   }
 
   async read(offset: number, length: number): Promise<Buffer> {
-    const buffered = this.buffered(offset, length);
-    if (buffered !== undefined) return buffered;
+    const readBuffered = this.readBuffered(offset, length);
+    if (readBuffered !== undefined) return readBuffered;
     const readLength = Math.max(length, Math.min(this.#readAheadBytes, this.#end - offset));
-    const last = this.#window;
-    this.#window = asBuffer(await this.#windowAt(offset, readLength));
+    const previousWindow = this.#window;
+    this.#window = asBuffer(await this.#readWindow(offset, readLength));
     this.#windowStart = offset;
-    this.#readAhead(offset + this.#window.length, last);
+    this.#readAhead(offset + this.#window.length, previousWindow);
     this.#readAheadBytes = Math.min(this.#readAheadBytes * 2, READ_AHEAD_BYTES_MAX);
     return this.#window.subarray(0, length);
   }
 
-  #windowAt(offset: number, length: number): Promise<Uint8Array> {
-    const ahead = this.#prefetch;
+  #readWindow(offset: number, length: number): Promise<Uint8Array> {
+    const prefetch = this.#prefetch;
     this.#prefetch = undefined;
-    return ahead !== undefined && ahead.offset === offset && ahead.length >= length
-      ? ahead.bytes
+    return prefetch !== undefined && prefetch.offset === offset && prefetch.length >= length
+      ? prefetch.bytes
       : this.#source.read(offset, length);
   }
 
@@ -102,10 +102,10 @@ class PageStream {
    * Prefetches the next window while the caller processes the current one. Reuses the previous window's
    * buffer, because allocating one per window would cause constant garbage collection.
    */
-  #readAhead(offset: number, last: Buffer): void {
+  #readAhead(offset: number, previousWindow: Buffer): void {
     const length = Math.min(READ_AHEAD_BYTES_MAX, this.#end - offset);
     if (length > 0 && this.#readAheadBytes === READ_AHEAD_BYTES_MAX) {
-      const bytes = this.#source.read(offset, length, last.length === length ? last : undefined);
+      const bytes = this.#source.read(offset, length, previousWindow.length === length ? previousWindow : undefined);
       // An error surfaces in the read that needs this window.
       bytes.catch(() => undefined);
       this.#prefetch = { offset, length, bytes };

@@ -5,7 +5,7 @@
  *
  * Uses two bits per page: 64 KiB for a 1 GiB database.
  */
-import { assertFlags, corrupt, type Page } from "./page-decoder.ts";
+import { assertFlags, corruptPageError, type Page } from "./page-decoder.ts";
 import type { PageReader, PageVisitor } from "./page-reader.ts";
 import { FIRST_DATA_PAGE, PAGE_FLAG, PAGE_HEADER_BYTES, readUint64 } from "./page.ts";
 
@@ -22,7 +22,7 @@ export class PageUsage implements PageVisitor {
 
   visit(page: Page, pages: number): void {
     for (let id = page.header.id; id < page.header.id + pages; id++) {
-      if (this.#reached.has(id)) throw corrupt(page, 0, `page ${id} has multiple references`);
+      if (this.#reached.has(id)) throw corruptPageError(page, 0, `page ${id} has multiple references`);
       this.#reached.add(id);
     }
   }
@@ -35,10 +35,10 @@ export class PageUsage implements PageVisitor {
     const free = readFreelist(page, highWater);
     for (let id = FIRST_DATA_PAGE; id < highWater; id++) {
       if (free.has(id) && this.#reached.has(id)) {
-        throw corrupt(page, 0, `page ${id} is reachable and free`);
+        throw corruptPageError(page, 0, `page ${id} is reachable and free`);
       }
       if (!free.has(id) && !this.#reached.has(id)) {
-        throw corrupt(page, 0, `page ${id} is neither reachable nor free`);
+        throw corruptPageError(page, 0, `page ${id} is neither reachable nor free`);
       }
     }
   }
@@ -47,17 +47,17 @@ export class PageUsage implements PageVisitor {
 function readFreelist(page: Page, highWater: number): BitSet {
   assertFlags(page, PAGE_FLAG.freelist);
   const { bytes, header } = page;
-  const isCountInside = header.count === COUNT_IN_FIRST_ENTRY;
-  const start = PAGE_HEADER_BYTES + (isCountInside ? PAGE_ID_BYTES : 0);
-  const count = isCountInside ? readUint64(bytes, PAGE_HEADER_BYTES) : header.count;
+  const isCountInFirstEntry = header.count === COUNT_IN_FIRST_ENTRY;
+  const start = PAGE_HEADER_BYTES + (isCountInFirstEntry ? PAGE_ID_BYTES : 0);
+  const count = isCountInFirstEntry ? readUint64(bytes, PAGE_HEADER_BYTES) : header.count;
   if (start + count * PAGE_ID_BYTES > bytes.length) {
-    throw corrupt(page, 10, `freelist of ${count} pages does not fit`);
+    throw corruptPageError(page, 10, `freelist of ${count} pages does not fit`);
   }
   const free = new BitSet(highWater);
-  for (let at = start; at < start + count * PAGE_ID_BYTES; at += PAGE_ID_BYTES) {
-    const id = readUint64(bytes, at);
+  for (let pos = start; pos < start + count * PAGE_ID_BYTES; pos += PAGE_ID_BYTES) {
+    const id = readUint64(bytes, pos);
     if (id < FIRST_DATA_PAGE || id >= highWater || free.has(id)) {
-      throw corrupt(page, at, `freelist contains invalid or duplicate page ${id}`);
+      throw corruptPageError(page, pos, `freelist contains invalid or duplicate page ${id}`);
     }
     free.add(id);
   }
@@ -76,7 +76,7 @@ class BitSet {
   }
 
   add(index: number): void {
-    const at = index >>> 3;
-    this.#bytes[at] = (this.#bytes[at] ?? 0) | (1 << (index & 7));
+    const pos = index >>> 3;
+    this.#bytes[pos] = (this.#bytes[pos] ?? 0) | (1 << (index & 7));
   }
 }

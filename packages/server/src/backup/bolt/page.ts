@@ -39,50 +39,50 @@ export interface PageHeader {
   readonly overflow: number;
 }
 
-export function writePageHeader(into: Buffer, header: PageHeader, offset = 0): void {
-  writeUint64(into, header.id, offset);
-  into.writeUInt16LE(header.flags, offset + 8);
-  into.writeUInt16LE(header.count, offset + 10);
-  into.writeUInt32LE(header.overflow, offset + 12);
+export function writePageHeader(buffer: Buffer, header: PageHeader, offset = 0): void {
+  writeUint64(buffer, header.id, offset);
+  buffer.writeUInt16LE(header.flags, offset + 8);
+  buffer.writeUInt16LE(header.count, offset + 10);
+  buffer.writeUInt32LE(header.overflow, offset + 12);
 }
 
 /** Reads a header. An id beyond 2^53 becomes inexact, but never equals a valid id. */
-export function readPageHeader(from: Buffer, offset = 0): PageHeader {
+export function readPageHeader(buffer: Buffer, offset = 0): PageHeader {
   return {
-    id: readUint64(from, offset),
-    flags: from.readUInt16LE(offset + 8),
-    count: from.readUInt16LE(offset + 10),
-    overflow: from.readUInt32LE(offset + 12),
+    id: readUint64(buffer, offset),
+    flags: buffer.readUInt16LE(offset + 8),
+    count: buffer.readUInt16LE(offset + 10),
+    overflow: buffer.readUInt32LE(offset + 12),
   };
 }
 
 /** Like `writeUInt32LE`, but without its argument checks, which are costly at four calls per page element. */
-export function writeUint32(into: Buffer, value: number, offset: number): void {
-  into[offset] = value;
-  into[offset + 1] = value >>> 8;
-  into[offset + 2] = value >>> 16;
-  into[offset + 3] = value >>> 24;
+export function writeUint32(buffer: Buffer, value: number, offset: number): void {
+  buffer[offset] = value;
+  buffer[offset + 1] = value >>> 8;
+  buffer[offset + 2] = value >>> 16;
+  buffer[offset + 3] = value >>> 24;
 }
 
 /** Like `readUInt32LE`, but without its argument checks. The offset must be in bounds. */
-export function readUint32(from: Buffer, offset: number): number {
+export function readUint32(buffer: Buffer, offset: number): number {
   return (
-    (from[offset]! |
-      (from[offset + 1]! << 8) |
-      (from[offset + 2]! << 16) |
-      (from[offset + 3]! << 24)) >>>
+    (buffer[offset]! |
+      (buffer[offset + 1]! << 8) |
+      (buffer[offset + 2]! << 16) |
+      (buffer[offset + 3]! << 24)) >>>
     0
   );
 }
 
-export function writeUint64(into: Buffer, value: number, offset: number): void {
-  into.writeUInt32LE(value % 0x1_0000_0000, offset);
-  into.writeUInt32LE(Math.floor(value / 0x1_0000_0000), offset + 4);
+export function writeUint64(buffer: Buffer, value: number, offset: number): void {
+  buffer.writeUInt32LE(value % 0x1_0000_0000, offset);
+  buffer.writeUInt32LE(Math.floor(value / 0x1_0000_0000), offset + 4);
 }
 
 /** Reads a u64 as a number. Values above 2^53 are inexact, but still exceed every valid page id. */
-export function readUint64(from: Buffer, offset: number): number {
-  return from.readUInt32LE(offset) + from.readUInt32LE(offset + 4) * 0x1_0000_0000;
+export function readUint64(buffer: Buffer, offset: number): number {
+  return buffer.readUInt32LE(offset) + buffer.readUInt32LE(offset + 4) * 0x1_0000_0000;
 }
 
 /** Returns the number of pages needed for `contentBytes`, which includes the header. */

@@ -82,12 +82,12 @@ test("only an element too large for a page makes a leaf overflow", () => {
 });
 
 test("a bucket of up to a quarter of a page is inlined", () => {
-  const rootOf = (value: number): TreeRoot => {
+  const layOutRoot = (value: number): TreeRoot => {
     const pages = new PageAllocator();
     const layout = new TreeLayout({ pageSize: PAGE_SIZE, pages, inline: true });
     layout.add(8, value);
     return layout.finish();
   };
-  assert.deepEqual(rootOf(1024 - 40), { kind: "inline", contentBytes: 1024, count: 1 });
-  assert.deepEqual(rootOf(1024 - 39), { kind: "page", id: 2 });
+  assert.deepEqual(layOutRoot(1024 - 40), { kind: "inline", contentBytes: 1024, count: 1 });
+  assert.deepEqual(layOutRoot(1024 - 39), { kind: "page", id: 2 });
 });

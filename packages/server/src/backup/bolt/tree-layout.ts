@@ -69,7 +69,7 @@ export class TreeLayout {
     }
     for (let index = 0; ; index++) {
       const level = this.#level(index);
-      for (const count of level.lastCounts()) {
+      for (const count of level.finalCounts()) {
         const id = this.#close(index, count);
         if (level.isRoot) return { kind: "page", id };
       }
@@ -90,9 +90,9 @@ export class TreeLayout {
     const { pageSize, pages, onPage } = this.#options;
     const level = this.#level(index);
     const { contentBytes, firstKeyLength } = level.take(count);
-    const taken = pagesFor(contentBytes, pageSize);
-    const id = pages.allocate(taken);
-    onPage?.({ level: index, id, pages: taken, contentBytes, count });
+    const pageCount = pagesFor(contentBytes, pageSize);
+    const id = pages.allocate(pageCount);
+    onPage?.({ level: index, id, pages: pageCount, contentBytes, count });
     if (!level.isRoot) this.#addTo(index + 1, firstKeyLength, 0);
     return id;
   }
@@ -159,19 +159,19 @@ class Level {
   }
 
   /** Returns the element counts of the level's final pages, once all elements have been added. */
-  lastCounts(): readonly number[] {
+  finalCounts(): readonly number[] {
     const total = this.openCount;
     if (this.#fullCount === 0) return [total];
     const borrowed = this.#elementsMin - (total - this.#fullCount);
-    const kept = this.#fullCount - borrowed;
-    return kept >= this.#elementsMin ? [kept, this.#elementsMin] : [total];
+    const retained = this.#fullCount - borrowed;
+    return retained >= this.#elementsMin ? [retained, this.#elementsMin] : [total];
   }
 
   /** Removes the oldest `count` elements, which become a page. */
   take(count: number): { contentBytes: number; firstKeyLength: number } {
     const firstKeyLength = this.#keyLengths[0] ?? 0;
-    const contentBytes = this.#bytesOf(0, count);
-    this.#bytes = this.#bytesOf(count, this.openCount);
+    const contentBytes = this.#contentBytes(0, count);
+    this.#bytes = this.#contentBytes(count, this.openCount);
     this.#keyLengths = this.#keyLengths.slice(count);
     this.#valueLengths = this.#valueLengths.slice(count);
     this.#fullCount = 0;
@@ -179,7 +179,7 @@ class Level {
     return { contentBytes, firstKeyLength };
   }
 
-  #bytesOf(start: number, end: number): number {
+  #contentBytes(start: number, end: number): number {
     let bytes = PAGE_HEADER_BYTES + ELEMENT_BYTES * (end - start);
     for (let index = start; index < end; index++) {
       bytes += (this.#keyLengths[index] ?? 0) + (this.#valueLengths[index] ?? 0);

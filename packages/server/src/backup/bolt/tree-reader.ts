@@ -8,7 +8,7 @@
 import { asBuffer } from "../../lib/bytes.ts";
 import {
   type BranchElement,
-  corrupt,
+  corruptPageError,
   decodeBranch,
   decodeLeaf,
   isLeaf,
@@ -75,7 +75,7 @@ function descend(path: Position[], page: Page, range: SubtreeBounds): void {
   const children = decodeBranch({ ...page, bytes: Buffer.from(page.bytes) });
   assertInRange(page, children, range);
   path.push({ children, to: range.to, next: 0 });
-  if (path.length > DEPTH_MAX) throw corrupt(page, 0, `tree deeper than ${DEPTH_MAX} pages`);
+  if (path.length > DEPTH_MAX) throw corruptPageError(page, 0, `tree deeper than ${DEPTH_MAX} pages`);
 }
 
 /** Advances to the next unvisited child. */
@@ -100,10 +100,10 @@ function assertInRange(
   const last = elements.at(-1)?.key;
   if (first !== undefined && range.from !== undefined && Buffer.compare(first, range.from) < 0) {
     const keys = `${asBuffer(first).toString("hex")} < ${range.from.toString("hex")}`;
-    throw corrupt(page, 0, `first key is less than its branch key: ${keys}`);
+    throw corruptPageError(page, 0, `first key is less than its branch key: ${keys}`);
   }
   if (last !== undefined && range.to !== undefined && Buffer.compare(last, range.to) >= 0) {
     const keys = `${asBuffer(last).toString("hex")} >= ${range.to.toString("hex")}`;
-    throw corrupt(page, 0, `last key overlaps the range of the next page: ${keys}`);
+    throw corruptPageError(page, 0, `last key overlaps the range of the next page: ${keys}`);
   }
 }

@@ -103,27 +103,27 @@ export class TreeWriter {
     const elements = this.#level(level).splice(0, count);
     const flags = level === 0 ? PAGE_FLAG.leaf : PAGE_FLAG.branch;
     writePageHeader(page, { id, flags, count, overflow: pages - 1 });
-    let data = PAGE_HEADER_BYTES + ELEMENT_BYTES * count;
-    let at = PAGE_HEADER_BYTES;
+    let dataPos = PAGE_HEADER_BYTES + ELEMENT_BYTES * count;
+    let pos = PAGE_HEADER_BYTES;
     for (const element of elements) {
-      this.#encodeElement(page, at, data, element);
-      at += ELEMENT_BYTES;
-      data = element.entry.copyTo(page, data);
+      this.#encodeElement(page, pos, dataPos, element);
+      pos += ELEMENT_BYTES;
+      dataPos = element.entry.copyTo(page, dataPos);
     }
     return elements;
   }
 
-  #encodeElement(page: Buffer, at: number, data: number, { entry, child }: Element): void {
+  #encodeElement(page: Buffer, pos: number, dataPos: number, { entry, child }: Element): void {
     if (child !== 0) {
-      writeUint32(page, data - at, at);
-      writeUint32(page, entry.keyLength, at + 4);
-      writeUint64(page, child, at + 8);
+      writeUint32(page, dataPos - pos, pos);
+      writeUint32(page, entry.keyLength, pos + 4);
+      writeUint64(page, child, pos + 8);
       return;
     }
-    writeUint32(page, this.#options.buckets ? BUCKET_ELEMENT_FLAG : 0, at);
-    writeUint32(page, data - at, at + 4);
-    writeUint32(page, entry.keyLength, at + 8);
-    writeUint32(page, entry.valueLength, at + 12);
+    writeUint32(page, this.#options.buckets ? BUCKET_ELEMENT_FLAG : 0, pos);
+    writeUint32(page, dataPos - pos, pos + 4);
+    writeUint32(page, entry.keyLength, pos + 8);
+    writeUint32(page, entry.valueLength, pos + 12);
   }
 
   #level(index: number): Element[] {

@@ -45,9 +45,9 @@ export function encodeMeta(records: MetaRecords): BucketEntry[] {
   const entries: [key: string, value: Uint8Array | undefined][] = [
     [META_KEY.confState, Buffer.from(encodeConfState(records.confState))],
     [META_KEY.consistentIndex, bigEndian64(records.consistentIndex)],
-    [META_KEY.finishedCompactRev, maybeRevision(records.finishedCompactRev)],
-    [META_KEY.scheduledCompactRev, maybeRevision(records.scheduledCompactRev)],
-    [META_KEY.storageVersion, maybeText(records.storageVersion)],
+    [META_KEY.finishedCompactRev, encodeOptionalRevision(records.finishedCompactRev)],
+    [META_KEY.scheduledCompactRev, encodeOptionalRevision(records.scheduledCompactRev)],
+    [META_KEY.storageVersion, encodeOptionalString(records.storageVersion)],
     [META_KEY.term, bigEndian64(records.term)],
   ];
   return entries.flatMap(([key, value]) =>
@@ -57,16 +57,16 @@ export function encodeMeta(records: MetaRecords): BucketEntry[] {
 
 /** Built by hand, because ids are JSON numbers and `JSON.stringify` cannot write those above 2^53. */
 function encodeConfState(state: StoredConfState): string {
-  const members: string[] = [];
+  const fields: string[] = [];
   const addIds = (name: string, ids: readonly bigint[]): void => {
-    if (ids.length > 0) members.push(`"${name}":[${ids.join(",")}]`);
+    if (ids.length > 0) fields.push(`"${name}":[${ids.join(",")}]`);
   };
   addIds("voters", state.voters);
   addIds("learners", state.learners);
   addIds("voters_outgoing", state.votersOutgoing);
   addIds("learners_next", state.learnersNext);
-  members.push(`"auto_leave":${state.autoLeave}`);
-  return `{${members.join(",")}}`;
+  fields.push(`"auto_leave":${state.autoLeave}`);
+  return `{${fields.join(",")}}`;
 }
 
 function bigEndian64(value: number): Uint8Array {
@@ -75,10 +75,10 @@ function bigEndian64(value: number): Uint8Array {
   return bytes;
 }
 
-function maybeRevision(revision: number | undefined): Uint8Array | undefined {
+function encodeOptionalRevision(revision: number | undefined): Uint8Array | undefined {
   return revision === undefined ? undefined : encodeCompactRevision(revision);
 }
 
-function maybeText(text: string | undefined): Uint8Array | undefined {
+function encodeOptionalString(text: string | undefined): Uint8Array | undefined {
   return text === undefined ? undefined : Buffer.from(text);
 }

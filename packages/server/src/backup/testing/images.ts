@@ -8,7 +8,7 @@ import { PageUsage } from "../bolt/page-usage.ts";
 import { bytesSource } from "../random-access-source.ts";
 
 /** Ordered buckets with hex-encoded entries, for comparison in tests. */
-export type PlainBuckets = [name: string, entries: [key: string, value: string][]][];
+export type HexBuckets = [name: string, entries: [key: string, value: string][]][];
 
 export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const all: Uint8Array[] = [];
@@ -18,27 +18,27 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Buffer
   return Buffer.concat(all);
 }
 
-export async function imageOf(buckets: BucketSource[], pageSize = 4096): Promise<Buffer> {
+export async function buildImage(buckets: BucketSource[], pageSize = 4096): Promise<Buffer> {
   return collect(writeImage(buckets, await planImage(buckets, pageSize), new PageSlabs()));
 }
 
 /** Reads the whole image with all checks enabled. */
-export async function readImage(image: Uint8Array): Promise<PlainBuckets> {
+export async function readImage(image: Uint8Array): Promise<HexBuckets> {
   const reader = await ImageReader.open(bytesSource("image", image));
-  const use = new PageUsage(reader.meta.highWater);
-  const buckets: PlainBuckets = [];
-  for await (const bucket of reader.buckets(use)) {
+  const usage = new PageUsage(reader.meta.highWater);
+  const buckets: HexBuckets = [];
+  for await (const bucket of reader.buckets(usage)) {
     const entries: [string, string][] = [];
-    for await (const batch of reader.entries(bucket, use)) {
-      entries.push(...plain(batch));
+    for await (const batch of reader.entries(bucket, usage)) {
+      entries.push(...toHexEntries(batch));
     }
     buckets.push([bucket.name, entries]);
   }
-  await use.finish(reader.pages);
+  await usage.finish(reader.pages);
   return buckets;
 }
 
-export function plain(entries: readonly BucketEntry[]): [string, string][] {
+export function toHexEntries(entries: readonly BucketEntry[]): [string, string][] {
   return entries.map(({ key, value }) => [hex(key), hex(value)]);
 }
 

@@ -73,14 +73,14 @@ const JOINING: FlagSection = {
       "string",
       "",
       "Join a cluster using a token from 'kvorumctl member invite' or a member's client URL. Ignored once joined.",
-      { own: true },
+      { extension: true },
     ),
     supported(
       "join-timeout",
       "duration",
       "1h",
       "Remove an invited member that has not caught up within this time. 0 disables the timeout.",
-      { own: true },
+      { extension: true },
     ),
   ],
 };
@@ -93,7 +93,7 @@ const LEADERSHIP: FlagSection = {
       "int",
       "0",
       "The healthy member with the highest priority becomes the leader. May be negative.",
-      { own: true },
+      { extension: true },
     ),
   ],
 };

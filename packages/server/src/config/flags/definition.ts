@@ -20,7 +20,7 @@ export interface FlagDefinition {
   /** Displayed in the help text instead of the default. */
   readonly displayedDefault?: string;
   /** True for a Kvorum extension: a flag that etcd does not have. */
-  readonly own?: boolean;
+  readonly extension?: boolean;
   /** Converts a value with a unit to etcd's syntax. Not needed for `duration` flags. */
   readonly normalize?: (text: string) => string;
 }
@@ -31,22 +31,22 @@ export interface FlagSection {
 }
 
 type Extras = Partial<
-  Pick<FlagDefinition, "valid" | "deprecation" | "displayedDefault" | "own" | "normalize">
+  Pick<FlagDefinition, "valid" | "deprecation" | "displayedDefault" | "extension" | "normalize">
 >;
 
-function definer(support: FlagSupport) {
+function createDefiner(support: FlagSupport) {
   return (
     name: string,
     kind: FlagKind,
-    defaultText: string,
+    defaultValue: string,
     help: string,
     extras: Extras = {},
-  ): FlagDefinition => ({ name, kind, default: defaultText, support, help, ...extras });
+  ): FlagDefinition => ({ name, kind, default: defaultValue, support, help, ...extras });
 }
 
-type Define = ReturnType<typeof definer>;
+type Define = ReturnType<typeof createDefiner>;
 
 /** Shorthands for the flag tables. */
-export const supported: Define = definer("supported");
-export const planned: Define = definer("planned");
-export const noop: Define = definer("noop");
+export const supported: Define = createDefiner("supported");
+export const planned: Define = createDefiner("planned");
+export const noop: Define = createDefiner("noop");

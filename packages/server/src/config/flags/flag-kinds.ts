@@ -6,7 +6,7 @@ import { type IntegerRange, parseGoBool, parseGoInteger } from "../go-values.ts"
 import { type MemberUrl, parseUrlList } from "../../lib/member-url.ts";
 
 /** Durations are in milliseconds; `ignored` flags have no value. */
-export interface FlagValueOf {
+export interface FlagValueByKind {
   bool: boolean;
   string: string;
   int: number;
@@ -22,8 +22,8 @@ export interface FlagValueOf {
   ignored: undefined;
 }
 
-export type FlagKind = keyof FlagValueOf;
-export type FlagValue = FlagValueOf[FlagKind];
+export type FlagKind = keyof FlagValueByKind;
+export type FlagValue = FlagValueByKind[FlagKind];
 
 const INT64: IntegerRange = { min: -(2n ** 63n), max: 2n ** 63n - 1n };
 const UINT64: IntegerRange = { min: 0n, max: 2n ** 64n - 1n };
@@ -104,11 +104,11 @@ export function parseFlagValue(
   }
 }
 
-function comparable(value: FlagValue): unknown {
+function toComparable(value: FlagValue): unknown {
   if (value instanceof Map) return [...value];
   return value;
 }
 
-export function sameFlagValue(a: FlagValue, b: FlagValue): boolean {
-  return a === b || JSON.stringify(comparable(a)) === JSON.stringify(comparable(b));
+export function flagValuesEqual(a: FlagValue, b: FlagValue): boolean {
+  return a === b || JSON.stringify(toComparable(a)) === JSON.stringify(toComparable(b));
 }

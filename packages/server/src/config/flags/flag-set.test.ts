@@ -8,7 +8,7 @@ import { FlagSet } from "./flag-set.ts";
 import { FLAGS } from "./flags.ts";
 import { parseSubcommand } from "./subcommand.ts";
 
-function parsed(...args: string[]): FlagSet {
+function parseFlags(...args: string[]): FlagSet {
   const flags = new FlagSet(FLAGS);
   flags.parse(args);
   return flags;
@@ -37,27 +37,27 @@ for (const [name, text, plain] of WITH_UNITS) {
     applyEnvironment(fromVariable, FLAGS, { [variable]: text });
     applyConfigFile(fromFile, FLAGS, { path: "f", text: `${name}: ${text}` }, yaml);
     const { kind } = FLAGS.get(name)!;
-    for (const flags of [parsed(`--${name}`, text), fromVariable, fromFile]) {
-      assert.equal(flags.textOf(name), plain);
-      assert.equal(flags.get(name, kind), parsed(`--${name}=${plain}`).get(name, kind));
+    for (const flags of [parseFlags(`--${name}`, text), fromVariable, fromFile]) {
+      assert.equal(flags.getRaw(name), plain);
+      assert.equal(flags.get(name, kind), parseFlags(`--${name}=${plain}`).get(name, kind));
     }
   });
 }
 
 test("plain numbers have the same meaning as in etcd", () => {
   const quota = (text: string): number =>
-    parsed("--quota-backend-bytes", text).get("quota-backend-bytes", "int");
+    parseFlags("--quota-backend-bytes", text).get("quota-backend-bytes", "int");
   assert.deepEqual(["010", "0x1B", "-1"].map(quota), [8, 27, -1]);
   assert.throws(() => quota("1.5"), /: parse error$/);
 });
 
 test("an invalid value gets etcd's error for etcd flags, and an example for Kvorum-only flags", () => {
-  assert.throws(() => parsed("--quota-backend-bytes=8G"), {
+  assert.throws(() => parseFlags("--quota-backend-bytes=8G"), {
     message: 'invalid value "8G" for flag -quota-backend-bytes: parse error',
   });
-  assert.throws(() => parsed("--auth-token-ttl=1500ms"), /"1500ms" .*: parse error$/);
-  assert.throws(() => parsed("--history-max-bytes=4G"), /a size such as 4GiB/);
-  assert.throws(() => parsed("--history-retention=7"), /a duration such as 90s/);
+  assert.throws(() => parseFlags("--auth-token-ttl=1500ms"), /"1500ms" .*: parse error$/);
+  assert.throws(() => parseFlags("--history-max-bytes=4G"), /a size such as 4GiB/);
+  assert.throws(() => parseFlags("--history-retention=7"), /a duration such as 90s/);
 });
 
 test("a Kvorum-only flag neither takes a flag as its value nor is taken as a value", () => {
@@ -68,16 +68,16 @@ test("a Kvorum-only flag neither takes a flag as its value nor is taken as a val
     ["--name", "--join=token"],
     ["--data-dir", "-join", "token"],
   ]) {
-    assert.throws(() => parsed(...args), /is followed by a flag/, args.join(" "));
+    assert.throws(() => parseFlags(...args), /is followed by a flag/, args.join(" "));
   }
-  assert.equal(parsed("--join=--x").get("join", "string"), "--x");
-  assert.equal(parsed("--leader-priority", "-5").get("leader-priority", "int"), -5);
-  assert.equal(parsed("--name", "--pre-vote").get("name", "string"), "--pre-vote");
+  assert.equal(parseFlags("--join=--x").get("join", "string"), "--x");
+  assert.equal(parseFlags("--leader-priority", "-5").get("leader-priority", "int"), -5);
+  assert.equal(parseFlags("--name", "--pre-vote").get("name", "string"), "--pre-vote");
 });
 
 test("all flags of a Kvorum-only subcommand are Kvorum-only", () => {
   const command = { words: "x", flags: [supported("data-dir", "string", "", "")] };
   const argv = ["x", "--data-dir", "--verbose"];
-  assert.throws(() => parseSubcommand({ ...command, own: true }, argv), /is followed by a flag/);
+  assert.throws(() => parseSubcommand({ ...command, extension: true }, argv), /is followed by a flag/);
   assert.equal(parseSubcommand(command, argv).get("data-dir", "string"), "--verbose");
 });

@@ -6,9 +6,9 @@ import { looksLikeFlag, toGoDuration } from "@kvorum/proto";
 import {
   type FlagKind,
   type FlagValue,
-  type FlagValueOf,
+  type FlagValueByKind,
   parseFlagValue,
-  sameFlagValue,
+  flagValuesEqual,
 } from "./flag-kinds.ts";
 import type { FlagDefinition } from "./definition.ts";
 import { unitHint } from "./flag-units.ts";
@@ -31,55 +31,55 @@ export class FlagSet {
   readonly #definitions: Definitions;
   readonly #values = new Map<string, FlagValue>();
   /** The raw value of each flag that was set, with units converted to etcd's syntax. */
-  readonly #set = new Map<string, string>();
+  readonly #rawValues = new Map<string, string>();
 
   constructor(definitions: Definitions) {
     this.#definitions = definitions;
-    for (const flag of definitions.values()) this.#values.set(flag.name, defaultOf(flag));
+    for (const flag of definitions.values()) this.#values.set(flag.name, parseDefault(flag));
   }
 
   /** The names of the flags set on the command line, in the environment or in a file. */
   get setNames(): ReadonlySet<string> {
-    return new Set(this.#set.keys());
+    return new Set(this.#rawValues.keys());
   }
 
   /** The raw values of the flags that were set, by name. */
-  get texts(): ReadonlyMap<string, string> {
-    return new Map(this.#set);
+  get rawValues(): ReadonlyMap<string, string> {
+    return new Map(this.#rawValues);
   }
 
   /** Returns the value in the flag's own syntax, or undefined if it was not set. */
-  textOf(name: string): string | undefined {
-    return this.#set.get(name);
+  getRaw(name: string): string | undefined {
+    return this.#rawValues.get(name);
   }
 
   isSet(name: string): boolean {
-    return this.#set.has(name);
+    return this.#rawValues.has(name);
   }
 
   isDefault(name: string): boolean {
     const flag = this.#definition(name);
-    return sameFlagValue(this.#values.get(name), defaultOf(flag));
+    return flagValuesEqual(this.#values.get(name), parseDefault(flag));
   }
 
-  get<K extends FlagKind>(name: string, kind: K): FlagValueOf[K] {
+  get<K extends FlagKind>(name: string, kind: K): FlagValueByKind[K] {
     const flag = this.#definition(name);
     if (flag.kind !== kind) throw new TypeError(`flag ${name} is a ${flag.kind}, not a ${kind}`);
-    return this.#values.get(name) as FlagValueOf[K];
+    return this.#values.get(name) as FlagValueByKind[K];
   }
 
   /** Throws `ValueError`. As in etcd, an empty URL list keeps the default. */
   set(name: string, text: string): void {
     const flag = this.#definition(name);
-    const value = valueOf(flag, text);
-    this.#set.set(name, normalized(flag, text));
+    const value = parseValue(flag, text);
+    this.#rawValues.set(name, normalizeValue(flag, text));
     if (flag.kind === "urls" && text === "") return;
     this.#values.set(name, value);
   }
 
   /** Sets a list given as separate items, which may contain commas. */
   setList(name: string, items: readonly string[]): void {
-    this.#set.set(name, items.join(","));
+    this.#rawValues.set(name, items.join(","));
     this.#values.set(name, items);
   }
 
@@ -136,7 +136,7 @@ export class FlagSet {
   #isMistakenForValue(next: string, flag: FlagDefinition): boolean {
     if (!looksLikeFlag(next)) return false;
     const name = /^--?([^=]*)/.exec(next)?.[1] ?? "";
-    return flag.own === true || this.#definitions.get(name)?.own === true;
+    return flag.extension === true || this.#definitions.get(name)?.extension === true;
   }
 
   #definition(name: string): FlagDefinition {
@@ -146,7 +146,7 @@ export class FlagSet {
   }
 }
 
-function normalized(flag: FlagDefinition, text: string): string {
+function normalizeValue(flag: FlagDefinition, text: string): string {
   return flag.kind === "duration" ? toGoDuration(text) : (flag.normalize?.(text) ?? text);
 }
 
@@ -154,18 +154,18 @@ function normalized(flag: FlagDefinition, text: string): string {
  * An invalid value gets etcd's "parse error" for an etcd flag, and a description of the expected syntax for a Kvorum
  * extension.
  */
-function valueOf(flag: FlagDefinition, text: string): FlagValue {
+function parseValue(flag: FlagDefinition, text: string): FlagValue {
   try {
-    return parseFlagValue(flag.kind, normalized(flag, text), flag.valid);
+    return parseFlagValue(flag.kind, normalizeValue(flag, text), flag.valid);
   } catch (error) {
-    const expected = flag.own === true ? unitHint(flag) : undefined;
+    const expected = flag.extension === true ? unitHint(flag) : undefined;
     if (!(error instanceof ValueError) || expected === undefined) throw error;
     throw new ValueError(`${expected} is expected`);
   }
 }
 
-function defaultOf(flag: FlagDefinition): FlagValue {
-  return valueOf(flag, flag.default);
+function parseDefault(flag: FlagDefinition): FlagValue {
+  return parseValue(flag, flag.default);
 }
 
 function unknownFlag(name: string): Error {

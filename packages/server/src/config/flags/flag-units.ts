@@ -17,21 +17,21 @@ export function toMebibytes(text: string): string {
   return bytes === undefined ? text : String(Math.ceil(bytes / 1024 ** 2));
 }
 
-function toCountOf(unitMs: number, text: string): string {
+function toUnitCount(unitMs: number, text: string): string {
   const count = (parseDurationMs(text) ?? Number.NaN) / unitMs;
   return Number.isInteger(count) && /[a-z]$/.test(text) ? String(count) : text;
 }
 
 export function toMilliseconds(text: string): string {
-  return toCountOf(1, text);
+  return toUnitCount(1, text);
 }
 
 export function toSeconds(text: string): string {
-  return toCountOf(1000, text);
+  return toUnitCount(1000, text);
 }
 
 /** Converts the `ttl` option of `--auth-token`. */
-export function withGoTtl(text: string): string {
+export function normalizeTokenTtl(text: string): string {
   return text.replace(/(?<=,ttl=)[^,]*/, toGoDuration);
 }
 

@@ -160,7 +160,7 @@ const HISTORY: FlagSection = {
       "24h",
       "How long to retain compacted versions. 0 disables history.",
       {
-        own: true,
+        extension: true,
       },
     ),
     supported(
@@ -168,7 +168,7 @@ const HISTORY: FlagSection = {
       "uint",
       "4GiB",
       "Disk space limit for history. The oldest history is evicted first.",
-      { own: true, normalize: toBytes },
+      { extension: true, normalize: toBytes },
     ),
   ],
 };

@@ -1,5 +1,5 @@
 import { type FlagSection, noop, supported } from "./definition.ts";
-import { toSeconds, withGoTtl } from "./flag-units.ts";
+import { toSeconds, normalizeTokenTtl } from "./flag-units.ts";
 
 const CLIENT_TLS: FlagSection = {
   title: "Client TLS and access control",
@@ -120,7 +120,7 @@ const TLS_AND_AUTH: FlagSection = {
       "string",
       "",
       "Private key of the trusted CA, used to sign certificates for invited members (not in etcd).",
-      { own: true },
+      { extension: true },
     ),
     supported("cipher-suites", "strings", "", "Allowed TLS cipher suites, using Go's names."),
     supported(
@@ -131,7 +131,7 @@ const TLS_AND_AUTH: FlagSection = {
     ),
     supported("tls-max-version", "string", "", "Newest TLS version to accept: TLS1.2 or TLS1.3."),
     supported("auth-token", "string", "simple", "Auth token type: 'simple' or 'jwt,…'.", {
-      normalize: withGoTtl,
+      normalize: normalizeTokenTtl,
     }),
     supported("bcrypt-cost", "uint", "10", "bcrypt cost for password hashes, from 4 to 31."),
     supported(

@@ -9,7 +9,7 @@ export interface Subcommand {
   readonly summary?: string;
   readonly flags: readonly FlagDefinition[];
   /** True for a Kvorum extension: a subcommand that etcd does not have. */
-  readonly own?: boolean;
+  readonly extension?: boolean;
 }
 
 /** Thrown to print the usage text instead of running the command. `code` is the exit code. */
@@ -23,7 +23,7 @@ export class UsageRequested extends Error {
   }
 }
 
-function usageText({ words, summary, flags }: Subcommand): string {
+function formatUsage({ words, summary, flags }: Subcommand): string {
   const lines = flags.map(({ name, help, default: value }) => {
     const defaultNote = value === "" ? "" : ` (default ${value})`;
     return `  --${name.padEnd(20)} ${help}${defaultNote}\n`;
@@ -34,8 +34,8 @@ function usageText({ words, summary, flags }: Subcommand): string {
 
 /** Flags may appear before, between and after the subcommand words. Throws `UsageRequested`. */
 export function parseSubcommand(command: Subcommand, argv: readonly string[]): FlagSet {
-  const own = command.own === true;
-  const flags = new FlagSet(new Map(command.flags.map((flag) => [flag.name, { own, ...flag }])));
+  const extension = command.extension === true;
+  const flags = new FlagSet(new Map(command.flags.map((flag) => [flag.name, { extension, ...flag }])));
   const words: string[] = [];
   try {
     for (let rest = [...argv]; rest.length > 0; ) {
@@ -44,11 +44,11 @@ export function parseSubcommand(command: Subcommand, argv: readonly string[]): F
       rest = others;
     }
   } catch (error) {
-    if (error instanceof HelpRequested) throw new UsageRequested(0, usageText(command));
+    if (error instanceof HelpRequested) throw new UsageRequested(0, formatUsage(command));
     if (!(error instanceof FlagSyntaxError)) throw error;
-    throw new UsageRequested(1, `Error: ${error.message}\n${usageText(command)}`);
+    throw new UsageRequested(1, `Error: ${error.message}\n${formatUsage(command)}`);
   }
   if (words.join(" ") === command.words) return flags;
   const isIncomplete = `${command.words} `.startsWith(`${words.join(" ")} `);
-  throw new UsageRequested(isIncomplete ? 0 : 1, usageText(command));
+  throw new UsageRequested(isIncomplete ? 0 : 1, formatUsage(command));
 }

@@ -71,14 +71,14 @@ export class LogBackups {
   async #cleanUpOnce(): Promise<void> {
     const { ageMsMax, backupsMax, compress, usesLocalTime } = this.#rotation;
     const names = await readdir(this.#directory);
-    const backups = new Map(names.map((name) => [name, this.#stampOf(name)]));
+    const backups = new Map(names.map((name) => [name, this.#parseStamp(name)]));
     const stamps = new Set([...backups.values()].filter((stamp) => stamp !== undefined));
-    const since =
+    const cutoffStamp =
       ageMsMax === Infinity
         ? ""
         : formatFileStamp(this.#env.clock.wallMs() - ageMsMax, usesLocalTime);
     const newest = [...stamps].sort().reverse().slice(0, backupsMax);
-    const retained = new Set(newest.filter((stamp) => stamp >= since));
+    const retained = new Set(newest.filter((stamp) => stamp >= cutoffStamp));
     for (const [name, stamp] of backups) {
       if (stamp === undefined) continue;
       const path = join(this.#directory, name);
@@ -88,10 +88,10 @@ export class LogBackups {
   }
 
   /** Returns undefined for a file that is not a rotated log file. */
-  #stampOf(name: string): string | undefined {
-    const plain = name.endsWith(GZIP_SUFFIX) ? name.slice(0, -GZIP_SUFFIX.length) : name;
-    if (!plain.startsWith(this.#prefix) || !plain.endsWith(this.#extension)) return undefined;
-    const stamp = plain.slice(this.#prefix.length, plain.length - this.#extension.length);
+  #parseStamp(name: string): string | undefined {
+    const uncompressedName = name.endsWith(GZIP_SUFFIX) ? name.slice(0, -GZIP_SUFFIX.length) : name;
+    if (!uncompressedName.startsWith(this.#prefix) || !uncompressedName.endsWith(this.#extension)) return undefined;
+    const stamp = uncompressedName.slice(this.#prefix.length, uncompressedName.length - this.#extension.length);
     return STAMP.test(stamp) ? stamp : undefined;
   }
 }

@@ -34,7 +34,7 @@ const ROTATION: LogRotation = {
 let directories = 0;
 
 /** Creates a directory and a clock that is fixed at noon. */
-function fixture(more: Partial<LogRotation> = {}) {
+function fixture(overrides: Partial<LogRotation> = {}) {
   const directory = join(root, String(directories++));
   mkdirSync(directory);
   const warnings: string[] = [];
@@ -44,32 +44,32 @@ function fixture(more: Partial<LogRotation> = {}) {
   };
   const env = { clock, errorLog: new JsonLog({ clock, level: "warn", write }) };
   const path = join(directory, "a.log");
-  const rotation = { ...ROTATION, ...more };
+  const rotation = { ...ROTATION, ...overrides };
   const put = (name: string, text = name): void => writeFileSync(join(directory, name), text);
   const read = (name: string): string => readFileSync(join(directory, name), "utf8");
   return {
-    folder: directory,
+    directory,
     path,
     put,
     read,
     rotation,
-    troubles: warnings,
-    world: env,
+    warnings,
+    env,
     names: () => readdirSync(directory),
   };
 }
 
 test("a full file is rotated at a line boundary, and no line is lost", () => {
-  const { names, path, put, read, rotation, troubles: warnings, world: env } = fixture();
+  const { names, path, put, read, rotation, warnings, env } = fixture();
   put("a.log", "before\n");
   chmodSync(path, 0o640);
   const file = new LogFile({ path, rotation }, env);
   for (const line of ["one\n", "two\n", "three\n", "longer than any file\n", "four\n"]) {
     file.write(line);
   }
-  const aside = ["000", "001", "002", "003"].map((ms) => `a-2026-01-02T12-00-00.${ms}.log`);
-  assert.deepEqual(names(), [...aside, "a.log"]);
-  assert.deepEqual([...aside, "a.log"].map(read), [
+  const rotated = ["000", "001", "002", "003"].map((ms) => `a-2026-01-02T12-00-00.${ms}.log`);
+  assert.deepEqual(names(), [...rotated, "a.log"]);
+  assert.deepEqual([...rotated, "a.log"].map(read), [
     "before\n",
     "one\ntwo\n",
     "three\n",
@@ -81,7 +81,7 @@ test("a full file is rotated at a line boundary, and no line is lost", () => {
 });
 
 test("a file that cannot be renamed keeps growing, and rotation is retried later", () => {
-  const { folder: directory, path, read, rotation, troubles: warnings, world: env } = fixture();
+  const { directory, path, read, rotation, warnings, env } = fixture();
   const file = new LogFile({ path, rotation }, env);
   file.write("one\n");
   rmSync(directory, { recursive: true });
@@ -98,29 +98,29 @@ test("the newest rotated files are retained and compressed, and unrelated files 
     names,
     path,
     put,
-    folder: directory,
+    directory,
     rotation,
-    troubles: warnings,
-    world: env,
+    warnings,
+    env,
   } = fixture({
     backupsMax: 2,
     compress: true,
   });
-  const others = ["a-2026.log", "b-2026-01-01T00-00-00.000.log", "a-2026-01-01T00-00-00.000.txt"];
-  for (const name of others) put(name);
+  const unrelated = ["a-2026.log", "b-2026-01-01T00-00-00.000.log", "a-2026-01-01T00-00-00.000.txt"];
+  for (const name of unrelated) put(name);
   put("a-2026-01-01T00-00-00.000.log");
   put("a-2026-01-01T00-00-00.001.log.gz", "half done");
   put("a-2026-01-01T00-00-00.001.log", "one\ntwo\n");
   put("a-2026-01-01T00-00-00.002.log.gz", "done");
   await new LogBackups(path, rotation, env).cleanUp();
   const retained = ["a-2026-01-01T00-00-00.001.log.gz", "a-2026-01-01T00-00-00.002.log.gz"];
-  assert.deepEqual(names(), [...others, ...retained].sort());
+  assert.deepEqual(names(), [...unrelated, ...retained].sort());
   assert.equal(String(gunzipSync(readFileSync(join(directory, retained[0]!)))), "one\ntwo\n");
   assert.deepEqual(warnings, []);
 });
 
 test("rotated files are deleted based on the timestamp in their names", async () => {
-  const { names, path, put, rotation, world: env } = fixture({ ageMsMax: DAY_MS });
+  const { names, path, put, rotation, env } = fixture({ ageMsMax: DAY_MS });
   put("a-2026-01-01T11-59-59.999.log");
   put("a-2026-01-01T12-00-00.000.log");
   await new LogBackups(path, rotation, env).cleanUp();
@@ -128,7 +128,7 @@ test("rotated files are deleted based on the timestamp in their names", async ()
 });
 
 test("a call during a running cleanup triggers another pass", async () => {
-  const { names, path, put, rotation, world: env } = fixture({ backupsMax: 1 });
+  const { names, path, put, rotation, env } = fixture({ backupsMax: 1 });
   const backups = new LogBackups(path, rotation, env);
   put("a-2026-01-01T00-00-00.000.log");
   const first = backups.cleanUp();

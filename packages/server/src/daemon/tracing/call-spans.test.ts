@@ -14,7 +14,7 @@ import {
 import { GrpcCode, KV, RangeRequest } from "@kvorum/proto";
 import { type MethodRegistration, unary } from "../../rpc/service.ts";
 import { RpcError } from "../../rpc/status.ts";
-import { callUnary, startToy, Toy } from "../../rpc/testing/toy-service.ts";
+import { callUnary, startToyServer, Toy } from "../../rpc/testing/toy-service.ts";
 import { CallSpans } from "./call-spans.ts";
 
 const TRACE = "0af7651916cd43dd8448eb211c80319c";
@@ -26,7 +26,7 @@ async function startTraced(methods: readonly MethodRegistration[], root: Sampler
     sampler: new ParentBasedSampler({ root }),
     spanProcessors: [new SimpleSpanProcessor({ exporter })],
   });
-  const toy = await startToy(methods, {
+  const toy = await startToyServer(methods, {
     interceptors: [new CallSpans(provider.getTracer("test"))],
   });
   after(() => toy.close());

@@ -23,7 +23,7 @@ const SERVER_ERRORS: ReadonlySet<number> = new Set([
   GrpcCode.DataLoss,
 ]);
 
-const METADATA = {
+const METADATA_GETTER = {
   get: (call: Call, key: string): string | undefined => call.get(key),
   keys: (): string[] => [],
 };
@@ -42,7 +42,7 @@ interface Spans {
 export class CallSpans implements Interceptor {
   readonly #tracer: Tracer;
   readonly #propagator = new W3CTraceContextPropagator();
-  readonly #open = new Map<Call, Spans>();
+  readonly #spansByCall = new Map<Call, Spans>();
 
   constructor(tracer: Tracer) {
     this.#tracer = tracer;
@@ -50,7 +50,7 @@ export class CallSpans implements Interceptor {
 
   begin(call: Call): void {
     const name = call.path.slice(1);
-    const parent = this.#propagator.extract(ROOT_CONTEXT, call, METADATA);
+    const parent = this.#propagator.extract(ROOT_CONTEXT, call, METADATA_GETTER);
     const span = this.#tracer.startSpan(name, { kind: SpanKind.SERVER }, parent);
     if (!span.isRecording()) return;
     const colon = call.peer.lastIndexOf(":");
@@ -61,7 +61,7 @@ export class CallSpans implements Interceptor {
       ...(colon < 0 ? {} : { "client.port": Number(call.peer.slice(colon + 1)) }),
     });
     const spans: Spans = { call: span, request: undefined };
-    this.#open.set(call, spans);
+    this.#spansByCall.set(call, spans);
     const context = trace.setSpan(parent, span);
     call.onRequest = (request) => this.#onRequest(call, { spans, context, request });
   }
@@ -79,9 +79,9 @@ export class CallSpans implements Interceptor {
   }
 
   end(call: Call, code: number, message: string): void {
-    const spans = this.#open.get(call);
+    const spans = this.#spansByCall.get(call);
     if (spans === undefined) return;
-    this.#open.delete(call);
+    this.#spansByCall.delete(call);
     spans.request?.end();
     spans.call.setAttribute("rpc.response.status_code", statusName(code));
     if (SERVER_ERRORS.has(code)) spans.call.setStatus({ code: SpanStatusCode.ERROR, message });

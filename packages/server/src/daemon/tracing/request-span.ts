@@ -14,7 +14,7 @@ interface Method<Request> {
   readonly requestType: { decode(bytes: Uint8Array): Request };
 }
 
-function entry<Request>(
+function defineSpan<Request>(
   { path }: Method<Request>,
   name: string,
   describe: (request: Request) => Attributes | undefined,
@@ -26,46 +26,46 @@ function entry<Request>(
   return [path, span];
 }
 
-const KINDS: ReadonlyMap<string, Describe> = new Map([
-  entry(KV.range, "range", (request) => ({
-    ...rangeOf(request),
+const DESCRIBERS: ReadonlyMap<string, Describe> = new Map([
+  defineSpan(KV.range, "range", (request) => ({
+    ...rangeAttributes(request),
     rev: request.revision,
     limit: request.limit,
     count_only: request.countOnly,
     keys_only: request.keysOnly,
   })),
-  entry(KV.rangeStream, "range_streaming", (request) => ({
-    ...rangeOf(request),
+  defineSpan(KV.rangeStream, "range_streaming", (request) => ({
+    ...rangeAttributes(request),
     rev: request.revision,
     limit: request.limit,
     count_only: request.countOnly,
   })),
-  entry(KV.put, "put", ({ key }) => ({ key: text(key) })),
-  entry(KV.deleteRange, "delete_range", rangeOf),
-  entry(KV.txn, "txn", ({ compare, success, failure }) => ({
+  defineSpan(KV.put, "put", ({ key }) => ({ key: decodeKey(key) })),
+  defineSpan(KV.deleteRange, "delete_range", rangeAttributes),
+  defineSpan(KV.txn, "txn", ({ compare, success, failure }) => ({
     compare_first_key: firstKey(compare),
-    success_first_key: firstKey(success.map(operationOf)),
-    success_first_type: success[0] === undefined ? "" : typeOf(success[0]),
+    success_first_key: firstKey(success.map(getKeyedRequest)),
+    success_first_type: success[0] === undefined ? "" : getOpType(success[0]),
     success_first_lease: String(success.find(isPut)?.requestPut?.lease ?? -1),
     compare_len: compare.length,
     success_len: success.length,
     failure_len: failure.length,
     read_only: [...success, ...failure].every(isRead),
   })),
-  entry(KV.compact, "compact", ({ physical, revision }) => ({
+  defineSpan(KV.compact, "compact", ({ physical, revision }) => ({
     is_physical: physical,
     rev: revision,
   })),
-  entry(Lease.leaseGrant, "lease_grant", ({ ID, TTL }) => ({ id: String(ID), ttl: TTL })),
-  entry(Lease.leaseRevoke, "lease_revoke", ({ ID }) => ({ id: String(ID) })),
-  entry(Lease.leaseKeepAlive, "lease_renew", ({ ID }) => ({ id: String(ID) })),
-  entry(
+  defineSpan(Lease.leaseGrant, "lease_grant", ({ ID, TTL }) => ({ id: String(ID), ttl: TTL })),
+  defineSpan(Lease.leaseRevoke, "lease_revoke", ({ ID }) => ({ id: String(ID) })),
+  defineSpan(Lease.leaseKeepAlive, "lease_renew", ({ ID }) => ({ id: String(ID) })),
+  defineSpan(
     Watch.watch,
     "watch",
     ({ createRequest: watcher }) =>
       watcher && {
-        key: text(watcher.key),
-        range_end: text(watcher.rangeEnd),
+        key: decodeKey(watcher.key),
+        range_end: decodeKey(watcher.rangeEnd),
         start_rev: watcher.startRevision,
         progress_notify: watcher.progressNotify,
         prev_kv: watcher.prevKv,
@@ -76,28 +76,28 @@ const KINDS: ReadonlyMap<string, Describe> = new Map([
 
 /** Returns undefined for a request that etcd does not trace. */
 export function describeRequest(path: string, request: unknown): RequestSpan | undefined {
-  return KINDS.get(path)?.(request);
+  return DESCRIBERS.get(path)?.(request);
 }
 
-function text(key: Uint8Array): string {
+function decodeKey(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString();
 }
 
-function rangeOf({ key, rangeEnd }: { key: Uint8Array; rangeEnd: Uint8Array }): Attributes {
-  return { range_begin: text(key), range_end: text(rangeEnd) };
+function rangeAttributes({ key, rangeEnd }: { key: Uint8Array; rangeEnd: Uint8Array }): Attributes {
+  return { range_begin: decodeKey(key), range_end: decodeKey(rangeEnd) };
 }
 
 function firstKey(keyed: readonly (Pick<Compare, "key"> | undefined)[]): string {
-  return text(
+  return decodeKey(
     keyed.find((one) => one !== undefined && one.key.length > 0)?.key ?? new Uint8Array(0),
   );
 }
 
-function operationOf(op: RequestOp): { key: Uint8Array } | undefined {
+function getKeyedRequest(op: RequestOp): { key: Uint8Array } | undefined {
   return op.requestPut ?? op.requestRange ?? op.requestDeleteRange;
 }
 
-function typeOf(op: RequestOp): string {
+function getOpType(op: RequestOp): string {
   if (op.requestPut !== undefined) return "put";
   if (op.requestRange !== undefined) return "range";
   if (op.requestDeleteRange !== undefined) return "delete_range";

@@ -19,7 +19,7 @@ import { createJoinerKey } from "./joiner-key.ts";
 import { chooseUrls } from "./joiner-urls.ts";
 import { requestJoin } from "./request-join.ts";
 import { saveJoinSettings } from "./save-join-settings.ts";
-import { trustedTls } from "./trust.ts";
+import { resolveTlsOptions } from "./trust.ts";
 
 const CONNECT_TIMEOUT_MS = 5_000;
 
@@ -28,13 +28,13 @@ export async function joinCluster(config: Config, join: JoinSettings, env: Env):
   const { dataDir, name } = config;
   await checkDirectoryUnused(dataDir, env);
   await checkNoUnfinishedRestore(env.fs, dataDir);
-  const token = tokenOf(join.from);
+  const token = toJoinToken(join.source);
   const address = await findSourceAddress(token.endpoints);
-  const own = await chooseUrls(config, join.given, address);
-  const tls = await trustedTls(token, config, env);
-  const key = token.caFingerprint === "" ? undefined : await createJoinerKey(own);
+  const urls = await chooseUrls(config, join.explicitFlags, address);
+  const tls = await resolveTlsOptions(token, config, env);
+  const key = token.caFingerprint === "" ? undefined : await createJoinerKey(urls);
   const isNew = await createPrivateDirectory(env.fs, dataDir);
-  const peerUrls = [...own.peers.advertise];
+  const peerUrls = [...urls.peers.advertise];
   const fields = { name, endpoints: token.endpoints, "peer-urls": peerUrls };
   env.log.info("joining a running cluster", { ...fields, "data-dir": dataDir });
   let response: JoinResponse;
@@ -44,14 +44,14 @@ export async function joinCluster(config: Config, join: JoinSettings, env: Env):
     if (isNew) await env.fs.remove(dataDir);
     throw error;
   }
-  await saveJoinSettings({ config, join, token, own, key, response }, env.fs);
+  await saveJoinSettings({ config, join, token, urls, key, response }, env.fs);
   const msg = "the cluster added this member and will promote it once it has caught up";
   const id = formatId(response.memberId);
   env.log.info(msg, { "local-member-id": id, "data-dir": dataDir });
 }
 
 /** A member's URL can be used instead of a token if the cluster requires no invitation. */
-function tokenOf(from: string): JoinToken {
+function toJoinToken(from: string): JoinToken {
   if (isJoinToken(from)) return parseJoinToken(from);
   return {
     endpoints: from.split(","),

@@ -5,7 +5,7 @@
 import { isIP } from "node:net";
 import { withScheme } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
-import { freePorts, isFree } from "../../env/free-ports.ts";
+import { findFreePorts, isPortFree } from "../../env/free-ports.ts";
 import { isSocketUrl, type MemberUrl, parseUrl } from "../../lib/member-url.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 
@@ -28,7 +28,7 @@ export interface JoinerUrls {
 /** `address` is the local address used to reach the cluster. Rejects with StartError if a port is in use. */
 export async function chooseUrls(
   config: Config,
-  given: ReadonlyMap<string, string>,
+  explicitFlags: ReadonlyMap<string, string>,
   address: string,
 ): Promise<JoinerUrls> {
   const isLocal = address === "::1" || address.startsWith("127.");
@@ -37,8 +37,8 @@ export async function chooseUrls(
     : [CLIENT_PORT, PEER_PORT];
   const client = joinHostPort(address, clientPort);
   const clients = withDefaults(
-    given.has("listen-client-urls") ? config.listenClientUrls : undefined,
-    given.has("advertise-client-urls") ? config.advertiseClientUrls : undefined,
+    explicitFlags.has("listen-client-urls") ? config.listenClientUrls : undefined,
+    explicitFlags.has("advertise-client-urls") ? config.advertiseClientUrls : undefined,
     {
       listen: isLocal ? [client] : [client, joinHostPort(LOOPBACK, clientPort)],
       advertise: [client],
@@ -46,8 +46,8 @@ export async function chooseUrls(
   );
   const peer = joinHostPort(address, peerPort);
   const peers = withDefaults(
-    given.has("listen-peer-urls") ? config.listenPeerUrls : undefined,
-    given.has("initial-advertise-peer-urls") ? config.advertisePeerUrls : undefined,
+    explicitFlags.has("listen-peer-urls") ? config.listenPeerUrls : undefined,
+    explicitFlags.has("initial-advertise-peer-urls") ? config.advertisePeerUrls : undefined,
     { listen: [peer], advertise: [peer] },
   );
   for (const url of clients.listen) await checkPortFree(url, "--listen-client-urls");
@@ -65,8 +65,8 @@ function joinHostPort(address: string, port: number): string {
  */
 async function loopbackPorts(address: string): Promise<readonly number[]> {
   const defaults = [CLIENT_PORT, PEER_PORT];
-  const free = await Promise.all(defaults.map((port) => isFree(port, address)));
-  return free.includes(false) ? freePorts(2) : defaults;
+  const free = await Promise.all(defaults.map((port) => isPortFree(port, address)));
+  return free.includes(false) ? findFreePorts(2) : defaults;
 }
 
 function withDefaults(
@@ -74,25 +74,25 @@ function withDefaults(
   advertise: readonly MemberUrl[] | undefined,
   defaults: ListenerUrls,
 ): ListenerUrls {
-  const texts = (urls: readonly MemberUrl[]): string[] => urls.map(({ text }) => text);
+  const toStrings = (urls: readonly MemberUrl[]): string[] => urls.map(({ text }) => text);
   if (listen !== undefined) {
     const reachable = listen.map(({ port }) => defaults.advertise[0]!.replace(/[0-9]+$/, port));
     const isWildcard = listen.some(({ hostname }) => WILDCARD_HOSTS.has(hostname));
-    const derived = isWildcard ? reachable : texts(listen);
+    const derived = isWildcard ? reachable : toStrings(listen);
     return {
-      listen: texts(listen),
-      advertise: advertise === undefined ? derived : texts(advertise),
+      listen: toStrings(listen),
+      advertise: advertise === undefined ? derived : toStrings(advertise),
     };
   }
   if (advertise === undefined) return defaults;
-  return { listen: advertise.map(listenUrlOf), advertise: texts(advertise) };
+  return { listen: advertise.map(toListenUrl), advertise: toStrings(advertise) };
 }
 
 /**
  * Replaces an advertised host name with 0.0.0.0, because a listener needs an IP address and the name may resolve to a
  * router.
  */
-function listenUrlOf(url: MemberUrl): string {
+function toListenUrl(url: MemberUrl): string {
   if (isSocketUrl(url) || isIP(url.hostname) !== 0) return url.text;
   return `${url.scheme}://0.0.0.0:${url.port}`;
 }
@@ -100,6 +100,6 @@ function listenUrlOf(url: MemberUrl): string {
 /** Call this before sending the join request. Otherwise the cluster would wait for a member that cannot start. */
 async function checkPortFree(text: string, flag: string): Promise<void> {
   const url = parseUrl(withScheme(text, "http"));
-  if (isSocketUrl(url) || (await isFree(Number(url.port), url.hostname || "0.0.0.0"))) return;
+  if (isSocketUrl(url) || (await isPortFree(Number(url.port), url.hostname || "0.0.0.0"))) return;
   throw new StartError(`cannot listen on ${text}: specify another address with ${flag}`);
 }

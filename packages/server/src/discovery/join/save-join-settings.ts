@@ -24,7 +24,7 @@ export interface JoinResult {
   readonly config: Pick<Config, "dataDir" | "name">;
   readonly join: JoinSettings;
   readonly token: JoinToken;
-  readonly own: JoinerUrls;
+  readonly urls: JoinerUrls;
   readonly key: JoinerKey | undefined;
   readonly response: JoinResponse;
 }
@@ -33,7 +33,7 @@ export async function saveJoinSettings(joined: JoinResult, fs: FileSystem): Prom
   const { config, token, response } = joined;
   const directory = `${config.dataDir}/${JOINED_DIR}`;
   await createPrivateDirectory(fs, directory);
-  const files = filesOf(joined);
+  const files = collectFiles(joined);
   for (const [flag, content] of files) {
     await replaceFile(fs, directory, savedFileName(flag), Buffer.from(content, "latin1"));
   }
@@ -41,7 +41,7 @@ export async function saveJoinSettings(joined: JoinResult, fs: FileSystem): Prom
     invitation: token.invitation,
     memberId: formatId(response.memberId),
     clusterId: formatId(response.header?.clusterId ?? 0n),
-    flags: { ...settingsOf(response), ...givenFiles(joined), ...urlsOf(joined) },
+    flags: { ...sharedFlags(response), ...explicitFileFlags(joined), ...urlFlags(joined) },
     files: [...files.keys()],
   };
   const text = `${JSON.stringify(settings, undefined, 2)}\n`;
@@ -49,7 +49,7 @@ export async function saveJoinSettings(joined: JoinResult, fs: FileSystem): Prom
 }
 
 /** Returns the files that the cluster sent, plus this member's private key for each of its certificates. */
-function filesOf({ key, response }: JoinResult): Map<string, string> {
+function collectFiles({ key, response }: JoinResult): Map<string, string> {
   const files = new Map(response.files.map(({ flag, content }) => [flag, content]));
   if (key === undefined) return files;
   for (const flag of [...files.keys()].filter((name) => name.endsWith("cert-file"))) {
@@ -58,7 +58,7 @@ function filesOf({ key, response }: JoinResult): Map<string, string> {
   return files;
 }
 
-function settingsOf({ settings }: JoinResponse): Record<string, string> {
+function sharedFlags({ settings }: JoinResponse): Record<string, string> {
   return Object.fromEntries(settings.map(({ flag, value }) => [flag, value]));
 }
 
@@ -66,12 +66,12 @@ function settingsOf({ settings }: JoinResponse): Record<string, string> {
  * Returns the TLS files given on the command line, which are needed when the cluster cannot sign
  * certificates.
  */
-function givenFiles({ join }: JoinResult): Record<string, string> {
-  const files = [...join.given].filter(([flag]) => /(?:cert|key|ca|crl)-file$/.test(flag));
+function explicitFileFlags({ join }: JoinResult): Record<string, string> {
+  const files = [...join.explicitFlags].filter(([flag]) => /(?:cert|key|ca|crl)-file$/.test(flag));
   return Object.fromEntries(files.map(([flag, path]) => [flag, resolve(path)]));
 }
 
-function urlsOf({ config, token, own, response }: JoinResult): Record<string, string> {
+function urlFlags({ config, token, urls, response }: JoinResult): Record<string, string> {
   const { memberId, members } = response;
   const peerUrls = members.find(({ ID }) => ID === memberId)?.peerURLs ?? [];
   const named = members
@@ -80,9 +80,9 @@ function urlsOf({ config, token, own, response }: JoinResult): Record<string, st
   const [clients = "", peers = ""] = [token.endpoints[0], peerUrls[0]];
   return {
     name: config.name,
-    "listen-client-urls": withSchemeOf(own.clients.listen, clients),
-    "advertise-client-urls": withSchemeOf(own.clients.advertise, clients),
-    "listen-peer-urls": withSchemeOf(own.peers.listen, peers),
+    "listen-client-urls": joinWithClusterScheme(urls.clients.listen, clients),
+    "advertise-client-urls": joinWithClusterScheme(urls.clients.advertise, clients),
+    "listen-peer-urls": joinWithClusterScheme(urls.peers.listen, peers),
     "initial-advertise-peer-urls": peerUrls.join(","),
     "initial-cluster": named
       .flatMap(({ name, peerURLs }) => peerURLs.map((url) => `${name}=${url}`))
@@ -92,7 +92,7 @@ function urlsOf({ config, token, own, response }: JoinResult): Record<string, st
 }
 
 /** URLs without a scheme get the scheme that the cluster uses. */
-function withSchemeOf(urls: readonly string[], clusterUrl: string): string {
+function joinWithClusterScheme(urls: readonly string[], clusterUrl: string): string {
   const scheme = clusterUrl.startsWith("https:") ? "https" : "http";
   return urls.map((url) => withScheme(url, scheme)).join(",");
 }

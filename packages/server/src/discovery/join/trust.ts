@@ -8,20 +8,20 @@ import { errorCode } from "../../lib/error-code.ts";
 import type { JoinToken } from "../../lib/join-token.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import { readContents, toCertificates } from "../../tls/certificate-files.ts";
-import { fingerprintOf } from "../../tls/fingerprint.ts";
+import { getFingerprint } from "../../tls/fingerprint.ts";
 
 const TIMEOUT_MS = 15_000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** Returns undefined for a cluster without TLS. Rejects with StartError. */
-export async function trustedTls(
+export async function resolveTlsOptions(
   token: JoinToken,
   config: Config,
   env: Env,
 ): Promise<TlsOptions | undefined> {
   if (!token.endpoints.some((endpoint) => endpoint.startsWith("https:"))) return undefined;
   if (token.caFingerprint === "") return configuredTls(config, env);
-  const pair = pairOf(token);
+  const pair = tokenKeyPair(token);
   const { authority: caCert, time } = await fetchCa(token, pair);
   // Check the clock first: a wrong clock would make every certificate look invalid, which is harder to
   // diagnose.
@@ -67,17 +67,17 @@ async function fetchCa(
     client.close();
   }
   if (response !== undefined) return response;
-  throw new StartError("cannot join the cluster", { cause: reasonOf(failure) });
+  throw new StartError("cannot join the cluster", { cause: unwrapCause(failure) });
 }
 
 /** The client reports the reason for a connection failure as the `cause` of its error. */
-function reasonOf(failure: unknown): unknown {
+function unwrapCause(failure: unknown): unknown {
   return failure instanceof Error ? (failure.cause ?? failure) : failure;
 }
 
 function matchesFingerprint(pem: string, fingerprint: string): boolean {
   try {
-    return fingerprintOf(new X509Certificate(pem)) === fingerprint;
+    return getFingerprint(new X509Certificate(pem)) === fingerprint;
   } catch (error) {
     if (errorCode(error) === undefined) throw error;
     return false;
@@ -85,7 +85,7 @@ function matchesFingerprint(pem: string, fingerprint: string): boolean {
 }
 
 /** Returns the client certificate in the token, with the token's secret as its private key. */
-function pairOf({ certificate, secret }: JoinToken): Pick<TlsOptions, "cert" | "key"> {
+function tokenKeyPair({ certificate, secret }: JoinToken): Pick<TlsOptions, "cert" | "key"> {
   if (certificate.length === 0) return {};
   const x509 = new X509Certificate(certificate);
   const d = Buffer.from(secret).toString("base64url");
@@ -101,6 +101,6 @@ function pairOf({ certificate, secret }: JoinToken): Pick<TlsOptions, "cert" | "
 async function configuredTls({ clientTls, peerTls }: Config, { fs }: Env): Promise<TlsOptions> {
   const trustedCaFile = clientTls.trustedCaFile || peerTls.trustedCaFile;
   const files = { ...clientTls, dialCertFile: "", dialKeyFile: "", crlFile: "", trustedCaFile };
-  const { served, ca } = toCertificates(await readContents(fs, files), files);
-  return { ...served, ca };
+  const { serverPair, ca } = toCertificates(await readContents(fs, files), files);
+  return { ...serverPair, ca };
 }

@@ -11,7 +11,7 @@ export interface DiscoveryService {
 
 export const TOKEN = "t";
 export const SIZE_KEY: string = `/_etcd/registry/${TOKEN}/_config/size`;
-export const MEMBERS: string = `/_etcd/registry/${TOKEN}/members/`;
+export const MEMBERS_PREFIX: string = `/_etcd/registry/${TOKEN}/members/`;
 
 /** Runs `body` with a discovery service. Sets the cluster size key if `size` is given. */
 export async function serveDiscovery(

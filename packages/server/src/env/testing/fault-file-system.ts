@@ -23,7 +23,7 @@ export type OperationKind =
   | "syncDirectory";
 
 /** The operations that change the disk, or make a change durable. */
-export const mutatingKinds: ReadonlySet<OperationKind> = new Set<OperationKind>([
+export const MUTATING_KINDS: ReadonlySet<OperationKind> = new Set<OperationKind>([
   "write",
   "datasync",
   "sync",
@@ -37,7 +37,7 @@ export const mutatingKinds: ReadonlySet<OperationKind> = new Set<OperationKind>(
 ]);
 
 /** The operations that fail on a full disk. */
-export const growingKinds: ReadonlySet<OperationKind> = new Set<OperationKind>([
+export const ALLOCATING_KINDS: ReadonlySet<OperationKind> = new Set<OperationKind>([
   "write",
   "mkdir",
   "link",

@@ -12,7 +12,7 @@ export interface FileSystemSetup {
 }
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
-const writable = { access: "read-write", create: "may" } as const;
+const writable = { access: "read-write", create: "if-missing" } as const;
 
 /** Registers the suite for one implementation. */
 export function fileSystemConformance(name: string, setUp: () => Promise<FileSystemSetup>): void {
@@ -24,7 +24,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
       await setup.cleanUp();
     }
   };
-  const contentOf = async (fs: FileSystem, path: string): Promise<string> =>
+  const readText = async (fs: FileSystem, path: string): Promise<string> =>
     Buffer.from(await readFile(fs, path)).toString("latin1");
 
   describe(`file system ${name}`, () => {
@@ -53,22 +53,22 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
         assert.equal((await file.stat()).size, 2);
         await file.truncate(5);
         await file.close();
-        assert.equal(await contentOf(fs, `${root}/f`), "ab\0\0\0");
+        assert.equal(await readText(fs, `${root}/f`), "ab\0\0\0");
       }));
 
     test("open creates a file only on request, and fails with system error codes", () =>
       withFs(async (fs, root) => {
         await assert.rejects(fs.open(`${root}/none`), { code: "ENOENT" });
-        const file = await fs.open(`${root}/f`, { ...writable, create: "must", mode: 0o640 });
+        const file = await fs.open(`${root}/f`, { ...writable, create: "exclusive", mode: 0o640 });
         await file.write(bytes("x"), 0);
         await file.close();
-        await assert.rejects(fs.open(`${root}/f`, { ...writable, create: "must" }), {
+        await assert.rejects(fs.open(`${root}/f`, { ...writable, create: "exclusive" }), {
           code: "EEXIST",
         });
         await assert.rejects(fs.open(`${root}/no/f`, writable), { code: "ENOENT" });
-        const again = await fs.open(`${root}/f`, { access: "read-write", truncate: true });
-        assert.equal((await again.stat()).size, 0);
-        await again.close();
+        const reopened = await fs.open(`${root}/f`, { access: "read-write", truncate: true });
+        assert.equal((await reopened.stat()).size, 0);
+        await reopened.close();
         const readOnly = await fs.open(`${root}/f`);
         await assert.rejects(readOnly.write(bytes("x"), 0), { code: "EBADF" });
         await readOnly.close();
@@ -102,7 +102,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
         await fs.rename(`${root}/d/c`, `${root}/moved`);
         await fs.syncDirectory(`${root}/d`);
         assert.deepEqual(await fs.readdir(`${root}/d`), ["b"]);
-        assert.equal(await contentOf(fs, `${root}/d/b`), "a");
+        assert.equal(await readText(fs, `${root}/d/b`), "a");
         await fs.unlink(`${root}/moved`);
         await assert.rejects(fs.unlink(`${root}/moved`), { code: "ENOENT" });
         await fs.remove(`${root}/d`);
@@ -126,7 +126,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
       withFs(async (fs, root) => {
         await replaceFile(fs, root, "pointer", bytes("one"));
         await replaceFile(fs, root, "pointer", bytes("2"));
-        assert.equal(await contentOf(fs, `${root}/pointer`), "2");
+        assert.equal(await readText(fs, `${root}/pointer`), "2");
         assert.deepEqual(await fs.readdir(root), ["pointer"]);
       }));
   });

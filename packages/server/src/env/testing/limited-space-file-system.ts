@@ -1,5 +1,5 @@
 import type { DiskSpace, FileSystem } from "../file-system.ts";
-import { FaultFileSystem, growingKinds } from "./fault-file-system.ts";
+import { FaultFileSystem, ALLOCATING_KINDS } from "./fault-file-system.ts";
 
 const MIB = 1024 * 1024;
 
@@ -16,7 +16,7 @@ export class LimitedSpaceFileSystem extends FaultFileSystem {
 
   constructor(inner: FileSystem) {
     super(inner, ({ kind }) => {
-      if (!growingKinds.has(kind) || (this.freeMib > 0 && !this.rejectsWrites)) return undefined;
+      if (!ALLOCATING_KINDS.has(kind) || (this.freeMib > 0 && !this.rejectsWrites)) return undefined;
       this.rejectedCalls += 1;
       return { kind: "error", code: "ENOSPC" };
     });

@@ -32,7 +32,7 @@ import {
   type OfferedSegment,
   type SegmentSource,
   type Transfer,
-  unlessAborted,
+  raceAbort,
 } from "./backfill.ts";
 import { mergeCandidates } from "./segment-chain.ts";
 import { CompactionArchiver } from "./compaction-archiver.ts";
@@ -162,7 +162,7 @@ export class Archive implements VersionArchive {
       await this.#lock.write(async () => {
         await this.#segments.load(finished);
         for (const purge of this.#options.purges().all) {
-          await this.#segments.purge(purge, nextChangeIn(index));
+          await this.#segments.purge(purge, createNextChange(index));
         }
       });
     } catch (error) {
@@ -234,7 +234,7 @@ export class Archive implements VersionArchive {
   async #fetch(transfer: Transfer): Promise<boolean> {
     const { source, signal } = transfer;
     const { oldestRevision } = this;
-    const offered = (await unlessAborted(source.list(), signal)).find(
+    const offered = (await raceAbort(source.list(), signal)).find(
       ({ previous, revision }) =>
         previous < oldestRevision && oldestRevision <= revision && revision <= this.#compactedTo,
     );
@@ -242,15 +242,15 @@ export class Archive implements VersionArchive {
     const overlapped = this.#segments.all.filter(({ previous }) => previous < offered.revision);
     const segment = await fetchSegment(offered, overlapped, transfer);
     return this.#lock.write(async () => {
-      const isNext = !signal.aborted && this.oldestRevision === oldestRevision;
-      if (isNext) return this.#segments.replace(overlapped, segment);
+      const isStillOldest = !signal.aborted && this.oldestRevision === oldestRevision;
+      if (isStillOldest) return this.#segments.replace(overlapped, segment);
       await this.#files.remove([segment]);
       return false;
     });
   }
 
   /** The segments that another member may fetch. */
-  offer(): Promise<OfferedSegment[]> {
+  listOffered(): Promise<OfferedSegment[]> {
     return this.read(async () =>
       this.#segments.all.map(({ previous, revision, timeMs, bytes }) => ({
         previous,
@@ -262,13 +262,13 @@ export class Archive implements VersionArchive {
   }
 
   /** Reads the chunk of an offered segment that starts at `offset`. */
-  chunk({ previous, revision, bytes }: OfferedSegment, offset: number): Promise<Uint8Array> {
+  readChunk({ previous, revision, bytes }: OfferedSegment, offset: number): Promise<Uint8Array> {
     return this.read(async () => {
       const segment = this.#segments.all.find((candidate) => candidate.revision === revision);
       if (segment?.previous !== previous || segment.bytes !== bytes) {
         throw new Error("the segment has been rewritten or removed");
       }
-      return new SegmentReader(this.#options.fs, segment).chunk(offset, CHUNK_BYTES);
+      return new SegmentReader(this.#options.fs, segment).readChunk(offset, CHUNK_BYTES);
     });
   }
 
@@ -299,7 +299,7 @@ export class Archive implements VersionArchive {
     this.#purgeCount++;
     this.abortBackfill();
     this.#segments.version++;
-    const purging = this.#purge(purge, nextChangeIn(index)).finally(() => {
+    const purging = this.#purge(purge, createNextChange(index)).finally(() => {
       if (this.#purging === purging) this.#purging = undefined;
     });
     this.#purging = purging;
@@ -321,17 +321,17 @@ export class Archive implements VersionArchive {
   /** Discards an unreadable segment and all older ones. Never rejects. */
   async discardThrough({ revision }: Segment, error: unknown): Promise<void> {
     await this.#lock.write(async () => {
-      const at = this.#segments.all.findIndex((segment) => segment.revision === revision);
-      if (at < 0) return;
+      const position = this.#segments.all.findIndex((segment) => segment.revision === revision);
+      if (position < 0) return;
       this.#options.log?.warn("discarded unreadable history", { "up-to": revision, error });
-      await this.#segments.drop(at + 1).catch(() => undefined);
+      await this.#segments.drop(position + 1).catch(() => undefined);
     });
   }
 
   async begin(
     state: StoreState,
     job: CompactionJob,
-    tools: CompactionContext,
+    context: CompactionContext,
   ): Promise<DroppedRevisionSink> {
     await this.#started.promise;
     // The compaction deletes the purge records, which a restart needs to resume an interrupted rewrite.
@@ -339,7 +339,7 @@ export class Archive implements VersionArchive {
     const guard = await this.#lock.acquire();
     await guard.upgrade();
     const { clock, limits, revisionMeta, purges } = this.#options;
-    const isEnabled = limits().retentionMs > 0 && !tools.isCanceled();
+    const isEnabled = limits().retentionMs > 0 && !context.isCanceled();
     const archivedTo = isEnabled
       ? await this.#segments.resume(job, readRemovalMark(state.backend))
       : job.revision;
@@ -351,7 +351,7 @@ export class Archive implements VersionArchive {
       this.#segments.version++;
       await (isEnabled ? this.#trim() : this.#segments.removeAll());
     };
-    const running = { state, job, tools, guard, archivedTo, segments: this.#segments, onDropped };
+    const running = { state, job, context, guard, archivedTo, segments: this.#segments, onDropped };
     return new CompactionArchiver({
       ...running,
       clock,
@@ -380,7 +380,7 @@ export class Archive implements VersionArchive {
   }
 }
 
-function nextChangeIn(index: StoreState["index"]): NextChange {
+function createNextChange(index: StoreState["index"]): NextChange {
   return (key, main) => {
     const keyIndex = index.get(key);
     if (keyIndex === undefined || keyIndex.main <= main) return Infinity;

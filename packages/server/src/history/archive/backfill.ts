@@ -66,10 +66,10 @@ export async function fetchSegment(
 
 async function download(offered: OfferedSegment, path: string, transfer: Transfer): Promise<void> {
   const { files, source, clock, signal } = transfer;
-  const file = await files.fs.open(path, { access: "read-write", create: "may", truncate: true });
+  const file = await files.fs.open(path, { access: "read-write", create: "if-missing", truncate: true });
   try {
     for (let offset = 0; offset < offered.bytes; ) {
-      const chunk = await unlessAborted(source.read(offered, offset), signal);
+      const chunk = await raceAbort(source.read(offered, offset), signal);
       if (chunk.length === 0) throw new Error(`the segment is truncated at ${offset} bytes`);
       await writeFully(file, chunk, offset);
       await file.datasync();
@@ -86,7 +86,7 @@ async function download(offered: OfferedSegment, path: string, transfer: Transfe
  * Rejects as soon as `signal` is aborted. A purge waits for the transfer that it aborts, so the transfer must not block
  * on an unresponsive peer.
  */
-export function unlessAborted<T>(response: Promise<T>, signal: AbortSignal): Promise<T> {
+export function raceAbort<T>(response: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => reject(signal.reason as Error);
     if (signal.aborted) onAbort();

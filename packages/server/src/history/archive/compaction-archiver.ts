@@ -1,13 +1,13 @@
 /** Archives the versions that one compaction drops, in a new segment. */
 import type { Clock } from "../../env/env.ts";
 import { ChunkedNumberList } from "../../lib/chunked-list.ts";
-import type { Pause } from "../../lib/key-order.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import type {
   CompactionContext,
   CompactionJob,
   DroppedRevisionSink,
 } from "../../mvcc/compaction/compaction.ts";
-import { sortedRevisions } from "../../mvcc/compaction/sorted-revisions.ts";
+import { sortRevisions } from "../../mvcc/compaction/sorted-revisions.ts";
 import type { DropRevision } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";
@@ -28,7 +28,7 @@ const SLICE_KEYS = 512;
 export interface CompactionArchiverOptions {
   readonly state: StoreState;
   readonly job: CompactionJob;
-  readonly tools: CompactionContext;
+  readonly context: CompactionContext;
   readonly guard: LockGuard;
   readonly segments: Segments;
   /** Everything up to this revision is already archived, or lost. */
@@ -52,12 +52,12 @@ export class CompactionArchiver implements DroppedRevisionSink {
   #segment: Segment | undefined;
 
   constructor(options: CompactionArchiverOptions) {
-    const { archivedTo, purges, clock, tools, job } = options;
+    const { archivedTo, purges, clock, context, job } = options;
     this.#options = options;
     this.needsRevisions = archivedTo < job.revision;
     this.#versions = new DroppedVersions({ archivedTo, purges });
     this.#appliedPurges = purges.all;
-    this.#slicer = new TimeSlicer(clock, tools.foreground);
+    this.#slicer = new TimeSlicer(clock, context.foreground);
     this.add = this.#versions.add;
   }
 
@@ -66,26 +66,26 @@ export class CompactionArchiver implements DroppedRevisionSink {
   }
 
   async persist(): Promise<void> {
-    const { segments, tools, guard } = this.#options;
+    const { segments, context, guard } = this.#options;
     try {
       if (this.needsRevisions) this.#segment = await this.#write();
       await guard.upgrade();
     } catch (error) {
       await guard.upgrade();
-      if (!tools.isCanceled()) {
+      if (!context.isCanceled()) {
         await segments.resetAfterError("failed to archive the history", error);
       }
     }
   }
 
   async commit(): Promise<void> {
-    const { state, job, tools, segments, revisionMeta, purges, onDropped } = this.#options;
+    const { state, job, context, segments, revisionMeta, purges, onDropped } = this.#options;
     if (this.#segment !== undefined) segments.add(this.#segment);
     this.#segment = undefined;
     await onDropped();
-    if (tools.isCanceled()) return;
+    if (context.isCanceled()) return;
     writeRemovalMark(state.backend, job.revision);
-    purges.compacted(job.revision, this.#appliedPurges);
+    purges.removeCompacted(job.revision, this.#appliedPurges);
     await pruneRevisionMeta(revisionMeta, state, job.revision, this.#slicer);
   }
 
@@ -100,7 +100,7 @@ export class CompactionArchiver implements DroppedRevisionSink {
     const {
       state,
       job,
-      tools,
+      context,
       guard,
       segments,
       archivedTo: previous,
@@ -110,13 +110,13 @@ export class CompactionArchiver implements DroppedRevisionSink {
     const { revision } = job;
     // A timestamp in the future would keep this segment, and all later ones, beyond the retention.
     const timeMs = Math.min(
-      revisionMeta.timeFrom(revision) ?? Infinity,
+      revisionMeta.highWaterFrom(revision) ?? Infinity,
       Math.floor(clock.wallMs()),
     );
     const span = { previous, revision, timeMs };
     const pause = (): Promise<void> => this.#slicer.pause();
     const write = async (writer: SegmentWriter): Promise<boolean> => {
-      const { isCanceled } = tools;
+      const { isCanceled } = context;
       await this.#versions.writeTo(writer, state, { slicer: this.#slicer, isCanceled });
       if (isCanceled()) return false;
       const mains = await this.#versions.earlierMains(pause);
@@ -124,7 +124,7 @@ export class CompactionArchiver implements DroppedRevisionSink {
         writer.addRevisionMeta(page);
         await pause();
       }
-      return !tools.isCanceled();
+      return !context.isCanceled();
     };
     return segments.write(span, write, (work) => guard.exclusive(work));
   }
@@ -139,20 +139,20 @@ async function* segmentRevisionMeta(
   revisionMeta: RevisionMetaStore,
   mains: Float64Array,
   { previous, revision }: { readonly previous: number; readonly revision: number },
-  pause: Pause,
+  pause: MaybeYield,
 ): AsyncGenerator<RevisionMetaPage> {
   let page = new RevisionMetaPage();
   let next = 0;
   for (const source of revisionMeta.pagesUpTo(revision)) {
-    for (let at = 0; at < source.length && source.mainAt(at) <= revision; at++) {
-      const main = source.mainAt(at);
+    for (let position = 0; position < source.length && source.mainAt(position) <= revision; position++) {
+      const main = source.mainAt(position);
       while (mains[next]! < main) next++;
       if (main < previous && mains[next] !== main) continue;
       if (page.length === PAGE_REVISIONS) {
         yield page;
         page = new RevisionMetaPage();
       }
-      page.copy(source, at);
+      page.copy(source, position);
     }
     await pause();
   }
@@ -174,10 +174,10 @@ async function pruneRevisionMeta(
   let next: string | undefined = "";
   while (next !== undefined) {
     next = state.index.visitSlice(next, undefined, SLICE_KEYS, (_key, keyIndex) => {
-      for (let at = keyIndex.positionAt(revision); at >= 0; at--) mains.push(keyIndex.mainAt(at));
+      for (let position = keyIndex.positionAt(revision); position >= 0; position--) mains.push(keyIndex.mainAt(position));
     });
     await slicer.pause();
   }
   const pause = (): Promise<void> => slicer.pause();
-  await revisionMeta.prune(await sortedRevisions(mains, pause), revision, pause);
+  await revisionMeta.prune(await sortRevisions(mains, pause), revision, pause);
 }

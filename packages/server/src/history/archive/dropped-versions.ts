@@ -1,6 +1,6 @@
 /** The versions that a compaction drops from the index, ordered by key and revision. */
 import { ChunkedList, ChunkedNumberList } from "../../lib/chunked-list.ts";
-import { sortedRevisions } from "../../mvcc/compaction/sorted-revisions.ts";
+import { sortRevisions } from "../../mvcc/compaction/sorted-revisions.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { type Gap, extendGap } from "./gaps.ts";
@@ -47,10 +47,10 @@ export class DroppedVersions implements VersionList {
   endKey(key: string, nextMain: number | undefined): void {
     const current = this.#current;
     const keyPurges = current.length === 0 ? [] : purgesForKey(this.#options.purges.all, key);
-    for (let at = 0; at < current.length; at += 2) {
-      const main = current[at]!;
-      const sub = current[at + 1]!;
-      const endedAt = current[at + 2] ?? nextMain ?? main;
+    for (let i = 0; i < current.length; i += 2) {
+      const main = current[i]!;
+      const sub = current[i + 1]!;
+      const endedAt = current[i + 2] ?? nextMain ?? main;
       if (!this.#shouldArchive(keyPurges, main, sub % 2 === 1, endedAt)) continue;
       if (main < this.#options.archivedTo) this.#earlierMains.push(main);
       this.#keys.push(key);
@@ -79,7 +79,7 @@ export class DroppedVersions implements VersionList {
 
   /** Returns the revisions before `archivedTo` at which versions were written, sorted. */
   earlierMains(pause: () => Promise<void>): Promise<Float64Array> {
-    return sortedRevisions(this.#earlierMains, pause);
+    return sortRevisions(this.#earlierMains, pause);
   }
 
   /**

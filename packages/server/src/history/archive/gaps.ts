@@ -3,7 +3,7 @@
  * the segment's directory, so they expire with the segment and are copied to peers with it. The gap for a
  * purge stores the purged range rather than individual keys, because key names may be secret too.
  */
-import { byStart, hull } from "./key-ranges.ts";
+import { compareByStart, boundingRange } from "./key-ranges.ts";
 import type { KeyInterval } from "./segment-reader.ts";
 
 /** Keys in the range may have had values at revisions in [from, to) that are missing from the segment. */
@@ -27,12 +27,12 @@ export function extendGap(
 
 /** Returns at most `GAPS_MAX` gaps that cover the input, merging neighbors at the cost of precision. */
 export function coalesceGaps(gaps: readonly Gap[]): Gap[] {
-  const sorted = gaps.toSorted(byStart);
+  const sorted = gaps.toSorted(compareByStart);
   const groupSize = Math.ceil(sorted.length / GAPS_MAX);
   const merged: Gap[] = [];
-  for (let at = 0; at < sorted.length; at += groupSize) {
-    const group = sorted.slice(at, at + groupSize);
-    merged.push(group.reduce((all, gap) => extendGap(all, hull(all, gap), gap.from, gap.to)));
+  for (let i = 0; i < sorted.length; i += groupSize) {
+    const group = sorted.slice(i, i + groupSize);
+    merged.push(group.reduce((combined, gap) => extendGap(combined, boundingRange(combined, gap), gap.from, gap.to)));
   }
   return merged;
 }

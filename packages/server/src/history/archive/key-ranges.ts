@@ -25,22 +25,22 @@ export function intersection(a: KeyInterval, b: KeyInterval): KeyInterval | unde
 }
 
 /** Returns the smallest range that contains both ranges. */
-export function hull(a: KeyInterval, b: KeyInterval): KeyInterval {
+export function boundingRange(a: KeyInterval, b: KeyInterval): KeyInterval {
   return { start: a.start < b.start ? a.start : b.start, end: maxEnd(a.end, b.end) };
 }
 
-export function byStart(a: KeyInterval, b: KeyInterval): number {
+export function compareByStart(a: KeyInterval, b: KeyInterval): number {
   return Number(a.start > b.start) - Number(a.start < b.start);
 }
 
 /** Merges the input into sorted, disjoint ranges. */
 export function union(ranges: readonly KeyInterval[]): KeyInterval[] {
   const merged: KeyInterval[] = [];
-  for (const range of ranges.toSorted(byStart)) {
+  for (const range of ranges.toSorted(compareByStart)) {
     const last = merged.at(-1);
     const isDisjoint = last === undefined || (last.end !== undefined && last.end < range.start);
     if (isDisjoint) merged.push(range);
-    else merged[merged.length - 1] = hull(last, range);
+    else merged[merged.length - 1] = boundingRange(last, range);
   }
   return merged;
 }

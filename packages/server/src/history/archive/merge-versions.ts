@@ -1,12 +1,12 @@
 import { Heap, type HeapItem } from "../../lib/heap.ts";
 import { compareVersions, type HistoryVersion } from "./history-version.ts";
 
-const BATCH = 512;
+const BATCH_SIZE = 512;
 
-export type Versions = AsyncGenerator<HistoryVersion[], void, void>;
+export type VersionStream = AsyncGenerator<HistoryVersion[], void, void>;
 
 /** Merges sources that are sorted by key and revision into one sorted stream of batches. */
-export async function* mergeVersions(sources: readonly Versions[]): Versions {
+export async function* mergeVersions(sources: readonly VersionStream[]): VersionStream {
   const heap = new Heap<Cursor>((a, b) => a.isBefore(b));
   try {
     for (const source of sources) {
@@ -17,7 +17,7 @@ export async function* mergeVersions(sources: readonly Versions[]): Versions {
     for (let cursor = heap.pop(); cursor !== undefined; cursor = heap.pop()) {
       batch.push(cursor.take());
       if (!cursor.isEmpty || (await cursor.refill())) heap.push(cursor);
-      if (batch.length === BATCH) {
+      if (batch.length === BATCH_SIZE) {
         yield batch;
         batch = [];
       }
@@ -30,33 +30,33 @@ export async function* mergeVersions(sources: readonly Versions[]): Versions {
 
 class Cursor implements HeapItem {
   heapIndex = 0;
-  readonly #source: Versions;
+  readonly #source: VersionStream;
   #versions: readonly HistoryVersion[] = [];
-  #at = 0;
+  #position = 0;
 
-  constructor(source: Versions) {
+  constructor(source: VersionStream) {
     this.#source = source;
   }
 
   get isEmpty(): boolean {
-    return this.#at === this.#versions.length;
+    return this.#position === this.#versions.length;
   }
 
   isBefore(other: Cursor): boolean {
-    const left = this.#versions[this.#at]!;
-    const right = other.#versions[other.#at]!;
+    const left = this.#versions[this.#position]!;
+    const right = other.#versions[other.#position]!;
     return left.key === right.key ? compareVersions(left, right) < 0 : left.key < right.key;
   }
 
   take(): HistoryVersion {
-    return this.#versions[this.#at++]!;
+    return this.#versions[this.#position++]!;
   }
 
   /** Resolves to false when the source is exhausted. */
   async refill(): Promise<boolean> {
     const { value, done } = await this.#source.next();
     this.#versions = done === true ? [] : value;
-    this.#at = 0;
+    this.#position = 0;
     return !this.isEmpty;
   }
 }

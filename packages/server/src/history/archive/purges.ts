@@ -10,8 +10,8 @@ import { buckets } from "../../storage/buckets.ts";
 import { contains, hasKey, isSingleKey } from "./key-ranges.ts";
 import type { KeyInterval } from "./segment-reader.ts";
 
-const KEY = Buffer.from("purges");
-const NAMES_KEY = Buffer.from("purgedKeys");
+const PURGES_KEY = Buffer.from("purges");
+const PURGED_KEYS_KEY = Buffer.from("purgedKeys");
 /** Limits on the list of individually purged keys. The oldest entries are evicted first. */
 const NAMES_MAX = 1000;
 const NAMES_BYTES_MAX = 128 * 1024;
@@ -40,8 +40,8 @@ export class Purges {
 
   constructor(backend: Backend) {
     this.#backend = backend;
-    this.#all = readList(backend, KEY) as Purge[];
-    this.#names = readList(backend, NAMES_KEY) as string[];
+    this.#all = readList(backend, PURGES_KEY) as Purge[];
+    this.#names = readList(backend, PURGED_KEYS_KEY) as string[];
   }
 
   /** Oldest first. The array is never mutated. */
@@ -66,7 +66,7 @@ export class Purges {
    * Removes the `applied` purges, which a compaction to `revision` has applied in full. A purge at or after that
    * revision remains, because the store retains tombstones at the compacted revision.
    */
-  compacted(revision: number, applied: readonly Purge[]): void {
+  removeCompacted(revision: number, applied: readonly Purge[]): void {
     const remaining = this.#all.filter(
       (purge) => purge.revision >= revision || !applied.includes(purge),
     );
@@ -76,14 +76,14 @@ export class Purges {
   #addName(key: string): void {
     const names = [key, ...this.#names.filter((name) => name !== key)].slice(0, NAMES_MAX);
     let bytes = 0;
-    this.#names = names.filter((name, at) => (bytes += name.length) <= NAMES_BYTES_MAX || at === 0);
-    this.#backend.put(buckets.meta, NAMES_KEY, Buffer.from(JSON.stringify(this.#names)));
+    this.#names = names.filter((name, index) => (bytes += name.length) <= NAMES_BYTES_MAX || index === 0);
+    this.#backend.put(buckets.meta, PURGED_KEYS_KEY, Buffer.from(JSON.stringify(this.#names)));
   }
 
   #set(all: readonly Purge[]): void {
     this.#all = all;
-    if (all.length === 0) this.#backend.delete(buckets.meta, KEY);
-    else this.#backend.put(buckets.meta, KEY, Buffer.from(JSON.stringify(all)));
+    if (all.length === 0) this.#backend.delete(buckets.meta, PURGES_KEY);
+    else this.#backend.put(buckets.meta, PURGES_KEY, Buffer.from(JSON.stringify(all)));
   }
 }
 

@@ -40,9 +40,9 @@ class Versions implements VersionList {
   }
 }
 
-for (const { what, longEach: largeEvery } of [
-  { what: "short records", longEach: Infinity },
-  { what: "records of which some exceed the limit alone", longEach: 900 },
+for (const { what, largeEvery } of [
+  { what: "short records", largeEvery: Infinity },
+  { what: "records of which some exceed the limit alone", largeEvery: 900 },
 ]) {
   test(`yields all records in index order: ${what}`, async () => {
     const versions = new Versions(6000, largeEvery);

@@ -3,17 +3,17 @@
  * revision order, so reading them in key order would fetch a block for almost every record. Instead, records
  * are read in parts that fit in memory, and each part is read in revision order.
  */
-import type { Pause } from "../../lib/key-order.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
-import { RecordBuffer, recordSlabs } from "../../mvcc/records/record-buffer.ts";
-import { fullOrder } from "../../mvcc/range/read-order.ts";
+import { RecordBuffer, createRecordSlabPool } from "../../mvcc/records/record-buffer.ts";
+import { sortAllPositions } from "../../mvcc/range/read-order.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 
 /** Maximum record bytes per part. */
 const PART_BYTES = 64 * 1024 * 1024;
 /** Number of versions in the first part. Later parts are sized from the observed record sizes. */
-const FIRST_PART = 1024;
+const FIRST_PART_VERSIONS = 1024;
 /** Parts target this fraction of the limit, because record sizes vary. */
 const TARGET_FILL = 0.8;
 /** Maximum factor by which the version count grows from one part to the next. */
@@ -36,7 +36,7 @@ export interface VersionList {
 }
 
 export interface RecordPartsOptions {
-  readonly pause: Pause;
+  readonly pause: MaybeYield;
   readonly partBytes?: number;
 }
 
@@ -49,8 +49,8 @@ export async function* recordParts(
   { pause, partBytes = PART_BYTES }: RecordPartsOptions,
 ): AsyncGenerator<RecordPart, void, void> {
   // All parts reuse the same memory, because fresh allocations trigger more garbage collection.
-  const slabs = recordSlabs(Infinity);
-  let length = FIRST_PART;
+  const slabs = createRecordSlabPool(Infinity);
+  let length = FIRST_PART_VERSIONS;
   for (let start = 0; start < versions.length; ) {
     const part = new RecordPart(start, Math.min(start + length, versions.length), slabs);
     length = part.end - start;
@@ -88,8 +88,8 @@ export class RecordPart {
 
   /** Returns undefined for a tombstone or a corrupt record. */
   recordAt(index: number): Uint8Array | undefined {
-    const at = index - this.start;
-    return this.#records.lengthAt(at) > 0 ? this.#records.at(at) : undefined;
+    const pos = index - this.start;
+    return this.#records.lengthAt(pos) > 0 ? this.#records.at(pos) : undefined;
   }
 
   /** Reads the records. Resolves to false if they exceed `bytesMax`. */
@@ -97,21 +97,21 @@ export class RecordPart {
     source: RecordSource,
     versions: VersionList,
     bytesMax: number,
-    pause: Pause,
+    pause: MaybeYield,
   ): Promise<boolean> {
     const { start } = this;
     const length = this.end - start;
-    const order = await fullOrder(length, (at) => versions.mainAt(start + at), pause);
-    for (let at = 0; at < length; at++) {
+    const order = await sortAllPositions(length, (pos) => versions.mainAt(start + pos), pause);
+    for (let pos = 0; pos < length; pos++) {
       this.#records.push(undefined);
-      if (at % YIELD_INTERVAL === 0) await pause();
+      if (pos % YIELD_INTERVAL === 0) await pause();
     }
     let batch = FIRST_BATCH;
-    for (let at = 0; at < length; ) {
-      const bytes = await this.#readBatch(source, versions, order.subarray(at, at + batch));
+    for (let pos = 0; pos < length; ) {
+      const bytes = await this.#readBatch(source, versions, order.subarray(pos, pos + batch));
       this.bytes += bytes;
       if (this.bytes > bytesMax && length > 1) return false;
-      at += batch;
+      pos += batch;
       batch = bytes > BATCH_BYTES ? Math.ceil(batch / 2) : Math.min(batch * 2, BATCH_MAX);
       await pause();
     }
@@ -128,17 +128,17 @@ export class RecordPart {
     versions: VersionList,
     positions: Uint32Array,
   ): Promise<number> {
-    const puts = [...positions].filter((at) => !versions.isDeletion(this.start + at));
+    const puts = [...positions].filter((pos) => !versions.isDeletion(this.start + pos));
     const records = await source.readRecords(
-      puts.map((at) => versions.mainAt(this.start + at)),
-      puts.map((at) => versions.subAt(this.start + at)),
+      puts.map((pos) => versions.mainAt(this.start + pos)),
+      puts.map((pos) => versions.subAt(this.start + pos)),
       this.#memory,
     );
     let bytes = 0;
-    for (const [i, at] of puts.entries()) {
+    for (const [i, pos] of puts.entries()) {
       const record = records[i];
       if (record === undefined) continue;
-      this.#records.set(at, record);
+      this.#records.set(pos, record);
       bytes += record.length;
     }
     this.#memory.release();

@@ -82,7 +82,7 @@ async function copyVersions(
       last = version;
       if (isDuplicate || isOmitted(key)) continue;
       if (version.version === 0) writer.addTombstone(key, main, sub);
-      else writer.addPut(key, main, sub, await segment!.record(version));
+      else writer.addPut(key, main, sub, await segment!.readRecord(version));
       await slicer.pause();
     }
     await writer.maybeFlush();
@@ -98,14 +98,14 @@ async function mergeRevisionMeta(
   const locations = new Map<number, readonly [RevisionMetaPage, number]>();
   for (const reader of readers) {
     for await (const page of reader.revisionMetaPages()) {
-      for (let at = 0; at < page.length; at++) locations.set(page.mainAt(at), [page, at]);
+      for (let position = 0; position < page.length; position++) locations.set(page.mainAt(position), [page, position]);
       await slicer.pause();
     }
   }
   let merged = new RevisionMetaPage();
   for (const main of Float64Array.from(locations.keys()).sort()) {
-    const [page, at] = locations.get(main)!;
-    merged.copy(page, at);
+    const [page, position] = locations.get(main)!;
+    merged.copy(page, position);
     if (merged.length === PAGE_REVISIONS) {
       writer.addRevisionMeta(merged);
       merged = new RevisionMetaPage();

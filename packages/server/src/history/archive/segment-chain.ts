@@ -9,7 +9,7 @@ const WINDOWS = 24;
  * Returns the contiguous chain of segments that ends at `revision`, oldest first. A merged segment takes
  * precedence over its inputs, which a crash may have left behind.
  */
-export function chainTo(segments: readonly Segment[], revision: number): Segment[] {
+export function findChain(segments: readonly Segment[], revision: number): Segment[] {
   const byEnd = new Map<number, Segment>();
   for (const segment of segments) {
     if (segment.previous >= segment.revision) continue;
@@ -42,18 +42,18 @@ export function countExpired(
 
 /** Returns the first run of two or more small segments in the same completed time window, or an empty array. */
 export function mergeCandidates(segments: readonly Segment[], retentionMs: number): Segment[] {
-  const windowOf = ({ timeMs }: Segment): number => Math.floor((timeMs * WINDOWS) / retentionMs);
+  const windowIndex = ({ timeMs }: Segment): number => Math.floor((timeMs * WINDOWS) / retentionMs);
   const last = segments.at(-1);
-  let found: Segment[] = [];
+  let run: Segment[] = [];
   for (const segment of segments) {
-    const isSmall = segment.bytes <= MERGE_BYTES_MAX && windowOf(segment) !== windowOf(last!);
-    const isNext = found.length === 0 || windowOf(segment) === windowOf(found[0]!);
-    if (isSmall && isNext) {
-      found.push(segment);
+    const isSmall = segment.bytes <= MERGE_BYTES_MAX && windowIndex(segment) !== windowIndex(last!);
+    const isSameWindow = run.length === 0 || windowIndex(segment) === windowIndex(run[0]!);
+    if (isSmall && isSameWindow) {
+      run.push(segment);
       continue;
     }
-    if (found.length > 1) return found;
-    found = isSmall ? [segment] : [];
+    if (run.length > 1) return run;
+    run = isSmall ? [segment] : [];
   }
-  return found.length > 1 ? found : [];
+  return run.length > 1 ? run : [];
 }

@@ -22,7 +22,7 @@ const FORMAT = 1;
 const MAGIC = Buffer.from("KVRMPAST");
 export const FOOTER_BYTES = 32;
 /** The fastest level. Higher levels save little and take several times as long. */
-const LEVEL = 1;
+const COMPRESSION_LEVEL = 1;
 /** Large enough for a whole record block, which avoids concatenating chunks. */
 const INFLATE_CHUNK_BYTES = 33 * 1024;
 /** Encoding this much of the directory takes about a millisecond. */
@@ -65,7 +65,7 @@ export interface SegmentDirectory {
 }
 
 export function compress(part: Uint8Array): Buffer {
-  const level = looksRandom(part) ? 0 : LEVEL;
+  const level = looksRandom(part) ? 0 : COMPRESSION_LEVEL;
   return deflateRawSync(part, { level });
 }
 
@@ -76,7 +76,7 @@ const DISTINCT_IF_RANDOM = 200;
 /** Detects encrypted or compressed values, on which deflate is slowest and gains nothing. */
 function looksRandom(part: Uint8Array): boolean {
   const seen = new Set<number | undefined>();
-  for (let at = 0; at < SAMPLES; at++) seen.add(part[Math.floor((at * part.length) / SAMPLES)]);
+  for (let i = 0; i < SAMPLES; i++) seen.add(part[Math.floor((i * part.length) / SAMPLES)]);
   return seen.size >= DISTINCT_IF_RANDOM;
 }
 
@@ -119,13 +119,13 @@ export function* directoryParts(directory: SegmentDirectory): Generator<Buffer> 
       text += `${separator}${JSON.stringify(entry)}`;
       separator = ",";
       if (text.length < DIRECTORY_PART_CHARS) continue;
-      yield deflateRawSync(text, { level: LEVEL, finishFlush: constants.Z_SYNC_FLUSH });
+      yield deflateRawSync(text, { level: COMPRESSION_LEVEL, finishFlush: constants.Z_SYNC_FLUSH });
       text = "";
     }
     text += entries.length === 0 ? "[]" : "]";
     separator = ",";
   }
-  yield deflateRawSync(`${text}}`, { level: LEVEL });
+  yield deflateRawSync(`${text}}`, { level: COMPRESSION_LEVEL });
 }
 
 export function decodeDirectory(
@@ -147,7 +147,7 @@ export interface SegmentSpan {
   readonly timeMs: number;
 }
 
-const NAME = /^([0-9a-f]{14})-([0-9a-f]{14})-([0-9a-f]{14})\.past$/;
+const NAME_PATTERN = /^([0-9a-f]{14})-([0-9a-f]{14})-([0-9a-f]{14})\.past$/;
 
 export function segmentName({ previous, revision, timeMs }: SegmentSpan): string {
   const numbers = [previous, revision, timeMs].map((value) => value.toString(16).padStart(14, "0"));
@@ -156,7 +156,7 @@ export function segmentName({ previous, revision, timeMs }: SegmentSpan): string
 
 /** Returns undefined if the name is not a segment's. */
 export function parseSegmentName(name: string): SegmentSpan | undefined {
-  const match = NAME.exec(name);
+  const match = NAME_PATTERN.exec(name);
   if (match === null) return undefined;
   const [previous, revision, timeMs] = match.slice(1).map((digits) => Number.parseInt(digits, 16));
   return { previous: previous!, revision: revision!, timeMs: timeMs! };

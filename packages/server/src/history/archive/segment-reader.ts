@@ -44,9 +44,9 @@ export class SegmentReader {
   readonly #fs: FileSystem;
   #directory: SegmentDirectory | undefined = undefined;
   /** The most recently read record block, revision metadata page and version page. */
-  #block: { readonly at: number; readonly bytes: Buffer } | undefined = undefined;
-  #revisionMeta: { readonly at: number; readonly page: RevisionMetaPage } | undefined = undefined;
-  #page: { readonly at: number; readonly bytes: Buffer } | undefined = undefined;
+  #block: { readonly pos: number; readonly bytes: Buffer } | undefined = undefined;
+  #revisionMeta: { readonly pos: number; readonly page: RevisionMetaPage } | undefined = undefined;
+  #page: { readonly pos: number; readonly bytes: Buffer } | undefined = undefined;
   #gapStarts: ReadonlySet<string> | undefined = undefined;
   #readAhead: { readonly offset: number; readonly bytes: Buffer } = {
     offset: 0,
@@ -68,12 +68,12 @@ export class SegmentReader {
   async *versions({ start, end }: KeyInterval, revision: number): AsyncGenerator<HistoryVersion[]> {
     const { pages } = await this.#open();
     // Versions of `start` may also be in the page before the first page that starts with that key.
-    const first = lastWhere(pages, ({ firstKey }) => firstKey < start);
-    for (let at = Math.max(0, first); at < pages.length; at++) {
-      const { firstKey, recordsStart, oldest, place } = pages[at]!;
+    const first = searchLast(pages, ({ firstKey }) => firstKey < start);
+    for (let pos = Math.max(0, first); pos < pages.length; pos++) {
+      const { firstKey, recordsStart, oldest, place } = pages[pos]!;
       if (end !== undefined && firstKey >= end) return;
       if (oldest > revision) continue;
-      if (this.#page?.at !== at) this.#page = { at, bytes: await this.#part(place) };
+      if (this.#page?.pos !== pos) this.#page = { pos, bytes: await this.#readPart(place) };
       const found: HistoryVersion[] = [];
       for (const version of this.#decode(this.#page.bytes, recordsStart)) {
         const isInRange = version.key >= start && (end === undefined || version.key < end);
@@ -84,29 +84,29 @@ export class SegmentReader {
   }
 
   /** Reads the encoded `mvccpb.KeyValue` of a version. The caller owns the returned buffer. */
-  async record({ recordStart, recordBytes }: HistoryVersion): Promise<Uint8Array> {
+  async readRecord({ recordStart, recordBytes }: HistoryVersion): Promise<Uint8Array> {
     const { records } = await this.#open();
-    const at = lastWhere(records, ({ start }) => start <= recordStart);
-    const found = records[at];
+    const pos = searchLast(records, ({ start }) => start <= recordStart);
+    const found = records[pos];
     if (found === undefined) throw this.#corrupt(recordStart, "no such record");
-    if (this.#block?.at !== at) this.#block = { at, bytes: await this.#part(found.place) };
+    if (this.#block?.pos !== pos) this.#block = { pos, bytes: await this.#readPart(found.place) };
     const start = recordStart - found.start;
-    const record = this.#block.bytes.subarray(start, start + recordBytes);
-    if (record.length !== recordBytes) throw this.#corrupt(recordStart, "truncated record");
-    return copyBytes(record);
+    const readRecord = this.#block.bytes.subarray(start, start + recordBytes);
+    if (readRecord.length !== recordBytes) throw this.#corrupt(recordStart, "truncated record");
+    return copyBytes(readRecord);
   }
 
   /** Verifies the checksum of every part. */
   async verify(pause: () => Promise<void>): Promise<void> {
     const { pages, records, origins } = await this.#open();
     for (const { place } of [...pages, ...records, ...origins]) {
-      await this.#part(place);
+      await this.#readPart(place);
       await pause();
     }
   }
 
   /** Reads raw file bytes for transfer to a peer. */
-  chunk(offset: number, lengthMax: number): Promise<Uint8Array> {
+  readChunk(offset: number, lengthMax: number): Promise<Uint8Array> {
     return this.#read(offset, Math.max(0, Math.min(lengthMax, this.segment.bytes - offset)));
   }
 
@@ -125,7 +125,7 @@ export class SegmentReader {
 
   async revisionMeta(revision: number): Promise<RevisionMeta | undefined> {
     const page = await this.#findRevisionMetaPage(({ firstRevision }) => firstRevision <= revision);
-    const position = page?.positionOf(revision) ?? -1;
+    const position = page?.findPosition(revision) ?? -1;
     const isFound = position >= 0 && page?.mainAt(position) === revision;
     return isFound ? page.metaAt(position) : undefined;
   }
@@ -133,29 +133,29 @@ export class SegmentReader {
   /** Returns all revision metadata pages, oldest first. */
   async timedPages(): Promise<TimedPage[]> {
     const { origins } = await this.#open();
-    return origins.map(({ span }, at) => ({ span, read: () => this.#revisionMetaPage(at) }));
+    return origins.map(({ span }, pos) => ({ span, read: () => this.#revisionMetaPage(pos) }));
   }
 
   /** Yields all revision metadata pages, for copying into a replacement segment. */
   async *revisionMetaPages(): AsyncGenerator<RevisionMetaPage> {
     const { origins } = await this.#open();
-    for (let at = 0; at < origins.length; at++) yield await this.#revisionMetaPage(at);
+    for (let pos = 0; pos < origins.length; pos++) yield await this.#revisionMetaPage(pos);
   }
 
   async #findRevisionMetaPage(
     predicate: (page: { readonly firstRevision: number }) => boolean,
   ): Promise<RevisionMetaPage | undefined> {
     const { origins } = await this.#open();
-    const at = lastWhere(origins, predicate);
-    return at < 0 ? undefined : this.#revisionMetaPage(at);
+    const pos = searchLast(origins, predicate);
+    return pos < 0 ? undefined : this.#revisionMetaPage(pos);
   }
 
-  async #revisionMetaPage(at: number): Promise<RevisionMetaPage> {
-    if (this.#revisionMeta?.at !== at) {
+  async #revisionMetaPage(pos: number): Promise<RevisionMetaPage> {
+    if (this.#revisionMeta?.pos !== pos) {
       const { origins } = await this.#open();
       this.#revisionMeta = {
-        at,
-        page: RevisionMetaPage.decode(await this.#part(origins[at]!.place)),
+        pos,
+        page: RevisionMetaPage.decode(await this.#readPart(origins[pos]!.place)),
       };
     }
     return this.#revisionMeta.page;
@@ -191,7 +191,7 @@ export class SegmentReader {
     return this.#directory;
   }
 
-  async #part(handle: PartHandle): Promise<Buffer> {
+  async #readPart(handle: PartHandle): Promise<Buffer> {
     try {
       return decompress(this.segment.path, handle, await this.#read(handle[0], handle[1]));
     } catch (error) {
@@ -219,8 +219,8 @@ export class SegmentReader {
     }
   }
 
-  #corrupt(at: number, reason: string): CorruptionError {
-    return new CorruptionError(this.segment.path, at, reason);
+  #corrupt(pos: number, reason: string): CorruptionError {
+    return new CorruptionError(this.segment.path, pos, reason);
   }
 }
 
@@ -228,7 +228,7 @@ export class SegmentReader {
  * Binary search for the last item that satisfies `predicate`, which must hold for a prefix. Returns −1 if
  * none does.
  */
-function lastWhere<T>(items: readonly T[], predicate: (item: T) => boolean): number {
+function searchLast<T>(items: readonly T[], predicate: (item: T) => boolean): number {
   let low = 0;
   let high = items.length;
   while (low < high) {

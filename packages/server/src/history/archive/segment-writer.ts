@@ -4,7 +4,7 @@ import type { File, FileSystem } from "../../env/file-system.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import { encodePutMeta, encodeTombstoneMeta, type PutMeta } from "../../mvcc/records/key-meta.ts";
-import { RecordHead } from "../../mvcc/records/record-head.ts";
+import { RecordHeader } from "../../mvcc/records/record-head.ts";
 import type { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import { coalesceGaps, type Gap } from "./gaps.ts";
 import {
@@ -39,7 +39,7 @@ export class SegmentWriter {
   readonly #blocks: RecordBlock[] = [];
   readonly #revisionMeta: RevisionMetaHandle[] = [];
   readonly #gaps: Gap[] = [];
-  readonly #head = new RecordHead();
+  readonly #head = new RecordHeader();
   #page = new PartBuffer();
   #firstKey = "";
   #oldest = Infinity;
@@ -60,13 +60,13 @@ export class SegmentWriter {
   }
 
   static async create(fs: FileSystem, path: string, bytesMax: number): Promise<SegmentWriter> {
-    const file = await fs.open(path, { access: "read-write", create: "may", truncate: true });
+    const file = await fs.open(path, { access: "read-write", create: "if-missing", truncate: true });
     return new SegmentWriter(file, bytesMax);
   }
 
   addPut(key: string, main: number, sub: number, record: Uint8Array): void {
     this.#beginVersion(key, main);
-    const meta = this.#metaOf(record);
+    const meta = this.#decodeMeta(record);
     this.#page.add(encodePutMeta({ main, sub }, meta, record.length, keyToBytes(key)));
     if (this.#block.bytes > 0 && this.#block.bytes + record.length > BLOCK_BYTES) this.#endBlock();
     this.#block.add(record);
@@ -137,7 +137,7 @@ export class SegmentWriter {
     this.#oldest = Math.min(this.#oldest, main);
   }
 
-  #metaOf(record: Uint8Array): PutMeta {
+  #decodeMeta(record: Uint8Array): PutMeta {
     return this.#head.read(record, 0, record.length) ? this.#head : KeyValue.decode(record);
   }
 

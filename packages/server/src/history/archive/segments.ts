@@ -8,7 +8,7 @@ import { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { OfferedSegment } from "./backfill.ts";
 import type { Purge } from "./purges.ts";
 import { type NextChange, purgeSegment } from "./rewrite-segments.ts";
-import { chainTo, countExpired } from "./segment-chain.ts";
+import { findChain, countExpired } from "./segment-chain.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import type { SegmentSpan } from "./segment-format.ts";
 import type { Segment } from "./segment-reader.ts";
@@ -55,7 +55,7 @@ export class Segments {
   async load(revision: number): Promise<void> {
     const { files, log } = this.#options;
     const found = await files.list();
-    this.#all = chainTo(found, revision);
+    this.#all = findChain(found, revision);
     this.#pending = found.filter(({ previous }) => previous >= revision);
     this.version++;
     const isLive = (segment: Segment): boolean =>
@@ -78,8 +78,8 @@ export class Segments {
     // `previousRevision` is −1 before the first compaction.
     const previous = Math.max(0, previousRevision);
     for (const segment of this.#pending.splice(0)) {
-      const isNext = segment.previous === (this.#all.at(-1)?.revision ?? previous);
-      if (isNext && segment.revision <= revision) this.#all.push(segment);
+      const isContiguous = segment.previous === (this.#all.at(-1)?.revision ?? previous);
+      if (isContiguous && segment.revision <= revision) this.#all.push(segment);
       else await this.#options.files.remove([segment]).catch(() => undefined);
     }
     const archivedTo = this.#all.at(-1)?.revision ?? previous;
@@ -119,7 +119,7 @@ export class Segments {
    */
   async replace(inputs: readonly Segment[], merged: Segment): Promise<boolean> {
     const first = inputs.length === 0 ? 0 : this.#all.indexOf(inputs[0]!);
-    if (inputs.some((segment, at) => this.#all[first + at] !== segment)) {
+    if (inputs.some((segment, index) => this.#all[first + index] !== segment)) {
       await this.#options.files.remove([merged]);
       return false;
     }
@@ -161,11 +161,11 @@ export class Segments {
     const scope = { keys: purge, nextChange };
     let removed = 0;
     for (const segments of [this.#all, this.#pending]) {
-      for (const [at, segment] of segments.entries()) {
+      for (const [index, segment] of segments.entries()) {
         if (segment.revision > purge.revision) continue;
         const purged = await purgeSegment(files, segment, scope, new TimeSlicer(clock));
         if (purged === undefined) continue;
-        segments[at] = purged.segment;
+        segments[index] = purged.segment;
         removed += purged.removed;
         this.version++;
       }
@@ -193,8 +193,8 @@ export class Segments {
   }
 
   /** Logs the error and removes all segments. Never rejects. */
-  async resetAfterError(what: string, error: unknown): Promise<void> {
-    const message = `${what}; the history restarts at the next compaction`;
+  async resetAfterError(reason: string, error: unknown): Promise<void> {
+    const message = `${reason}; the history restarts at the next compaction`;
     this.#options.log?.warn(message, { error }, captureCallSite(1));
     await this.removeAll();
   }

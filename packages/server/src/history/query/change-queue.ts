@@ -2,7 +2,7 @@
  * Selects the first N changes found by a key scan and returns them in revision order. Versions are packed
  * into typed arrays, because hundreds of thousands of objects would put pressure on the garbage collector.
  */
-import type { Pause } from "../../lib/key-order.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import type { HistoryVersion } from "../archive/history-version.ts";
 import type { SegmentReader } from "../archive/segment-reader.ts";
 
@@ -57,7 +57,7 @@ export class ChangeQueue {
   }
 
   /** Call once, after the last `add`. Uses heapsort because it can yield partway through. */
-  async sort(pause: Pause): Promise<void> {
+  async sort(pause: MaybeYield): Promise<void> {
     const rows = this.#rows;
     for (let end = rows.length - 1; end > 0; end--) {
       this.#swap(0, end);
@@ -126,21 +126,21 @@ export class ChangeQueue {
   }
 
   /** True if the row at heap position `a` belongs above the row at `b`. */
-  #isAbove(a: number, b: number): boolean {
+  #sortsAbove(a: number, b: number): boolean {
     const start = this.#rows[b]! * ROW_FIELDS;
     return this.#isAfter(this.#rows[a]!, this.#fields[start + MAIN]!, this.#fields[start + SUB]!);
   }
 
   #siftUp(position: number): void {
-    for (let at = position; at > 0 && this.#isAbove(at, (at - 1) >> 1); at = (at - 1) >> 1) {
+    for (let at = position; at > 0 && this.#sortsAbove(at, (at - 1) >> 1); at = (at - 1) >> 1) {
       this.#swap(at, (at - 1) >> 1);
     }
   }
 
   #siftDown(end: number): void {
     for (let at = 0, child = 1; child < end; at = child, child = 2 * at + 1) {
-      if (child + 1 < end && this.#isAbove(child + 1, child)) child++;
-      if (!this.#isAbove(child, at)) return;
+      if (child + 1 < end && this.#sortsAbove(child + 1, child)) child++;
+      if (!this.#sortsAbove(child, at)) return;
       this.#swap(at, child);
     }
   }

@@ -15,9 +15,9 @@ interface MemoryBudget {
   readonly prefetchBytes: number;
 }
 
-const SMALL: MemoryBudget = { changes: 20_000, prefetchBytes: 0 };
+const SMALL_BUDGET: MemoryBudget = { changes: 20_000, prefetchBytes: 0 };
 /** About 60 MB. */
-const LARGE: MemoryBudget = { changes: 250_000, prefetchBytes: 16 * 1024 * 1024 };
+const LARGE_BUDGET: MemoryBudget = { changes: 250_000, prefetchBytes: 16 * 1024 * 1024 };
 /** Memory used by a prefetched change, excluding its records. */
 const CHANGE_OVERHEAD_BYTES = 512;
 
@@ -59,9 +59,9 @@ export interface KeyChange {
 /** Reads the changes to a key range in batches. Writes and compactions may happen between batches. */
 export class ChangeReader {
   readonly #query: ChangesQuery;
-  readonly #large: LargeQuerySlots;
-  readonly #size = new BatchSizer();
-  #budget = SMALL;
+  readonly #largeSlots: LargeQuerySlots;
+  readonly #batchSizer = new BatchSizer();
+  #budget = SMALL_BUDGET;
   #after: ChangePosition | undefined;
   #remaining: number;
   /** Sorted changes that have not been returned yet. Valid only for the view version in `#version`. */
@@ -71,9 +71,9 @@ export class ChangeReader {
   #prefetched: FoundChange[] = [];
   #records = new Map<HistoryVersion, Uint8Array>();
 
-  constructor(query: ChangesQuery, large: LargeQuerySlots) {
+  constructor(query: ChangesQuery, largeSlots: LargeQuerySlots) {
     this.#query = query;
-    this.#large = large;
+    this.#largeSlots = largeSlots;
     this.#after = query.after;
     this.#remaining = query.limit;
   }
@@ -92,7 +92,7 @@ export class ChangeReader {
     if (this.#isTruncated(view)) throw EtcdError.from(EtcdErrors.compacted);
     const isUsable = this.#version === view.version && this.#found?.length !== 0;
     const found = (isUsable ? this.#found : undefined) ?? (await this.#find(view));
-    const count = Math.min(this.#size.versions, this.#remaining, found.length);
+    const count = Math.min(this.#batchSizer.versions, this.#remaining, found.length);
     if (count === 0) return [];
     if (this.#prefetched.length === 0) await this.#prefetch(view, found, count);
     const changes = await this.#read(view, this.#prefetched.slice(0, count));
@@ -106,8 +106,8 @@ export class ChangeReader {
 
   /** Must always be called, even after an error. */
   close(): void {
-    if (this.#budget === LARGE) this.#large.free++;
-    this.#budget = SMALL;
+    if (this.#budget === LARGE_BUDGET) this.#largeSlots.free++;
+    this.#budget = SMALL_BUDGET;
   }
 
   get #isExhausted(): boolean {
@@ -132,20 +132,20 @@ export class ChangeReader {
       if (view.slicer.shouldYield) await view.slicer.pause();
     }
     this.#records.clear();
-    this.#records = await view.records(putsOf(changes).filter(({ segment }) => segment));
+    this.#records = await view.readRecords(collectPuts(changes).filter(({ segment }) => segment));
     this.#prefetched = changes;
   }
 
   async #read(view: HistoryView, batch: readonly FoundChange[]): Promise<KeyChange[]> {
-    const puts = putsOf(batch);
-    const live = await view.records(puts.filter(({ segment }) => segment === undefined));
-    const recordOf = (version: HistoryVersion | undefined): Uint8Array | undefined =>
+    const puts = collectPuts(batch);
+    const live = await view.readRecords(puts.filter(({ segment }) => segment === undefined));
+    const getRecord = (version: HistoryVersion | undefined): Uint8Array | undefined =>
       version && (live.get(version) ?? this.#records.get(version));
-    this.#size.adapt(puts.map((version) => recordOf(version)!));
+    this.#batchSizer.adapt(puts.map((version) => getRecord(version)!));
     const changes: KeyChange[] = [];
     for (const { version, previous } of batch) {
-      const meta = await view.metaOf(version);
-      changes.push({ version, record: recordOf(version), previous: recordOf(previous), meta });
+      const meta = await view.getMeta(version);
+      changes.push({ version, record: getRecord(version), previous: getRecord(previous), meta });
     }
     return changes;
   }
@@ -154,9 +154,9 @@ export class ChangeReader {
     const { keys, from, to, newestFirst, withPrevious } = this.#query;
     this.#found = undefined;
     this.#prefetched = [];
-    if (this.#budget === SMALL && this.#remaining > SMALL.changes && this.#large.free > 0) {
-      this.#large.free--;
-      this.#budget = LARGE;
+    if (this.#budget === SMALL_BUDGET && this.#remaining > SMALL_BUDGET.changes && this.#largeSlots.free > 0) {
+      this.#largeSlots.free--;
+      this.#budget = LARGE_BUDGET;
     }
     const capacity = Math.min(this.#budget.changes, this.#remaining + 1);
     const found = new ChangeQueue(capacity, newestFirst, view.readers);
@@ -168,9 +168,9 @@ export class ChangeReader {
         // The placeholder for a corrupt record is not a change, because the key was never deleted.
         const isChange = version.segment?.isPlaceholder(version) !== true;
         if (isChange && version.main >= from && this.#isAfterCursor(version)) {
-          const isKnown =
+          const hasPrevious =
             withPrevious && version.main > view.oldestRevision && replaces(version, last);
-          found.add(version, isKnown ? last : undefined);
+          found.add(version, hasPrevious ? last : undefined);
         }
         last = version;
       }
@@ -196,7 +196,7 @@ function replaces(change: HistoryVersion, last: HistoryVersion | undefined): boo
   return change.version === 0 || change.version === last.version + 1;
 }
 
-function putsOf(changes: readonly FoundChange[]): HistoryVersion[] {
+function collectPuts(changes: readonly FoundChange[]): HistoryVersion[] {
   const puts: HistoryVersion[] = [];
   for (const { version, previous } of changes) {
     if (version.version > 0) puts.push(version);

@@ -2,7 +2,7 @@
 import type { KeyIndex } from "../../mvcc/index/key-index.ts";
 import { type Purge, findPurge, purgesForKey } from "../archive/purges.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
-import { endRevisionOf, type LiveSource } from "./live-versions.ts";
+import { getEndRevision, type LiveSource } from "./live-versions.ts";
 
 const SLICE_KEYS = 512;
 
@@ -22,7 +22,7 @@ export async function countHidden(
   await someKey(source, purge, (key, keyIndex) => {
     const keyPurges = purgesForKey(earlier, key);
     for (let position = keyIndex.positionAt(purge.revision); position >= 0; position--) {
-      const endedAt = endRevisionOf(keyIndex, position);
+      const endedAt = getEndRevision(keyIndex, position);
       if (endedAt > purge.revision) continue;
       if (findPurge(keyPurges, endedAt) === undefined) counts.hidden++;
       const isValue = keyIndex.versionAt(position) > 0;
@@ -42,7 +42,7 @@ export function hidesValueAt(
   return someKey(source, keys, (_key, keyIndex) => {
     const position = keyIndex.positionAt(revision);
     if (position < 0 || keyIndex.versionAt(position) === 0) return false;
-    return endRevisionOf(keyIndex, position) <= purgedAt;
+    return getEndRevision(keyIndex, position) <= purgedAt;
   });
 }
 

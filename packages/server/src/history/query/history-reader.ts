@@ -11,7 +11,7 @@ import {
 } from "./change-reader.ts";
 import { countHidden, type HiddenCounts } from "./hidden-versions.ts";
 import { type HistorySources, HistoryView } from "./history-view.ts";
-import { type KeyAt, RangeAtReader, type RangeAtQuery } from "./range-at.ts";
+import { type HistoricalKey, RangeAtReader, type RangeAtQuery } from "./range-at.ts";
 import { checkNextRevision, lastRevisionUpTo } from "./revision-at.ts";
 
 export interface ResultBatch<T> {
@@ -39,7 +39,7 @@ export class HistoryReader {
   oldestRevision(): Promise<TimedRevision> {
     return this.#read(async (view) => ({
       revision: view.oldestRevision,
-      timeMs: view.oldestRevision === 0 ? 0 : await view.timeOf(view.oldestRevision),
+      timeMs: view.oldestRevision === 0 ? 0 : await view.getTimestamp(view.oldestRevision),
     }));
   }
 
@@ -47,10 +47,10 @@ export class HistoryReader {
    * Returns the timestamp of a revision, or 0 if unknown. Rejects with the compacted or future-revision
    * error.
    */
-  timeOf(revision: number): Promise<number> {
+  getTimestamp(revision: number): Promise<number> {
     return this.#read((view) => {
       view.checkReadable(revision);
-      return view.timeOf(revision);
+      return view.getTimestamp(revision);
     });
   }
 
@@ -97,7 +97,7 @@ export class HistoryReader {
   }
 
   /** Yields a range in batches, like `changes`. Rejects with the compacted or future-revision error. */
-  async *rangeAt(query: RangeAtQuery, check: () => void): AsyncGenerator<ResultBatch<KeyAt>> {
+  async *rangeAt(query: RangeAtQuery, check: () => void): AsyncGenerator<ResultBatch<HistoricalKey>> {
     const range = new RangeAtReader(query);
     yield { items: [], unknown: await this.#read((view) => range.begin(view)) };
     let found = 0;
@@ -121,7 +121,7 @@ export class HistoryReader {
     for (;;) {
       const { archive } = this.#sources();
       try {
-        return await archive.read(() => work(this.#current()));
+        return await archive.read(() => work(this.#currentView()));
       } catch (error) {
         const unreadable = this.#view?.readers.findLast((reader) => reader.isUnreadable);
         if (unreadable === undefined) throw error;
@@ -131,7 +131,7 @@ export class HistoryReader {
     }
   }
 
-  #current(): HistoryView {
+  #currentView(): HistoryView {
     const sources = this.#sources();
     const { archive, store } = sources;
     const isValid = this.#view?.version === archive.version && this.#view.state === store.state;

@@ -9,7 +9,7 @@ import type { StoreState } from "../../mvcc/store-state.ts";
 import { type Foreground, TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { Archive } from "../archive/archive.ts";
 import { intersection, union } from "../archive/key-ranges.ts";
-import type { Versions } from "../archive/merge-versions.ts";
+import type { VersionStream } from "../archive/merge-versions.ts";
 import type { HistoryVersion } from "../archive/history-version.ts";
 import type { Purge } from "../archive/purges.ts";
 import type { KeyInterval, SegmentReader } from "../archive/segment-reader.ts";
@@ -63,7 +63,7 @@ export class HistoryView {
    * `from`. Each yields its versions up to `to`, ordered by key and revision. A corrupt record reads as a
    * tombstone, which masks older versions.
    */
-  sources(keys: KeyInterval, from: number, to: number): Versions[] {
+  sources(keys: KeyInterval, from: number, to: number): VersionStream[] {
     const upTo = Math.min(to, this.state.currentRevision);
     return [
       liveVersions(this, keys, upTo),
@@ -72,7 +72,7 @@ export class HistoryView {
   }
 
   /** Returns the subranges in which a key may have had a value at `revision` that is missing from the sources. */
-  async unknownAt(keys: KeyInterval, revision: number): Promise<KeyInterval[]> {
+  async unknownRangesAt(keys: KeyInterval, revision: number): Promise<KeyInterval[]> {
     const unknown: KeyInterval[] = [];
     for (const reader of this.#readersAbove(revision)) {
       for (const gap of await reader.gaps()) {
@@ -93,29 +93,29 @@ export class HistoryView {
   }
 
   /** Reads the encoded `mvccpb.KeyValue` of each version. Throws `CorruptRecordError`. */
-  async records(versions: readonly HistoryVersion[]): Promise<Map<HistoryVersion, Uint8Array>> {
-    const records = new Map<HistoryVersion, Uint8Array>();
+  async readRecords(versions: readonly HistoryVersion[]): Promise<Map<HistoryVersion, Uint8Array>> {
+    const readRecords = new Map<HistoryVersion, Uint8Array>();
     const live = versions.filter(({ segment }) => segment === undefined);
     const found = await this.state.readRecords(
       live.map(({ main }) => main),
       live.map(({ sub }) => sub),
     );
-    for (const [at, version] of live.entries()) {
-      const record = found[at];
+    for (const [index, version] of live.entries()) {
+      const record = found[index];
       if (record === undefined) throw this.state.corruptRecords.report(version);
-      records.set(version, copyBytes(record));
+      readRecords.set(version, copyBytes(record));
     }
     // Read in offset order, because adjacent records share a block.
     const archived = versions.filter(({ segment }) => segment !== undefined);
     for (const version of archived.sort((a, b) => a.recordStart - b.recordStart)) {
-      records.set(version, await version.segment!.record(version));
+      readRecords.set(version, await version.segment!.readRecord(version));
       await this.slicer.pause();
     }
-    return records;
+    return readRecords;
   }
 
   /** Returns the timestamp of a revision, or 0 if it is unknown. */
-  async timeOf(revision: number): Promise<number> {
+  async getTimestamp(revision: number): Promise<number> {
     const known = this.revisionMeta.find(revision);
     if (known !== undefined) return known.timeMs;
     const containsRevision = ({ segment }: SegmentReader): boolean =>
@@ -123,7 +123,7 @@ export class HistoryView {
     return (await this.readers.find(containsRevision)?.revisionMeta(revision))?.timeMs ?? 0;
   }
 
-  async metaOf({ main, segment }: HistoryVersion): Promise<RevisionMeta | undefined> {
+  async getMeta({ main, segment }: HistoryVersion): Promise<RevisionMeta | undefined> {
     return segment === undefined ? this.revisionMeta.find(main) : segment.revisionMeta(main);
   }
 }

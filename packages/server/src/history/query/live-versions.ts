@@ -2,7 +2,7 @@ import type { KeyIndex } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { intersection } from "../archive/key-ranges.ts";
-import type { Versions } from "../archive/merge-versions.ts";
+import type { VersionStream } from "../archive/merge-versions.ts";
 import type { HistoryVersion } from "../archive/history-version.ts";
 import { type Purge, findPurge, purgesForKey } from "../archive/purges.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
@@ -20,7 +20,7 @@ export interface LiveSource {
  * Returns the revision that overwrote or deleted a version. For a tombstone this is its own revision, and for the
  * current value it is Infinity.
  */
-export function endRevisionOf(keyIndex: KeyIndex, position: number): number {
+export function getEndRevision(keyIndex: KeyIndex, position: number): number {
   const main = keyIndex.mainAt(position);
   if (keyIndex.versionAt(position) === 0) return main;
   return position + 1 < keyIndex.length ? keyIndex.mainAt(position + 1) : Infinity;
@@ -34,7 +34,7 @@ export async function* liveVersions(
   { state, purges, slicer }: LiveSource,
   keys: KeyInterval,
   revision: number,
-): Versions {
+): VersionStream {
   const overlapping = purges.filter((purge) => intersection(purge, keys) !== undefined);
   let next: string | undefined = keys.start;
   while (next !== undefined) {
@@ -43,7 +43,7 @@ export async function* liveVersions(
       const keyPurges = purgesForKey(overlapping, key);
       const last = keyIndex.positionAt(revision);
       for (let position = 0; position <= last; position++) {
-        if (keyPurges.length > 0 && findPurge(keyPurges, endRevisionOf(keyIndex, position))) {
+        if (keyPurges.length > 0 && findPurge(keyPurges, getEndRevision(keyIndex, position))) {
           continue;
         }
         found.push({

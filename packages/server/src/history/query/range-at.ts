@@ -18,7 +18,7 @@ export interface RangeAtQuery {
   readonly withMeta: boolean;
 }
 
-export interface KeyAt {
+export interface HistoricalKey {
   /** The encoded `mvccpb.KeyValue`. */
   readonly record: Uint8Array;
   readonly meta: RevisionMeta | undefined;
@@ -29,7 +29,7 @@ export class RangeAtReader {
   /** The number of keys seen so far; the total once the read is done. */
   count = 0;
   readonly #query: RangeAtQuery;
-  readonly #size = new BatchSizer();
+  readonly #batchSizer = new BatchSizer();
   #remaining: number;
   /** The first key of the next batch; undefined when done. */
   #next: string | undefined;
@@ -54,25 +54,25 @@ export class RangeAtReader {
   async begin(view: HistoryView): Promise<readonly KeyInterval[]> {
     const { keys, revision } = this.#query;
     view.checkReadable(revision);
-    this.#unknown = await view.unknownAt(keys, revision);
+    this.#unknown = await view.unknownRangesAt(keys, revision);
     this.#purgeCount = view.purgeCount;
     return this.#unknown;
   }
 
   /** Returns the next keys in order. A batch is empty while keys beyond the limit are being counted. */
-  async next(view: HistoryView): Promise<KeyAt[]> {
+  async next(view: HistoryView): Promise<HistoricalKey[]> {
     view.checkReadable(this.#query.revision);
     if (view.purgeCount !== this.#purgeCount) {
       const rest = { start: this.#next!, end: this.#query.keys.end };
-      for (const keys of await view.unknownAt(rest, this.#query.revision)) {
+      for (const keys of await view.unknownRangesAt(rest, this.#query.revision)) {
         this.#checkReported(keys);
       }
       this.#purgeCount = view.purgeCount;
     }
     const isCounting = this.#remaining === 0;
-    const maxKeys = isCounting ? COUNT_BATCH_KEYS : Math.min(this.#remaining, this.#size.versions);
+    const maxKeys = isCounting ? COUNT_BATCH_KEYS : Math.min(this.#remaining, this.#batchSizer.versions);
     const { versions, next } = await this.#find(view, maxKeys);
-    const records = isCounting ? new Map() : await view.records(versions);
+    const records = isCounting ? new Map() : await view.readRecords(versions);
     const found = isCounting ? [] : await this.#toResults(view, versions, records);
     // Advance only after success, so that a failed batch can be retried.
     this.count += versions.length;
@@ -92,11 +92,11 @@ export class RangeAtReader {
     view: HistoryView,
     versions: readonly HistoryVersion[],
     records: ReadonlyMap<HistoryVersion, Uint8Array>,
-  ): Promise<KeyAt[]> {
-    this.#size.adapt(records.values());
-    const found: KeyAt[] = [];
+  ): Promise<HistoricalKey[]> {
+    this.#batchSizer.adapt(records.values());
+    const found: HistoricalKey[] = [];
     for (const version of versions) {
-      const meta = this.#query.withMeta ? await view.metaOf(version) : undefined;
+      const meta = this.#query.withMeta ? await view.getMeta(version) : undefined;
       found.push({ record: records.get(version)!, meta });
     }
     return found;

@@ -12,7 +12,7 @@ import type { HistoryView } from "./history-view.ts";
 /** A timestamp counts as being in the future if it is more than this far ahead of the local clock. */
 const CLOCK_SKEW_MS = 2000;
 
-interface Found extends TimedRevision {
+interface RevisionMatch extends TimedRevision {
   /** The earliest timestamp of all later revisions. */
   readonly laterMs: number;
 }
@@ -25,9 +25,9 @@ export async function lastRevisionUpTo(
   view: HistoryView,
   timeMs: number,
   nowMs: number,
-): Promise<Found | undefined> {
+): Promise<RevisionMatch | undefined> {
   const futureMs = futureThreshold(timeMs, nowMs);
-  let found: Found | undefined;
+  let found: RevisionMatch | undefined;
   let laterMs = Infinity;
   for await (const { span, read, oldest } of pagesNewestFirst(view)) {
     const { earliestMs = 0, latestMs = Infinity } = span ?? {};
@@ -37,36 +37,36 @@ export async function lastRevisionUpTo(
     }
     if (found !== undefined && (latestMs <= found.timeMs || earliestMs > futureMs)) continue;
     const page = await read();
-    for (let at = page.length - 1; at >= 0 && page.mainAt(at) >= oldest; at--) {
-      const [revision, timestampMs] = [page.mainAt(at), page.timeAt(at)];
+    for (let position = page.length - 1; position >= 0 && page.mainAt(position) >= oldest; position--) {
+      const [revision, timestampMs] = [page.mainAt(position), page.timeAt(position)];
       if (found === undefined && timestampMs > timeMs) {
         laterMs = Math.min(laterMs, timestampMs);
         continue;
       }
       found ??= { revision, timeMs: timestampMs, laterMs };
       // An exact match means that the caller passed the timestamp displayed for this revision.
-      if (found.timeMs === timeMs || page.highWaterAt(at) <= found.timeMs) return found;
+      if (found.timeMs === timeMs || page.highWaterAt(position) <= found.timeMs) return found;
       if (timestampMs > found.timeMs && timestampMs <= futureMs) {
-        throw clocksDisagree(revision, found.revision);
+        throw clockConflictError(revision, found.revision);
       }
     }
     await view.slicer.pause();
   }
   if (found !== undefined || view.oldestRevision > 0) return found;
   // The first write creates revision 2.
-  const isBeforeAll = view.state.currentRevision === 1 || (await view.timeOf(2)) > 0;
+  const isBeforeAll = view.state.currentRevision === 1 || (await view.getTimestamp(2)) > 0;
   return isBeforeAll ? { revision: 1, timeMs: 0, laterMs: Infinity } : undefined;
 }
 
 /** Throws unless the revision after `found` is known to be later than `timeMs`. */
 export async function checkNextRevision(
   view: HistoryView,
-  found: Found,
+  found: RevisionMatch,
   { timeMs, nowMs }: { readonly timeMs: number; readonly nowMs: number },
 ): Promise<void> {
   if (found.timeMs === timeMs || found.revision >= view.state.currentRevision) return;
   const next = found.revision + 1;
-  const timestampMs = await view.timeOf(next);
+  const timestampMs = await view.getTimestamp(next);
   if (timestampMs > 0 && timestampMs <= Math.min(found.laterMs, futureThreshold(timeMs, nowMs))) {
     return;
   }
@@ -80,7 +80,7 @@ export async function checkNextRevision(
 const futureThreshold = (timeMs: number, nowMs: number): number =>
   Math.max(timeMs, nowMs) + CLOCK_SKEW_MS;
 
-function clocksDisagree(earlier: number, later: number): EtcdError {
+function clockConflictError(earlier: number, later: number): EtcdError {
   return ambiguousTimeError(
     `the members' clocks disagreed at that time: revision ${earlier} has a later timestamp than revision ${later}`,
   );

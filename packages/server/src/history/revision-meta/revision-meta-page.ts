@@ -86,7 +86,7 @@ export class RevisionMetaPage {
     this.#mains.push(main);
     this.#times.push(timeMs);
     this.#highWaters.push(highWaterMs);
-    this.#authorIndexes.push(this.#authorIndexOf(author));
+    this.#authorIndexes.push(this.#internAuthor(author));
   }
 
   /** Appends a revision from another page. */
@@ -96,31 +96,31 @@ export class RevisionMetaPage {
   }
 
   /** Position of the newest revision ≤ `main`; −1 if there is none. */
-  positionOf(main: number): number {
-    return lastUpTo(this.#mains, main);
+  findPosition(main: number): number {
+    return searchLastAtMost(this.#mains, main);
   }
 
   /** Position of the newest revision whose high-water mark is not after `timeMs`; −1 if there is none. */
   positionAtTime(timeMs: number): number {
-    return lastUpTo(this.#highWaters, timeMs);
+    return searchLastAtMost(this.#highWaters, timeMs);
   }
 
   encode(): Buffer {
     const authors = this.#authors.flatMap((author) => [
-      Buffer.of(kindOf(author)),
+      Buffer.of(authorKind(author)),
       ...encodeText(author.user),
       ...encodeText(author.address),
     ]);
     const revisions = Buffer.allocUnsafe((4 * this.length + 1) * VARINT_BYTES_MAX);
-    let at = writeVarint(revisions, 0, this.length);
+    let offset = writeVarint(revisions, 0, this.length);
     let main = 0;
     let timeMs = 0;
     let authorIndex = 0;
     for (let i = 0; i < this.length; i++) {
       const authorChanged = this.#authorIndexes[i] !== authorIndex;
-      at = writeVarint(revisions, at, (this.#mains[i]! - main) * 2 + (authorChanged ? 1 : 0));
-      if (authorChanged) at = writeVarint(revisions, at, this.#authorIndexes[i]!);
-      at = writeVarint(revisions, at, this.#highWaters[i]! - timeMs);
+      offset = writeVarint(revisions, offset, (this.#mains[i]! - main) * 2 + (authorChanged ? 1 : 0));
+      if (authorChanged) offset = writeVarint(revisions, offset, this.#authorIndexes[i]!);
+      offset = writeVarint(revisions, offset, this.#highWaters[i]! - timeMs);
       [main, timeMs, authorIndex] = [
         this.#mains[i]!,
         this.#highWaters[i]!,
@@ -129,13 +129,13 @@ export class RevisionMetaPage {
     }
     if (this.#times.some((time, i) => time !== this.#highWaters[i])) {
       for (const [i, time] of this.#times.entries()) {
-        at = writeVarint(revisions, at, this.#highWaters[i]! - time);
+        offset = writeVarint(revisions, offset, this.#highWaters[i]! - time);
       }
     }
     return Buffer.concat([
       encodeNumber(this.#authors.length),
       ...authors,
-      revisions.subarray(0, at),
+      revisions.subarray(0, offset),
     ]);
   }
 
@@ -168,7 +168,7 @@ export class RevisionMetaPage {
   }
 
   /** Checks the last author first, because consecutive revisions usually share one. */
-  #authorIndexOf(author: Author): number {
+  #internAuthor(author: Author): number {
     const last = this.#authorIndexes.at(-1);
     if (last !== undefined && isSameAuthor(this.#authors[last]!, author)) return last;
     const known = this.#authors.findIndex((other) => isSameAuthor(other, author));
@@ -177,7 +177,7 @@ export class RevisionMetaPage {
 }
 
 /** Returns the index of the last element ≤ `bound` in the sorted `numbers`, or −1 if there is none. */
-export function lastUpTo(numbers: readonly number[], bound: number): number {
+export function searchLastAtMost(numbers: readonly number[], bound: number): number {
   let low = 0;
   let high = numbers.length;
   while (low < high) {
@@ -190,10 +190,10 @@ export function lastUpTo(numbers: readonly number[], bound: number): number {
 
 function isSameAuthor(a: Author, b: Author): boolean {
   if (a === b) return true;
-  return a.address === b.address && a.user === b.user && kindOf(a) === kindOf(b);
+  return a.address === b.address && a.user === b.user && authorKind(a) === authorKind(b);
 }
 
-function kindOf({ isObserved, leaseExpired }: Author): number {
+function authorKind({ isObserved, leaseExpired }: Author): number {
   if (isObserved) return KIND.observed;
   return leaseExpired ? KIND.leaseExpiry : KIND.client;
 }
@@ -216,7 +216,7 @@ class PageReader {
   }
 
   get isAtEnd(): boolean {
-    return this.#numbers.at >= this.#numbers.bytes.length;
+    return this.#numbers.pos >= this.#numbers.bytes.length;
   }
 
   number(): number {
@@ -226,14 +226,14 @@ class PageReader {
 
   text(): string {
     const length = this.number();
-    const start = this.#numbers.at;
+    const start = this.#numbers.pos;
     const { bytes } = this.#numbers;
     if (start + length > bytes.length) this.fail();
-    this.#numbers.at += length;
+    this.#numbers.pos += length;
     return asBuffer(bytes).toString("utf8", start, start + length);
   }
 
   fail(): never {
-    throw new CorruptionError("a revision metadata page", this.#numbers.at, "malformed page");
+    throw new CorruptionError("a revision metadata page", this.#numbers.pos, "malformed page");
   }
 }

@@ -62,9 +62,9 @@ test("revision metadata: lookups by revision and by time work before and after a
     assert.deepEqual(revisionMeta.find(main), known.get(main), `revision ${main}`);
   }
   for (let i = 0; i < 300; i++) {
-    const at = 990 + random.nextInt(timeMs - 980);
-    const [expected = 0] = [...known].findLast(([, meta]) => meta.timeMs <= at) ?? [];
-    assert.equal(revisionMeta.lastKnownAt(at), expected, `time ${at}`);
+    const queryMs = 990 + random.nextInt(timeMs - 980);
+    const [expected = 0] = [...known].findLast(([, meta]) => meta.timeMs <= queryMs) ?? [];
+    assert.equal(revisionMeta.lastKnownAt(queryMs), expected, `time ${queryMs}`);
   }
   await backend.close();
 });

@@ -12,7 +12,7 @@ import type { Backend } from "../../storage/backend.ts";
 import { buckets, revisionMetaPrefix } from "../../storage/buckets.ts";
 import {
   type Author,
-  lastUpTo,
+  searchLastAtMost,
   type RevisionMeta,
   RevisionMetaPage,
   type TimedPage,
@@ -46,7 +46,7 @@ export class RevisionMetaStore {
   readonly #backend: Backend;
   /** The first revision of each full page, in order. */
   #firstRevisions: number[];
-  #open: RevisionMetaPage;
+  #openPage: RevisionMetaPage;
   /** Timestamp of the newest revision. */
   #lastMs = 0;
   #highWaterMs = 0;
@@ -59,10 +59,10 @@ export class RevisionMetaStore {
     this.#backend = backend;
     this.#firstRevisions = firstRevisions;
     const last = firstRevisions.pop();
-    this.#open = last === undefined ? new RevisionMetaPage() : this.#read(last);
-    if (this.#open.length === 0) return;
-    this.#lastMs = this.#open.timeAt(this.#open.length - 1);
-    this.#highWaterMs = this.#open.highWaterAt(this.#open.length - 1);
+    this.#openPage = last === undefined ? new RevisionMetaPage() : this.#read(last);
+    if (this.#openPage.length === 0) return;
+    this.#lastMs = this.#openPage.timeAt(this.#openPage.length - 1);
+    this.#highWaterMs = this.#openPage.highWaterAt(this.#openPage.length - 1);
   }
 
   /** Must be called before anything is written to the backend. */
@@ -85,38 +85,38 @@ export class RevisionMetaStore {
 
   /** Records the metadata of a revision. A timestamp slightly before the previous one is clamped to it. */
   record(revision: number, timeMs: number, author: Author): void {
-    if (this.#open.length >= PAGE_REVISIONS) this.#sealPage();
+    if (this.#openPage.length >= PAGE_REVISIONS) this.#sealPage();
     const isClockStep = this.#lastMs - timeMs > REORDERING_MS && timeMs >= PLAUSIBLE_FROM_MS;
     this.#lastMs = isClockStep ? timeMs : Math.max(this.#lastMs, timeMs);
     this.#highWaterMs = Math.max(this.#highWaterMs, timeMs);
-    this.#open.add(revision, this.#lastMs, author, this.#highWaterMs);
+    this.#openPage.add(revision, this.#lastMs, author, this.#highWaterMs);
     this.#isSaved = false;
   }
 
   /** Records that `revision` was current at `timeMs`, unless it already has metadata. */
   observe(revision: number, timeMs: number): void {
-    const { length } = this.#open;
-    if (length === 0 || this.#open.mainAt(length - 1) < revision) {
+    const { length } = this.#openPage;
+    if (length === 0 || this.#openPage.mainAt(length - 1) < revision) {
       this.record(revision, timeMs, OBSERVER);
     }
   }
 
   /** Timestamp of the newest known write. */
   get lastWriteMs(): number | undefined {
-    const { length } = this.#open;
-    return length === 0 ? undefined : this.#open.metaAt(length - 1)?.timeMs;
+    const { length } = this.#openPage;
+    return length === 0 ? undefined : this.#openPage.metaAt(length - 1)?.timeMs;
   }
 
   /** Must be called synchronously when a checkpoint starts. */
   save(): void {
-    if (!this.#isSaved) this.#write(this.#open);
+    if (!this.#isSaved) this.#write(this.#openPage);
     this.#isSaved = true;
   }
 
   /** Returns undefined if the revision has no metadata. */
   find(revision: number): RevisionMeta | undefined {
-    const page = this.#pageOf(revision);
-    const position = page.positionOf(revision);
+    const page = this.#findPage(revision);
+    const position = page.findPosition(revision);
     return position >= 0 && page.mainAt(position) === revision ? page.metaAt(position) : undefined;
   }
 
@@ -124,11 +124,11 @@ export class RevisionMetaStore {
    * Returns the timestamp high-water mark at the first known revision ≥ `revision`. A slow clock cannot lower
    * it.
    */
-  timeFrom(revision: number): number | undefined {
-    const first = Math.max(0, lastUpTo(this.#firstRevisions, revision));
+  highWaterFrom(revision: number): number | undefined {
+    const first = Math.max(0, searchLastAtMost(this.#firstRevisions, revision));
     for (let pageIndex = first; pageIndex <= this.#firstRevisions.length; pageIndex++) {
       const page = this.#pageAt(pageIndex);
-      const position = page.positionOf(revision - 1) + 1;
+      const position = page.findPosition(revision - 1) + 1;
       if (position < page.length) return page.highWaterAt(position);
     }
     return undefined;
@@ -151,7 +151,7 @@ export class RevisionMetaStore {
 
   /** Returns all pages, oldest first. The result is valid until the next `prune`. */
   timedPages(): TimedPage[] {
-    const open = this.#open;
+    const open = this.#openPage;
     const full = this.#firstRevisions.map((first) => ({
       span: this.#spans.get(first),
       read: (): RevisionMetaPage => {
@@ -189,24 +189,24 @@ export class RevisionMetaStore {
       while (live[next]! < main) next++;
       return live[next] === main;
     };
-    for (let pageIndex = 0; this.#endOf(pageIndex) <= revision; await pause()) {
+    for (let pageIndex = 0; this.#pageEnd(pageIndex) <= revision; await pause()) {
       const page = new RevisionMetaPage();
       let count = 0;
       do {
         copyLive(this.#pageAt(pageIndex + count), page, isLive);
         count++;
-      } while (page.length < PAGE_REVISIONS / 2 && this.#endOf(pageIndex + count) <= revision);
+      } while (page.length < PAGE_REVISIONS / 2 && this.#pageEnd(pageIndex + count) <= revision);
       this.#replace(pageIndex, count, page);
       if (page.length > 0) pageIndex++;
     }
   }
 
   /** Returns the first revision after a full page; Infinity if there is no such page or nothing follows it. */
-  #endOf(pageIndex: number): number {
+  #pageEnd(pageIndex: number): number {
     if (pageIndex >= this.#firstRevisions.length) return Infinity;
     return (
       this.#firstRevisions[pageIndex + 1] ??
-      (this.#open.length > 0 ? this.#open.mainAt(0) : Infinity)
+      (this.#openPage.length > 0 ? this.#openPage.mainAt(0) : Infinity)
     );
   }
 
@@ -221,24 +221,24 @@ export class RevisionMetaStore {
   }
 
   #sealPage(): void {
-    this.#write(this.#open);
-    this.#firstRevisions.push(this.#open.mainAt(0));
-    this.#open = new RevisionMetaPage();
+    this.#write(this.#openPage);
+    this.#firstRevisions.push(this.#openPage.mainAt(0));
+    this.#openPage = new RevisionMetaPage();
   }
 
   #write(page: RevisionMetaPage): void {
     this.#backend.put(buckets.meta, pageKey(page.mainAt(0)), page.encode());
   }
 
-  #pageOf(revision: number): RevisionMetaPage {
-    const isInOpen = this.#open.length > 0 && this.#open.mainAt(0) <= revision;
-    if (isInOpen || this.#firstRevisions.length === 0) return this.#open;
-    return this.#pageAt(Math.max(0, lastUpTo(this.#firstRevisions, revision)));
+  #findPage(revision: number): RevisionMetaPage {
+    const isInOpen = this.#openPage.length > 0 && this.#openPage.mainAt(0) <= revision;
+    if (isInOpen || this.#firstRevisions.length === 0) return this.#openPage;
+    return this.#pageAt(Math.max(0, searchLastAtMost(this.#firstRevisions, revision)));
   }
 
   #pageAt(pageIndex: number): RevisionMetaPage {
     const first = this.#firstRevisions[pageIndex];
-    if (first === undefined) return this.#open;
+    if (first === undefined) return this.#openPage;
     let page = this.#cache.get(first);
     if (page === undefined) {
       page = this.#read(first);
@@ -269,8 +269,8 @@ function copyLive(
   to: RevisionMetaPage,
   isLive: (main: number) => boolean,
 ): void {
-  for (let at = 0; at < from.length; at++) {
-    if (isLive(from.mainAt(at))) to.copy(from, at);
+  for (let position = 0; position < from.length; position++) {
+    if (isLive(from.mainAt(position))) to.copy(from, position);
   }
 }
 

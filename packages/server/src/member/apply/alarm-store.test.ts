@@ -30,8 +30,8 @@ test("alarms are tracked per member and type, and survive a restart", async () =
   });
   await backend.checkpoint(() => ({ index: 1, term: 1, confState: Buffer.alloc(0) }));
   const reloaded = await AlarmStore.load(backend);
-  assert.ok(reloaded.isRaised(AlarmType.NOSPACE));
-  assert.ok(!reloaded.isRaised(AlarmType.CORRUPT));
+  assert.ok(reloaded.isActive(AlarmType.NOSPACE));
+  assert.ok(!reloaded.isActive(AlarmType.CORRUPT));
   assert.deepEqual(
     reloaded.list(AlarmType.NONE).map(({ memberID }) => memberID),
     [1n, 2n],

@@ -8,7 +8,7 @@ const EMPTY = new Uint8Array(0);
 
 export class AlarmStore {
   readonly #backend: Backend;
-  readonly #raised = new Map<string, AlarmMember>();
+  readonly #active = new Map<string, AlarmMember>();
 
   private constructor(backend: Backend) {
     this.#backend = backend;
@@ -23,42 +23,42 @@ export class AlarmStore {
   }
 
   get size(): number {
-    return this.#raised.size;
+    return this.#active.size;
   }
 
   /** Returns the alarms of one type, or every alarm for `NONE`. */
   list(alarm: AlarmType): AlarmMember[] {
-    const all = [...this.#raised.values()];
-    return alarm === AlarmType.NONE ? all : all.filter((raised) => raised.alarm === alarm);
+    const all = [...this.#active.values()];
+    return alarm === AlarmType.NONE ? all : all.filter((entry) => entry.alarm === alarm);
   }
 
   /** Called on every write, so it must be cheap in the common case of no alarms. */
-  isRaised(alarm: AlarmType): boolean {
-    return this.#raised.size > 0 && this.list(alarm).length > 0;
+  isActive(alarm: AlarmType): boolean {
+    return this.#active.size > 0 && this.list(alarm).length > 0;
   }
 
   /** Idempotent. */
   activate(memberID: bigint, alarm: AlarmType): AlarmMember {
-    const raised: AlarmMember = { memberID, alarm };
-    this.#add(raised);
-    this.#backend.put(buckets.alarm, AlarmMember.encode(raised), EMPTY);
-    return raised;
+    const entry: AlarmMember = { memberID, alarm };
+    this.#add(entry);
+    this.#backend.put(buckets.alarm, AlarmMember.encode(entry), EMPTY);
+    return entry;
   }
 
   /** Returns the removed alarm, or undefined if it was not active. */
   deactivate(memberID: bigint, alarm: AlarmType): AlarmMember | undefined {
-    const raised = this.#raised.get(keyOf({ memberID, alarm }));
-    if (raised === undefined) return undefined;
-    this.#raised.delete(keyOf(raised));
-    this.#backend.delete(buckets.alarm, AlarmMember.encode(raised));
-    return raised;
+    const entry = this.#active.get(toMapKey({ memberID, alarm }));
+    if (entry === undefined) return undefined;
+    this.#active.delete(toMapKey(entry));
+    this.#backend.delete(buckets.alarm, AlarmMember.encode(entry));
+    return entry;
   }
 
-  #add(raised: AlarmMember): void {
-    this.#raised.set(keyOf(raised), raised);
+  #add(entry: AlarmMember): void {
+    this.#active.set(toMapKey(entry), entry);
   }
 }
 
-function keyOf(raised: AlarmMember): string {
-  return `${raised.memberID} ${raised.alarm}`;
+function toMapKey(entry: AlarmMember): string {
+  return `${entry.memberID} ${entry.alarm}`;
 }

@@ -115,7 +115,7 @@ test("a snapshot supersedes the entries after a long apply, which runs to comple
   state.longAt = 1;
   queue.push(entries(1, 2), () => events.push("done"));
   queue.skipAll();
-  const waiting = queue.longApplied().then(() => events.push("no longer"));
+  const waiting = queue.waitForLongApply().then(() => events.push("no longer"));
   queue.push(entries(8, 9), () => events.push("new done"));
   await time.run(2000);
   await waiting;

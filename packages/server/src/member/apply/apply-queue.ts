@@ -15,12 +15,12 @@ export interface LongApply {
 }
 
 /** Wraps `longApply` so that `after` runs synchronously after `finish`. */
-export function thenFinish(long: LongApply, after: () => void): LongApply {
+export function afterFinish(longApply: LongApply, after: () => void): LongApply {
   const finish = (): void => {
-    long.finish();
+    longApply.finish();
     after();
   };
-  return { run: () => long.run(), finish };
+  return { run: () => longApply.run(), finish };
 }
 
 interface Batch {
@@ -56,12 +56,12 @@ export class ApplyQueue {
   readonly #batches: Batch[] = [];
   /** The position of the next entry in the first batch. */
   #next = 0;
-  #scheduled = false;
-  #long: Promise<void> | undefined;
+  #isScheduled = false;
+  #longApply: Promise<void> | undefined;
   /** When the current stall began. Applying stalls while `isPaused` is true or a long apply is running. */
   #stalledSinceMs: number | undefined;
   #slowTotal = 0;
-  #stopped = false;
+  #isStopped = false;
 
   constructor(options: ApplyQueueOptions) {
     this.#options = options;
@@ -79,21 +79,21 @@ export class ApplyQueue {
   /** Immediately applies as many entries as fit in a time slice. Calls `done` once all are applied. */
   push(entries: readonly Entry[], done: () => void): void {
     this.#batches.push({ entries, done });
-    if (!this.#isBusy) this.#slice();
+    if (!this.#isBusy) this.#runSlice();
   }
 
   resume(): void {
-    if (!this.#isBusy && !this.isEmpty) this.#slice();
+    if (!this.#isBusy && !this.isEmpty) this.#runSlice();
   }
 
   /** True if applying will continue without a call to `resume`. */
   get #isBusy(): boolean {
-    return this.#scheduled || this.#long !== undefined;
+    return this.#isScheduled || this.#longApply !== undefined;
   }
 
   /** Resolves when no long apply is in progress. */
-  async longApplied(): Promise<void> {
-    await this.#long;
+  async waitForLongApply(): Promise<void> {
+    await this.#longApply;
   }
 
   /**
@@ -108,10 +108,10 @@ export class ApplyQueue {
   }
 
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
   }
 
-  #slice(): void {
+  #runSlice(): void {
     try {
       this.#applySlice();
     } catch (error) {
@@ -123,7 +123,7 @@ export class ApplyQueue {
     const { clock, isPaused } = this.#options;
     const startMs = clock.monotonicMs();
     const endMs = startMs + SLICE_MS;
-    while (!this.#stopped && !this.isEmpty && this.#long === undefined) {
+    while (!this.#isStopped && !this.isEmpty && this.#longApply === undefined) {
       if (isPaused()) {
         this.#stalledSinceMs ??= startMs;
         return;
@@ -140,9 +140,9 @@ export class ApplyQueue {
     let bytes = 0;
     while (this.#next < countEnd && bytes < BYTES_PER_CLOCK_CHECK) {
       const entry = entries[this.#next++]!;
-      const long = this.#options.apply(entry);
-      if (long !== undefined) {
-        this.#applyLong(long, entry.index);
+      const longApply = this.#options.apply(entry);
+      if (longApply !== undefined) {
+        this.#applyLong(longApply, entry.index);
         return;
       }
       bytes += entry.data.length;
@@ -170,21 +170,21 @@ export class ApplyQueue {
   }
 
   /** Reports the preceding entries as applied, and blocks later entries until this one finishes. */
-  #applyLong(long: LongApply, index: number): void {
+  #applyLong(longApply: LongApply, index: number): void {
     this.#options.onApplied(index - 1);
     const { clock } = this.#options;
     const batch = this.#batches[0];
     this.#stalledSinceMs = clock.monotonicMs();
     const finish = (): void => {
-      this.#long = undefined;
+      this.#longApply = undefined;
       this.#endStall(clock.monotonicMs());
-      if (this.#stopped) return;
-      long.finish();
+      if (this.#isStopped) return;
+      longApply.finish();
       this.#options.onApplied(index);
       if (this.#batches[0] === batch) this.#endBatch();
       this.resume();
     };
-    this.#long = long
+    this.#longApply = longApply
       .run()
       .then(finish)
       .catch((error: unknown) => this.#fail(error));
@@ -192,17 +192,17 @@ export class ApplyQueue {
 
   /** Errors after `stop` are ignored, because closing the store interrupts work that is still running. */
   #fail(error: unknown): void {
-    if (this.#stopped) return;
-    this.#stopped = true;
+    if (this.#isStopped) return;
+    this.#isStopped = true;
     this.#options.onFatal(error);
   }
 
   #continueLater(): void {
-    if (this.#long !== undefined) return;
-    this.#scheduled = true;
+    if (this.#longApply !== undefined) return;
+    this.#isScheduled = true;
     this.#options.clock.defer(() => {
-      this.#scheduled = false;
-      if (!this.#stopped) this.#slice();
+      this.#isScheduled = false;
+      if (!this.#isStopped) this.#runSlice();
     });
   }
 }

@@ -25,12 +25,12 @@ import {
 } from "@kvorum/proto";
 import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
 import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
-import { toKeyRange } from "../../mvcc/key-range.ts";
+import { toKeyInterval } from "../../mvcc/key-range.ts";
 import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import type {
   ApplyResponse,
-  CompactionOutcome,
-  PurgeOutcome,
+  CompactionResult,
+  PurgeResult,
   RaftRequest,
 } from "../raft-request.ts";
 import { applyAuthChange } from "./apply-auth.ts";
@@ -53,19 +53,19 @@ export function applyRequest(
   if (state.auth.isEnabled) authorize(state, request);
   switch (request.kind) {
     case "put":
-      return put(state, request.message);
+      return handlePut(state, request.message);
     case "txn":
-      return txn(state, request.message, isLocal);
+      return handleTxn(state, request.message, isLocal);
     case "deleteRange":
-      return deleteRange(state, request.message, isLocal);
+      return handleDeleteRange(state, request.message, isLocal);
     case "leaseGrant":
-      return leaseGrant(state, request.message);
+      return handleLeaseGrant(state, request.message);
     case "leaseRevoke":
-      return leaseRevoke(state, request.message);
+      return handleLeaseRevoke(state, request.message);
     case "compaction":
-      return compaction(state, request.message);
+      return handleCompaction(state, request.message);
     case "historyPurge":
-      return purge(state, request.message);
+      return handlePurge(state, request.message);
     case "invitation":
       state.invitations.change(
         request.message,
@@ -76,7 +76,7 @@ export function applyRequest(
       state.settings.change(request.message);
       return { header: header(state) };
     case "alarm":
-      return alarm(state, request.message);
+      return handleAlarm(state, request.message);
     case "clusterVersionSet":
       state.cluster.setVersion(request.message.ver);
       return undefined;
@@ -106,13 +106,13 @@ function checkpointLeases(state: StateMachine, { checkpoints }: LeaseCheckpointR
   for (const { ID, remainingTTL } of checkpoints) state.lessor.checkpoint(ID, remainingTTL);
 }
 
-function put(state: StateMachine, request: PutRequest): ApplyResponse {
+function handlePut(state: StateMachine, request: PutRequest): ApplyResponse {
   checkCorruptAlarm(state);
   checkNoSpaceAlarm(state);
   return applyPut(state.store, request, state.lessor);
 }
 
-function txn(state: StateMachine, request: TxnRequest, isLocal: boolean): ApplyResponse {
+function handleTxn(state: StateMachine, request: TxnRequest, isLocal: boolean): ApplyResponse {
   checkCorruptAlarm(state);
   if (hasPut(request)) checkNoSpaceAlarm(state);
   return applyTxn(state.store, request, {
@@ -121,7 +121,7 @@ function txn(state: StateMachine, request: TxnRequest, isLocal: boolean): ApplyR
   });
 }
 
-function deleteRange(
+function handleDeleteRange(
   state: StateMachine,
   request: DeleteRangeRequest,
   isLocal: boolean,
@@ -136,7 +136,7 @@ function deleteRange(
   );
 }
 
-function compaction(state: StateMachine, request: CompactionRequest): CompactionOutcome {
+function handleCompaction(state: StateMachine, request: CompactionRequest): CompactionResult {
   checkCorruptAlarm(state);
   const removed = state.store.compact(request.revision);
   return { header: header(state), removed };
@@ -146,10 +146,10 @@ function compaction(state: StateMachine, request: CompactionRequest): Compaction
  * Removes all overwritten and deleted versions in the range from the history. Versions that are still in the store are
  * never archived.
  */
-function purge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeOutcome {
+function handlePurge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeResult {
   checkCorruptAlarm(state);
   const revision = state.store.currentRevision;
-  const { start, end } = toKeyRange(key, rangeEnd);
+  const { start, end } = toKeyInterval(key, rangeEnd);
   const record = { start, end, revision };
   const earlier = state.purges.all;
   state.purges.add(record);
@@ -157,7 +157,7 @@ function purge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeOutco
   return { header: header(state), removed, purge: record, earlier };
 }
 
-function leaseGrant(state: StateMachine, request: LeaseGrantRequest): LeaseGrantResponse {
+function handleLeaseGrant(state: StateMachine, request: LeaseGrantRequest): LeaseGrantResponse {
   checkCorruptAlarm(state);
   checkNoSpaceAlarm(state);
   const lease = state.lessor.grant(request.ID, request.TTL);
@@ -165,18 +165,18 @@ function leaseGrant(state: StateMachine, request: LeaseGrantRequest): LeaseGrant
 }
 
 /** Revokes the lease and deletes its keys, in order and in a single revision. */
-function leaseRevoke(state: StateMachine, request: LeaseRevokeRequest): LeaseRevokeResponse {
+function handleLeaseRevoke(state: StateMachine, request: LeaseRevokeRequest): LeaseRevokeResponse {
   checkCorruptAlarm(state);
   const keys = state.lessor.revoke(request.ID);
   if (keys.length > 0) {
     const write = state.store.beginWrite();
-    for (const key of keys) write.deleteRange(toKeyRange(key, NO_RANGE_END));
+    for (const key of keys) write.deleteRange(toKeyInterval(key, NO_RANGE_END));
     write.end();
   }
   return LeaseRevokeResponse.create({ header: header(state) });
 }
 
-function alarm(state: StateMachine, request: AlarmRequest): AlarmResponse {
+function handleAlarm(state: StateMachine, request: AlarmRequest): AlarmResponse {
   const { action, memberID, alarm: type } = request;
   const response = AlarmResponse.create({ header: header(state) });
   switch (action) {
@@ -202,9 +202,9 @@ function header(state: StateMachine): ResponseHeader {
 }
 
 function checkCorruptAlarm(state: StateMachine): void {
-  if (state.alarms.isRaised(AlarmType.CORRUPT)) throw EtcdError.from(EtcdErrors.corrupt);
+  if (state.alarms.isActive(AlarmType.CORRUPT)) throw EtcdError.from(EtcdErrors.corrupt);
 }
 
 function checkNoSpaceAlarm(state: StateMachine): void {
-  if (state.alarms.isRaised(AlarmType.NOSPACE)) throw EtcdError.from(EtcdErrors.noSpace);
+  if (state.alarms.isActive(AlarmType.NOSPACE)) throw EtcdError.from(EtcdErrors.noSpace);
 }

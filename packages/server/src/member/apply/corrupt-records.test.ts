@@ -10,8 +10,8 @@ import { silentLog } from "../../env/testing/silent-log.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
 import type { VersionId } from "../../mvcc/records/corrupt-records.ts";
 import { importEtcdRecord } from "../../mvcc/records/etcd-records.ts";
-import { historyTarget } from "../../mvcc/testing/history-target.ts";
-import { describe, putRequest, TestStore } from "../../mvcc/testing/test-store.ts";
+import { createHistoryTarget } from "../../mvcc/testing/history-target.ts";
+import { formatKvs, putRequest, TestStore } from "../../mvcc/testing/test-store.ts";
 import { createConfState, type Message } from "../../raft/messages.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { encodeRaftRequest } from "../raft-request.ts";
@@ -33,13 +33,13 @@ async function corruptStore(versionsOfB: number): Promise<TestStore> {
   return t;
 }
 
-function applierOn(t: TestStore, voters: bigint[]): { apply(message: PutRequest): unknown[] } {
+function createApplier(t: TestStore, voters: bigint[]): { apply(message: PutRequest): unknown[] } {
   const applied = { index: 7, term: 1, confState: { ...createConfState(), voters } };
   const responses: unknown[] = [];
   const state = {
     applied,
     auth: { isEnabled: false },
-    alarms: { isRaised: () => false },
+    alarms: { isActive: () => false },
     store: t.store,
     lessor: { has: () => true },
     setApplied: (next: typeof applied) => void Object.assign(applied, next),
@@ -65,7 +65,7 @@ test("an entry that needs a corrupt value stops the member, or is rejected if it
   const t = await corruptStore(1);
   const keepsValue = putRequest("b", "", { ignoreValue: true });
   assert.throws(
-    () => applierOn(t, [1n, 2n, 3n]).apply(keepsValue),
+    () => createApplier(t, [1n, 2n, 3n]).apply(keepsValue),
     (error: Error) => {
       assert.ok(error instanceof CannotApplyError);
       assert.match(
@@ -75,21 +75,21 @@ test("an entry that needs a corrupt value stops the member, or is rejected if it
       return true;
     },
   );
-  const alone = applierOn(t, [1n]);
-  assert.match(String(alone.apply(keepsValue)[0]), /CorruptRecordError.*key "b"/);
+  const singleMember = createApplier(t, [1n]);
+  assert.match(String(singleMember.apply(keepsValue)[0]), /CorruptRecordError.*key "b"/);
   assert.equal(t.store.currentRevision, 4);
-  const [, error] = alone.apply(putRequest("b", "b2", { prevKv: true }));
+  const [, error] = singleMember.apply(putRequest("b", "b2", { prevKv: true }));
   assert.match(String(error), /ResponseUnavailableError.*applied at revision 5/);
   await t.close();
 });
 
-function frozen(t: TestStore): Promise<FrozenView> {
+function freeze(t: TestStore): Promise<FrozenView> {
   const applied = encodeApplied({ index: 9, term: 1, confState: createConfState() });
   return t.backend.frozenView(() => applied);
 }
 
-async function imageOf(view: FrozenView, leftOut?: VersionId[]): Promise<Buffer> {
-  const stream = await openSnapshotStream(await etcdBuckets(view, leftOut));
+async function createBackup(view: FrozenView, omitted?: VersionId[]): Promise<Buffer> {
+  const stream = await openSnapshotStream(await etcdBuckets(view, omitted));
   const image = await collect(stream.chunks);
   assert.equal(image.length, stream.totalBytes);
   return image;
@@ -99,23 +99,23 @@ test("a backup that omits a corrupt version does not expose an older one", async
   for (const isDeletedLater of [false, true]) {
     const t = await corruptStore(2);
     if (isDeletedLater) t.delete("b");
-    const view = await frozen(t);
-    await assert.rejects(imageOf(view), { name: "CorruptRecordError" });
-    const leftOut: VersionId[] = [];
-    const image = await imageOf(view, leftOut);
+    const view = await freeze(t);
+    await assert.rejects(createBackup(view), { name: "CorruptRecordError" });
+    const omitted: VersionId[] = [];
+    const image = await createBackup(view, omitted);
     await view.close();
-    assert.deepEqual(leftOut, [{ key: "b", main: 4, sub: 0 }]);
+    assert.deepEqual(omitted, [{ key: "b", main: 4, sub: 0 }]);
 
     const restored = await TestStore.open();
     const history = (await readImage(image)).find(([name]) => name === "key")![1];
     for (const [key, value] of history) {
       const record = EntrySlice.of(Buffer.from(key, "hex"), Buffer.from(value, "hex"));
-      importEtcdRecord(historyTarget(restored.backend), record);
+      importEtcdRecord(createHistoryTarget(restored.backend), record);
     }
     await restored.checkpoint();
     await restored.killAndRestart();
-    assert.deepEqual(describe(restored.range("a", "z").kvs), ["a=a1@2,2,1", "c=c1@5,5,1"]);
-    assert.deepEqual(describe(restored.range("b", "", { revision: 3 }).kvs), ["b=b1@3,3,1"]);
+    assert.deepEqual(formatKvs(restored.range("a", "z").kvs), ["a=a1@2,2,1", "c=c1@5,5,1"]);
+    assert.deepEqual(formatKvs(restored.range("b", "", { revision: 3 }).kvs), ["b=b1@3,3,1"]);
     restored.put("b", "b3");
     assert.equal(restored.range("b").kvs[0]?.version, 1);
     await restored.close();
@@ -127,9 +127,9 @@ test("a corrupt member delegates snapshots, or logs the omitted records if no ot
   const t = await corruptStore(1);
   const warnings: string[] = [];
   const sent: string[] = [];
-  const transferOf = (hasOthers: boolean): SnapshotTransfer => {
+  const createTransfer = (hasOthers: boolean): SnapshotTransfer => {
     return new SnapshotTransfer({
-      state: { freeze: () => frozen(t), store: t.store },
+      state: { freeze: () => freeze(t), store: t.store },
       transport: {
         async sendSnapshot(_message: Message, chunks: AsyncIterable<Uint8Array>) {
           const reader = new SnapshotReader((_bucket, _key, value) => {
@@ -148,9 +148,9 @@ test("a corrupt member delegates snapshots, or logs the omitted records if no ot
     } as unknown as SnapshotTransferOptions);
   };
   const message = { to: 0x2an } as Message;
-  await assert.rejects(transferOf(true).send(message), { name: "CorruptRecordError" });
+  await assert.rejects(createTransfer(true).send(message), { name: "CorruptRecordError" });
   assert.deepEqual([warnings, sent], [[], []]);
-  await transferOf(false).send(message);
+  await createTransfer(false).send(message);
   assert.deepEqual(warnings, ['{"to":"2a","left-out":"key \\"b\\" at revision 3"}']);
   assert.ok(sent.some((value) => value.includes("c1")));
   assert.ok(!sent.some((value) => value.includes("b1")));

@@ -3,7 +3,7 @@ import { EtcdError } from "@kvorum/proto";
 import { isMember } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
-import { decodeMemberChange, kindOf } from "../../membership/member-change.ts";
+import { decodeMemberChange, toChangeKind } from "../../membership/member-change.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import {
   CorruptRecordError,
@@ -13,11 +13,11 @@ import {
 import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry } from "../../raft/messages.ts";
-import type { Pending, Proposals } from "../log/proposals.ts";
+import type { PendingProposal, Proposals } from "../log/proposals.ts";
 import type { Transport } from "../ports.ts";
 import { type ApplyResponse, decodeRaftRequest, type RaftRequest } from "../raft-request.ts";
-import { supportedSince } from "../supported-since.ts";
-import { type LongApply, thenFinish } from "./apply-queue.ts";
+import { getMinRelease } from "../supported-since.ts";
+import { type LongApply, afterFinish } from "./apply-queue.ts";
 import { applyRequest } from "./apply.ts";
 import { CannotApplyError } from "./cannot-apply-error.ts";
 import type { StateMachine } from "./state-machine.ts";
@@ -46,17 +46,17 @@ export class EntryApplier {
     const { state } = this.#options;
     const { index, term } = entry;
     let { confState } = state.applied;
-    let long: LongApply | undefined;
+    let longApply: LongApply | undefined;
     assert(index === state.applied.index + 1, `apply ${index} after ${state.applied.index}`);
     if (entry.type === "EntryConfChange") confState = this.#applyMemberChange(entry);
-    else if (entry.data.length > 0) long = this.#applyNormal(entry);
+    else if (entry.data.length > 0) longApply = this.#applyNormal(entry);
     assert(entry.type !== "EntryConfChangeV2", `entry ${index} is a joint membership change`);
     const applied = { index, term, confState };
-    if (long === undefined) {
+    if (longApply === undefined) {
       state.setApplied(applied);
       return undefined;
     }
-    return thenFinish(long, () => state.setApplied(applied));
+    return afterFinish(longApply, () => state.setApplied(applied));
   }
 
   #applyNormal({ data }: Entry): LongApply | undefined {
@@ -75,12 +75,12 @@ export class EntryApplier {
   #applyRequest(
     id: bigint,
     request: RaftRequest,
-    pending: Pending | undefined,
+    pending: PendingProposal | undefined,
   ): LongApply | undefined {
     const { state, proposals } = this.#options;
     if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
-    const since = supportedSince(request.kind);
-    if (since !== undefined) state.cluster.requireRelease(since);
+    const minRelease = getMinRelease(request.kind);
+    if (minRelease !== undefined) state.cluster.requireRelease(minRelease);
     const revisionBefore = state.store.currentRevision;
     let response: ApplyResponse | IncrementalDelete;
     try {
@@ -120,7 +120,7 @@ export class EntryApplier {
   #applyLong(
     work: IncrementalDelete,
     request: RaftRequest,
-    pending: Pending | undefined,
+    pending: PendingProposal | undefined,
   ): LongApply {
     const { state, proposals } = this.#options;
     const finish = (): void => {
@@ -143,7 +143,7 @@ export class EntryApplier {
     const { state, proposals, learnersMax, applyConfChange } = this.#options;
     const confChange = decodeConfChangeV1(entry.data);
     const change = decodeMemberChange(confChange.context);
-    const kind = kindOf(confChange.type);
+    const kind = toChangeKind(confChange.type);
     try {
       state.cluster.validate(kind, change, learnersMax);
     } catch (error) {

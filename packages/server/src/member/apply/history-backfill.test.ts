@@ -5,7 +5,7 @@ import type { SegmentSource } from "../../history/archive/backfill.ts";
 import { singleKey } from "../../history/archive/key-ranges.ts";
 import { Prng } from "../../lib/prng.ts";
 import { HistoryLog } from "../testing/history-log.ts";
-import { changesOf, unknownAt } from "../testing/history-queries.ts";
+import { changesOf, unknownRangesAt } from "../testing/history-queries.ts";
 import { DAY_MS, type Replica, type ReplicaOptions } from "../testing/replica.ts";
 
 /** Creates two replicas: `old` has four history segments, and `fresh` has none. */
@@ -26,8 +26,8 @@ async function writeRound(log: HistoryLog): Promise<void> {
   await log.compact();
 }
 
-function sourceOf({ state: { archive } }: Replica): SegmentSource {
-  return { list: () => archive!.offer(), read: (segment, at) => archive!.chunk(segment, at) };
+function toSegmentSource({ state: { archive } }: Replica): SegmentSource {
+  return { list: () => archive!.listOffered(), read: (segment, offset) => archive!.readChunk(segment, offset) };
 }
 
 /** Resolves to the number of fetched segments. */
@@ -45,11 +45,11 @@ test("backfilled history includes timestamps, authors and purge gaps, and surviv
   await log.purge("pw");
   await old.history.oldestRevision();
   await fresh.history.oldestRevision();
-  assert.equal(await backfill(fresh, sourceOf(old)), 4);
+  assert.equal(await backfill(fresh, toSegmentSource(old)), 4);
   await fresh.crash(new Prng(1), "lost");
   await fresh.catchUp(log.entries);
   assert.deepEqual(await changesOf(fresh), await changesOf(old));
-  assert.deepEqual(await unknownAt(fresh, 2), [singleKey("pw")]);
+  assert.deepEqual(await unknownRangesAt(fresh, 2), [singleKey("pw")]);
   assert.deepEqual(await fresh.history.oldestRevision(), await old.history.oldestRevision());
 });
 
@@ -60,7 +60,7 @@ test("a fetched segment that overlaps local segments is merged with them", async
   await writeRound(log);
   await old.tick();
   assert.equal((await old.fs.readdir("/history")).length, 2);
-  assert.equal(await backfill(fresh, sourceOf(old)), 1);
+  assert.equal(await backfill(fresh, toSegmentSource(old)), 1);
   assert.deepEqual(await changesOf(fresh), await changesOf(old));
   assert.deepEqual(await fresh.fs.readdir("/history"), await old.fs.readdir("/history"));
 });
@@ -68,9 +68,9 @@ test("a fetched segment that overlaps local segments is merged with them", async
 test("a purge discards a transfer in progress, even if the other member never responds", async () => {
   const { log, old, fresh } = await setUp();
   log.followers.delete(old);
-  const source = sourceOf(old);
+  const source = toSegmentSource(old);
   const racing: SegmentSource["read"][] = [
-    (segment, at) => log.purge("pw").then(() => source.read(segment, at)),
+    (segment, offset) => log.purge("pw").then(() => source.read(segment, offset)),
     () => log.purge("pw").then(() => new Promise(() => undefined)),
   ];
   for (const read of racing) {
@@ -82,15 +82,15 @@ test("a purge discards a transfer in progress, even if the other member never re
 
 test("a corrupt or interrupted transfer leaves nothing behind", async () => {
   const { log, old, fresh } = await setUp();
-  const source = sourceOf(old);
-  const flipped: SegmentSource["read"] = async (segment, at) =>
-    (await source.read(segment, at)).map((byte, position) => (position === 5 ? byte ^ 1 : byte));
+  const source = toSegmentSource(old);
+  const flipped: SegmentSource["read"] = async (segment, offset) =>
+    (await source.read(segment, offset)).map((byte, position) => (position === 5 ? byte ^ 1 : byte));
   await assert.rejects(backfill(fresh, { ...source, read: flipped }), /checksum/);
   assert.deepEqual(await fresh.fs.readdir("/history"), []);
 
   const interrupted = new Promise<void>((resolve) => {
-    const read: SegmentSource["read"] = async (segment, at) => {
-      if (at === 0) return (await source.read(segment, at)).subarray(0, 50);
+    const read: SegmentSource["read"] = async (segment, offset) => {
+      if (offset === 0) return (await source.read(segment, offset)).subarray(0, 50);
       resolve();
       return new Promise(() => undefined);
     };
@@ -106,10 +106,10 @@ test("a corrupt or interrupted transfer leaves nothing behind", async () => {
 
 test("backfill respects the receiving member's retention limits", async () => {
   const small = await setUp({ bytesMax: 800 });
-  const count = await backfill(small.fresh, sourceOf(small.old));
+  const count = await backfill(small.fresh, toSegmentSource(small.old));
   assert.ok(count > 0 && count < 4 && small.fresh.state.archive!.bytes <= 800, `${count} fetched`);
 
   const brief = await setUp({ retentionMs: 60_000 });
   brief.log.nowMs += 120_000;
-  assert.equal(await backfill(brief.fresh, sourceOf(brief.old)), 0);
+  assert.equal(await backfill(brief.fresh, toSegmentSource(brief.old)), 0);
 });

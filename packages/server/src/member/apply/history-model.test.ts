@@ -42,7 +42,7 @@ class Trace {
     this.#random = random;
   }
 
-  grow(): void {
+  addRandomRequest(): void {
     const random = this.#random;
     this.nowMs += random.nextInt(2000);
     const choice = random.nextInt(20);
@@ -61,7 +61,7 @@ class Trace {
   #put(keys: readonly number[]): void {
     const puts = keys.map((key) => {
       const value = "v".repeat(this.#random.nextInt(300)) + this.revision;
-      return PutRequest.create({ key: nameOf(key), value: Buffer.from(value) });
+      return PutRequest.create({ key: keyName(key), value: Buffer.from(value) });
     });
     const [put] = puts;
     const success = puts.map((requestPut) => RequestOp.create({ requestPut }));
@@ -81,7 +81,7 @@ class Trace {
   }
 
   #delete(first: number, count: number): void {
-    const [key, rangeEnd] = [nameOf(first), nameOf(first + count)];
+    const [key, rangeEnd] = [keyName(first), keyName(first + count)];
     const message = DeleteRangeRequest.create({ key, rangeEnd });
     const user = this.#add({ kind: "deleteRange", message });
     const deleted = [...this.#state.keys()]
@@ -123,7 +123,7 @@ class Trace {
   }
 }
 
-function nameOf(key: number): Uint8Array {
+function keyName(key: number): Uint8Array {
   return Buffer.from(`k${String(key).padStart(3, "0")}`);
 }
 
@@ -131,11 +131,11 @@ function expectedChanges(trace: Trace, from: number, to: number): string[] {
   return [...trace.steps]
     .filter(([revision]) => revision >= from && revision <= to)
     .flatMap(([revision, { changes, previous, user, timeMs }]) =>
-      changes.map((what, i) => [revision, what, previous[i], user, timeMs].join(" ")),
+      changes.map((change, i) => [revision, change, previous[i], user, timeMs].join(" ")),
     );
 }
 
-async function compare(trace: Trace, replica: Replica, random: Prng): Promise<void> {
+async function assertMatchesTrace(trace: Trace, replica: Replica, random: Prng): Promise<void> {
   const revision = 1 + random.nextInt(trace.revision);
   const expected = [...(trace.steps.get(revision)?.state.values() ?? [])].sort();
   const { found: state } = await stateAt(replica, revision);
@@ -168,7 +168,7 @@ for (const seed of seeds) {
       await Replica.open({ wallMs: () => trace.nowMs + 5 }),
     ];
     for (let round = 0; round < 40; round++) {
-      for (let i = random.nextInt(30); i >= 0; i--) trace.grow();
+      for (let i = random.nextInt(30); i >= 0; i--) trace.addRandomRequest();
       for (const replica of replicas) {
         const roll = random.nextInt(12);
         await replica.catchUp(trace.log);
@@ -178,11 +178,11 @@ for (const seed of seeds) {
         if (roll === 6) await replica.crash(random, "random");
         await replica.catchUp(trace.log);
         if (roll > 9) await replica.tick();
-        if (roll > 6) await compare(trace, replica, random);
+        if (roll > 6) await assertMatchesTrace(trace, replica, random);
       }
     }
     for (const replica of replicas) {
-      for (let i = 0; i < 10; i++) await compare(trace, replica, random);
+      for (let i = 0; i < 10; i++) await assertMatchesTrace(trace, replica, random);
       assert.deepEqual(await changesOf(replica, {}), expectedChanges(trace, 0, Infinity));
       assert.deepEqual(replica.errors, []);
       await replica.close();

@@ -5,11 +5,11 @@ import { coalesceGaps } from "../../history/archive/gaps.ts";
 import { hasKey, singleKey } from "../../history/archive/key-ranges.ts";
 import { Prng } from "../../lib/prng.ts";
 import { HistoryLog } from "../testing/history-log.ts";
-import { changesOf, stateAt, unknownAt } from "../testing/history-queries.ts";
+import { changesOf, stateAt, unknownRangesAt } from "../testing/history-queries.ts";
 import type { Replica } from "../testing/replica.ts";
 
 /** Returns each change as "value previousValue". */
-async function values(replica: Replica): Promise<string[]> {
+async function readValues(replica: Replica): Promise<string[]> {
   return (await changesOf(replica)).map((one) => one.split(" ").slice(1, 3).join(" ").trim());
 }
 
@@ -24,14 +24,14 @@ test("purged versions are hidden and reported as unknown, before and after compa
   const third = await log.put("pw", "current");
   await log.purge("pw");
   const check = async (): Promise<void> => {
-    const left = ["pw2=other@1", "pw2=other2@2 pw2=other@1", "pw=current@3"];
-    assert.deepEqual((await values(replica)).slice(0, 3), left);
+    const remaining = ["pw2=other@1", "pw2=other2@2 pw2=other@1", "pw=current@3"];
+    assert.deepEqual((await readValues(replica)).slice(0, 3), remaining);
     for (const revision of [first, second]) {
       assert.deepEqual((await stateAt(replica, revision)).found, ["pw2=other@1"]);
-      assert.deepEqual(await unknownAt(replica, revision), [singleKey("pw")]);
-      assert.deepEqual(await unknownAt(replica, revision, singleKey("pw2")), []);
+      assert.deepEqual(await unknownRangesAt(replica, revision), [singleKey("pw")]);
+      assert.deepEqual(await unknownRangesAt(replica, revision, singleKey("pw2")), []);
     }
-    for (const revision of [empty, third]) assert.deepEqual(await unknownAt(replica, revision), []);
+    for (const revision of [empty, third]) assert.deepEqual(await unknownRangesAt(replica, revision), []);
   };
   await check();
   await replica.crash(new Prng(1), "lost");
@@ -62,9 +62,9 @@ test("a purge that removes nothing reports no gap, and other gaps are clipped to
   await log.purge("a/", "a0");
   await log.purge("b/", "b0");
   for (let round = 0; round < 2; round++) {
-    assert.deepEqual(await unknownAt(replica, revision), [{ start: "b/", end: "b0" }]);
+    assert.deepEqual(await unknownRangesAt(replica, revision), [{ start: "b/", end: "b0" }]);
     const part = { start: "b/0", end: "b/5" };
-    assert.deepEqual(await unknownAt(replica, revision, part), [part]);
+    assert.deepEqual(await unknownRangesAt(replica, revision, part), [part]);
     await log.put("z", "later");
     await log.compact();
   }
@@ -77,7 +77,7 @@ test("a purged deletion stays hidden after a compaction to its own revision", as
   await log.delete("pw");
   await log.purge("pw");
   await log.compact();
-  assert.deepEqual(await values(replica), []);
+  assert.deepEqual(await readValues(replica), []);
 });
 
 test("a concurrent purge fails a read only if it removes versions that have not been returned yet", async () => {
@@ -86,7 +86,7 @@ test("a concurrent purge fails a read only if it removes versions that have not 
   for (const key of "abcdefgh") await log.put(key, "old");
   const { revision } = log;
   for (const key of "abcdefgh") await log.put(key, "new");
-  const readAround = async (purged: string): Promise<void> => {
+  const readDuringPurge = async (purged: string): Promise<void> => {
     const keys = { start: "", end: undefined };
     const query = { keys, revision, limit: Infinity, countOnly: false, withMeta: false };
     let parts = 0;
@@ -94,9 +94,9 @@ test("a concurrent purge fails a read only if it removes versions that have not 
       if (++parts === 2) await log.purge(purged);
     }
   };
-  await readAround("a");
-  await assert.rejects(readAround("h"), /purged or found to be corrupt during the read/);
-  await readAround("h");
+  await readDuringPurge("a");
+  await assert.rejects(readDuringPurge("h"), /purged or found to be corrupt during the read/);
+  await readDuringPurge("h");
 });
 
 test("a corrupt record is reported as unknown, not as a deletion", async () => {
@@ -109,19 +109,19 @@ test("a corrupt record is reported as unknown, not as a deletion", async () => {
   const read = state.readRecords.bind(state);
   state.readRecords = async (mains, ...rest) => {
     const records = await read(mains, ...rest);
-    return records.map((record, at) => (mains[at] === corrupt ? undefined : record));
+    return records.map((record, index) => (mains[index] === corrupt ? undefined : record));
   };
   await log.compact();
-  assert.deepEqual(await unknownAt(replica, corrupt), [singleKey("key")]);
-  for (const revision of [first, last]) assert.deepEqual(await unknownAt(replica, revision), []);
-  assert.deepEqual(await values(replica), ["key=1@1", "key=3@3"]);
+  assert.deepEqual(await unknownRangesAt(replica, corrupt), [singleKey("key")]);
+  for (const revision of [first, last]) assert.deepEqual(await unknownRangesAt(replica, revision), []);
+  assert.deepEqual(await readValues(replica), ["key=1@1", "key=3@3"]);
 });
 
 test("coalesceGaps reduces the number of gaps and still covers all of them", () => {
-  const gaps = Array.from({ length: 5000 }, (_, at) => ({
-    ...singleKey(`key${at}`),
-    from: at,
-    to: at + 1,
+  const gaps = Array.from({ length: 5000 }, (_, index) => ({
+    ...singleKey(`key${index}`),
+    from: index,
+    to: index + 1,
   }));
   const merged = coalesceGaps(gaps);
   assert.ok(merged.length <= 1024);

@@ -69,9 +69,9 @@ class Fixture {
    * Simulates a power failure after the last compaction removed its revisions but before it recorded
    * completion.
    */
-  async crashBeforeEndOfCompaction(compactionBefore: number): Promise<void> {
+  async crashBeforeEndOfCompaction(previousCompaction: number): Promise<void> {
     const { state } = this.replica;
-    writeCompactRevision(state.backend, finishedCompactKey, compactionBefore);
+    writeCompactRevision(state.backend, finishedCompactKey, previousCompaction);
     await state.checkpoint();
     await this.crash();
   }
@@ -116,23 +116,23 @@ test("a reader gets an error if the changes it depends on expire before it reads
   const from = await fixture.put("key", "first");
   await fixture.put("key", "second");
   await fixture.compact();
-  const { revision: reach } = await fixture.replica.history.oldestRevision();
+  const { revision: oldestRevision } = await fixture.replica.history.oldestRevision();
   fixture.nowMs += 2 * DAY_MS;
   await fixture.replica.tick();
-  await assert.rejects(changesOf(fixture.replica, { from, oldestRevision: reach }), /compacted/);
+  await assert.rejects(changesOf(fixture.replica, { from, oldestRevision }), /compacted/);
   // A request for all available history returns whatever remains.
-  assert.equal((await changesOf(fixture.replica, { oldestRevision: reach })).length, 1);
+  assert.equal((await changesOf(fixture.replica, { oldestRevision })).length, 1);
 });
 
 test("reads are served while a compaction archives the versions it will drop", async () => {
   let changes: string[] = [];
   // The compaction continues once the read has returned.
-  const ask = async (): Promise<void> => void (changes = await changesOf(fixture.replica));
+  const readChanges = async (): Promise<void> => void (changes = await changesOf(fixture.replica));
   const faults = (fs: FileSystem): FileSystem =>
     Object.assign(new FaultFileSystem(fs), {
-      rename: (from: string, to: string) => ask().then(() => fs.rename(from, to)),
+      rename: (from: string, to: string) => readChanges().then(() => fs.rename(from, to)),
     });
-  const fixture = await Fixture.open({ faults });
+  const fixture = await Fixture.open({ wrapFs: faults });
   for (const value of ["first", "second", "third"]) await fixture.put("key", value);
   await fixture.compact();
   assert.equal(changes.length, 3);
@@ -149,9 +149,9 @@ test("the oldest history is evicted at the size limit, and an oversized compacti
     revisions.push(await write(3000));
     await fixture.compact();
   }
-  const { revision: reach } = await fixture.replica.history.oldestRevision();
-  assert.ok(reach > revisions[3]! && reach < revisions[9]!, `the oldest revision is ${reach}`);
-  assert.equal((await stateAt(fixture.replica, reach)).count, 1);
+  const { revision: oldestRevision } = await fixture.replica.history.oldestRevision();
+  assert.ok(oldestRevision > revisions[3]! && oldestRevision < revisions[9]!, `the oldest revision is ${oldestRevision}`);
+  assert.equal((await stateAt(fixture.replica, oldestRevision)).count, 1);
   await write(30_000);
   await write(1);
   await fixture.compact();
@@ -166,12 +166,12 @@ test("a purge takes effect immediately and applies to later compactions", async 
   await fixture.compact();
   await fixture.put("secret", "newest");
   await fixture.purge("secret", "secret0");
-  const known = ["a=a1@1", "secret=newest@3"];
+  const expected = ["a=a1@1", "secret=newest@3"];
   const values = async (): Promise<string[]> =>
     (await changesOf(fixture.replica, { withPrevious: false })).map((one) =>
       one.split(" ").slice(1, -3).join(" "),
     );
-  assert.deepEqual((await values()).sort(), known);
+  assert.deepEqual((await values()).sort(), expected);
 
   // The purge survives the crash and applies when the next compaction drops the remaining versions.
   await fixture.replica.state.checkpoint();
@@ -179,8 +179,8 @@ test("a purge takes effect immediately and applies to later compactions", async 
   await fixture.put("secret", "later");
   await fixture.put("secret", "last");
   await fixture.compact();
-  const kept = ["a=a1@1", "secret=last@5", "secret=later@4", "secret=newest@3"];
-  assert.deepEqual((await values()).sort(), kept);
+  const retained = ["a=a1@1", "secret=last@5", "secret=later@4", "secret=newest@3"];
+  assert.deepEqual((await values()).sort(), retained);
   assert.deepEqual(fixture.replica.state.purges.all, []);
 });
 
@@ -208,7 +208,7 @@ test("on a full disk, history is dropped and compactions continue", async () => 
     new FaultFileSystem(fs, ({ kind }) =>
       isFull && kind === "write" ? { kind: "error", code: "ENOSPC" } : undefined,
     );
-  const fixture = await Fixture.open({ faults });
+  const fixture = await Fixture.open({ wrapFs: faults });
   for (let i = 0; i < 5; i++) {
     await fixture.put("key", `value ${i}`);
     await fixture.compact();
@@ -251,7 +251,7 @@ test("a repeated compaction does not present partial history as complete", async
     new FaultFileSystem(fs, ({ kind }) =>
       isFull && kind === "write" ? { kind: "error", code: "ENOSPC" } : undefined,
     );
-  const fixture = await Fixture.open({ faults });
+  const fixture = await Fixture.open({ wrapFs: faults });
   const first = await fixture.put("key", "1");
   await fixture.compact();
   const lost = await fixture.put("key", "2");
@@ -293,7 +293,7 @@ test("a read at a corrupt version does not return the previous version", async (
   const read = state.readRecords.bind(state);
   state.readRecords = async (mains, ...rest) => {
     const records = await read(mains, ...rest);
-    return records.map((record, at) => (mains[at] === corrupt ? undefined : record));
+    return records.map((record, index) => (mains[index] === corrupt ? undefined : record));
   };
   await fixture.compact();
   assert.deepEqual((await stateAt(fixture.replica, first)).found, ["key=1@1"]);
@@ -304,7 +304,7 @@ test("the oldest history is evicted before the disk fills up", async () => {
   let freeBytes = 1e12;
   const space = async (): Promise<DiskSpace> => ({ totalBytes: 1e12, freeBytes });
   const faults = (fs: FileSystem): FileSystem => Object.assign(new FaultFileSystem(fs), { space });
-  const fixture = await Fixture.open({ faults });
+  const fixture = await Fixture.open({ wrapFs: faults });
   for (let i = 0; i < 8; i++) {
     await fixture.put("key", `value ${i}`);
     await fixture.compact();

@@ -15,7 +15,7 @@ const KEY = Buffer.from("census");
 
 export interface RecordCountSource {
   readonly lessor: Pick<Lessor, "size">;
-  readonly cluster: Pick<Cluster, "size" | "removedSize">;
+  readonly cluster: Pick<Cluster, "size" | "removedCount">;
   readonly alarms: Pick<AlarmStore, "size">;
   readonly auth: Pick<AuthStore, "userCount" | "roleCount">;
 }
@@ -24,7 +24,7 @@ function formatCounts({ lessor, cluster, alarms, auth }: RecordCountSource): str
   return [
     `leases ${lessor.size}`,
     `members ${cluster.size}`,
-    `removed ${cluster.removedSize}`,
+    `removed ${cluster.removedCount}`,
     `alarms ${alarms.size}`,
     `users ${auth.userCount}`,
     `roles ${auth.roleCount}`,
@@ -34,16 +34,16 @@ function formatCounts({ lessor, cluster, alarms, auth }: RecordCountSource): str
 /** Call synchronously when a checkpoint starts. `source` is undefined if the counts are unknown. */
 export function saveRecordCounts(
   backend: Pick<Backend, "put" | "delete">,
-  counted: RecordCountSource | undefined,
+  source: RecordCountSource | undefined,
 ): void {
-  if (counted === undefined) backend.delete(buckets.meta, KEY);
-  else backend.put(buckets.meta, KEY, Buffer.from(formatCounts(counted)));
+  if (source === undefined) backend.delete(buckets.meta, KEY);
+  else backend.put(buckets.meta, KEY, Buffer.from(formatCounts(source)));
 }
 
 /** Checks the state loaded from the last checkpoint. Throws `CorruptionError` if a count differs. */
-export function checkRecordCounts(backend: Pick<Backend, "get">, counted: RecordCountSource): void {
+export function checkRecordCounts(backend: Pick<Backend, "get">, source: RecordCountSource): void {
   const stored = backend.get(buckets.meta, KEY);
-  const found = formatCounts(counted);
+  const found = formatCounts(source);
   if (stored === undefined || Buffer.from(stored).equals(Buffer.from(found))) return;
   const reason = `found ${found}; expected ${Buffer.from(stored).toString()}`;
   throw new CorruptionError("the store", "the last checkpoint", reason);

@@ -25,10 +25,10 @@ async function openMember() {
     clock,
     replica,
     /** Advances the clock by one minute and writes a key. `skew` maps the true time to the recorded timestamp. */
-    put: (stampOf = (nowMs: number): number => nowMs, key = "k") => {
+    put: (skew = (nowMs: number): number => nowMs, key = "k") => {
       clock.nowMs += MINUTE_MS;
       const message = PutRequest.create({ key: Buffer.from(key), value: Buffer.from("v") });
-      return apply("put", message, stampOf(clock.nowMs));
+      return apply("put", message, skew(clock.nowMs));
     },
     start: () => apply("clusterMemberAttrSet", ClusterMemberAttrSetRequest.create(), clock.nowMs),
     compact: async () => {
@@ -41,7 +41,7 @@ async function openMember() {
 }
 
 test("one write with a clock a day ahead does not affect later lookups", async () => {
-  const { clock, replica, put, compact, at } = await openMember();
+  const { clock, replica, put, compact, at: revisionAt } = await openMember();
   const old = await put();
   const oldMs = clock.nowMs;
   await put((nowMs) => nowMs + DAY_MS);
@@ -49,16 +49,16 @@ test("one write with a clock a day ahead does not affect later lookups", async (
   const goodMs = clock.nowMs;
   await put();
   for (const next of [() => replica.restart(), compact, () => replica.restart(), put]) {
-    assert.equal(await at(goodMs + 1), good);
-    assert.equal(await replica.history.timeOf(good), goodMs);
-    assert.equal(await at(oldMs), old);
-    await assert.rejects(at(oldMs + 1), /whose clock was ahead.*specify a revision/);
+    assert.equal(await revisionAt(goodMs + 1), good);
+    assert.equal(await replica.history.getTimestamp(good), goodMs);
+    assert.equal(await revisionAt(oldMs), old);
+    await assert.rejects(revisionAt(oldMs + 1), /whose clock was ahead.*specify a revision/);
     await next();
   }
 });
 
 test("a lookup returns the correct revision or fails, whichever clock was wrong", async () => {
-  const { clock, put, compact, at } = await openMember();
+  const { clock, put, compact, at: revisionAt } = await openMember();
   const random = new Prng(5);
   const trueTimes = new Map([[await put(), clock.nowMs]]);
   const startMs = clock.nowMs;
@@ -69,7 +69,7 @@ test("a lookup returns the correct revision or fails, whichever clock was wrong"
   }
   let rejected = 0;
   for (let timeMs = startMs + 5000; timeMs < clock.nowMs; timeMs += MINUTE_MS) {
-    const found = await at(timeMs).catch((error) => {
+    const found = await revisionAt(timeMs).catch((error) => {
       assert.match(error.message, /specify a revision/);
       rejected++;
     });
@@ -80,12 +80,12 @@ test("a lookup returns the correct revision or fails, whichever clock was wrong"
 });
 
 test("a clock reset does not invalidate earlier timestamps", async () => {
-  const { clock, put, at } = await openMember();
+  const { clock, put, at: revisionAt } = await openMember();
   const first = await put();
   const firstMs = clock.nowMs;
   await put();
   await put(() => 86_400_000);
-  assert.equal(await at(firstMs + 1), first);
+  assert.equal(await revisionAt(firstMs + 1), first);
 });
 
 test("a write with a lagging clock does not make its segment expire early", async () => {
@@ -97,33 +97,33 @@ test("a write with a lagging clock does not make its segment expire early", asyn
 });
 
 test("a request that waited for a leader is not treated as clock skew", async () => {
-  const { clock, put, at } = await openMember();
+  const { clock, put, at: revisionAt } = await openMember();
   await put();
   const last = await put((nowMs) => nowMs - MINUTE_MS - 5000);
-  assert.equal(await at(clock.nowMs), last);
+  assert.equal(await revisionAt(clock.nowMs), last);
 });
 
 test("after a restore, lookups work for times after the first member start", async () => {
-  const { clock, replica, put, start, at } = await openMember();
+  const { clock, replica, put, start, at: revisionAt } = await openMember();
   const restored = await put(() => 0);
   await start();
   const startMs = clock.nowMs;
-  assert.equal(await at(startMs + 1), restored);
+  assert.equal(await revisionAt(startMs + 1), restored);
   await put();
-  assert.equal(await at(startMs + 1), restored);
+  assert.equal(await revisionAt(startMs + 1), restored);
   assert.equal(
-    await replica.history.timeOf(restored),
+    await replica.history.getTimestamp(restored),
     0,
     "the member's start time is not reported as the write time",
   );
-  await assert.rejects(at(startMs - 1), /compacted/);
+  await assert.rejects(revisionAt(startMs - 1), /compacted/);
 });
 
 test("a revision without a timestamp is not mistaken for a later one", async () => {
-  const { clock, put, at } = await openMember();
+  const { clock, put, at: revisionAt } = await openMember();
   await put();
   await put(() => 0);
-  await assert.rejects(at(clock.nowMs + 1), /revision 3 has no timestamp/);
+  await assert.rejects(revisionAt(clock.nowMs + 1), /revision 3 has no timestamp/);
 });
 
 test("changes are identical under either read budget, in both orders and across segments", async () => {

@@ -21,12 +21,12 @@ async function openStore(clock: SimClock, latencyMs = (): number => 0): Promise<
 }
 
 /** Advances simulated time until the promise settles. */
-async function run<T>(time: SimTime, promise: Promise<T>): Promise<T> {
+async function runUntilSettled<T>(time: SimTime, promise: Promise<T>): Promise<T> {
   let settled = false;
-  const note = (): void => {
+  const onSettled = (): void => {
     settled = true;
   };
-  promise.then(note, note);
+  promise.then(onSettled, onSettled);
   for (let iteration = 0; !settled; iteration++) {
     assert.ok(iteration < 100, "the promise did not settle");
     await new Promise((resolve) => setImmediate(resolve));
@@ -39,11 +39,11 @@ test("a checkpoint of a replaced backend is never attributed to the snapshot tha
   const time = new SimTime();
   const clock = time.createClock();
   const errors: unknown[] = [];
-  const old = await run(
+  const old = await runUntilSettled(
     time,
     openStore(clock, () => 50),
   );
-  const state = await run(
+  const state = await runUntilSettled(
     time,
     StateMachine.load({
       backend: old,
@@ -53,8 +53,8 @@ test("a checkpoint of a replaced backend is never attributed to the snapshot tha
     }),
   );
   state.setApplied(appliedAt(7));
-  const staged = await run(time, openStore(clock));
-  await run(
+  const staged = await runUntilSettled(time, openStore(clock));
+  await runUntilSettled(
     time,
     staged.checkpoint(() => encodeApplied(appliedAt(100))),
   );
@@ -63,17 +63,17 @@ test("a checkpoint of a replaced backend is never attributed to the snapshot tha
   const first = state.checkpoint();
   const view = state.freeze();
   const second = state.checkpoint();
-  await run(time, state.replace(staged));
+  await runUntilSettled(time, state.replace(staged));
   assert.equal(state.applied.index, 100);
-  assert.equal(await run(time, first), undefined, "the checkpoint belongs to the replaced backend");
-  assert.equal(await run(time, second), undefined);
-  const { applied } = await run(time, view);
+  assert.equal(await runUntilSettled(time, first), undefined, "the checkpoint belongs to the replaced backend");
+  assert.equal(await runUntilSettled(time, second), undefined);
+  const { applied } = await runUntilSettled(time, view);
   assert.equal(decodeApplied(applied).index, 7);
   await (await view).close();
 
   // The new backend accepts checkpoints, and the old one closes without error.
-  assert.equal((await run(time, state.checkpoint()))?.index, 100);
-  await run(time, old.close());
+  assert.equal((await runUntilSettled(time, state.checkpoint()))?.index, 100);
+  await runUntilSettled(time, old.close());
   assert.deepEqual(errors, []);
 });
 
@@ -81,24 +81,24 @@ test("a store stays intact if its replacement does not complete", async () => {
   const time = new SimTime();
   const clock = time.createClock();
   const fs = new MemoryFileSystem({ clock, latencyMs: () => 50 });
-  await run(time, fs.mkdir("store", 0o700));
+  await runUntilSettled(time, fs.mkdir("store", 0o700));
   const open = async (): Promise<Backend> => openBackend(await new MemoryEngines(fs).open("store"));
-  const optionsOf = (backend: Backend) => {
+  const createOptions = (backend: Backend) => {
     return { backend, clock, leaseTtlSecondsMin: 1, onFatal: assert.ifError };
   };
-  const old = await run(time, open());
-  const state = await run(time, StateMachine.load(optionsOf(old)));
+  const old = await runUntilSettled(time, open());
+  const state = await runUntilSettled(time, StateMachine.load(createOptions(old)));
   state.lessor.grant(7n, 60);
-  const staged = await run(time, openStore(clock));
+  const staged = await runUntilSettled(time, openStore(clock));
 
   // The second checkpoint starts after the snapshot is installed in memory but before it is on disk.
   const first = state.checkpoint();
   const second = state.checkpoint();
-  await run(time, state.replace(staged));
-  await run(time, Promise.all([first, second]));
-  await run(time, old.close());
+  await runUntilSettled(time, state.replace(staged));
+  await runUntilSettled(time, Promise.all([first, second]));
+  await runUntilSettled(time, old.close());
 
-  const reloaded = await run(time, StateMachine.load(optionsOf(await run(time, open()))));
+  const reloaded = await runUntilSettled(time, StateMachine.load(createOptions(await runUntilSettled(time, open()))));
   assert.equal(reloaded.lessor.size, 1);
 });
 
@@ -106,22 +106,22 @@ test("a checkpoint of a replaced and closed backend is not treated as a failure"
   const time = new SimTime();
   const clock = time.createClock();
   const [old, staged] = [
-    await run(
+    await runUntilSettled(
       time,
       openStore(clock, () => 50),
     ),
-    await run(time, openStore(clock)),
+    await runUntilSettled(time, openStore(clock)),
   ];
   const options = { backend: old, clock, leaseTtlSecondsMin: 1, onFatal: assert.ifError };
-  const state = await run(time, StateMachine.load(options));
+  const state = await runUntilSettled(time, StateMachine.load(options));
   const first = state.freeze().then((view) => view.close());
   const closing = first.then(() => old.close());
   const waiting = state.checkpoint();
-  await run(time, state.replace(staged));
-  await run(time, Promise.all([closing, waiting]));
+  await runUntilSettled(time, state.replace(staged));
+  await runUntilSettled(time, Promise.all([closing, waiting]));
   assert.equal(await waiting, undefined);
   await assert.rejects(
-    run(
+    runUntilSettled(
       time,
       old.checkpoint(() => encodeApplied(appliedAt(1))),
     ),
@@ -132,11 +132,11 @@ test("a checkpoint of a replaced and closed backend is not treated as a failure"
 test("a snapshot invalidates the tokens issued before it", async () => {
   const time = new SimTime();
   const clock = time.createClock();
-  const [backend, staged] = [await run(time, openStore(clock)), await run(time, openStore(clock))];
+  const [backend, staged] = [await runUntilSettled(time, openStore(clock)), await runUntilSettled(time, openStore(clock))];
   const options = { backend, clock, leaseTtlSecondsMin: 1, onFatal: assert.ifError };
-  const state = await run(time, StateMachine.load(options));
+  const state = await runUntilSettled(time, StateMachine.load(options));
   state.tokens.assign(hashToken("token"), "ann");
-  assert.equal(state.tokens.userOf("token"), "ann");
-  await run(time, state.replace(staged));
-  assert.equal(state.tokens.userOf("token"), undefined);
+  assert.equal(state.tokens.getUser("token"), "ann");
+  await runUntilSettled(time, state.replace(staged));
+  assert.equal(state.tokens.getUser("token"), undefined);
 });

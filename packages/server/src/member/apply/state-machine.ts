@@ -62,7 +62,7 @@ const TOKEN_TTL_MS = 5 * 60 * 1000;
  * A backend paired with its applied log position, so that a checkpoint of one backend never records the
  * position of another.
  */
-interface Live {
+interface LiveBackend {
   readonly backend: Backend;
   /** The last entry applied, and the membership after it. */
   applied: SnapshotMetadata;
@@ -77,7 +77,7 @@ export class StateMachine {
   readonly tokens: SimpleTokens;
   readonly archive: Archive | undefined;
   readonly #options: StateMachineOptions;
-  #live: Live;
+  #live: LiveBackend;
   /** True while `replace` loads another backend. The in-memory state is then a mix of both. */
   #isReplacing = false;
   #store!: Store;
@@ -96,7 +96,7 @@ export class StateMachine {
     this.leaseClock = leaseClock;
     const { clock, tokenTtlMs: ttlMs = TOKEN_TTL_MS } = options;
     this.tokens = new SimpleTokens({ clock, ttlMs });
-    this.#live = this.#adopt(options.backend);
+    this.#live = this.#attachBackend(options.backend);
     this.archive = this.#createArchive(options);
   }
 
@@ -123,7 +123,7 @@ export class StateMachine {
     const state = new StateMachine(options, lessor, leaseClock);
     state.#cluster = await Cluster.load(backend);
     state.#alarms = await AlarmStore.load(backend);
-    state.#adoptAuth(await AuthStore.load(backend));
+    state.#setAuth(await AuthStore.load(backend));
     checkRecordCounts(backend, state);
     state.#revisionMeta = await RevisionMetaStore.load(backend);
     state.#purges = new Purges(backend);
@@ -221,7 +221,7 @@ export class StateMachine {
     try {
       await live.backend.checkpoint(() => {
         written = live.applied;
-        return this.#atCheckpoint(live);
+        return this.#onCheckpointStart(live);
       });
     } catch (error) {
       // A replaced backend is closed, so its checkpoint errors can be ignored.
@@ -231,7 +231,7 @@ export class StateMachine {
   }
 
   /** Called synchronously when a checkpoint starts. Records written here are included in it. */
-  #atCheckpoint(live: Live): AppliedState {
+  #onCheckpointStart(live: LiveBackend): AppliedState {
     // During a replacement the in-memory state does not match the backend, so the counts are unknown.
     const isCurrent = live === this.#live && !this.#isReplacing;
     saveRecordCounts(live.backend, isCurrent ? this : undefined);
@@ -245,7 +245,7 @@ export class StateMachine {
    */
   async freeze(): Promise<FrozenView> {
     const live = this.#live;
-    const view = await live.backend.frozenView(() => this.#atCheckpoint(live));
+    const view = await live.backend.frozenView(() => this.#onCheckpointStart(live));
     return new YieldingView(view, this.clock, this.foreground);
   }
 
@@ -264,7 +264,7 @@ export class StateMachine {
     this.archive?.reset(backend, compactionMarks(backend));
     this.#cluster = cluster;
     this.#alarms = alarms;
-    this.#adoptAuth(auth);
+    this.#setAuth(auth);
     this.#revisionMeta = revisionMeta;
     this.#purges = new Purges(backend);
     this.#invitations = new Invitations(backend);
@@ -273,7 +273,7 @@ export class StateMachine {
     checkRecordCounts(backend, this);
     // The entries covered by the snapshot may have deleted users or changed passwords.
     this.tokens.invalidateAll();
-    this.#live = this.#adopt(backend);
+    this.#live = this.#attachBackend(backend);
     this.#isReplacing = false;
   }
 
@@ -282,18 +282,18 @@ export class StateMachine {
    * invitations, because a member that does not support those would diverge.
    */
   #inferMinRelease(): void {
-    if (this.#settings.texts.size > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.settingsChange);
+    if (this.#settings.rawValues.size > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.settingsChange);
     if (this.#invitations.all.length > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.invitation);
   }
 
-  #adoptAuth(auth: AuthStore): void {
+  #setAuth(auth: AuthStore): void {
     const keysOf = (id: bigint): Iterable<string> => this.lessor.get(id)?.keys ?? [];
     this.#auth = auth;
-    this.#permissions = new RequestPermissions({ auth, keysOf });
+    this.#permissions = new RequestPermissions({ auth, getLeaseKeys: keysOf });
   }
 
-  #adopt(backend: Backend): Live {
-    const live = { backend, applied: appliedOf(backend) };
+  #attachBackend(backend: Backend): LiveBackend {
+    const live = { backend, applied: loadAppliedPosition(backend) };
     backend.onFatal((error) => {
       // A replaced backend may fail while it waits for free disk space.
       if (live === this.#live) this.#options.onFatal(error);
@@ -308,7 +308,7 @@ function compactionMarks(backend: Backend): CompactionMarks {
   return { finished, scheduled };
 }
 
-function appliedOf(backend: Backend): SnapshotMetadata {
+function loadAppliedPosition(backend: Backend): SnapshotMetadata {
   const applied = backend.loadApplied();
   return applied === undefined
     ? { index: 0, term: 0, confState: createConfState() }

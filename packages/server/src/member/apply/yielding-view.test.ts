@@ -9,7 +9,7 @@ import type { EngineEntry } from "../../storage/engine.ts";
 import { YieldingView } from "./yielding-view.ts";
 
 const ENTRY: EngineEntry = [Buffer.from("key"), Buffer.from("value")];
-const SOME_ITERATIONS = 10;
+const ITERATIONS = 10;
 
 /** A view in which each read takes one millisecond. Only the first read returns data. */
 function slowView(clock: ManualClock): FrozenView {
@@ -23,18 +23,18 @@ function slowView(clock: ManualClock): FrozenView {
     applied: { index: 1, term: 1, confState: new Uint8Array(0) },
     get: (_bucket, key) => key,
     iterate: () => ({ next: async () => ((await read()) ? [ENTRY] : []), close }),
-    records: () => ({ read, take: () => EntrySlice.of(...ENTRY), hasCorrupt: false, close }),
+    scanRecords: () => ({ read, take: () => EntrySlice.of(...ENTRY), hasCorrupt: false, close }),
     close,
   };
 }
 
-interface Walk {
+interface Scan {
   /** Resolves to true if the read returned data. */
   read(): Promise<boolean>;
   close(): Promise<void>;
 }
 
-const walks: { what: string; begin: (view: FrozenView) => Walk }[] = [
+const scans: { what: string; begin: (view: FrozenView) => Scan }[] = [
   {
     what: "entries",
     begin: (view) => {
@@ -43,28 +43,28 @@ const walks: { what: string; begin: (view: FrozenView) => Walk }[] = [
       return { read, close: () => iterator.close() };
     },
   },
-  { what: "records", begin: (view) => view.records() },
+  { what: "records", begin: (view) => view.scanRecords() },
 ];
 
-for (const { what, begin } of walks) {
+for (const { what, begin } of scans) {
   test(`reading ${what} yields while client writes are pending`, async () => {
     const clock = new ManualClock();
     const foreground = new Foreground();
-    const walk = begin(new YieldingView(slowView(clock), clock, foreground));
+    const scan = begin(new YieldingView(slowView(clock), clock, foreground));
     foreground.begin();
     let hasRead = false;
-    const read = walk.read().then((hasMore) => {
+    const read = scan.read().then((hasMore) => {
       hasRead = true;
       return hasMore;
     });
-    for (let iteration = 0; iteration < SOME_ITERATIONS; iteration++) await yieldToEventLoop(clock);
+    for (let iteration = 0; iteration < ITERATIONS; iteration++) await yieldToEventLoop(clock);
     assert.equal(hasRead, false);
     foreground.end();
     assert.equal(await read, true);
-    const rest = walk.read();
-    for (let iteration = 0; iteration < SOME_ITERATIONS; iteration++) await yieldToEventLoop(clock);
+    const rest = scan.read();
+    for (let iteration = 0; iteration < ITERATIONS; iteration++) await yieldToEventLoop(clock);
     clock.advance(1);
     assert.equal(await rest, false);
-    await walk.close();
+    await scan.close();
   });
 }

@@ -38,8 +38,8 @@ export class YieldingView implements FrozenView {
     return new YieldingIterator(this.#view.iterate(bucket, range), this.#slicer());
   }
 
-  records(below?: Uint8Array): RecordScanner {
-    return new YieldingWalk(this.#view.records(below), this.#slicer());
+  scanRecords(below?: Uint8Array): RecordScanner {
+    return new YieldingScanner(this.#view.scanRecords(below), this.#slicer());
   }
 
   close(): Promise<void> {
@@ -75,7 +75,7 @@ class YieldingIterator implements BucketIterator {
   }
 }
 
-class YieldingWalk implements RecordScanner {
+class YieldingScanner implements RecordScanner {
   readonly #inner: RecordScanner;
   readonly #slicer: TimeSlicer;
 

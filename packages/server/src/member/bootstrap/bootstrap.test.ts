@@ -22,15 +22,15 @@ function options(overrides: Partial<BootstrapOptions>): BootstrapOptions {
   };
 }
 
-function known(name: string, clientURLs: string[] = []): Member {
+function createMember(name: string, clientURLs: string[] = []): Member {
   const peerURLs = [`http://${name}:2380`];
   return { id: computeMemberId(peerURLs, "token"), name, peerURLs, clientURLs, isLearner: false };
 }
 
 /** Returns a `fetchMembership` stub that responds only at `urls`. */
-function responding(members: Member[], at: readonly string[]): BootstrapOptions["fetchMembership"] {
+function stubFetchMembership(members: Member[], urls: readonly string[]): BootstrapOptions["fetchMembership"] {
   const response: RemoteMembership = { clusterId: 7n, members };
-  return (url) => Promise.resolve(at.includes(url) ? response : undefined);
+  return (url) => Promise.resolve(urls.includes(url) ? response : undefined);
 }
 
 const assertRejects = (overrides: Partial<BootstrapOptions>, message: RegExp): Promise<void> =>
@@ -58,18 +58,18 @@ test("every member of a new cluster computes the same log and IDs", async () => 
 });
 
 test("a member that lost its disk does not bootstrap its cluster again", async () => {
-  const started = known("a", ["http://a:2379"]);
+  const started = createMember("a", ["http://a:2379"]);
   await assertRejects(
-    { fetchMembership: responding([started], ["http://c:2380"]) },
+    { fetchMembership: stubFetchMembership([started], ["http://c:2380"]) },
     /has already been bootstrapped/,
   );
-  const neverStarted = responding([known("a")], ["http://c:2380"]);
+  const neverStarted = stubFetchMembership([createMember("a")], ["http://c:2380"]);
   await bootstrap(options({ fetchMembership: neverStarted }));
 });
 
 test("an empty member does not bootstrap a new cluster next to its restored peers", async () => {
-  const fetchMembership = responding(
-    cluster.map(({ name }) => known(name)),
+  const fetchMembership = stubFetchMembership(
+    cluster.map(({ name }) => createMember(name)),
     ["http://c:2380"],
   );
   await assertRejects(
@@ -79,22 +79,22 @@ test("an empty member does not bootstrap a new cluster next to its restored peer
 });
 
 test("a member that was added to a running cluster does not bootstrap a new one", async () => {
-  const own = { ...known("a"), id: 99n, name: "" };
-  const members = [own, known("b", ["http://b:2379"]), known("c", ["http://c:2379"])];
-  const fetchMembership = responding(members, ["http://c:2380"]);
+  const added = { ...createMember("a"), id: 99n, name: "" };
+  const members = [added, createMember("b", ["http://b:2379"]), createMember("c", ["http://c:2379"])];
+  const fetchMembership = stubFetchMembership(members, ["http://c:2380"]);
   await assertRejects(
     { fetchMembership },
     /already running \(b, c\).*--initial-cluster-state=existing/,
   );
   // A peer may still belong to an old cluster that is being replaced member by member. That does not block the
   // bootstrap.
-  const former = responding([{ ...own, clientURLs: ["http://a:2379"] }], ["http://c:2380"]);
-  await bootstrap(options({ fetchMembership: former }));
+  const oldCluster = stubFetchMembership([{ ...added, clientURLs: ["http://a:2379"] }], ["http://c:2380"]);
+  await bootstrap(options({ fetchMembership: oldCluster }));
 });
 
 test("a member that lost its data cannot join under its old ID", async () => {
-  const started = ["a", "b", "c"].map((name) => known(name, [`http://${name}:2379`]));
-  const fetchMembership = responding(started, ["http://c:2380"]);
+  const started = ["a", "b", "c"].map((name) => createMember(name, [`http://${name}:2379`]));
+  const fetchMembership = stubFetchMembership(started, ["http://c:2380"]);
   const joining = { initialClusterState: "existing", fetchMembership } as const;
   await assertRejects(
     { ...joining, dataDirectory: "/data/a" },
@@ -104,8 +104,8 @@ test("a member that lost its data cannot join under its old ID", async () => {
 });
 
 test("a joining member takes its IDs from the responding peer if their member lists agree", async () => {
-  const members = ["a", "b", "c"].map((name) => known(name));
-  const fetchMembership = responding(members, ["http://c:2380"]);
+  const members = ["a", "b", "c"].map((name) => createMember(name));
+  const fetchMembership = stubFetchMembership(members, ["http://c:2380"]);
   const joined = await bootstrap(options({ initialClusterState: "existing", fetchMembership }));
   assert.equal(joined.memberId, members[0]!.id);
   assert.equal(joined.clusterId, 7n);
@@ -123,8 +123,8 @@ test("peer URLs match if they resolve to the same address", async () => {
   const state = await bootstrap(options(byAddress));
   assert.deepEqual(state, await bootstrap(options({})));
 
-  const members = [known("a"), { ...known("b"), peerURLs: ["http://10.0.0.2:2380"] }, known("c")];
-  const fetchMembership = responding(members, ["http://c:2380"]);
+  const members = [createMember("a"), { ...createMember("b"), peerURLs: ["http://10.0.0.2:2380"] }, createMember("c")];
+  const fetchMembership = stubFetchMembership(members, ["http://c:2380"]);
   const joining = { ...byAddress, initialClusterState: "existing", fetchMembership } as const;
   assert.equal((await bootstrap(options(joining))).memberId, members[0]!.id);
   await assertRejects(
@@ -149,9 +149,9 @@ test("contradictory settings are rejected", async () => {
     /missing from --initial-cluster/,
   );
   await assertRejects(existing, /cannot fetch cluster info/);
-  const two = responding([known("a"), known("b")], ["http://b:2380"]);
+  const two = stubFetchMembership([createMember("a"), createMember("b")], ["http://b:2380"]);
   await assertRejects({ ...existing, fetchMembership: two }, /member count is unequal/);
-  const other = responding([known("a"), known("b"), known("z")], ["http://b:2380"]);
+  const other = stubFetchMembership([createMember("a"), createMember("b"), createMember("z")], ["http://b:2380"]);
   await assertRejects(
     { ...existing, fetchMembership: other },
     /no match found for existing member/,

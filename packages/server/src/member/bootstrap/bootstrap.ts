@@ -89,8 +89,8 @@ async function configuredMembers(options: BootstrapOptions): Promise<InitialClus
   if (local === undefined) {
     throw new StartError(`couldn't find local name "${name}" in the initial cluster configuration`);
   }
-  const isReachable = await findByUrls([local], advertisePeerURLs, options);
-  if (isReachable === undefined) checkUrlsMatch(local, advertisePeerURLs);
+  const matching = await findByUrls([local], advertisePeerURLs, options);
+  if (matching === undefined) checkUrlsMatch(local, advertisePeerURLs);
   return { members, local };
 }
 
@@ -159,7 +159,7 @@ function checkNotAddedElsewhere(
   state: BootstrapState,
   remote: RemoteMembership,
 ): void {
-  const self = remote.members.find(({ peerURLs }) => sameUrls(peerURLs, local.peerURLs));
+  const self = remote.members.find(({ peerURLs }) => urlsEqual(peerURLs, local.peerURLs));
   if (self === undefined || hasStarted(self) || remote.clusterId === state.clusterId) return;
   const running = remote.members.filter(hasStarted).map(({ name }) => name);
   if (running.length === 0) return;
@@ -292,16 +292,16 @@ async function findByUrls<M extends { readonly peerURLs: readonly string[] }>(
   urls: readonly string[],
   { resolveUrl }: BootstrapOptions,
 ): Promise<M | undefined> {
-  const same = members.find((member) => sameUrls(member.peerURLs, urls));
-  if (same !== undefined || resolveUrl === undefined) return same;
+  const exactMatch = members.find((member) => urlsEqual(member.peerURLs, urls));
+  if (exactMatch !== undefined || resolveUrl === undefined) return exactMatch;
   const resolved = await Promise.all(urls.map(resolveUrl));
   for (const member of members) {
-    if (sameUrls(await Promise.all(member.peerURLs.map(resolveUrl)), resolved)) return member;
+    if (urlsEqual(await Promise.all(member.peerURLs.map(resolveUrl)), resolved)) return member;
   }
   return undefined;
 }
 
-function sameUrls(a: readonly string[], b: readonly string[]): boolean {
+function urlsEqual(a: readonly string[], b: readonly string[]): boolean {
   return [...a].sort().join(",") === [...b].sort().join(",");
 }
 

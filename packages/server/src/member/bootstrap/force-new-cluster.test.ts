@@ -12,13 +12,13 @@ import { forceNewCluster } from "./force-new-cluster.ts";
 
 const log = { warn() {} } as unknown as Log;
 
-function memberOf(id: bigint): Member {
+function createMember(id: bigint): Member {
   return { id, name: `m${id}`, peerURLs: [`http://m${id}`], clientURLs: [], isLearner: false };
 }
 
 /** Member 1 of two, whose log has `entries` after the last applied one. */
 function setUp(entries: readonly Entry[]) {
-  const members = [memberOf(1n), memberOf(2n)];
+  const members = [createMember(1n), createMember(2n)];
   const applied = { index: 5, term: 2, confState: { ...createConfState(), voters: [1n, 2n] } };
   const stableLog = new StableLog({
     previous: applied,
@@ -42,7 +42,7 @@ function setUp(entries: readonly Entry[]) {
 }
 
 test("a pending removal that lacks quorum is committed", async () => {
-  const context = encodeMemberChange({ requestId: 0n, isPromote: false, member: memberOf(2n) });
+  const context = encodeMemberChange({ requestId: 0n, isPromote: false, member: createMember(2n) });
   const removal = { type: "ConfChangeRemoveNode", nodeId: 2n, context, id: 0n } as const;
   const entry = { term: 2, index: 6, ...encodeConfChange(removal) };
   const { force, saved, stableLog } = setUp([entry]);

@@ -66,9 +66,9 @@ export async function removeOthers({ identity, state, log, env }: SurvivingMembe
   }
   members.delete(memberId);
   const changes: ConfChange[] = [...members.values()].map((other) =>
-    changeOf("ConfChangeRemoveNode", other),
+    createConfChange("ConfChangeRemoveNode", other),
   );
-  if (local.isLearner) changes.unshift(changeOf("ConfChangeAddNode", local));
+  if (local.isLearner) changes.unshift(createConfChange("ConfChangeAddNode", local));
   const stored = stableLog.initialState().hardState;
   const last = stableLog.lastIndex();
   // The log may already contain the removals, uncommitted for lack of quorum. That happens if an operator requested
@@ -129,7 +129,7 @@ export function membersAfter(
   return members;
 }
 
-function changeOf(type: "ConfChangeRemoveNode" | "ConfChangeAddNode", member: Member): ConfChange {
+function createConfChange(type: "ConfChangeRemoveNode" | "ConfChangeAddNode", member: Member): ConfChange {
   const isPromote = type === "ConfChangeAddNode";
   const subject = isPromote ? { ...member, isLearner: false } : member;
   const context = encodeMemberChange({ requestId: 0n, isPromote, member: subject });

@@ -44,7 +44,7 @@ export function isUnusedRestore(log: StableLog): boolean {
  * Returns this member's record in the peer's cluster, if that cluster has seen it start. If the local restore is
  * unused, such a peer belongs to an earlier restore. Its longer log would win the election and undo this restore.
  */
-function earlierSelf(
+function findSelfInEarlierRestore(
   { memberId, clusterId }: Identity,
   remote: RemoteMembership | undefined,
 ): Member | undefined {
@@ -52,7 +52,7 @@ function earlierSelf(
   return remote.members.find((member) => member.id === memberId && hasStarted(member));
 }
 
-function earlierRestoreText(self: Member, url: string): string {
+function formatEarlierRestoreError(self: Member, url: string): string {
   return (
     `member ${formatId(self.id)} was restored, but ${url} still runs an earlier restore of the same snapshot: ` +
     `stop and restore all members; to rejoin the running cluster instead, ${howToReplace(self)}`
@@ -66,8 +66,8 @@ export async function checkNoEarlierRestore(
   fetchMembership: BootstrapOptions["fetchMembership"],
 ): Promise<void> {
   const probe = async (url: string): Promise<void> => {
-    const self = earlierSelf(identity, await fetchMembership(url, PROBE_TIMEOUT_MS));
-    if (self !== undefined) throw new StartError(earlierRestoreText(self, url));
+    const self = findSelfInEarlierRestore(identity, await fetchMembership(url, PROBE_TIMEOUT_MS));
+    if (self !== undefined) throw new StartError(formatEarlierRestoreError(self, url));
   };
   const peers = members.filter(({ id }) => id !== identity.memberId);
   await Promise.all(peers.flatMap(({ peerURLs }) => peerURLs).map(probe));
@@ -110,9 +110,9 @@ export class EarlierRestoreFilter {
       const remote = await fetchMembership(url, PROBE_TIMEOUT_MS);
       // If this member has followed a leader in the meantime, the peer may know it from the current run.
       if (remote === undefined || !isUnused()) continue;
-      const self = earlierSelf(identity, remote);
+      const self = findSelfInEarlierRestore(identity, remote);
       this.#origins.set(originId, self === undefined ? "own" : "earlier");
-      if (self !== undefined) log.error(earlierRestoreText(self, url));
+      if (self !== undefined) log.error(formatEarlierRestoreError(self, url));
       return;
     }
     this.#origins.delete(originId);

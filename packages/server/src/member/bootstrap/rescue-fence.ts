@@ -11,8 +11,8 @@ import { StartError } from "./bootstrap.ts";
 const MARKER_FILE = "LEFT-BEHIND";
 
 /** Writes the marker. `description` says which member the cluster was rescued from, and when. */
-export function fenceMember(fs: FileSystem, dataDir: string, rescued: string): Promise<void> {
-  return replaceFile(fs, `${dataDir}/member`, MARKER_FILE, Buffer.from(`${rescued}\n`));
+export function fenceMember(fs: FileSystem, dataDir: string, description: string): Promise<void> {
+  return replaceFile(fs, `${dataDir}/member`, MARKER_FILE, Buffer.from(`${description}\n`));
 }
 
 /** Returns the text written by `fenceMember`, or undefined if the member is not fenced. */
@@ -31,10 +31,10 @@ export async function unfenceMember(fs: FileSystem, dataDir: string): Promise<vo
 }
 
 export async function checkNotFenced(fs: FileSystem, dataDir: string): Promise<void> {
-  const rescued = await readFence(fs, dataDir);
-  if (rescued === undefined) return;
+  const description = await readFence(fs, dataDir);
+  if (description === undefined) return;
   throw new StartError(
-    `the cluster was rescued without this member (${dataDir}): ${rescued}; to rejoin, ` +
+    `the cluster was rescued without this member (${dataDir}): ${description}; to rejoin, ` +
       'it needs an empty data directory and an invitation ("kvorumctl member invite")',
   );
 }

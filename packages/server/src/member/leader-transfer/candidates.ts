@@ -8,7 +8,7 @@ export interface Candidate {
   /** The member's match index: the last entry it is known to have synced. */
   readonly match: number;
   /** The number of consecutive election timeouts for which the member has kept up with the leader. */
-  readonly rounds: number;
+  readonly caughtUpTimeouts: number;
 }
 
 export interface CandidatesOptions {
@@ -17,7 +17,7 @@ export interface CandidatesOptions {
   readonly transport: Pick<Transport, "activeSince" | "leaderPriority">;
   /** Each member's match index on the leader. */
   readonly matches: () => ReadonlyMap<bigint, number>;
-  readonly lagTracker: Pick<FollowerLagTracker, "roundsOf">;
+  readonly lagTracker: Pick<FollowerLagTracker, "caughtUpIntervals">;
 }
 
 export class Candidates {
@@ -37,7 +37,7 @@ export class Candidates {
         id,
         priority: transport.leaderPriority(id),
         match: matchIndexes.get(id) ?? 0,
-        rounds: lagTracker.roundsOf(id),
+        caughtUpTimeouts: lagTracker.caughtUpIntervals(id),
       }))
       .sort(bySuitability);
   }
@@ -61,6 +61,6 @@ export class Candidates {
 
 /** Ranks lagging members last regardless of priority, because transferring to one would stall the cluster. */
 function bySuitability(a: Candidate, b: Candidate): number {
-  const isSteady = ({ rounds }: Candidate): number => Number(rounds > 0);
-  return isSteady(b) - isSteady(a) || b.priority - a.priority || b.match - a.match;
+  const caughtUpRank = ({ caughtUpTimeouts }: Candidate): number => Number(caughtUpTimeouts > 0);
+  return caughtUpRank(b) - caughtUpRank(a) || b.priority - a.priority || b.match - a.match;
 }

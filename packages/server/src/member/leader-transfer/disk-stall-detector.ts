@@ -7,7 +7,7 @@ import type { Wal, WalWrite } from "../../wal/wal.ts";
 export class DiskStallDetector {
   readonly #wal: Pick<Wal, "inFlight">;
   readonly #ticksMax: number;
-  #seen: WalWrite | undefined;
+  #lastWrite: WalWrite | undefined;
   #ticks = 0;
 
   /** A write that takes longer than `ticksMax` ticks is considered stalled. */
@@ -19,13 +19,13 @@ export class DiskStallDetector {
   /** Call on every tick. */
   tick(): void {
     const { inFlight } = this.#wal;
-    this.#ticks = inFlight === this.#seen ? this.#ticks + 1 : 0;
-    this.#seen = inFlight;
+    this.#ticks = inFlight === this.#lastWrite ? this.#ticks + 1 : 0;
+    this.#lastWrite = inFlight;
   }
 
   /** The stalled write, if any. */
   get stalledWrite(): WalWrite | undefined {
     const { inFlight } = this.#wal;
-    return inFlight === this.#seen && this.#ticks >= this.#ticksMax ? inFlight : undefined;
+    return inFlight === this.#lastWrite && this.#ticks >= this.#ticksMax ? inFlight : undefined;
   }
 }

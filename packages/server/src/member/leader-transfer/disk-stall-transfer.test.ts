@@ -13,20 +13,20 @@ const BACKOFF_MS = 1_000;
 class Leader {
   readonly disk: { stalledWrite: WalWrite | undefined } = { stalledWrite: { lastIndex: INDEX } };
   readonly attempted: bigint[] = [];
-  #list: readonly Candidate[] = [];
+  #candidates: readonly Candidate[] = [];
   readonly #transfer = new DiskStallTransfer({
     disk: this.disk,
-    candidates: { list: () => [...this.#list], isQuorum: (count) => count >= 2 },
+    candidates: { list: () => [...this.#candidates], isQuorum: (count) => count >= 2 },
     backoff: new ExponentialBackoff({ initialMs: BACKOFF_MS, maxMs: 100 * BACKOFF_MS }),
     transferTo: (id) => this.attempted.push(id),
   });
 
-  follow(...matches: readonly number[]): this {
-    this.#list = matches.map((match, at) => ({
-      id: BigInt(at + 2),
+  withMatchIndexes(...matches: readonly number[]): this {
+    this.#candidates = matches.map((match, index) => ({
+      id: BigInt(index + 2),
       priority: 0,
       match,
-      rounds: 1,
+      caughtUpTimeouts: 1,
     }));
     return this;
   }
@@ -38,11 +38,11 @@ class Leader {
 
 test("a leader transfers only if a quorum of other members has synced its stalled write", () => {
   for (const matches of [[], [INDEX], [INDEX, INDEX - 1], [INDEX - 1, INDEX - 1]]) {
-    const leader = new Leader().follow(...matches);
+    const leader = new Leader().withMatchIndexes(...matches);
     leader.tick();
     assert.deepEqual(leader.attempted, [], `followers' match indexes: ${matches.join()}`);
   }
-  const leader = new Leader().follow(INDEX, INDEX);
+  const leader = new Leader().withMatchIndexes(INDEX, INDEX);
   leader.disk.stalledWrite = undefined;
   leader.tick();
   assert.deepEqual(leader.attempted, []);
@@ -52,13 +52,13 @@ test("a leader transfers only if a quorum of other members has synced its stalle
 });
 
 test("if the first transfer fails, the other candidate is tried once", () => {
-  const leader = new Leader().follow(INDEX, INDEX);
+  const leader = new Leader().withMatchIndexes(INDEX, INDEX);
   for (let tick = 0; tick < 5; tick++) leader.tick(tick);
   assert.deepEqual(leader.attempted, [2n, 3n]);
 });
 
 test("transfers back off when a disk stalls repeatedly", () => {
-  const leader = new Leader().follow(INDEX, INDEX);
+  const leader = new Leader().withMatchIndexes(INDEX, INDEX);
   for (let nowMs = 0; nowMs < 100 * BACKOFF_MS; nowMs += BACKOFF_MS / 10) {
     leader.disk.stalledWrite = { lastIndex: INDEX };
     leader.tick(nowMs);

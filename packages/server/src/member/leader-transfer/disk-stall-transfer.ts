@@ -22,7 +22,7 @@ export interface DiskStallTransferOptions {
 export class DiskStallTransfer {
   readonly #options: DiskStallTransferOptions;
   /** The stalled write that triggered the transfer, and the transferees attempted for it. */
-  #cause: DiskStallDetector["stalledWrite"];
+  #handledWrite: DiskStallDetector["stalledWrite"];
   readonly #attempted = new Set<bigint>();
 
   constructor(options: DiskStallTransferOptions) {
@@ -44,11 +44,11 @@ export class DiskStallTransfer {
   }
 
   #mayTransfer(write: DiskStallDetector["stalledWrite"], nowMs: number): boolean {
-    if (write === this.#cause) return true;
+    if (write === this.#handledWrite) return true;
     const { backoff } = this.#options;
     if (!backoff.hasElapsed(nowMs)) return false;
     backoff.start(nowMs);
-    this.#cause = write;
+    this.#handledWrite = write;
     this.#attempted.clear();
     return true;
   }

@@ -4,14 +4,14 @@ import { FollowerLagTracker } from "./follower-lag-tracker.ts";
 
 const FAST = 2n;
 const SLOW = 3n;
-const ROUND_TICKS = 10;
+const INTERVAL_TICKS = 10;
 
 test("a member keeps up if it syncs the leader's log within one interval", () => {
   let isLeader = true;
   let lastIndex = 0;
   const matches = new Map<bigint, number>();
   const tracker = new FollowerLagTracker({
-    roundTicks: ROUND_TICKS,
+    intervalTicks: INTERVAL_TICKS,
     isLeader: () => isLeader,
     lastIndex: () => lastIndex,
     matches: () => matches,
@@ -20,13 +20,13 @@ test("a member keeps up if it syncs the leader's log within one interval", () =>
   const advance = (ticks: number): void => {
     for (let tick = 0; tick < ticks; tick++) {
       lastIndex += 1;
-      matches.set(FAST, lastIndex - ROUND_TICKS / 2).set(SLOW, lastIndex - 2 * ROUND_TICKS);
+      matches.set(FAST, lastIndex - INTERVAL_TICKS / 2).set(SLOW, lastIndex - 2 * INTERVAL_TICKS);
       tracker.tick();
     }
   };
-  advance(3 * (ROUND_TICKS + 1));
-  assert.deepEqual([tracker.roundsOf(FAST), tracker.roundsOf(SLOW)], [3, 0]);
+  advance(3 * (INTERVAL_TICKS + 1));
+  assert.deepEqual([tracker.caughtUpIntervals(FAST), tracker.caughtUpIntervals(SLOW)], [3, 0]);
   isLeader = false;
   advance(1);
-  assert.equal(tracker.roundsOf(FAST), 0, "a follower tracks no lag");
+  assert.equal(tracker.caughtUpIntervals(FAST), 0, "a follower tracks no lag");
 });

@@ -6,7 +6,7 @@
  * interval ends.
  */
 export interface FollowerLagTrackerOptions {
-  readonly roundTicks: number;
+  readonly intervalTicks: number;
   readonly isLeader: () => boolean;
   /** The leader's last log index, whether or not it is synced locally. */
   readonly lastIndex: () => number;
@@ -19,7 +19,7 @@ export class FollowerLagTracker {
   /** The index that every member should have synced by the end of the interval. */
   #targetIndex = 0;
   #ticks = 0;
-  #rounds = new Map<bigint, number>();
+  #caughtUpIntervals = new Map<bigint, number>();
 
   constructor(options: FollowerLagTrackerOptions) {
     this.#options = options;
@@ -27,20 +27,20 @@ export class FollowerLagTracker {
 
   /** Call on every tick. */
   tick(): void {
-    const { roundTicks, isLeader, lastIndex, matches } = this.#options;
+    const { intervalTicks, isLeader, lastIndex, matches } = this.#options;
     if (!isLeader()) {
-      this.#rounds.clear();
+      this.#caughtUpIntervals.clear();
       this.#ticks = 0;
       return;
     }
     if (this.#ticks === 0) this.#targetIndex = lastIndex();
     this.#ticks += 1;
-    if (this.#ticks <= roundTicks) return;
-    const rounds = new Map<bigint, number>();
+    if (this.#ticks <= intervalTicks) return;
+    const counts = new Map<bigint, number>();
     for (const [id, match] of matches()) {
-      rounds.set(id, match >= this.#targetIndex ? this.roundsOf(id) + 1 : 0);
+      counts.set(id, match >= this.#targetIndex ? this.caughtUpIntervals(id) + 1 : 0);
     }
-    this.#rounds = rounds;
+    this.#caughtUpIntervals = counts;
     this.#ticks = 0;
   }
 
@@ -48,7 +48,7 @@ export class FollowerLagTracker {
    * Returns the number of consecutive intervals in which the given member kept up. Returns 0 if the local member is not
    * the leader.
    */
-  roundsOf(id: bigint): number {
-    return this.#rounds.get(id) ?? 0;
+  caughtUpIntervals(id: bigint): number {
+    return this.#caughtUpIntervals.get(id) ?? 0;
   }
 }

@@ -34,14 +34,14 @@ export interface LeaderTransferOptions {
 export type TransferReason = "disk" | "priority";
 
 /** Backoff bounds, in election timeouts. */
-const BACKOFF_INITIAL = 30;
-const BACKOFF_MAX = 3600;
+const BACKOFF_INITIAL_TIMEOUTS = 30;
+const BACKOFF_MAX_TIMEOUTS = 3600;
 
 export class LeaderTransfer {
   /** The number of automatic transfers that this member has initiated, by reason. */
   readonly counts: Record<TransferReason, number> = { disk: 0, priority: 0 };
   readonly #options: LeaderTransferOptions;
-  readonly #disk: DiskStallDetector;
+  readonly #stallDetector: DiskStallDetector;
   readonly #lagTracker: FollowerLagTracker;
   readonly #candidates: Candidates;
   readonly #stallTransfer: DiskStallTransfer;
@@ -52,9 +52,9 @@ export class LeaderTransfer {
     this.#options = options;
     const { memberId, voters, transport, driver, wal, electionTicks, priority } = options;
     const matches = (): ReadonlyMap<bigint, number> => driver.matches();
-    this.#disk = new DiskStallDetector(wal, electionTicks);
+    this.#stallDetector = new DiskStallDetector(wal, electionTicks);
     this.#lagTracker = new FollowerLagTracker({
-      roundTicks: electionTicks,
+      intervalTicks: electionTicks,
       isLeader: () => driver.isLeader,
       lastIndex: () => wal.last.index,
       matches,
@@ -68,7 +68,7 @@ export class LeaderTransfer {
     });
     this.#candidates = candidates;
     this.#stallTransfer = new DiskStallTransfer({
-      disk: this.#disk,
+      disk: this.#stallDetector,
       candidates,
       backoff: this.#createBackoff(),
       transferTo: (id) => this.#startTransfer(id, "disk"),
@@ -84,13 +84,13 @@ export class LeaderTransfer {
 
   /** True while a WAL write has been in flight for longer than an election timeout. */
   get isDiskStalled(): boolean {
-    return this.#disk.stalledWrite !== undefined;
+    return this.#stallDetector.stalledWrite !== undefined;
   }
 
   /** Call on every tick. */
   tick(nowMs: number): void {
     const { driver } = this.#options;
-    this.#disk.tick();
+    this.#stallDetector.tick();
     this.#lagTracker.tick();
     if (!driver.isLeader || driver.basicStatus().leadTransferee !== NONE) return;
     if (this.isDiskStalled) this.#stallTransfer.tick(nowMs);
@@ -143,8 +143,8 @@ export class LeaderTransfer {
   #createBackoff(): ExponentialBackoff {
     const electionTimeoutMs = this.#options.electionTicks * this.#options.tickMs;
     return new ExponentialBackoff({
-      initialMs: BACKOFF_INITIAL * electionTimeoutMs,
-      maxMs: BACKOFF_MAX * electionTimeoutMs,
+      initialMs: BACKOFF_INITIAL_TIMEOUTS * electionTimeoutMs,
+      maxMs: BACKOFF_MAX_TIMEOUTS * electionTimeoutMs,
     });
   }
 }

@@ -4,11 +4,11 @@ import type { Candidate } from "./candidates.ts";
 import { ExponentialBackoff } from "./exponential-backoff.ts";
 import { PreferredLeader } from "./preferred-leader.ts";
 
-const STEADY: Candidate = { id: 2n, priority: 5, match: 1, rounds: 10 };
+const CAUGHT_UP: Candidate = { id: 2n, priority: 5, match: 1, caughtUpTimeouts: 10 };
 const BACKOFF_MS = 1_000;
 
 /** Returns the transferees chosen by a leader with priority 4, given these candidates. */
-function transferees(others: readonly Candidate[], isSendingSnapshot = false): bigint[] {
+function getTransferees(others: readonly Candidate[], isSendingSnapshot = false): bigint[] {
   const ids: bigint[] = [];
   const leader = new PreferredLeader({
     priority: 4,
@@ -22,18 +22,18 @@ function transferees(others: readonly Candidate[], isSendingSnapshot = false): b
 }
 
 test("leadership moves to a higher-priority member once it has kept up for a while", () => {
-  assert.deepEqual(transferees([STEADY]), [2n], "the transfer is attempted once");
-  assert.deepEqual(transferees([{ ...STEADY, priority: 4 }]), []);
-  assert.deepEqual(transferees([{ ...STEADY, rounds: 9 }]), []);
+  assert.deepEqual(getTransferees([CAUGHT_UP]), [2n], "the transfer is attempted once");
+  assert.deepEqual(getTransferees([{ ...CAUGHT_UP, priority: 4 }]), []);
+  assert.deepEqual(getTransferees([{ ...CAUGHT_UP, caughtUpTimeouts: 9 }]), []);
   assert.deepEqual(
-    transferees([
-      { ...STEADY, rounds: 0 },
-      { ...STEADY, id: 3n },
+    getTransferees([
+      { ...CAUGHT_UP, caughtUpTimeouts: 0 },
+      { ...CAUGHT_UP, id: 3n },
     ]),
     [3n],
   );
   assert.deepEqual(
-    transferees([STEADY], true),
+    getTransferees([CAUGHT_UP], true),
     [],
     "no transfer starts while a snapshot is being sent",
   );

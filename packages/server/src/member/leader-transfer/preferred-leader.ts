@@ -16,7 +16,7 @@ export interface PreferredLeaderOptions {
 }
 
 /** How long the transferee must stay caught up with this leader, in election timeouts. */
-const STEADY_ROUNDS = 10;
+const CAUGHT_UP_TIMEOUTS_MIN = 10;
 
 export class PreferredLeader {
   readonly #options: PreferredLeaderOptions;
@@ -31,7 +31,7 @@ export class PreferredLeader {
     if (!backoff.hasElapsed(nowMs)) return;
     const preferred = candidates
       .list()
-      .find((each) => each.priority > priority && each.rounds >= STEADY_ROUNDS);
+      .find((each) => each.priority > priority && each.caughtUpTimeouts >= CAUGHT_UP_TIMEOUTS_MIN);
     if (preferred === undefined || isSendingSnapshot()) return;
     backoff.start(nowMs);
     transferTo(preferred.id);

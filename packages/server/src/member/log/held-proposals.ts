@@ -27,9 +27,9 @@ export class HeldProposals {
   /** Empties the buffer and returns the messages that have not expired. */
   take(nowMs: number): Message[] {
     if (this.#held.length === 0) return [];
-    const fresh = this.#held.filter((message) => this.#deadlineMs.get(message)! > nowMs);
+    const unexpired = this.#held.filter((message) => this.#deadlineMs.get(message)! > nowMs);
     this.#held = [];
     this.#bytes = 0;
-    return fresh;
+    return unexpired;
   }
 }

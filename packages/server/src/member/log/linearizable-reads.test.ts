@@ -25,7 +25,7 @@ function setUp(): Fixture {
   return { reads, state };
 }
 
-const is = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
+const hasStatus = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
 
 test("queued reads share a ReadIndex round, and later reads wait for the next one", async () => {
@@ -48,9 +48,9 @@ test("a confirmed read waits until its read index is applied locally", async () 
   const read = reads.wait();
   reads.confirm(reads.nextRound()!, 12);
   state.applied = 11;
-  reads.applied(11);
+  reads.onApplied(11);
   assert.ok(!read.isSettled);
-  reads.applied(12);
+  reads.onApplied(12);
   await read;
 });
 
@@ -78,27 +78,27 @@ test("reads time out while queued, in flight, or waiting for apply", async () =>
   reads.nextRound();
   const queued = reads.wait();
   assert.equal(reads.retry(TIMEOUT_MS, false), undefined);
-  await assert.rejects(Promise.resolve(confirmed), is(EtcdErrors.timeoutWaitAppliedIndex));
-  await assert.rejects(Promise.resolve(inFlight), is(EtcdErrors.timeout));
-  await assert.rejects(Promise.resolve(queued), is(EtcdErrors.timeout));
+  await assert.rejects(Promise.resolve(confirmed), hasStatus(EtcdErrors.timeoutWaitAppliedIndex));
+  await assert.rejects(Promise.resolve(inFlight), hasStatus(EtcdErrors.timeout));
+  await assert.rejects(Promise.resolve(queued), hasStatus(EtcdErrors.timeout));
   const stopped = reads.wait();
   reads.stop();
-  await assert.rejects(Promise.resolve(stopped), is(EtcdErrors.stopped));
-  await assert.rejects(Promise.resolve(reads.wait()), is(EtcdErrors.stopped));
+  await assert.rejects(Promise.resolve(stopped), hasStatus(EtcdErrors.stopped));
+  await assert.rejects(Promise.resolve(reads.wait()), hasStatus(EtcdErrors.stopped));
 });
 
 test("a read runs as soon as it is linearizable, and its result or error is propagated", async () => {
   const { reads, state } = setUp();
   const seen: number[] = [];
-  const read = reads.after(() => seen.push(state.applied));
-  const failed = reads.after(() => {
+  const read = reads.runLinearizable(() => seen.push(state.applied));
+  const failed = reads.runLinearizable(() => {
     throw new Error("no");
   });
-  const later = reads.after(() => Promise.resolve("later"));
+  const later = reads.runLinearizable(() => Promise.resolve("later"));
   reads.confirm(reads.nextRound()!, 11);
   assert.deepEqual(seen, []);
   state.applied = 12;
-  reads.applied(12);
+  reads.onApplied(12);
   assert.deepEqual(seen, [12]);
   assert.ok(read.isSettled && failed.isSettled && !later.isSettled);
   await assert.rejects(Promise.resolve(failed), /no/);
@@ -109,7 +109,7 @@ test("an error thrown by a listener is not swallowed", () => {
   const { reads } = setUp();
   const failures: unknown[] = [];
   reads
-    .after(() => 1)
+    .runLinearizable(() => 1)
     .listen({
       onReply: () => {
         throw new Error("not taken");
@@ -123,7 +123,7 @@ test("an error thrown by a listener is not swallowed", () => {
 test("leader-only reads are rejected on loss of leadership, and other reads continue", async () => {
   const { reads, state } = setUp();
   let count = 0;
-  const asLeader = (): PromiseLike<void> => reads.afterAsLeader(() => void (count += 1));
+  const asLeader = (): PromiseLike<void> => reads.runAsLeader(() => void (count += 1));
   const rejected = [asLeader()];
   reads.confirm(reads.nextRound()!, 11);
   rejected.push(asLeader());
@@ -132,10 +132,10 @@ test("leader-only reads are rejected on loss of leadership, and other reads cont
   const read = reads.wait();
   reads.rejectLeaderOnly();
   for (const each of rejected) {
-    await assert.rejects(Promise.resolve(each), is(EtcdErrors.notLeader));
+    await assert.rejects(Promise.resolve(each), hasStatus(EtcdErrors.notLeader));
   }
   state.applied = 11;
-  reads.applied(11);
+  reads.onApplied(11);
   reads.confirm(round, 11);
   reads.confirm(reads.nextRound()!, 11);
   await read;

@@ -19,13 +19,13 @@ import type { RequestIds } from "./request-ids.ts";
 /** A read waiting for a ReadIndex round. */
 class PendingRead<T> extends Reply<T> implements ReplyListener<T> {
   /** True if only the leader can serve it. */
-  readonly asLeader: boolean;
+  readonly isLeaderOnly: boolean;
   readonly #read: () => T | AsyncResult<T>;
 
-  constructor(read: () => T | AsyncResult<T>, asLeader: boolean) {
+  constructor(read: () => T | AsyncResult<T>, isLeaderOnly: boolean) {
     super();
     this.#read = read;
-    this.asLeader = asLeader;
+    this.isLeaderOnly = isLeaderOnly;
   }
 
   run(): void {
@@ -69,7 +69,7 @@ class ReadBatch {
 
   rejectLeaderOnly(): void {
     for (const read of this.reads) {
-      if (read.asLeader) read.reject(EtcdError.from(EtcdErrors.notLeader));
+      if (read.isLeaderOnly) read.reject(EtcdError.from(EtcdErrors.notLeader));
     }
   }
 }
@@ -81,7 +81,7 @@ interface Round {
 }
 
 /** A batch whose index is confirmed, waiting for it to be applied. */
-interface Confirmed {
+interface ConfirmedBatch {
   readonly index: number;
   readonly batch: ReadBatch;
 }
@@ -101,17 +101,17 @@ export class LinearizableReads {
   readonly #options: LinearizableReadsOptions;
   #queued: ReadBatch | undefined;
   #round: Round | undefined;
-  #confirmed: Confirmed[] = [];
+  #confirmed: ConfirmedBatch[] = [];
   #slowTotal = 0;
   #lostTotal = 0;
-  #stopped = false;
+  #isStopped = false;
 
   constructor(options: LinearizableReadsOptions) {
     this.#options = options;
   }
 
   get isStopped(): boolean {
-    return this.#stopped;
+    return this.#isStopped;
   }
 
   /** The number of rounds retried because the response timed out. */
@@ -126,14 +126,14 @@ export class LinearizableReads {
 
   /** Resolves when a local read would be linearizable. Rejects on timeout. */
   wait(): Reply<void> {
-    return this.after(() => undefined);
+    return this.runLinearizable(() => undefined);
   }
 
   /**
    * Calls `read` synchronously as soon as a local read would be linearizable, and resolves with its result. Rejects on
    * timeout. `read` must not call into Raft.
    */
-  after<T>(read: () => T | AsyncResult<T>): Reply<T> {
+  runLinearizable<T>(read: () => T | AsyncResult<T>): Reply<T> {
     return this.#enqueue(read, false);
   }
 
@@ -141,7 +141,7 @@ export class LinearizableReads {
    * Like `runLinearizable`, for state that only the leader has. Rejects with `not leader` as soon as this member loses
    * leadership, so that the caller can retry with the next leader even if this member's disk is stalled.
    */
-  afterAsLeader<T>(read: () => T | AsyncResult<T>): Reply<T> {
+  runAsLeader<T>(read: () => T | AsyncResult<T>): Reply<T> {
     return this.#enqueue(read, true);
   }
 
@@ -152,9 +152,9 @@ export class LinearizableReads {
     this.#queued?.rejectLeaderOnly();
   }
 
-  #enqueue<T>(read: () => T | AsyncResult<T>, asLeader: boolean): Reply<T> {
-    if (this.#stopped) return Reply.rejected(EtcdError.from(EtcdErrors.stopped));
-    const pending = new PendingRead(read, asLeader);
+  #enqueue<T>(read: () => T | AsyncResult<T>, isLeaderOnly: boolean): Reply<T> {
+    if (this.#isStopped) return Reply.rejected(EtcdError.from(EtcdErrors.stopped));
+    const pending = new PendingRead(read, isLeaderOnly);
     this.#openBatch().reads.push(pending as PendingRead<unknown>);
     return pending;
   }
@@ -170,7 +170,7 @@ export class LinearizableReads {
   /** Called when Raft confirms the round with this context. Its reads can run once `index` is applied. */
   confirm(context: Uint8Array, index: number): void {
     const round = this.#round;
-    if (round === undefined || contextOf(round.id).compare(context) !== 0) return;
+    if (round === undefined || encodeContext(round.id).compare(context) !== 0) return;
     this.#round = undefined;
     if (index <= this.#options.appliedIndex()) round.batch.run();
     else this.#confirmed.push({ index, batch: round.batch });
@@ -178,9 +178,9 @@ export class LinearizableReads {
   }
 
   /** Runs the confirmed reads whose read index is at most `index`. */
-  applied(index: number): void {
+  onApplied(index: number): void {
     if (this.#confirmed.length === 0) return;
-    const waiting: Confirmed[] = [];
+    const waiting: ConfirmedBatch[] = [];
     for (const confirmed of this.#confirmed) {
       if (confirmed.index <= index) confirmed.batch.run();
       else waiting.push(confirmed);
@@ -203,7 +203,7 @@ export class LinearizableReads {
 
   /** Rejects all pending and future reads. */
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#rejectAll(() => true, EtcdError.from(EtcdErrors.stopped));
   }
 
@@ -220,7 +220,7 @@ export class LinearizableReads {
   #start(batch: ReadBatch): Uint8Array {
     const { clock, ids } = this.#options;
     this.#round = { id: ids.next(), batch, retryAtMs: clock.monotonicMs() + RETRY_MS };
-    return contextOf(this.#round.id);
+    return encodeContext(this.#round.id);
   }
 
   #expire(nowMs: number): void {
@@ -250,7 +250,7 @@ export class LinearizableReads {
   }
 }
 
-function contextOf(id: bigint): Buffer {
+function encodeContext(id: bigint): Buffer {
   const context = Buffer.allocUnsafe(8);
   context.writeBigUInt64BE(id);
   return context;

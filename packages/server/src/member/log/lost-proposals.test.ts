@@ -26,9 +26,9 @@ function setUp() {
   const replies = ["a", "b", "c"].map((key) =>
     proposals.submit("put", PutRequest.create({ key: Buffer.from(key) }), ANONYMOUS),
   );
-  const entries = proposals.takeQueued().map(({ data }, at): Entry => {
+  const entries = proposals.takeQueued().map(({ data }, index): Entry => {
     // Entries that come from the disk or a peer are copies.
-    return { term: 2, index: 11 + at, type: "EntryNormal", data: Buffer.from(data) };
+    return { term: 2, index: 11 + index, type: "EntryNormal", data: Buffer.from(data) };
   });
   return { proposals, replies, entries, lost: new LostProposals(proposals) };
 }
@@ -38,8 +38,8 @@ const rejects = (reply: PromiseLike<unknown>, status: EtcdStatus): Promise<void>
 
 test("a proposal is lost only once an entry of a later term is applied", async () => {
   const { proposals, replies, entries, lost } = setUp();
-  lost.overwritten(entries.slice(1));
-  lost.applied(2);
+  lost.onOverwritten(entries.slice(1));
+  lost.onApplied(2);
   assert.deepEqual(
     replies.map(({ isSettled }) => isSettled),
     [false, false, false],
@@ -48,7 +48,7 @@ test("a proposal is lost only once an entry of a later term is applied", async (
   // Another member commits one of them.
   const { id } = decodeRaftRequest(entries[1]!.data);
   proposals.settle(proposals.findById(id, entries[1]!.data)!, undefined, undefined);
-  lost.applied(3);
+  lost.onApplied(3);
   await replies[1]!;
   await rejects(replies[2]!, EtcdErrors.leaderChanged);
   assert.ok(!replies[0]!.isSettled);
@@ -56,21 +56,21 @@ test("a proposal is lost only once an entry of a later term is applied", async (
 
 test("proposals that a snapshot may include have an unknown outcome, and later ones do not", async () => {
   const { replies, entries, lost } = setUp();
-  lost.replaced(entries, 12);
+  lost.onLogReplaced(entries, 12);
   await rejects(replies[0]!, EtcdErrors.timeoutDueToLeaderFail);
   await rejects(replies[1]!, EtcdErrors.timeoutDueToLeaderFail);
   assert.ok(!replies[2]!.isSettled);
-  lost.applied(3);
+  lost.onApplied(3);
   await rejects(replies[2]!, EtcdErrors.leaderChanged);
 });
 
 test("a client whose membership change is lost gets an error", async () => {
   const { proposals, lost } = setUp();
-  const reply = proposals.expect(99n);
+  const reply = proposals.register(99n);
   const member = { id: 5n, name: "", peerURLs: ["http://e"], clientURLs: [], isLearner: false };
   const context = encodeMemberChange({ requestId: 99n, isPromote: false, member });
   const change = { type: "ConfChangeAddNode", nodeId: 5n, context, id: 99n } as const;
-  lost.overwritten([{ term: 2, index: 14, ...encodeConfChange(change) }]);
-  lost.applied(4);
+  lost.onOverwritten([{ term: 2, index: 14, ...encodeConfChange(change) }]);
+  lost.onApplied(4);
   await rejects(reply, EtcdErrors.leaderChanged);
 });

@@ -13,33 +13,33 @@ import { decodeMemberChange } from "../../membership/member-change.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { Entry } from "../../raft/messages.ts";
 import { decodeRaftRequest } from "../raft-request.ts";
-import type { Pending, Proposals } from "./proposals.ts";
+import type { PendingProposal, Proposals } from "./proposals.ts";
 
-interface Overwritten {
+interface OverwrittenProposal {
   readonly term: number;
-  readonly pending: Pending;
+  readonly pending: PendingProposal;
 }
 
 export class LostProposals {
   readonly #proposals: Proposals;
-  #overwritten: Overwritten[] = [];
+  #overwritten: OverwrittenProposal[] = [];
 
   constructor(proposals: Proposals) {
     this.#proposals = proposals;
   }
 
   /** Call with the log entries that a new leader has overwritten. */
-  overwritten(entries: readonly Entry[]): void {
+  onOverwritten(entries: readonly Entry[]): void {
     for (const entry of entries) {
-      const pending = this.#requestOf(entry);
+      const pending = this.#findProposal(entry);
       if (pending !== undefined) this.#overwritten.push({ term: entry.term, pending });
     }
   }
 
   /** Call with the term of each applied entry. */
-  applied(term: number): void {
+  onApplied(term: number): void {
     if (this.#overwritten.length === 0) return;
-    const isLost = (item: Overwritten): boolean => item.term < term;
+    const isLost = (item: OverwrittenProposal): boolean => item.term < term;
     const lost = this.#overwritten.filter(isLost);
     if (lost.length === 0) return;
     this.#overwritten = this.#overwritten.filter((item) => !isLost(item));
@@ -47,21 +47,21 @@ export class LostProposals {
   }
 
   /** Call when a snapshot at `index` replaces the log. `entries` are the log's unapplied entries. */
-  replaced(entries: readonly Entry[], index: number): void {
-    this.overwritten(entries.filter((entry) => entry.index <= index));
+  onLogReplaced(entries: readonly Entry[], index: number): void {
+    this.onOverwritten(entries.filter((entry) => entry.index <= index));
     this.#reject(this.#overwritten, EtcdError.from(EtcdErrors.timeoutDueToLeaderFail));
     this.#overwritten = [];
-    this.overwritten(entries.filter((entry) => entry.index > index));
+    this.onOverwritten(entries.filter((entry) => entry.index > index));
   }
 
-  #reject(requests: readonly Overwritten[], error: EtcdError): void {
+  #reject(requests: readonly OverwrittenProposal[], error: EtcdError): void {
     for (const { pending } of requests) this.#proposals.settle(pending, undefined, error);
   }
 
-  #requestOf({ type, data }: Entry): Pending | undefined {
+  #findProposal({ type, data }: Entry): PendingProposal | undefined {
     if (data.length === 0 || this.#proposals.pendingCount === 0) return undefined;
     if (type === "EntryNormal") return this.#proposals.findById(decodeRaftRequest(data).id, data);
     const { requestId } = decodeMemberChange(decodeConfChangeV1(data).context);
-    return this.#proposals.findExpected(requestId);
+    return this.#proposals.findRegistered(requestId);
   }
 }

@@ -13,7 +13,7 @@ function entry(index: number, term: number, bytes: number, isChange = false): En
   return { index, term, type: isChange ? "EntryConfChange" : "EntryNormal", data };
 }
 
-const all = (packed: PackedEntries, first: number): Entry[] =>
+const readAll = (packed: PackedEntries, first: number): Entry[] =>
   Array.from({ length: packed.size }, (_none, at) => packed.at(first + at));
 
 test("packed entries round-trip under truncation at either end", () => {
@@ -23,9 +23,9 @@ test("packed entries round-trip under truncation at either end", () => {
     isNewTerm: fc.boolean(),
     isChange: fc.boolean(),
   });
-  const cut = fc.record({ keep: fc.double({ min: 0, max: 1, noNaN: true }), end: fc.boolean() });
+  const truncation = fc.record({ keep: fc.double({ min: 0, max: 1, noNaN: true }), end: fc.boolean() });
   fc.assert(
-    fc.property(fc.array(fc.oneof(run, cut), { maxLength: 12 }), (steps) => {
+    fc.property(fc.array(fc.oneof(run, truncation), { maxLength: 12 }), (steps) => {
       const packed = new PackedEntries();
       let model: Entry[] = [];
       let next = 1;
@@ -39,20 +39,20 @@ test("packed entries round-trip under truncation at either end", () => {
             model.push(added);
           }
         } else if (model.length > 0) {
-          const kept = Math.floor(step.keep * model.length);
+          const retained = Math.floor(step.keep * model.length);
           const first = model[0]!.index;
           if (step.end) {
-            packed.truncate(first + kept);
-            model = model.slice(0, kept);
-            next = first + kept;
+            packed.truncate(first + retained);
+            model = model.slice(0, retained);
+            next = first + retained;
           } else {
-            packed.dropBefore(first + model.length - kept);
-            model = model.slice(model.length - kept);
+            packed.dropBefore(first + model.length - retained);
+            model = model.slice(model.length - retained);
           }
         }
         assert.equal(packed.size, model.length);
         const first = model[0]?.index ?? next;
-        assert.deepEqual(all(packed, first), model);
+        assert.deepEqual(readAll(packed, first), model);
         const bytes = model.reduce((sum, { data }) => sum + data.length, 0);
         assert.equal(packed.bytesIn(first, first + model.length), bytes);
         for (const { index, term: expected, data } of model) {
@@ -72,11 +72,11 @@ test("an entry that was read does not change when memory is reused", () => {
   const size = 20_000;
   const model = Array.from({ length: size }, (_none, at) => entry(at + 1, 1, 1 + (at % 200)));
   for (const one of model.slice(0, size / 2)) packed.push(one);
-  const taken = all(packed, 1);
+  const entriesRead = readAll(packed, 1);
   packed.dropBefore(size / 2 + 1);
   for (const one of model.slice(size / 2)) packed.push(one);
-  assert.deepEqual(taken, model.slice(0, size / 2));
-  assert.deepEqual(all(packed, size / 2 + 1), model.slice(size / 2));
+  assert.deepEqual(entriesRead, model.slice(0, size / 2));
+  assert.deepEqual(readAll(packed, size / 2 + 1), model.slice(size / 2));
 });
 
 test("a long log reads the same from its packed and unpacked parts", () => {

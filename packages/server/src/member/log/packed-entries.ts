@@ -19,7 +19,7 @@ const POOLED_SLABS_MAX = 128;
  */
 const SMALL_SLAB_BYTES = 4 * 1024;
 /** Each slab ends with a table of payload end offsets. This is the size of one offset. */
-const END_BYTES = 4;
+const OFFSET_BYTES = 4;
 
 /** Consecutive entries of the same term and type, or a single entry with a large payload. */
 interface Slab {
@@ -38,20 +38,20 @@ interface Slab {
 export class PackedEntries {
   readonly #pool = new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX);
   #slabs: Slab[] = [];
-  #first = 0;
-  #next = 0;
+  #firstIndex = 0;
+  #nextIndex = 0;
 
   get size(): number {
-    return this.#next - this.#first;
+    return this.#nextIndex - this.#firstIndex;
   }
 
   /** Appends an entry, which must follow the last one. Its payload must not be modified afterward. */
   push(entry: Entry): void {
     if (this.size === 0) this.#reset(entry.index);
-    assert(entry.index === this.#next, `packed entry ${entry.index}, expected ${this.#next}`);
+    assert(entry.index === this.#nextIndex, `packed entry ${entry.index}, expected ${this.#nextIndex}`);
     if (isLarge(entry.data)) this.#slabs.push(newSlab(entry, asBuffer(entry.data), true));
     else this.#copyIn(entry);
-    this.#next += 1;
+    this.#nextIndex += 1;
   }
 
   /**
@@ -59,25 +59,25 @@ export class PackedEntries {
    * present.
    */
   at(index: number): Entry {
-    const slab = this.#slabOf(index);
+    const slab = this.#findSlab(index);
     const slot = index - slab.first;
     const data = slab.isLarge
       ? slab.bytes
-      : copyBytes(slab.bytes.subarray(endOf(slab, slot - 1), endOf(slab, slot)));
+      : copyBytes(slab.bytes.subarray(payloadEnd(slab, slot - 1), payloadEnd(slab, slot)));
     return { index, term: slab.term, type: slab.type, data };
   }
 
   term(index: number): number {
-    return this.#slabOf(index).term;
+    return this.#findSlab(index).term;
   }
 
   /** Returns the payload bytes in [start, end), all of which must be present. */
   bytesIn(start: number, end: number): number {
     let bytes = 0;
     for (let index = start; index < end; ) {
-      const slab = this.#slabOf(index);
+      const slab = this.#findSlab(index);
       const next = Math.min(end, slab.first + slab.count);
-      bytes += endOf(slab, next - 1 - slab.first) - endOf(slab, index - 1 - slab.first);
+      bytes += payloadEnd(slab, next - 1 - slab.first) - payloadEnd(slab, index - 1 - slab.first);
       index = next;
     }
     return bytes;
@@ -85,31 +85,31 @@ export class PackedEntries {
 
   /** Discards the entries before `index`. */
   dropBefore(index: number): void {
-    if (index >= this.#next) return this.#reset(index);
-    if (index <= this.#first) return;
-    this.#free(this.#slabs.splice(0, this.#slabs.indexOf(this.#slabOf(index))));
-    this.#first = index;
+    if (index >= this.#nextIndex) return this.#reset(index);
+    if (index <= this.#firstIndex) return;
+    this.#free(this.#slabs.splice(0, this.#slabs.indexOf(this.#findSlab(index))));
+    this.#firstIndex = index;
   }
 
   /** Discards the entry at `index` and all later ones. */
   truncate(index: number): void {
-    if (index >= this.#next) return;
-    if (index <= this.#first) return this.#reset(index);
-    const slab = this.#slabOf(index - 1);
+    if (index >= this.#nextIndex) return;
+    if (index <= this.#firstIndex) return this.#reset(index);
+    const slab = this.#findSlab(index - 1);
     slab.count = index - slab.first;
     this.#free(this.#slabs.splice(this.#slabs.indexOf(slab) + 1));
-    this.#next = index;
+    this.#nextIndex = index;
   }
 
   clear(): void {
-    this.#reset(this.#next);
+    this.#reset(this.#nextIndex);
   }
 
   #reset(index: number): void {
     this.#free(this.#slabs);
     this.#slabs = [];
-    this.#first = index;
-    this.#next = index;
+    this.#firstIndex = index;
+    this.#nextIndex = index;
   }
 
   #free(slabs: readonly Slab[]): void {
@@ -119,22 +119,22 @@ export class PackedEntries {
   }
 
   #copyIn(entry: Entry): void {
-    const slab = this.#slabFor(entry);
-    const start = endOf(slab, slab.count - 1);
+    const slab = this.#getWritableSlab(entry);
+    const start = payloadEnd(slab, slab.count - 1);
     const end = start + entry.data.length;
     slab.bytes.set(entry.data, start);
     putUint32(slab.bytes, tableOffset(slab, slab.count), end);
     slab.count += 1;
   }
 
-  #slabFor(entry: Entry): Slab {
+  #getWritableSlab(entry: Entry): Slab {
     const { term, type, data } = entry;
     const last = this.#slabs.at(-1);
     if (last?.isLarge === false && last.term === term && last.type === type) {
-      const fits = endOf(last, last.count - 1) + data.length <= tableOffset(last, last.count);
+      const fits = payloadEnd(last, last.count - 1) + data.length <= tableOffset(last, last.count);
       if (fits) return last;
     }
-    const bytes = data.length + END_BYTES;
+    const bytes = data.length + OFFSET_BYTES;
     const isSmall = last?.isLarge === true && bytes <= SMALL_SLAB_BYTES;
     const memory = isSmall ? Buffer.allocUnsafeSlow(SMALL_SLAB_BYTES) : this.#pool.acquire(bytes);
     const slab = newSlab(entry, memory, false);
@@ -142,8 +142,8 @@ export class PackedEntries {
     return slab;
   }
 
-  #slabOf(index: number): Slab {
-    assert(index >= this.#first && index < this.#next, `entry ${index} is not packed`);
+  #findSlab(index: number): Slab {
+    assert(index >= this.#firstIndex && index < this.#nextIndex, `entry ${index} is not packed`);
     let low = 0;
     let high = this.#slabs.length - 1;
     while (low < high) {
@@ -166,11 +166,11 @@ function newSlab(first: Entry, bytes: Buffer, large: boolean): Slab {
 }
 
 /** Returns the end offset of the payload at `slot`, which is also where the next one starts. */
-function endOf(slab: Slab, slot: number): number {
+function payloadEnd(slab: Slab, slot: number): number {
   if (slot < 0) return 0;
   return slab.isLarge ? slab.bytes.length : getUint32(slab.bytes, tableOffset(slab, slot));
 }
 
 function tableOffset({ bytes }: Slab, slot: number): number {
-  return bytes.length - (slot + 1) * END_BYTES;
+  return bytes.length - (slot + 1) * OFFSET_BYTES;
 }

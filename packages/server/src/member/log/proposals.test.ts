@@ -39,7 +39,7 @@ function put(key: string): PutRequest {
   return PutRequest.create({ key: Buffer.from(key) });
 }
 
-function keysOf(taken: readonly { readonly data: Uint8Array }[]): string[] {
+function decodeKeys(taken: readonly { readonly data: Uint8Array }[]): string[] {
   return taken.map(({ data }) =>
     Buffer.from(InternalRaftRequest.decode(data).put?.key ?? []).toString(),
   );
@@ -49,7 +49,7 @@ function asPromise<T>(reply: Reply<T>): Promise<T> {
   return Promise.resolve(reply);
 }
 
-const is = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
+const hasStatus = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
 
 test("queued proposals are taken in order and requeued at the front", async () => {
@@ -57,16 +57,16 @@ test("queued proposals are taken in order and requeued at the front", async () =
   const all = ["a", "b", "c"].map((key) => proposals.submit("put", put(key), ANONYMOUS));
   assert.equal(queued(), 3);
   const taken = proposals.takeQueued();
-  assert.deepEqual(keysOf(taken), ["a", "b", "c"]);
+  assert.deepEqual(decodeKeys(taken), ["a", "b", "c"]);
   assert.ok(!proposals.hasQueued);
   all.push(proposals.submit("put", put("d"), ANONYMOUS));
   proposals.settle(taken[1]!, undefined, undefined);
   proposals.requeue(taken);
-  assert.deepEqual(keysOf(proposals.takeQueued()), ["a", "c", "d"]);
+  assert.deepEqual(decodeKeys(proposals.takeQueued()), ["a", "c", "d"]);
   assert.equal(await all[1], undefined);
   proposals.stop();
   for (const position of [0, 2, 3]) {
-    await assert.rejects(asPromise(all[position]!), is(EtcdErrors.stopped));
+    await assert.rejects(asPromise(all[position]!), hasStatus(EtcdErrors.stopped));
   }
 });
 
@@ -99,7 +99,7 @@ test("a proposal overtaken by later ones still completes or times out", async ()
   assert.equal(proposals.pendingCount, 1);
   proposals.expire(TIMEOUT_MS);
   await Promise.all([all[0], all[2], all[3]]);
-  await assert.rejects(asPromise(all[1]!), is(EtcdErrors.timeout));
+  await assert.rejects(asPromise(all[1]!), hasStatus(EtcdErrors.timeout));
   assert.equal(proposals.findById(b!.id, b!.data), undefined);
   assert.equal(proposals.pendingCount, 0);
 });
@@ -112,10 +112,10 @@ test("a proposal that times out is rejected and is not proposed afterward", asyn
   proposals.expire(TIMEOUT_MS - 1);
   assert.equal(proposals.pendingCount, 2);
   proposals.expire(TIMEOUT_MS);
-  await assert.rejects(asPromise(first), is(EtcdErrors.timeout));
-  assert.deepEqual(keysOf(proposals.takeQueued()), ["b"]);
+  await assert.rejects(asPromise(first), hasStatus(EtcdErrors.timeout));
+  assert.deepEqual(decodeKeys(proposals.takeQueued()), ["b"]);
   proposals.expire(2 * TIMEOUT_MS);
-  await assert.rejects(asPromise(second), is(EtcdErrors.timeout));
+  await assert.rejects(asPromise(second), hasStatus(EtcdErrors.timeout));
   assert.equal(proposals.pendingCount, 0);
 });
 
@@ -124,8 +124,8 @@ test("leader-only proposals are dropped on loss of leadership, and client propos
   const leaderOnly = proposals.submit("leaseRevoke", { ID: 1n }, MEMBER, { asLeader: true });
   proposals.submit("put", put("a"), ANONYMOUS).catch(() => undefined);
   proposals.rejectLeaderOnly();
-  await assert.rejects(asPromise(leaderOnly), is(EtcdErrors.notLeader));
-  assert.deepEqual(keysOf(proposals.takeQueued()), ["a"]);
+  await assert.rejects(asPromise(leaderOnly), hasStatus(EtcdErrors.notLeader));
+  assert.deepEqual(decodeKeys(proposals.takeQueued()), ["a"]);
   const proposed = proposals.submit("leaseRevoke", { ID: 1n }, MEMBER, { asLeader: true });
   const [taken] = proposals.takeQueued();
   // A request that was already proposed is not dropped.
@@ -139,12 +139,12 @@ test("proposals that are too large, over the limit or after stop are rejected an
   const long = PutRequest.create({ key: Buffer.alloc(200) });
   await assert.rejects(
     asPromise(proposals.submit("put", long, ANONYMOUS)),
-    is(EtcdErrors.requestTooLarge),
+    hasStatus(EtcdErrors.requestTooLarge),
   );
-  const waiting = Array.from({ length: 65_536 }, (_, i) => proposals.expect(BigInt(i)));
+  const waiting = Array.from({ length: 65_536 }, (_, i) => proposals.register(BigInt(i)));
   await assert.rejects(
     asPromise(proposals.submit("put", put("a"), ANONYMOUS)),
-    is(EtcdErrors.tooManyRequests),
+    hasStatus(EtcdErrors.tooManyRequests),
   );
   const revoked = proposals.submit("leaseRevoke", { ID: 1n }, MEMBER);
   assert.ok(!revoked.isSettled, "a lease revocation is admitted despite the limit");
@@ -153,10 +153,10 @@ test("proposals that are too large, over the limit or after stop are rejected an
   proposals.complete(5n, undefined);
   proposals.submit("put", put("a"), ANONYMOUS).catch(() => undefined);
   proposals.stop();
-  await assert.rejects(asPromise(waiting[0]!), is(EtcdErrors.stopped));
+  await assert.rejects(asPromise(waiting[0]!), hasStatus(EtcdErrors.stopped));
   await assert.rejects(
     asPromise(proposals.submit("put", put("a"), ANONYMOUS)),
-    is(EtcdErrors.stopped),
+    hasStatus(EtcdErrors.stopped),
   );
   assert.equal(proposals.pendingCount, 0);
 });
@@ -171,6 +171,6 @@ test("pending proposals count as foreground work", async () => {
   await settled;
   assert.equal(foreground.isBusy, true);
   proposals.expire(time.createClock().monotonicMs() + TIMEOUT_MS);
-  await assert.rejects(asPromise(late), is(EtcdErrors.timeout));
+  await assert.rejects(asPromise(late), hasStatus(EtcdErrors.timeout));
   assert.equal(foreground.isBusy, false);
 });

@@ -22,7 +22,7 @@ import {
 } from "../raft-request.ts";
 import type { RequestIds } from "./request-ids.ts";
 
-export interface Pending {
+export interface PendingProposal {
   readonly id: bigint;
   /** The entry's data. An entry that never leaves this process references this same object. */
   readonly data: Uint8Array;
@@ -58,7 +58,7 @@ const LOOK_AHEAD = 8;
 
 export class Proposals {
   readonly #options: ProposalsOptions;
-  #queue: Pending[] = [];
+  #queue: PendingProposal[] = [];
   /** Total size and count of pending proposals, whether queued or already passed to Raft. */
   #bytes = 0;
   #count = 0;
@@ -67,13 +67,13 @@ export class Proposals {
    * Sorted by ID, and therefore by deadline, since all proposals have the same timeout. Entries are usually
    * applied in this order too. Settled proposals are removed when they reach the head.
    */
-  readonly #inOrder = new RingBuffer<Pending>(PENDING_MAX);
+  readonly #inOrder = new RingBuffer<PendingProposal>(PENDING_MAX);
   /**
    * Pending proposals that are not in `#inOrder`: either the caller proposes the entry itself, or the entry
    * was lost or delayed and a later one was applied first.
    */
-  readonly #outOfOrder = new Map<bigint, Pending>();
-  #stopped = false;
+  readonly #outOfOrder = new Map<bigint, PendingProposal>();
+  #isStopped = false;
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
@@ -102,7 +102,7 @@ export class Proposals {
   }
 
   /** Registers a pending request for an entry that the caller proposes itself. */
-  expect(id: bigint): Reply<ApplyResponse | undefined> {
+  register(id: bigint): Reply<ApplyResponse | undefined> {
     const rejection = this.#admissionError(0);
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     const reply = new Reply<ApplyResponse | undefined>();
@@ -117,7 +117,7 @@ export class Proposals {
     return this.#options.clock.monotonicMs() + this.#options.timeoutMs;
   }
 
-  #enqueue(pending: Pending): void {
+  #enqueue(pending: PendingProposal): void {
     this.#count += 1;
     this.#options.foreground.begin();
     this.#bytes += pending.data.length;
@@ -128,7 +128,7 @@ export class Proposals {
   }
 
   /** Removes and returns the queued proposals in order. The caller must pass them to Raft or `requeue` them. */
-  takeQueued(): Pending[] {
+  takeQueued(): PendingProposal[] {
     const taken = this.#queue;
     this.#queue = [];
     return taken;
@@ -151,7 +151,7 @@ export class Proposals {
    * Returns proposals to the head of the queue after Raft dropped them, because there is no leader or it is
    * not accepting proposals.
    */
-  requeue(dropped: Pending[]): void {
+  requeue(dropped: PendingProposal[]): void {
     const waiting = dropped.filter((pending) => !pending.reply.isSettled);
     this.#queue = [...waiting, ...this.#queue];
   }
@@ -161,7 +161,7 @@ export class Proposals {
    * the leader.
    */
   requeueUnsent(entries: readonly Entry[]): void {
-    const byData = new Map(this.#waiting().map((pending) => [pending.data, pending]));
+    const byData = new Map(this.#listPending().map((pending) => [pending.data, pending]));
     const unsent = entries.flatMap(({ data }) => byData.get(data) ?? []);
     this.requeue(unsent);
   }
@@ -183,12 +183,12 @@ export class Proposals {
    * Finds the proposal with this exact data object, which avoids decoding the entry. Searches only near the
    * head; `findById` finds the rest.
    */
-  findByData(data: Uint8Array): Pending | undefined {
+  findByData(data: Uint8Array): PendingProposal | undefined {
     const ring = this.#inOrder;
     while (ring.at(0)?.reply.isSettled === true) ring.shift();
     const end = Math.min(ring.size, LOOK_AHEAD);
-    for (let at = 0; at < end; at++) {
-      if (ring.at(at)!.data === data) return this.#waitingAt(at);
+    for (let position = 0; position < end; position++) {
+      if (ring.at(position)!.data === data) return this.#advanceTo(position);
     }
     return undefined;
   }
@@ -197,24 +197,24 @@ export class Proposals {
    * Finds the local proposal for this entry. Also compares the data, because IDs are not strictly unique:
    * they contain only 16 bits of the member ID, plus the member's start time.
    */
-  findById(id: bigint, data: Uint8Array): Pending | undefined {
-    const pending = this.#outOfOrder.get(id) ?? this.#waitingAt(this.#positionOf(id));
+  findById(id: bigint, data: Uint8Array): PendingProposal | undefined {
+    const pending = this.#outOfOrder.get(id) ?? this.#advanceTo(this.#findPosition(id));
     return pending !== undefined && Buffer.compare(pending.data, data) === 0 ? pending : undefined;
   }
 
   /** Finds the request that `register` added under this ID. */
-  findExpected(id: bigint): Pending | undefined {
+  findRegistered(id: bigint): PendingProposal | undefined {
     return this.#outOfOrder.get(id);
   }
 
   /** Settles the request that `register` added under this ID. */
   complete(id: bigint, error: unknown): void {
-    const pending = this.findExpected(id);
+    const pending = this.findRegistered(id);
     if (pending !== undefined) this.settle(pending, undefined, error);
   }
 
   /** Settles a proposal if it is still pending. */
-  settle(pending: Pending, response: ApplyResponse | undefined, error: unknown): void {
+  settle(pending: PendingProposal, response: ApplyResponse | undefined, error: unknown): void {
     if (pending.reply.isSettled) return;
     this.#count -= 1;
     this.#options.foreground.end();
@@ -242,27 +242,27 @@ export class Proposals {
 
   /** Rejects all pending and future proposals. */
   stop(): void {
-    this.#stopped = true;
-    const all = this.#waiting();
+    this.#isStopped = true;
+    const all = this.#listPending();
     this.#inOrder.clear();
     this.takeQueued();
     for (const pending of all) this.settle(pending, undefined, EtcdError.from(EtcdErrors.stopped));
   }
 
   #admissionError(bytes: number, mayUseReserve = false): EtcdStatus | undefined {
-    if (this.#stopped) return EtcdErrors.stopped;
+    if (this.#isStopped) return EtcdErrors.stopped;
     const countMax = mayUseReserve ? PENDING_MAX : PENDING_MAX - PENDING_RESERVE;
     const full = this.#count >= countMax || this.#bytes + bytes > PENDING_BYTES_MAX;
     return full ? EtcdErrors.tooManyRequests : undefined;
   }
 
-  #waiting(): Pending[] {
-    const ring = Array.from({ length: this.#inOrder.size }, (_none, at) => this.#inOrder.at(at)!);
+  #listPending(): PendingProposal[] {
+    const ring = Array.from({ length: this.#inOrder.size }, (_none, position) => this.#inOrder.at(position)!);
     return [...this.#outOfOrder.values(), ...ring.filter(({ reply }) => !reply.isSettled)];
   }
 
   /** Returns the position in `#inOrder` of the proposal with this ID, or -1. */
-  #positionOf(id: bigint): number {
+  #findPosition(id: bigint): number {
     const ring = this.#inOrder;
     let low = 0;
     let high = ring.size;
@@ -275,7 +275,7 @@ export class Proposals {
   }
 
   /** Returns the proposal at this position if it is still pending, and advances the head to it. */
-  #waitingAt(position: number): Pending | undefined {
+  #advanceTo(position: number): PendingProposal | undefined {
     const pending = this.#inOrder.at(position);
     if (pending === undefined || pending.reply.isSettled) return undefined;
     this.#advance(position);
@@ -284,13 +284,13 @@ export class Proposals {
 
   /** Removes the first `count` proposals from `#inOrder`, moving any still pending to `#outOfOrder`. */
   #advance(count: number): void {
-    for (let passed = 0; passed < count; passed++) {
+    for (let removed = 0; removed < count; removed++) {
       const pending = this.#inOrder.shift()!;
       if (!pending.reply.isSettled) this.#outOfOrder.set(pending.id, pending);
     }
   }
 
-  #timeOut(pending: Pending): void {
+  #timeOut(pending: PendingProposal): void {
     if (pending.reply.isSettled) return;
     this.#failedTotal += 1;
     const startMs = pending.deadlineMs - this.#options.timeoutMs;

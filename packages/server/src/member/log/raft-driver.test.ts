@@ -7,7 +7,7 @@ import { Prng } from "../../lib/prng.ts";
 import { Foreground } from "../../mvcc/time-slicer.ts";
 import { createConfState, createMessage, type Message } from "../../raft/messages.ts";
 import { createWal } from "../../wal/open-wal.ts";
-import { testEnv } from "../../wal/testing/wal-fixture.ts";
+import { createTestEnv } from "../../wal/testing/wal-fixture.ts";
 import type { Wal } from "../../wal/wal.ts";
 import type { MemberSettings } from "../member-options.ts";
 import type { Transport } from "../ports.ts";
@@ -18,7 +18,7 @@ import { createRaftNode } from "./raft-node.ts";
 import { RequestIds } from "./request-ids.ts";
 import { StableLog } from "./stable-log.ts";
 
-const OWN = 1n;
+const LOCAL = 1n;
 const PEER = 2n;
 const TIMEOUT_MS = 1000;
 const settings = { electionTicks: 10, preVote: false } as MemberSettings;
@@ -39,7 +39,7 @@ class TestLeader {
   private constructor(wal: Wal) {
     this.wal = wal;
     const clock = this.#clock;
-    const ids = new RequestIds(OWN, 1);
+    const ids = new RequestIds(LOCAL, 1);
     const onQueued = (): void => this.driver.wake();
     this.proposals = new Proposals({
       clock,
@@ -58,7 +58,7 @@ class TestLeader {
 
   /** Returns a leader that has applied an entry of its own term, since it serves no reads before that. */
   static async elect(): Promise<TestLeader> {
-    const wal = await createWal(testEnv(), "wal", { nodeId: OWN, clusterId: 1n });
+    const wal = await createWal(createTestEnv(), "wal", { nodeId: LOCAL, clusterId: 1n });
     const leader = new TestLeader(wal);
     leader.driver.start();
     leader.driver.run((node) => node.campaign());
@@ -71,8 +71,8 @@ class TestLeader {
   /** Waits for a message of this type to the other member. */
   async take(type: Message["type"]): Promise<Message> {
     for (;;) {
-      const at = this.sent.findIndex((message) => message.type === type);
-      if (at >= 0) return this.sent.splice(at, 1)[0]!;
+      const index = this.sent.findIndex((message) => message.type === type);
+      if (index >= 0) return this.sent.splice(index, 1)[0]!;
       await nextIteration();
     }
   }
@@ -88,17 +88,17 @@ class TestLeader {
       previous: { index: 0, term: 0 },
       entries: [],
       hardState: { term: 0, vote: 0n, commit: 0 },
-      checkpoint: { index: 0, term: 0, confState: { ...createConfState(), voters: [OWN, PEER] } },
+      checkpoint: { index: 0, term: 0, confState: { ...createConfState(), voters: [LOCAL, PEER] } },
     });
-    const { log } = testEnv();
+    const { log } = createTestEnv();
     const env = { random: new Prng(1), log };
     const send = (messages: Message[]): Message[] => {
       this.sent.push(...messages);
       return [];
     };
     return new RaftDriver({
-      id: OWN,
-      node: createRaftNode({ id: OWN, settings, stableLog, applied: 0, env }),
+      id: LOCAL,
+      node: createRaftNode({ id: LOCAL, settings, stableLog, applied: 0, env }),
       stableLog,
       wal,
       transport: { send } as Transport,
@@ -130,7 +130,7 @@ function responseTo(message: Message): Message {
     MsgApp: "MsgAppResp",
     MsgHeartbeat: "MsgHeartbeatResp",
   } as const;
-  const response = createMessage(types[message.type as keyof typeof types], OWN);
+  const response = createMessage(types[message.type as keyof typeof types], LOCAL);
   const { term, context } = message;
   const index = message.entries.at(-1)?.index ?? message.index;
   return Object.assign(response, { from: PEER, term, context, index });
@@ -140,7 +140,7 @@ test("entries are dispatched to disk and peers before reads from the same Ready 
   const leader = await TestLeader.elect();
   const { driver, proposals, reads, wal } = leader;
   const before = wal.last.index;
-  const read = reads.after(() => ({
+  const read = reads.runLinearizable(() => ({
     isAtDisk: wal.last.index === before + 1,
     isAtPeer: leader.sent.some(({ type }) => type === "MsgApp"),
   }));
@@ -159,13 +159,13 @@ test("a proposal forwarded during a leader transfer reaches the next leader", as
   const { driver } = leader;
   driver.run((node) => node.transferLeader(PEER));
   const { term } = await leader.take("MsgTimeoutNow");
-  const forwarded = createMessage("MsgProp", OWN);
+  const forwarded = createMessage("MsgProp", LOCAL);
   const entry = { term: 0, index: 0, type: "EntryNormal", data: Buffer.from("forwarded") } as const;
   driver.receive([Object.assign(forwarded, { from: PEER, entries: [entry] })]);
-  const heartbeat = createMessage("MsgHeartbeat", OWN);
+  const heartbeat = createMessage("MsgHeartbeat", LOCAL);
   driver.receive([Object.assign(heartbeat, { from: PEER, term: term + 1 })]);
   const proposal = await leader.take("MsgProp");
-  assert.deepEqual([proposal.from, proposal.to], [OWN, PEER]);
+  assert.deepEqual([proposal.from, proposal.to], [LOCAL, PEER]);
   assert.deepEqual(proposal.entries, [entry]);
   await leader.stop();
 });

@@ -30,7 +30,7 @@ import type { Wal } from "../../wal/wal.ts";
 import type { Transport } from "../ports.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
-import type { Pending, Proposals } from "./proposals.ts";
+import type { PendingProposal, Proposals } from "./proposals.ts";
 import { MESSAGE_BYTES_MAX } from "./raft-node.ts";
 import type { StableLog } from "./stable-log.ts";
 
@@ -63,8 +63,8 @@ const PAUSE_MS = 1_000;
 
 export class RaftDriver {
   readonly #options: RaftDriverOptions;
-  #scheduled = false;
-  #stopped = false;
+  #isScheduled = false;
+  #isStopped = false;
   #leader: NodeId = NONE;
   #isLeader = false;
   /** Set while a snapshot is being installed. Appends wait for it. */
@@ -77,7 +77,7 @@ export class RaftDriver {
   #isLeaderUnreachable = false;
   #leaderKnownMs: number | undefined;
   #leaderChanges = 0;
-  readonly #held = new HeldProposals();
+  readonly #heldProposals = new HeldProposals();
   readonly #leaderListeners = new Set<() => void>();
   #lateHeartbeats = 0;
   /** Monotonic time at which the next tick is due. */
@@ -123,7 +123,7 @@ export class RaftDriver {
   }
 
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
   }
 
   /** Calls `listener` whenever the leader changes or is lost. The returned function removes it. */
@@ -138,24 +138,24 @@ export class RaftDriver {
   }
 
   /** Resolves when no snapshot is being installed, even if the installation has failed. */
-  async installed(): Promise<void> {
+  async waitForInstall(): Promise<void> {
     await this.#installing?.catch(() => undefined);
   }
 
   /** Schedules processing of the core's input and output at the end of this event-loop iteration. */
   wake(): void {
-    if (this.#scheduled || this.#stopped) return;
-    this.#scheduled = true;
+    if (this.#isScheduled || this.#isStopped) return;
+    this.#isScheduled = true;
     this.#options.clock.defer(() => {
-      this.#scheduled = false;
-      this.#guard(() => this.#pump());
+      this.#isScheduled = false;
+      this.#runOrFail(() => this.#processReady());
     });
   }
 
   /** Steps peer messages in order. Messages from removed or unknown members are dropped. */
   receive(messages: readonly Message[]): void {
-    if (this.#stopped) return;
-    this.#guard(() => {
+    if (this.#isStopped) return;
+    this.#runOrFail(() => {
       for (const message of messages) this.step(message);
     });
     this.wake();
@@ -166,10 +166,10 @@ export class RaftDriver {
    * snapshot's membership. No older entry may be applied after that, so installation starts synchronously.
    */
   receiveSnapshot(message: Message): void {
-    if (this.#stopped) return;
-    this.#guard(() => {
+    if (this.#isStopped) return;
+    this.#runOrFail(() => {
       this.step(message);
-      this.#pump();
+      this.#processReady();
     });
   }
 
@@ -195,21 +195,21 @@ export class RaftDriver {
   #keepForNextLeader(proposal: Message): void {
     const { lead, leadTransferee } = this.#options.node.basicStatus();
     const isLeaderChanging = lead === NONE || leadTransferee !== NONE;
-    if (isLeaderChanging) this.#held.add(proposal, this.#options.clock.monotonicMs());
+    if (isLeaderChanging) this.#heldProposals.add(proposal, this.#options.clock.monotonicMs());
   }
 
   /** Resubmits buffered proposals with this member as the sender, which the next leader requires. */
   #proposeHeld(): void {
     if (this.#leader === NONE) return;
-    for (const message of this.#held.take(this.#options.clock.monotonicMs())) {
+    for (const message of this.#heldProposals.take(this.#options.clock.monotonicMs())) {
       this.step(Object.assign(message, { from: this.#options.id }));
     }
   }
 
   /** Runs `action` on the core, then processes the core's output. */
   run(action: (node: RawNode) => void): void {
-    if (this.#stopped) return;
-    this.#guard(() => action(this.#options.node));
+    if (this.#isStopped) return;
+    this.#runOrFail(() => action(this.#options.node));
     this.wake();
   }
 
@@ -228,7 +228,7 @@ export class RaftDriver {
   }
 
   /** Returns a follower's match index, or 0 if unknown. */
-  matchOf(id: NodeId): number {
+  matchIndex(id: NodeId): number {
     return this.#options.node.status().progress.get(id)?.match ?? 0;
   }
 
@@ -250,17 +250,17 @@ export class RaftDriver {
 
   /** Reports whether a follower has at least `fraction` of the leader's log. False if unknown. */
   isCaughtUp(id: NodeId, fraction: number): boolean {
-    const leaderMatch = this.matchOf(this.#options.id);
-    return leaderMatch > 0 && this.matchOf(id) >= leaderMatch * fraction;
+    const leaderMatch = this.matchIndex(this.#options.id);
+    return leaderMatch > 0 && this.matchIndex(id) >= leaderMatch * fraction;
   }
 
   /** Returns how many entries the member is behind the leader. Only meaningful on the leader. */
   lagOf(id: NodeId): number {
-    return this.matchOf(this.#options.id) - this.matchOf(id);
+    return this.matchIndex(this.#options.id) - this.matchIndex(id);
   }
 
-  #pump(): void {
-    if (this.#stopped) return;
+  #processReady(): void {
+    if (this.#isStopped) return;
     this.#propose();
     this.#startReads();
     const { node } = this.#options;
@@ -296,7 +296,7 @@ export class RaftDriver {
     const taken = proposals.takeQueued();
     if (taken.length === 0) return;
     try {
-      node.propose(taken.map((pending: Pending) => pending.data));
+      node.propose(taken.map((pending: PendingProposal) => pending.data));
     } catch (error) {
       if (!isRaftError(error, "ErrProposalDropped")) throw error;
       proposals.requeue(taken);
@@ -363,7 +363,7 @@ export class RaftDriver {
         "a snapshot arrived while another was being installed",
       );
       // Writes that follow the snapshot must not restore an older hard state.
-      this.#hardState = hardStateOf(message) ?? this.#hardState;
+      this.#hardState = getHardState(message) ?? this.#hardState;
       const install = this.#options.installSnapshot(message).then(() => {
         this.#installing = undefined;
         this.#deliver(message.responses);
@@ -380,11 +380,11 @@ export class RaftDriver {
   async #write(message: Message): Promise<void> {
     const { wal, stableLog } = this.#options;
     const previous = this.#hardState;
-    const hardState = hardStateOf(message) ?? previous;
+    const hardState = getHardState(message) ?? previous;
     this.#hardState = hardState;
     // A commit index change alone needs no sync, because the leader resends it if it is lost.
-    const voted = hardState.term !== previous.term || hardState.vote !== previous.vote;
-    const sync = message.entries.length > 0 || voted;
+    const isVoteChanged = hardState.term !== previous.term || hardState.vote !== previous.vote;
+    const sync = message.entries.length > 0 || isVoteChanged;
     const write = wal.append({ hardState, entries: message.entries }, { sync });
     // The responses may acknowledge entries from earlier messages, so wait for those writes too.
     this.#lastWrite = sync ? write : Promise.all([this.#lastWrite, write]).then(() => undefined);
@@ -392,7 +392,7 @@ export class RaftDriver {
     this.#reportOverwritten(message.entries[0]);
     stableLog.append(message.entries);
     stableLog.setHardState(hardState);
-    this.#guard(() => this.#deliver(message.responses));
+    this.#runOrFail(() => this.#deliver(message.responses));
   }
 
   /** Reports the entries that `next` replaces: the one at its index and all after it. */
@@ -406,13 +406,13 @@ export class RaftDriver {
 
   #apply(message: Message): void {
     this.#options.applyEntries(message.entries, () => {
-      this.#guard(() => this.#deliver(message.responses));
+      this.#runOrFail(() => this.#deliver(message.responses));
     });
   }
 
   /** Delivers the responses of completed storage work to the local core and to peers. */
   #deliver(responses: readonly Message[]): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     const outgoing: Message[] = [];
     for (const response of responses) {
       if (response.to === this.#options.id) this.step(response);
@@ -426,8 +426,8 @@ export class RaftDriver {
     const { clock, tickMs } = this.#options;
     const delay = Math.max(0, this.#nextTickMs - clock.monotonicMs());
     clock.setTimer(delay, () => {
-      if (this.#stopped) return;
-      this.#guard(() => this.#tick());
+      if (this.#isStopped) return;
+      this.#runOrFail(() => this.#tick());
       // Do not replay ticks missed during a process pause, because that would trigger an election.
       this.#nextTickMs = Math.max(this.#nextTickMs, clock.monotonicMs()) + tickMs;
       this.#scheduleTick();
@@ -454,7 +454,7 @@ export class RaftDriver {
     work.catch((error: unknown) => this.#fail(error));
   }
 
-  #guard(action: () => void): void {
+  #runOrFail(action: () => void): void {
     try {
       action();
     } catch (error) {
@@ -463,14 +463,14 @@ export class RaftDriver {
   }
 
   #fail(error: unknown): void {
-    if (this.#stopped) return;
-    this.#stopped = true;
+    if (this.#isStopped) return;
+    this.#isStopped = true;
     this.#options.onFatal(error);
   }
 }
 
 /** Returns the hard state in a MsgStorageAppend, or undefined if it did not change. */
-function hardStateOf(message: Message): HardState | undefined {
+function getHardState(message: Message): HardState | undefined {
   if (message.term === 0 && message.vote === NONE && message.commit === 0) return undefined;
   assert(message.term > 0, `hard state without a term: commit ${message.commit}`);
   return { term: message.term, vote: message.vote, commit: message.commit };

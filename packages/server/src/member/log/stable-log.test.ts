@@ -75,15 +75,15 @@ test("the log is compacted only up to its checkpoint", () => {
 test("packing is limited by size but keeps up with appends", () => {
   const log = setUp();
   const data = Buffer.alloc(256 * 1024);
-  const long = Array.from({ length: 5000 }, (_none, at): Entry => {
-    return { index: 11 + at, term: 1, type: "EntryNormal", data };
+  const largeEntries = Array.from({ length: 5000 }, (_none, index): Entry => {
+    return { index: 11 + index, term: 1, type: "EntryNormal", data };
   });
-  const isPacked = (at: number): boolean => log.entries(11 + at, 12 + at, 1)[0] !== long[at];
-  const packed = (): number => long.slice(0, 100).filter((_entry, at) => isPacked(at)).length;
-  for (const each of long.slice(0, 4091)) log.append([each]);
+  const isPacked = (index: number): boolean => log.entries(11 + index, 12 + index, 1)[0] !== largeEntries[index];
+  const packed = (): number => largeEntries.slice(0, 100).filter((_entry, index) => isPacked(index)).length;
+  for (const each of largeEntries.slice(0, 4091)) log.append([each]);
   assert.equal(packed(), 0);
-  log.append(long.slice(4091, 4092));
+  log.append(largeEntries.slice(4091, 4092));
   assert.ok(packed() <= 4);
-  log.append(long.slice(4092, 4142));
+  log.append(largeEntries.slice(4092, 4142));
   assert.ok(packed() >= 45 && packed() < 60, `${packed()} packed`);
 });

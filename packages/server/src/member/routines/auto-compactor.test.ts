@@ -61,8 +61,8 @@ test("revision mode retains a number of revisions and compacts every five minute
 });
 
 test("only the leader compacts, and only when enabled", async () => {
-  const followed = await run({ mode: "periodic", periodMs: 10 * MINUTE_MS }, 30, () => false);
-  assert.deepEqual(followed, []);
+  const onFollower = await run({ mode: "periodic", periodMs: 10 * MINUTE_MS }, 30, () => false);
+  assert.deepEqual(onFollower, []);
   assert.deepEqual(await run({ mode: "off" }, 30), []);
 });
 

@@ -90,8 +90,8 @@ export class AutoCompactor {
 
   #sample(periodMs: number): void {
     this.#samples.push(this.#options.currentRevision());
-    const kept = Math.ceil(periodMs / this.#sampleMs) + 1;
-    if (this.#samples.length > kept) this.#samples.shift();
+    const samplesMax = Math.ceil(periodMs / this.#sampleMs) + 1;
+    if (this.#samples.length > samplesMax) this.#samples.shift();
   }
 
   #compact(revision: number): void {
@@ -104,8 +104,8 @@ export class AutoCompactor {
         log.info("completed auto compaction", { revision });
       },
       (error: unknown) => {
-        const done = error instanceof EtcdError && error.is(EtcdErrors.compacted);
-        if (done) this.#lastRevision = revision;
+        const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
+        if (isCompacted) this.#lastRevision = revision;
         else log.warn("failed auto compaction", { revision, error });
       },
     );

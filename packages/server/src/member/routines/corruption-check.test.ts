@@ -9,20 +9,20 @@ import {
   findMismatched,
 } from "./corruption-check.ts";
 
-const responsesOf = (...hashes: number[]) =>
+const toResponses = (...hashes: number[]) =>
   hashes.map((hash, i) => ({ id: BigInt(i + 1), hash, compactRevision: 1 }));
 const ids = (found: readonly { readonly id: bigint }[]): bigint[] => found.map(({ id }) => id);
 
 test("corruption: members outside the majority are flagged, or all if there is no majority", () => {
-  assert.deepEqual(ids(findMismatched(responsesOf(7, 7, 7), 3)), []);
-  assert.deepEqual(ids(findMismatched(responsesOf(7, 8, 7), 3)), [2n]);
-  assert.deepEqual(ids(findMismatched(responsesOf(7, 8), 2)), [1n, 2n]);
-  assert.deepEqual(ids(findMismatched(responsesOf(7, 8), 5)), [1n, 2n]);
+  assert.deepEqual(ids(findMismatched(toResponses(7, 7, 7), 3)), []);
+  assert.deepEqual(ids(findMismatched(toResponses(7, 8, 7), 3)), [2n]);
+  assert.deepEqual(ids(findMismatched(toResponses(7, 8), 2)), [1n, 2n]);
+  assert.deepEqual(ids(findMismatched(toResponses(7, 8), 5)), [1n, 2n]);
   assert.deepEqual(ids(findMismatched([], 3)), []);
 });
 
 test("corruption: members with different compacted revisions are not compared", () => {
-  const [first, second, third] = responsesOf(7, 8, 7);
+  const [first, second, third] = toResponses(7, 8, 7);
   const lagging = { ...second!, compactRevision: 2 };
   assert.deepEqual(ids(findMismatched([first!, lagging, third!], 3)), []);
 });
@@ -32,8 +32,8 @@ const response = (hash: number, compactRevision = 1): Promise<HashKVResponse> =>
   Promise.resolve(HashKVResponse.create({ hash, compactRevision }));
 
 /** Returns member 1's check at revision 9, and the members for which it raises the alarm. */
-function checkOf(
-  options: Pick<CorruptionCheckOptions, "hashOf"> & Partial<CorruptionCheckOptions>,
+function createCheck(
+  options: Pick<CorruptionCheckOptions, "requestHash"> & Partial<CorruptionCheckOptions>,
 ) {
   const clock = new ManualClock();
   const raised: bigint[] = [];
@@ -54,9 +54,9 @@ function checkOf(
 
 test("corruption: the leader waits for lagging members and raises an alarm for mismatched ones", async () => {
   const queried = new Map<bigint, number>();
-  const { check, clock, raised } = checkOf({
+  const { check, clock, raised } = createCheck({
     members: () => [1n, 2n, 3n, 4n],
-    hashOf(id, revision) {
+    requestHash(id, revision) {
       assert.equal(revision, 9);
       const times = (queried.get(id) ?? 0) + 1;
       queried.set(id, times);
@@ -78,9 +78,9 @@ test("corruption: the leader waits for lagging members and raises an alarm for m
 
 test("corruption: the latest compaction completed by all members is compared once", async () => {
   const queried: number[] = [];
-  const { check, raised } = checkOf({
+  const { check, raised } = createCheck({
     compactedRevisions: () => [3, 5, 7],
-    hashOf(id, revision) {
+    requestHash(id, revision) {
       if (id === 1n) queried.push(revision);
       const isUnfinished = id === 2n && revision === 7;
       return response(id === 3n && revision === 5 ? 8 : 7, isUnfinished ? 7 : revision - 2);
@@ -93,23 +93,23 @@ test("corruption: the latest compaction completed by all members is compared onc
 });
 
 test("corruption: a member that differs from a peer refuses to start", async () => {
-  const of = (...hashes: (number | undefined)[]): Promise<void> =>
-    checkOf({
-      hashOf: (id) => {
+  const checkWithHashes = (...hashes: (number | undefined)[]): Promise<void> =>
+    createCheck({
+      requestHash: (id) => {
         const hash = hashes[Number(id) - 1];
         return hash === undefined ? undefined : response(hash);
       },
     }).check.checkAtStart();
-  await assert.rejects(of(7, undefined, 8), {
+  await assert.rejects(checkWithHashes(7, undefined, 8), {
     name: "StartError",
     message: /^1 found data incons/,
   });
-  await of(7, undefined, 7);
-  await of(7, undefined, undefined);
+  await checkWithHashes(7, undefined, 7);
+  await checkWithHashes(7, undefined, undefined);
 });
 
 test("corruption: members with other compacted revisions do not prevent a start", async () => {
-  const { check } = checkOf({ hashOf: (id) => response(Number(id), Number(id)) });
+  const { check } = createCheck({ requestHash: (id) => response(Number(id), Number(id)) });
   await check.checkAtStart();
 });
 
@@ -118,8 +118,8 @@ test("corruption: a member whose hash fails is skipped, without an alarm or a pa
     Promise.reject(new EtcdError(15, 'kvorum: corrupt on this member: key "k" at revision 2'));
   for (const corruptId of [1n, 2n]) {
     const logged: string[] = [];
-    const { check, raised } = checkOf({
-      hashOf: (id) => (id === corruptId ? corrupt() : response(7)),
+    const { check, raised } = createCheck({
+      requestHash: (id) => (id === corruptId ? corrupt() : response(7)),
       log: { ...log, info: (msg) => void logged.push(msg), warn: (msg) => void logged.push(msg) },
     });
     await check.check();

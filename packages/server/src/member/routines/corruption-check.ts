@@ -28,7 +28,7 @@ export interface CorruptionCheckOptions {
   /** The revisions of the most recent completed local compactions, whose hashes members cache. */
   readonly compactedRevisions: () => readonly number[];
   /** Requests the hash of a member, which may be this one. Returns undefined if it is unreachable. */
-  readonly hashOf: (id: bigint, revision: number) => Promise<HashKVResponse> | undefined;
+  readonly requestHash: (id: bigint, revision: number) => Promise<HashKVResponse> | undefined;
   readonly proposals: Pick<Proposals, "submit">;
   readonly clock: Clock;
   readonly log: Log;
@@ -111,7 +111,7 @@ export class CorruptionCheck {
     if (mismatched.length === 0) log.debug("found no data inconsistency", fields);
     for (const { id } of mismatched) {
       log.error("found data inconsistency with peers", { ...fields, "member-id": formatId(id) });
-      await this.#raise(id);
+      await this.#raiseAlarm(id);
     }
     const [first] = responses;
     const isComparable = responses.every((one) => one.compactRevision === first?.compactRevision);
@@ -124,10 +124,10 @@ export class CorruptionCheck {
     revision: number,
     attemptsMax: number,
   ): Promise<MemberHash | undefined> {
-    const { hashOf, clock, log } = this.#options;
+    const { requestHash, clock, log } = this.#options;
     for (let attempt = 1; ; attempt++) {
       try {
-        const response = await hashOf(id, revision);
+        const response = await requestHash(id, revision);
         if (response === undefined) throw new Error("no connection");
         return { id, hash: response.hash, compactRevision: response.compactRevision };
       } catch (error) {
@@ -145,7 +145,7 @@ export class CorruptionCheck {
     }
   }
 
-  async #raise(memberID: bigint): Promise<void> {
+  async #raiseAlarm(memberID: bigint): Promise<void> {
     const action = AlarmRequest_AlarmAction.ACTIVATE;
     const alarm = { action, memberID, alarm: AlarmType.CORRUPT };
     await this.#options.proposals.submit("alarm", alarm, MEMBER);

@@ -49,7 +49,7 @@ export class HistoryBackfill {
     if (nowMs < this.#nextMs || this.#idleArchive === undefined) return;
     const ids = state.cluster.members().map(({ id }) => id);
     const active = ids.filter((id) => transport.activeSince(id) !== undefined);
-    if (active.length > 0) void this.#round(active);
+    if (active.length > 0) void this.#fetchFromPeers(active);
   }
 
   stop(): void {
@@ -61,13 +61,13 @@ export class HistoryBackfill {
   async offer(index: number): Promise<OfferedSegment[]> {
     const { state } = this.#options;
     if (state.applied.index < index) await sleep(state.clock, LAG_MS);
-    return (await this.#archiveAt(index)?.offer()) ?? [];
+    return (await this.#archiveAt(index)?.listOffered()) ?? [];
   }
 
   async chunk({ index, segment, offset }: SegmentChunkRequest): Promise<Uint8Array> {
     const archive = this.#archiveAt(index);
     if (archive === undefined) throw new Error(`entry ${index} has not been applied`);
-    return archive.chunk(segment, offset);
+    return archive.readChunk(segment, offset);
   }
 
   /** Returns undefined if this member may have missed a purge that the requester has applied. */
@@ -84,7 +84,7 @@ export class HistoryBackfill {
   }
 
   /** Never rejects. */
-  async #round(ids: readonly bigint[]): Promise<void> {
+  async #fetchFromPeers(ids: readonly bigint[]): Promise<void> {
     const { state, transport, log } = this.#options;
     this.#isRunning = true;
     for (const id of ids) {

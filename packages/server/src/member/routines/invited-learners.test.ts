@@ -16,21 +16,21 @@ function fixture(name: string) {
     return { id, name, peerURLs: [`http://m${id}`], clientURLs: [], isLearner: true };
   };
   const members = new Map([1n, 2n].map((id) => [id, learner(id)]));
-  const done: string[] = [];
-  const known = {
+  const actions: string[] = [];
+  const stub = {
     lag: 10_000,
     rejection: undefined as EtcdError | undefined,
     leaderMs: clock.monotonicMs(),
   };
-  const change = (what: string) => (id: bigint) => {
-    if (known.rejection !== undefined) return Promise.reject(known.rejection);
-    done.push(`${what} ${id}`);
+  const change = (action: string) => (id: bigint) => {
+    if (stub.rejection !== undefined) return Promise.reject(stub.rejection);
+    actions.push(`${action} ${id}`);
     return Promise.resolve<MemberMessage[]>([]);
   };
   const driver = {
-    lagOf: () => known.lag,
+    lagOf: () => stub.lag,
     get leaderKnownMs(): number {
-      return known.leaderMs;
+      return stub.leaderMs;
     },
   };
   const invitations = { all: [{ memberId: 1n }, { memberId: undefined }] };
@@ -42,42 +42,42 @@ function fixture(name: string) {
     clock,
     log,
   } as unknown as InvitedLearnersOptions);
-  return { clock, done, known, learners };
+  return { clock, done: actions, known: stub, learners };
 }
 
 test("an invited learner is promoted once it has caught up, and other learners are not", async () => {
-  const { done, known, learners } = fixture("m2");
+  const { done: actions, known: stub, learners } = fixture("m2");
   await learners.check();
-  assert.deepEqual(done, []);
-  known.lag = 3;
-  known.rejection = EtcdError.from(EtcdErrors.memberNotEnoughStarted);
+  assert.deepEqual(actions, []);
+  stub.lag = 3;
+  stub.rejection = EtcdError.from(EtcdErrors.memberNotEnoughStarted);
   await learners.check();
-  assert.deepEqual(done, []);
-  known.rejection = undefined;
+  assert.deepEqual(actions, []);
+  stub.rejection = undefined;
   await learners.check();
-  assert.deepEqual(done, ["promote 1"]);
+  assert.deepEqual(actions, ["promote 1"]);
 });
 
 test("an invited learner that never starts is removed after the timeout", async () => {
-  const { clock, done, known, learners } = fixture("");
-  known.lag = 0;
+  const { clock, done: actions, known: stub, learners } = fixture("");
+  stub.lag = 0;
   await learners.check();
   clock.advance(HOUR_MS);
   await learners.check();
-  assert.deepEqual(done, []);
+  assert.deepEqual(actions, []);
   clock.advance(1);
   await learners.check();
-  assert.deepEqual(done, ["remove 1"]);
+  assert.deepEqual(actions, ["remove 1"]);
 });
 
 test("neither a wall clock jump nor a leader change removes a learner", async () => {
-  const { clock, done, known, learners } = fixture("m2");
+  const { clock, done: actions, known: stub, learners } = fixture("m2");
   await learners.check();
   clock.wallMs = () => clock.monotonicMs() + 2 * HOUR_MS;
   await learners.check();
-  assert.deepEqual(done, []);
+  assert.deepEqual(actions, []);
   clock.advance(2 * HOUR_MS);
-  known.leaderMs = clock.monotonicMs();
+  stub.leaderMs = clock.monotonicMs();
   await learners.check();
-  assert.deepEqual(done, []);
+  assert.deepEqual(actions, []);
 });

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LeaderLoss } from "./leader-loss.ts";
+import { LeaderLossMonitor } from "./leader-loss.ts";
 
 test("listeners are called once per loss, after three election timeouts", () => {
   let hasLeader = false;
   let notified = 0;
-  const loss = new LeaderLoss({ electionTimeoutMs: 1_000, hasLeader: () => hasLeader });
+  const loss = new LeaderLossMonitor({ electionTimeoutMs: 1_000, hasLeader: () => hasLeader });
   const unsubscribe = loss.onLost(() => notified++);
   loss.tick(500_000);
   loss.tick(502_999);

@@ -1,25 +1,25 @@
 /** Notifies listeners when this member has been without a leader for three election timeouts. */
-export interface LeaderLossOptions {
+export interface LeaderLossMonitorOptions {
   readonly electionTimeoutMs: number;
   readonly hasLeader: () => boolean;
 }
 
 const ELECTION_TIMEOUTS = 3;
 
-export class LeaderLoss {
-  readonly #options: LeaderLossOptions;
+export class LeaderLossMonitor {
+  readonly #options: LeaderLossMonitorOptions;
   readonly #listeners = new Set<() => void>();
   /** Undefined before the first tick. */
   #leaderSeenMs: number | undefined;
-  #notified = false;
+  #isLost = false;
 
-  constructor(options: LeaderLossOptions) {
+  constructor(options: LeaderLossMonitorOptions) {
     this.#options = options;
   }
 
   /** True if there has been no leader for three election timeouts. */
   get isLost(): boolean {
-    return this.#notified;
+    return this.#isLost;
   }
 
   /** Calls `listener` on each leader loss. The returned function removes it. */
@@ -34,12 +34,12 @@ export class LeaderLoss {
     this.#leaderSeenMs ??= nowMs;
     if (hasLeader()) {
       this.#leaderSeenMs = nowMs;
-      this.#notified = false;
+      this.#isLost = false;
     } else if (
-      !this.#notified &&
+      !this.#isLost &&
       nowMs - this.#leaderSeenMs >= ELECTION_TIMEOUTS * electionTimeoutMs
     ) {
-      this.#notified = true;
+      this.#isLost = true;
       for (const listener of [...this.#listeners]) listener();
     }
   }

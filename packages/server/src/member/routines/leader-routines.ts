@@ -1,24 +1,24 @@
 import { AlarmRequest_AlarmAction, AlarmType } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
-import type { LeaseCheckpointDue } from "../../lease/lessor.ts";
+import type { DueCheckpoint } from "../../lease/lessor.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
-import type { MemberParts } from "../member-services.ts";
+import type { MemberComponents } from "../member-services.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import type { MembershipService } from "../services/membership-service.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { InvitedLearners } from "./invited-learners.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
 
-const LEASE_CHECKPOINTS_MS = 500;
-const INVITED_LEARNERS_MS = 500;
-const ALARMS_MS = 5_000;
+const LEASE_CHECKPOINT_INTERVAL_MS = 500;
+const LEARNER_CHECK_INTERVAL_MS = 500;
+const ALARM_CHECK_INTERVAL_MS = 5_000;
 
 /** Maximum lease checkpoints per log entry. */
 const LEASES_PER_ENTRY = 1000;
 
 export function createCorruptionCheck(
-  { deps, opened, core }: MemberParts,
+  { deps, opened, core }: MemberComponents,
   maintenance: MaintenanceService,
 ): CorruptionCheck {
   const { state, identity } = opened;
@@ -28,7 +28,7 @@ export function createCorruptionCheck(
     members: () => state.cluster.members().map(({ id }) => id),
     currentRevision: () => state.store.currentRevision,
     compactedRevisions: () => state.store.compactionHashes.map(({ revision }) => revision),
-    hashOf: (id, revision) =>
+    requestHash: (id, revision) =>
       id === identity.memberId
         ? maintenance.hashKV({ revision }, true)
         : core.transport.peer(id)?.hashKV({ revision }),
@@ -39,7 +39,7 @@ export function createCorruptionCheck(
 }
 
 export function createLeaderRoutines(
-  { settings, deps, opened, core }: MemberParts,
+  { settings, deps, opened, core }: MemberComponents,
   corruptionCheck: CorruptionCheck,
   membership: MembershipService,
 ): LeaderRoutine[] {
@@ -70,19 +70,19 @@ export function createLeaderRoutines(
     }),
     new LeaderRoutine({
       name: "checkpoint leases",
-      intervalMs: settings.leaseCheckpoints === true ? LEASE_CHECKPOINTS_MS : 0,
+      intervalMs: settings.leaseCheckpoints === true ? LEASE_CHECKPOINT_INTERVAL_MS : 0,
       run: () => saveLeaseCheckpoints((limit) => lessor.dueCheckpoints(limit), core.proposals),
       ...common,
     }),
     new LeaderRoutine({
       name: "promote invited members",
-      intervalMs: INVITED_LEARNERS_MS,
+      intervalMs: LEARNER_CHECK_INTERVAL_MS,
       run: () => invited.check(),
       ...common,
     }),
     new LeaderRoutine({
       name: "clear the alarms of removed members",
-      intervalMs: ALARMS_MS,
+      intervalMs: ALARM_CHECK_INTERVAL_MS,
       run: () => clearOrphanedAlarms(state, core.proposals),
       ...common,
     }),
@@ -108,7 +108,7 @@ async function clearOrphanedAlarms(
  * have been checkpointed.
  */
 export async function saveLeaseCheckpoints(
-  due: (limit: number) => readonly LeaseCheckpointDue[],
+  due: (limit: number) => readonly DueCheckpoint[],
   proposals: Pick<Proposals, "submit">,
 ): Promise<void> {
   for (;;) {

@@ -43,7 +43,7 @@ function setUp(due: bigint[]) {
   return { expiry, revocations, warnings, state };
 }
 
-const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test("only the leader revokes expired leases, with one revocation in flight per lease", async () => {
   const { expiry, revocations, state } = setUp([1n, 2n]);
@@ -61,9 +61,9 @@ test("only the leader revokes expired leases, with one revocation in flight per 
       [2n, true],
     ],
   );
-  await settled();
+  await nextIteration();
   revocations[0]!.settle();
-  await settled();
+  await nextIteration();
   expiry.tick(1_000);
   assert.equal(revocations.at(-1)?.id, 1n);
   assert.equal(revocations.length, 3);
@@ -74,7 +74,7 @@ test("a failed revocation is retried, and an already revoked lease is not a fail
   expiry.tick(0);
   revocations[0]!.settle(EtcdError.from(EtcdErrors.leaseNotFound));
   revocations[1]!.settle(EtcdError.from(EtcdErrors.timeout));
-  await settled();
+  await nextIteration();
   assert.equal(warnings.length, 1);
   expiry.tick(500);
   assert.equal(revocations.length, 4);
@@ -84,9 +84,9 @@ test("an unconfirmed leader revokes nothing and retries the confirmation", async
   const { expiry, revocations, state } = setUp([1n]);
   state.isConfirmed = false;
   expiry.tick(0);
-  await settled();
+  await nextIteration();
   expiry.tick(500);
-  await settled();
+  await nextIteration();
   assert.equal(revocations.length, 0);
   state.isConfirmed = true;
   expiry.tick(1_000);
@@ -97,7 +97,7 @@ test("the number of revocations in flight is bounded", async () => {
   const { expiry, revocations } = setUp(Array.from({ length: 2_000 }, (_, i) => BigInt(i + 1)));
   for (let nowMs = 0; nowMs < 5_000; nowMs += 500) {
     expiry.tick(nowMs);
-    await settled();
+    await nextIteration();
   }
   assert.equal(revocations.length, 500);
 });

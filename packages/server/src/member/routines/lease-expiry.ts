@@ -44,11 +44,11 @@ export class LeaseExpiry {
     this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
     if (this.#isConfirming || !this.#options.isAnyDue()) return;
     this.#isConfirming = true;
-    const confirmed = (): void => {
+    const onSettled = (): void => {
       this.#isConfirming = false;
     };
     // If confirmation fails, the next check retries, provided this member is still the leader.
-    this.#options.whenConfirmed(() => this.#revokeExpired()).then(confirmed, confirmed);
+    this.#options.whenConfirmed(() => this.#revokeExpired()).then(onSettled, onSettled);
   }
 
   #revokeExpired(): void {

@@ -6,7 +6,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import { Publisher } from "./publisher.ts";
 
 /** Returns the requests that a leader proposes on one tick, given the cluster version. */
-function proposedAt(version: string | undefined): unknown[] {
+function getProposals(version: string | undefined): unknown[] {
   const proposed: unknown[] = [];
   const publisher = new Publisher({
     ...createNodeEnv({ logLevel: "error" }),
@@ -28,7 +28,7 @@ function proposedAt(version: string | undefined): unknown[] {
 
 test("the leader sets the cluster version if it is unset or older", () => {
   for (const version of [undefined, "3.6.0", "2.9.0"]) {
-    assert.deepEqual(proposedAt(version), [{ ver: "3.7.0" }], version);
+    assert.deepEqual(getProposals(version), [{ ver: "3.7.0" }], version);
   }
-  for (const version of ["3.7.0", "3.10.0", "4.0.0"]) assert.deepEqual(proposedAt(version), []);
+  for (const version of ["3.7.0", "3.10.0", "4.0.0"]) assert.deepEqual(getProposals(version), []);
 });

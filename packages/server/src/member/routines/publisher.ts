@@ -28,8 +28,8 @@ export class Publisher {
   /** The number of the latest attempt. Only that attempt is retried. */
   #attempt = 0;
   #isPublished = false;
-  #settingVersion = false;
-  #stopped = false;
+  #isSettingVersion = false;
+  #isStopped = false;
 
   constructor(options: PublisherOptions) {
     this.#options = options;
@@ -42,7 +42,7 @@ export class Publisher {
 
   start(): void {
     const { memberId: memberID, name, clientURLs, proposals, log, clock } = this.#options;
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     const attempt = ++this.#attempt;
     const memberAttributes = { name, clientUrls: [...clientURLs] };
     const request = { memberID, memberAttributes, release: KVORUM_VERSION };
@@ -68,7 +68,7 @@ export class Publisher {
    * Call after applying a snapshot. The snapshot may cover the awaited entry, so propose again instead of
    * waiting for the timeout. Whichever attempt succeeds first completes the publication.
    */
-  snapshotApplied(): void {
+  onSnapshotApplied(): void {
     if (!this.#isPublished) this.start();
   }
 
@@ -77,17 +77,17 @@ export class Publisher {
     const { state, proposals, isLeader, log } = this.#options;
     const { version } = state.cluster;
     const isDecided = version !== undefined && !isOlderVersion(version);
-    if (isDecided || this.#settingVersion || !isLeader()) return;
-    this.#settingVersion = true;
+    if (isDecided || this.#isSettingVersion || !isLeader()) return;
+    this.#isSettingVersion = true;
     proposals
       .submit("clusterVersionSet", { ver: CLUSTER_VERSION }, MEMBER)
       .catch((error: unknown) => log.warn("failed to set the cluster version", { error }))
       .finally(() => {
-        this.#settingVersion = false;
+        this.#isSettingVersion = false;
       });
   }
 
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
   }
 }

@@ -7,13 +7,13 @@ import { KVORUM_VERSION } from "../../lib/version.ts";
 import type { Member } from "../../membership/member.ts";
 import { ReleaseTracker, type ReleaseTrackerOptions } from "./release-tracker.ts";
 
-function memberOf(id: bigint, clientURLs: string[], release?: string): Member {
+function createMember(id: bigint, clientURLs: string[], release?: string): Member {
   const fields = { id, name: `m${id}`, peerURLs: [], clientURLs, isLearner: false };
   return release === undefined ? fields : { ...fields, release };
 }
 
 /** The releases as seen by member 1. `reported` holds the releases that connected peers report. */
-function releasesOf(
+function createTracker(
   members: readonly Member[],
   reported: ReadonlyMap<bigint, string>,
   reply: () => Reply<undefined> = () => new Reply(),
@@ -37,13 +37,13 @@ function releasesOf(
 
 test("a member that is down has its published release, or the first release by default", () => {
   const members = [
-    memberOf(1n, ["http://m1"]),
-    memberOf(2n, ["http://m2"], KVORUM_VERSION),
-    memberOf(3n, ["http://m3"]),
-    memberOf(4n, ["http://m4"], KVORUM_VERSION),
-    memberOf(5n, []),
+    createMember(1n, ["http://m1"]),
+    createMember(2n, ["http://m2"], KVORUM_VERSION),
+    createMember(3n, ["http://m3"]),
+    createMember(4n, ["http://m4"], KVORUM_VERSION),
+    createMember(5n, []),
   ];
-  const { releases } = releasesOf(members, new Map([[4n, "0.1.7"]]));
+  const { releases } = createTracker(members, new Map([[4n, "0.1.7"]]));
   assert.deepEqual(
     releases.list().map(({ name, release, isConnected }) => [name, release, isConnected]),
     [
@@ -52,19 +52,19 @@ test("a member that is down has its published release, or the first release by d
       ["m4", "0.1.7", true],
     ],
   );
-  assert.equal(releases.lowest, "0.1.0");
+  assert.equal(releases.lowestRelease, "0.1.0");
 });
 
 test("a peer's reported release is published if it differs from the log, one proposal at a time", () => {
   const members = [
-    memberOf(1n, ["http://m1"]),
-    memberOf(2n, ["http://m2"], KVORUM_VERSION),
-    memberOf(3n, ["http://m3"]),
-    memberOf(4n, ["http://m4"]),
-    memberOf(5n, []),
+    createMember(1n, ["http://m1"]),
+    createMember(2n, ["http://m2"], KVORUM_VERSION),
+    createMember(3n, ["http://m3"]),
+    createMember(4n, ["http://m4"]),
+    createMember(5n, []),
   ];
   const reported = [2n, 3n, 5n].map((id) => [id, KVORUM_VERSION] as const);
-  const { releases, published } = releasesOf(members, new Map([...reported, [4n, "0.1.0"]]));
+  const { releases, published } = createTracker(members, new Map([...reported, [4n, "0.1.0"]]));
   releases.tick(0);
   releases.tick(1);
   assert.deepEqual(published, [
@@ -73,10 +73,10 @@ test("a peer's reported release is published if it differs from the log, one pro
 });
 
 test("a failed publication is retried after one second", async () => {
-  const members = [memberOf(1n, ["http://m1"]), memberOf(2n, ["http://m2"])];
+  const members = [createMember(1n, ["http://m1"]), createMember(2n, ["http://m2"])];
   const reported = new Map([[2n, KVORUM_VERSION]]);
   const reject = () => Reply.rejected<undefined>(new Error("too many requests"));
-  const { releases, published } = releasesOf(members, reported, reject);
+  const { releases, published } = createTracker(members, reported, reject);
   const counts: number[] = [];
   for (const nowMs of [0, 100, 999, 1000]) {
     releases.tick(nowMs);

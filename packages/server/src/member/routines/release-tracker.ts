@@ -50,7 +50,7 @@ export class ReleaseTracker {
   }
 
   /** The lowest release among the members. */
-  get lowest(): string {
+  get lowestRelease(): string {
     return lowestVersion([KVORUM_VERSION, ...this.list().map(({ release }) => release)]);
   }
 

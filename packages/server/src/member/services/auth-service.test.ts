@@ -54,11 +54,11 @@ async function setUp() {
   const auth = new AuthService({ ...parts, tokens } as unknown as AuthServiceOptions);
   const kv = new KvService(parts as unknown as KvServiceOptions);
   const put = (credentials: Credentials): unknown =>
-    kv.put(PutRequest.create({ key: Buffer.from("k") }), () => auth.callerOf(credentials));
+    kv.put(PutRequest.create({ key: Buffer.from("k") }), () => auth.resolveCaller(credentials));
   return { state, auth, put, rejectNext, counts };
 }
 
-const is = (status: EtcdStatus) => (error: unknown) =>
+const hasStatus = (status: EtcdStatus) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
 
 test("requests from unknown clients do not reach the log", async () => {
@@ -72,7 +72,7 @@ test("requests from unknown clients do not reach the log", async () => {
     counts.reads = 0;
     await auth.verifyCredentials(credentials);
     assert.equal(counts.reads, 1, "other members may have newer auth state");
-    assert.throws(() => put(credentials), is(status));
+    assert.throws(() => put(credentials), hasStatus(status));
   }
   assert.equal(counts.proposed, 0);
   state.tokens.assign(hashToken("guess"), "ann");
@@ -86,13 +86,13 @@ test("requests from unknown clients do not reach the log", async () => {
 test("a change that races with another member's change is retried with the latest auth revision", async () => {
   const { state, auth, rejectNext, counts } = await setUp();
   state.tokens.assign(hashToken("token"), ROOT);
-  const who = () => auth.callerOf({ token: "token", certificateName: undefined });
+  const getCaller = () => auth.resolveCaller({ token: "token", certificateName: undefined });
   rejectNext(EtcdErrors.authOldRevision, () => state.auth.addRole("others"));
-  await auth.change("authRoleAdd", { name: "r" }, who);
+  await auth.change("authRoleAdd", { name: "r" }, getCaller);
   assert.equal(counts.proposed, 2);
   // The request is not retried at the same revision, because that would flood the log.
   rejectNext(EtcdErrors.authOldRevision, () => undefined);
-  const change = auth.change("authRoleAdd", { name: "r" }, who);
-  await assert.rejects(change, is(EtcdErrors.authOldRevision));
+  const change = auth.change("authRoleAdd", { name: "r" }, getCaller);
+  await assert.rejects(change, hasStatus(EtcdErrors.authOldRevision));
   assert.equal(counts.proposed, 3);
 });

@@ -21,7 +21,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { Credentials } from "../ports.ts";
-import type { AuthChangeKind, AuthChanges, Done } from "../raft-request.ts";
+import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../raft-request.ts";
 
 export interface AuthServiceOptions {
   readonly state: StateMachine;
@@ -48,9 +48,9 @@ export class AuthService {
    * Identifies the caller. Throws an `EtcdError` if there are no credentials, or the token is unknown or
    * expired. Such requests would otherwise fill the log only to be rejected at apply time.
    */
-  callerOf(credentials: Credentials): Caller {
+  resolveCaller(credentials: Credentials): Caller {
     if (!this.isEnabled) return ANONYMOUS;
-    const caller = this.#knownCaller(credentials);
+    const caller = this.#findCaller(credentials);
     if (caller !== undefined) return caller;
     const hasToken = credentials.token !== undefined;
     throw EtcdError.from(hasToken ? EtcdErrors.invalidAuthToken : EtcdErrors.userEmpty);
@@ -61,7 +61,7 @@ export class AuthService {
    * another member. Returns undefined if the client is already known.
    */
   verifyCredentials(credentials: Credentials): AsyncResult<void> | undefined {
-    if (!this.isEnabled || this.#knownCaller(credentials) !== undefined) return undefined;
+    if (!this.isEnabled || this.#findCaller(credentials) !== undefined) return undefined;
     const { reads, tokens } = this.#options;
     return credentials.token === undefined ? reads.wait() : tokens.verify(credentials.token);
   }
@@ -92,7 +92,7 @@ export class AuthService {
         const token = await tokens.issue(caller);
         return AuthenticateResponse.create({ header: this.#header(), token });
       } catch (error) {
-        if (!isOutdated(error)) throw error;
+        if (!isOldAuthRevision(error)) throw error;
       }
     }
   }
@@ -105,15 +105,15 @@ export class AuthService {
     kind: K,
     message: AuthChanges[K]["message"],
     getCaller: GetCaller,
-  ): Promise<Done> {
+  ): Promise<EmptyResponse> {
     const { proposals } = this.#options;
     this.checkRoot(getCaller);
     const hashed = "password" in message ? await this.#withHash(message) : message;
     for (let caller = getCaller(); ; ) {
       try {
-        return await (proposals.submit(kind, hashed, caller) as AsyncResult<Done>);
+        return await (proposals.submit(kind, hashed, caller) as AsyncResult<EmptyResponse>);
       } catch (error) {
-        if (!isOutdated(error)) throw error;
+        if (!isOldAuthRevision(error)) throw error;
         const { authRevision } = caller;
         caller = getCaller();
         if (caller.authRevision === authRevision) throw error;
@@ -122,13 +122,13 @@ export class AuthService {
   }
 
   async status(): Promise<AuthStatusResponse> {
-    const { isEnabled: enabled, revision: authRevision } = await this.#current();
+    const { isEnabled: enabled, revision: authRevision } = await this.#linearizableAuthStore();
     return AuthStatusResponse.create({ header: this.#header(), enabled, authRevision });
   }
 
   /** Users can read their own record. Other records require the root role. */
   async userGet(name: string, getCaller: GetCaller): Promise<AuthUserGetResponse> {
-    const auth = await this.#current();
+    const auth = await this.#linearizableAuthStore();
     const caller = getCaller();
     if (caller.user === name) auth.checkUser(caller);
     else auth.checkRoot(caller);
@@ -136,34 +136,34 @@ export class AuthService {
   }
 
   async userList(getCaller: GetCaller): Promise<AuthUserListResponse> {
-    const auth = await this.#current();
+    const auth = await this.#linearizableAuthStore();
     auth.checkRoot(getCaller());
     return AuthUserListResponse.create({ header: this.#header(), users: auth.userNames });
   }
 
   /** Users can read their own roles. Other roles require the root role. */
   async roleGet(role: string, getCaller: GetCaller): Promise<AuthRoleGetResponse> {
-    const auth = await this.#current();
+    const auth = await this.#linearizableAuthStore();
     const caller = getCaller();
     if (auth.hasRole(caller, role)) auth.checkUser(caller);
     else auth.checkRoot(caller);
-    return AuthRoleGetResponse.create({ header: this.#header(), perm: auth.permissionsOf(role) });
+    return AuthRoleGetResponse.create({ header: this.#header(), perm: auth.rolePermissions(role) });
   }
 
   async roleList(getCaller: GetCaller): Promise<AuthRoleListResponse> {
-    const auth = await this.#current();
+    const auth = await this.#linearizableAuthStore();
     auth.checkRoot(getCaller());
     return AuthRoleListResponse.create({ header: this.#header(), roles: auth.roleNames });
   }
 
-  #knownCaller({ token, certificateName }: Credentials): Caller | undefined {
+  #findCaller({ token, certificateName }: Credentials): Caller | undefined {
     const { state, tokens, usesCertificates } = this.#options;
-    if (token !== undefined) return tokens.callerOf(token);
+    if (token !== undefined) return tokens.getCaller(token);
     if (certificateName === undefined || !usesCertificates) return undefined;
     return { user: certificateName, authRevision: state.auth.revision };
   }
 
-  async #current(): Promise<AuthStore> {
+  async #linearizableAuthStore(): Promise<AuthStore> {
     const { reads, state } = this.#options;
     await reads.wait();
     return state.auth;
@@ -199,6 +199,6 @@ function isNoPassword(options: unknown): boolean {
   return options instanceof Object && "noPassword" in options && options.noPassword === true;
 }
 
-function isOutdated(error: unknown): boolean {
+function isOldAuthRevision(error: unknown): boolean {
   return error instanceof EtcdError && error.is(EtcdErrors.authOldRevision);
 }

@@ -1,15 +1,15 @@
 import type { WatchCreateRequest } from "@kvorum/proto";
-import type { WatchStreamPort } from "../ports.ts";
+import type { WatchStreamInterface } from "../ports.ts";
 
 /** The start key for a watcher that specifies none. */
 const SMALLEST_KEY = Buffer.of(0);
 
 /** Checks permissions when a watcher is created: `check` throws if the client may not watch the range. */
-export class CheckedWatchStream implements WatchStreamPort {
-  readonly #stream: WatchStreamPort;
+export class CheckedWatchStream implements WatchStreamInterface {
+  readonly #stream: WatchStreamInterface;
   readonly #check: (request: WatchCreateRequest) => void;
 
-  constructor(stream: WatchStreamPort, check: (request: WatchCreateRequest) => void) {
+  constructor(stream: WatchStreamInterface, check: (request: WatchCreateRequest) => void) {
     this.#stream = stream;
     this.#check = check;
   }

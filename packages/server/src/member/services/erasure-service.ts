@@ -39,7 +39,7 @@ export interface ErasureServiceOptions {
 /** A poll returns within this time, well below the peer request timeout. */
 const POLL_MS = 1_000;
 /** How long a step's result is retained for the next poll. */
-const RESULT_MS = 10_000;
+const RESULT_RETENTION_MS = 10_000;
 const STEPS_MAX = 64;
 
 export class ErasureService {
@@ -97,7 +97,7 @@ export class ErasureService {
         () => step.phase === "erase" && log.info("erased purged values", { index: step.index }),
         (error: unknown) => log.warn("failed to erase purged values", { error }),
       )
-      .finally(() => state.clock.setTimer(RESULT_MS, () => this.#discard(key, running)));
+      .finally(() => state.clock.setTimer(RESULT_RETENTION_MS, () => this.#discard(key, running)));
     return running;
   }
 
@@ -123,12 +123,12 @@ export class ErasureService {
       compactRevision: Math.max(0, store.compactRevision),
       force,
     };
-    const unsettled = await Promise.all(
+    const settleErrors = await Promise.all(
       members.map((member) => this.#runStep(member, { ...target, phase: "settle" })),
     );
     const failures = members.map(
       async (member, position) =>
-        unsettled[position] ?? this.#runStep(member, { ...target, phase: "erase" }),
+        settleErrors[position] ?? this.#runStep(member, { ...target, phase: "erase" }),
     );
     for (const [position, { id: memberId, name }] of members.entries()) {
       const error = (await failures[position]) ?? "";

@@ -26,7 +26,7 @@ import { type KeyChange, LargeQuerySlots } from "../../history/query/change-read
 import { HistoryReader } from "../../history/query/history-reader.ts";
 import { assert } from "../../lib/assert.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
-import { toKeyRange } from "../../mvcc/key-range.ts";
+import { toKeyInterval } from "../../mvcc/key-range.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
@@ -46,19 +46,19 @@ export class HistoryService {
   }
 
   async *changes(request: ChangesRequest, getCaller: GetCaller): AsyncGenerator<ChangesResponse> {
-    const check = this.#permissionCheck(request, getCaller);
+    const check = this.#createPermissionCheck(request, getCaller);
     await this.#options.reads.wait();
     check();
-    const history = this.#history();
-    const preamble = await this.#preamble(history);
-    const keys = toKeyRange(request.key, request.rangeEnd);
+    const history = this.#createReader();
+    const commonFields = await this.#commonFields(history);
+    const keys = toKeyInterval(request.key, request.rangeEnd);
     const purged = keys.isPoint && this.#options.state.purges.wasPurged(keys.start);
-    yield ChangesResponse.create({ ...preamble, purged });
+    yield ChangesResponse.create({ ...commonFields, purged });
     const { newestFirst, limit, keysOnly, prevKv: withPrevious, after } = request;
     const query = {
       keys,
-      ...(await revisionsOf(history, request)),
-      oldestRevision: preamble.reach.revision,
+      ...(await resolveRevisionRange(history, request)),
+      oldestRevision: commonFields.reach.revision,
       newestFirst,
       limit: limit > 0 ? limit : Infinity,
       withPrevious,
@@ -66,24 +66,24 @@ export class HistoryService {
     };
     for await (const { items, end } of history.changes(query, check, this.#largeQueries)) {
       const changes = items.map((change) => ({
-        event: eventOf(change, keysOnly),
+        event: toEvent(change, keysOnly),
         sub: change.version.sub,
-        origin: originOf(change.meta),
+        origin: toOrigin(change.meta),
       }));
       yield ChangesResponse.create({ changes, more: end?.hasMore ?? false });
     }
   }
 
   async *rangeAt(request: RangeAtRequest, getCaller: GetCaller): AsyncGenerator<RangeAtResponse> {
-    const check = this.#permissionCheck(request, getCaller);
+    const check = this.#createPermissionCheck(request, getCaller);
     await this.#options.reads.wait();
     check();
-    const history = this.#history();
-    const revision = await this.#revisionOf(history, request);
-    const time = await history.timeOf(revision);
-    const first = { ...(await this.#preamble(history)), revision, time };
+    const history = this.#createReader();
+    const revision = await this.#resolveRevision(history, request);
+    const time = await history.getTimestamp(revision);
+    const first = { ...(await this.#commonFields(history)), revision, time };
     const { limit, keysOnly, countOnly, origins: withOrigins } = request;
-    const keys = toKeyRange(request.key, request.rangeEnd);
+    const keys = toKeyInterval(request.key, request.rangeEnd);
     const query = {
       keys,
       revision,
@@ -93,9 +93,9 @@ export class HistoryService {
     };
     for await (const { items, unknown, end } of history.rangeAt(query, check)) {
       yield RangeAtResponse.create({
-        ...(unknown !== undefined && { ...first, unknown: unknown.map(keyRangeOf) }),
-        kvs: items.map(({ record }) => keyValueOf(record, keysOnly)),
-        origins: withOrigins ? items.map(({ meta }) => originOf(meta)) : [],
+        ...(unknown !== undefined && { ...first, unknown: unknown.map(toProtoKeyRange) }),
+        kvs: items.map(({ record }) => decodeKeyValue(record, keysOnly)),
+        origins: withOrigins ? items.map(({ meta }) => toOrigin(meta)) : [],
         more: end?.hasMore ?? false,
         count: end?.count ?? 0,
       });
@@ -106,10 +106,10 @@ export class HistoryService {
     const { state, reads } = this.#options;
     await reads.wait();
     if (state.auth.isEnabled) state.auth.checkUser(getCaller());
-    const history = this.#history();
-    const revision = await this.#revisionOf(history, request);
-    const time = await history.timeOf(revision);
-    return RevisionAtResponse.create({ ...(await this.#preamble(history)), revision, time });
+    const history = this.#createReader();
+    const revision = await this.#resolveRevision(history, request);
+    const time = await history.getTimestamp(revision);
+    return RevisionAtResponse.create({ ...(await this.#commonFields(history)), revision, time });
   }
 
   async purge(request: PurgeRequest, getCaller: GetCaller): Promise<PurgeResponse> {
@@ -117,7 +117,7 @@ export class HistoryService {
     const { state, proposals } = this.#options;
     const outcome = await proposals.submit("historyPurge", request, getCaller());
     const removed = await outcome.removed;
-    const counts = await this.#history().countHidden(outcome.purge, outcome.earlier);
+    const counts = await this.#createReader().countHidden(outcome.purge, outcome.earlier);
     const compactRevision = Math.max(0, state.store.compactRevision);
     return PurgeResponse.create({ header: outcome.header, removed, compactRevision, ...counts });
   }
@@ -130,7 +130,7 @@ export class HistoryService {
    * Returns a function that throws unless the caller can read the range. Throws an `EtcdError` immediately if the
    * request has no key.
    */
-  #permissionCheck(range: KeyRange, getCaller: GetCaller): () => void {
+  #createPermissionCheck(range: KeyRange, getCaller: GetCaller): () => void {
     if (range.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
     return () => {
       const { auth, permissions } = this.#options.state;
@@ -138,7 +138,7 @@ export class HistoryService {
     };
   }
 
-  #history(): HistoryReader {
+  #createReader(): HistoryReader {
     const { state } = this.#options;
     return new HistoryReader(() => {
       const { store, revisionMeta, archive, clock, foreground } = state;
@@ -147,7 +147,7 @@ export class HistoryService {
     });
   }
 
-  async #revisionOf(
+  async #resolveRevision(
     history: HistoryReader,
     { revision, time }: Pick<RangeAtRequest, "revision" | "time">,
   ): Promise<number> {
@@ -156,7 +156,7 @@ export class HistoryService {
     return this.#options.state.store.currentRevision;
   }
 
-  async #preamble(history: HistoryReader): Promise<{ header: ResponseHeader; reach: Reach }> {
+  async #commonFields(history: HistoryReader): Promise<{ header: ResponseHeader; reach: Reach }> {
     const { revision, timeMs: time } = await history.oldestRevision();
     const header = ResponseHeader.create({ revision: this.#options.state.store.currentRevision });
     return { header, reach: Reach.create({ revision, time }) };
@@ -164,7 +164,7 @@ export class HistoryService {
 }
 
 /** Returns the first and last revision that a request covers. */
-async function revisionsOf(
+async function resolveRevisionRange(
   history: HistoryReader,
   { fromRevision, toRevision, fromTime, toTime }: ChangesRequest,
 ): Promise<{ from: number; to: number }> {
@@ -176,26 +176,26 @@ async function revisionsOf(
   };
 }
 
-function keyRangeOf(keys: KeyInterval): KeyRange {
+function toProtoKeyRange(keys: KeyInterval): KeyRange {
   const rangeEnd = isSingleKey(keys) ? EMPTY_BYTES : keyToBytes(keys.end ?? "\0");
   return { key: keyToBytes(keys.start), rangeEnd };
 }
 
-function eventOf({ version, record, previous }: KeyChange, keysOnly: boolean): Event {
+function toEvent({ version, record, previous }: KeyChange, keysOnly: boolean): Event {
   const { key, main: modRevision } = version;
-  const prevKv = previous && keyValueOf(previous, keysOnly);
-  if (record !== undefined) return Event.create({ kv: keyValueOf(record, keysOnly), prevKv });
+  const prevKv = previous && decodeKeyValue(previous, keysOnly);
+  if (record !== undefined) return Event.create({ kv: decodeKeyValue(record, keysOnly), prevKv });
   const kv = KeyValue.create({ key: keyToBytes(key), modRevision });
   return Event.create({ type: Event_EventType.DELETE, kv, prevKv });
 }
 
-function keyValueOf(record: Uint8Array, keysOnly: boolean): KeyValue {
+function decodeKeyValue(record: Uint8Array, keysOnly: boolean): KeyValue {
   const kv = KeyValue.decode(record);
   if (keysOnly) kv.value = EMPTY_BYTES;
   return kv;
 }
 
-function originOf(origin: KnownOrigin | undefined): Origin {
+function toOrigin(origin: KnownOrigin | undefined): Origin {
   if (origin === undefined) return Origin.create();
   const { timeMs: time, user, address, leaseExpired } = origin;
   return { time, user, address, leaseExpired };

@@ -14,10 +14,10 @@ import { MEMBER, type GetCaller } from "../../auth/caller.ts";
 import type { Env } from "../../env/env.ts";
 import { formatTimestamp } from "../../env/timestamp.ts";
 import {
-  alreadyUsed,
+  alreadyUsedError,
   hashSecret,
   type Invitation,
-  isSecretOf,
+  matchesSecret,
 } from "../../invitation/invitations.ts";
 import { encodeJoinToken } from "../../lib/join-token.ts";
 import { parseUrlList } from "../../lib/member-url.ts";
@@ -28,7 +28,7 @@ import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { Identity } from "../member-options.ts";
 import type { IssueCredentials } from "../ports.ts";
-import { unstartedLearnerAt, withLearnerLimitHint } from "./unstarted-learners.ts";
+import { findUnstartedLearner, withLearnerLimitHint } from "./unstarted-learners.ts";
 import type { MembershipService } from "./membership-service.ts";
 
 const TTL_SECONDS = 60 * 60;
@@ -70,7 +70,7 @@ export class InvitationService {
       );
     }
     await reads.wait();
-    const name = requestedName === "" ? this.#freeName() : requestedName;
+    const name = requestedName === "" ? this.#nextUnusedName() : requestedName;
     this.#checkName(name);
     const time = env.clock.wallMs();
     const expires = Math.floor(time) + (ttl === 0 ? TTL_SECONDS : ttl) * 1000;
@@ -108,17 +108,17 @@ export class InvitationService {
     await reads.wait();
     const nowMs = env.clock.wallMs();
     checkClock(request.time, nowMs);
-    const peerURLs = this.#peerUrls(request.peerUrls);
-    const invitation = this.#invitationOf(request, isOpen) ?? this.#findEarlierJoin(peerURLs);
-    const known = this.#memberOf(invitation);
+    const peerURLs = this.#parsePeerUrls(request.peerUrls);
+    const invitation = this.#verifyInvitation(request, isOpen) ?? this.#findEarlierJoin(peerURLs);
+    const known = this.#findInvitedMember(invitation);
     if (known === undefined) {
-      if (invitation !== undefined && invitation.expiresMs < nowMs) throw expired(invitation);
+      if (invitation !== undefined && invitation.expiresMs < nowMs) throw expiredError(invitation);
       this.#checkName(request.name);
-      if (unstartedLearnerAt(this.#options.state, peerURLs) === undefined) {
+      if (findUnstartedLearner(this.#options.state, peerURLs) === undefined) {
         this.#checkUrls(peerURLs);
       }
     } else if (known.name !== "" || known.peerURLs.join() !== peerURLs.join()) {
-      throw alreadyUsed();
+      throw alreadyUsedError();
     }
     const memberId = known?.id ?? (await this.#admit(request.name, invitation, peerURLs));
     return JoinResponse.create({ memberId, members: await membership.memberList(false) });
@@ -130,7 +130,7 @@ export class InvitationService {
     peerURLs: string[],
   ): Promise<bigint> {
     const { env, membership, proposals, state } = this.#options;
-    const unstarted = unstartedLearnerAt(state, peerURLs);
+    const unstarted = findUnstartedLearner(state, peerURLs);
     // An earlier attempt may have used the invitation but failed to add the member.
     const memberId = unstarted?.id ?? invitation?.memberId ?? membership.newId(peerURLs);
     if (unstarted === undefined) {
@@ -145,7 +145,7 @@ export class InvitationService {
   }
 
   /** Validates the request's invitation. Returns undefined if it has none and none is required. */
-  #invitationOf(request: JoinRequest, isOpen: boolean): Invitation | undefined {
+  #verifyInvitation(request: JoinRequest, isOpen: boolean): Invitation | undefined {
     const { identity, state } = this.#options;
     if (request.invitation === "") {
       if (isOpen && !state.auth.isEnabled) return undefined;
@@ -158,7 +158,7 @@ export class InvitationService {
       throw failedPrecondition("the invitation is for a different cluster");
     }
     const invitation = state.invitations.get(request.invitation);
-    if (invitation !== undefined && isSecretOf(invitation, request.secret)) return invitation;
+    if (invitation !== undefined && matchesSecret(invitation, request.secret)) return invitation;
     throw failedPrecondition("the invitation is unknown or has been discarded: create a new one");
   }
 
@@ -176,16 +176,16 @@ export class InvitationService {
   }
 
   /** Returns the member that used this invitation, or undefined if it has not been added yet. */
-  #memberOf(invitation: Invitation | undefined): Member | undefined {
+  #findInvitedMember(invitation: Invitation | undefined): Member | undefined {
     const { cluster } = this.#options.state;
     if (invitation?.memberId === undefined) return undefined;
-    if (cluster.isRemoved(invitation.memberId)) throw alreadyUsed();
+    if (cluster.isRemoved(invitation.memberId)) throw alreadyUsedError();
     return cluster.member(invitation.memberId);
   }
 
   #checkUrls(peerURLs: readonly string[]): void {
-    for (const { id, name, peerURLs: theirs } of this.#options.state.cluster.members()) {
-      const shared = theirs.find((url) => peerURLs.includes(url));
+    for (const { id, name, peerURLs: memberUrls } of this.#options.state.cluster.members()) {
+      const shared = memberUrls.find((url) => peerURLs.includes(url));
       if (shared === undefined) continue;
       throw failedPrecondition(
         `member ${quote(name)} already has the peer URL ${shared}: if that member is lost, ` +
@@ -211,13 +211,13 @@ export class InvitationService {
   }
 
   /** Returns the next name of the form m1, m2, … that no member or pending invitation uses. */
-  #freeName(): string {
+  #nextUnusedName(): string {
     const { cluster, invitations } = this.#options.state;
     const nowMs = this.#options.env.clock.wallMs();
-    const open = invitations.all.filter((one) => {
+    const pending = invitations.all.filter((one) => {
       return one.memberId === undefined && one.expiresMs > nowMs;
     });
-    const taken = new Set([...this.#names(), ...open.map((one) => one.name)]);
+    const taken = new Set([...this.#names(), ...pending.map((one) => one.name)]);
     let number = cluster.size + 1;
     while (taken.has(`m${number}`)) number += 1;
     return `m${number}`;
@@ -232,11 +232,11 @@ export class InvitationService {
   }
 
   /** Parses peer URLs, defaulting to the scheme of this member's peer URL. */
-  #peerUrls(given: readonly string[]): string[] {
+  #parsePeerUrls(requested: readonly string[]): string[] {
     const { identity, state } = this.#options;
     const localUrl = state.cluster.member(identity.memberId)?.peerURLs[0] ?? "";
     const scheme = localUrl.startsWith("https:") ? "https" : "http";
-    const urls = given.map((url) => withScheme(url, scheme));
+    const urls = requested.map((url) => withScheme(url, scheme));
     try {
       return parseUrlList(urls.join(",")).map(({ text }) => text);
     } catch (error) {
@@ -250,14 +250,14 @@ function checkClock(remoteMs: number, localMs: number): void {
   const aheadMs = remoteMs - localMs;
   if (Math.abs(aheadMs) <= CLOCK_SKEW_MS_MAX) return;
   const hours = Math.abs(aheadMs) / 3_600_000;
-  const by = hours < 48 ? `${hours.toFixed(1)} hours` : `${Math.round(hours / 24)} days`;
+  const skew = hours < 48 ? `${hours.toFixed(1)} hours` : `${Math.round(hours / 24)} days`;
   const direction = aheadMs > 0 ? "ahead of" : "behind";
   throw failedPrecondition(
-    `the new host's clock is ${by} ${direction} the cluster's: correct it, then rerun the command`,
+    `the new host's clock is ${skew} ${direction} the cluster's: correct it, then rerun the command`,
   );
 }
 
-function expired({ expiresMs }: Invitation): EtcdError {
+function expiredError({ expiresMs }: Invitation): EtcdError {
   return failedPrecondition(
     `the invitation expired at ${formatTimestamp(expiresMs)}: create a new one`,
   );

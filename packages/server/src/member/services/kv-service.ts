@@ -14,7 +14,7 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
-import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
+import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
 import type { AsyncResult, Reply } from "../../lib/reply.ts";
 import { applyTxn, checkTxnReadable } from "../../mvcc/txn/apply-txn.ts";
 import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
@@ -65,7 +65,7 @@ export class KvService {
   ): AsyncResult<RangeResponse> | RangeResponse {
     checkRangeRequest(request);
     if (request.serializable) return this.#range(request, getCaller, memory);
-    return this.#options.reads.after(() => this.#range(request, getCaller, memory));
+    return this.#options.reads.runLinearizable(() => this.#range(request, getCaller, memory));
   }
 
   async *rangeStream(
@@ -106,7 +106,7 @@ export class KvService {
     const asTxn = TxnRequest.create({
       success: [RequestOp.create({ requestDeleteRange: request })],
     });
-    return whenAdmitted(() => {
+    return runWithAdmission(() => {
       this.#reserve(asTxn, getCaller, memory);
       return proposals.submit("deleteRange", request, getCaller());
     });
@@ -117,7 +117,7 @@ export class KvService {
     checkTxnRequest(request, state.settings.values.txnOpsMax ?? txnOpsMax);
     if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, getCaller, memory);
     if (!mayReadManyKeys(request)) return this.#proposeTxn(request, getCaller);
-    return whenAdmitted(() => {
+    return runWithAdmission(() => {
       this.#reserve(request, getCaller, memory);
       return this.#proposeTxn(request, getCaller);
     });
@@ -146,7 +146,7 @@ export class KvService {
     memory?: ReadMemory,
   ): AsyncResult<RangeResponse> | RangeResponse {
     const { state } = this.#options;
-    return whenAdmitted(() => {
+    return runWithAdmission(() => {
       if (state.auth.isEnabled) state.permissions.range(getCaller(), request);
       return state.store.range(request, { memory });
     });
@@ -193,7 +193,7 @@ export class KvService {
     const { reads, state } = this.#options;
     if (!isSerializableTxn(request)) await reads.wait();
     if (mayReadManyKeys(request)) {
-      await whenAdmitted(() => this.#reserve(request, getCaller, memory));
+      await runWithAdmission(() => this.#reserve(request, getCaller, memory));
     }
     while (state.store.incrementalWrite !== undefined) await state.store.incrementalWrite;
     if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);

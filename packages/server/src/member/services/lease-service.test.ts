@@ -38,7 +38,7 @@ async function setUp(
   const txn = state.store.beginWrite();
   for (let i = 0; i < KEYS; i++) txn.put(Buffer.from(`k${i}`), Buffer.from("v"), LEASE);
   txn.end();
-  const reads = { afterAsLeader: () => Promise.resolve() };
+  const reads = { runAsLeader: () => Promise.resolve() };
   const parts = { driver: { isLeader: true }, reads };
   const all = { state, clock: nodeClock, ...parts } as unknown as LeaseServiceOptions;
   return { state, leases: new LeaseService(all) };
@@ -48,16 +48,16 @@ test("a lease's keys are read before or after a long deletion, never during it",
   const { state, leases } = await setUp();
   const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const bounds = { clock: nodeClock, keysMin: KEYS - 1 };
-  const long = IncrementalDelete.tryBegin(state.store, DeleteRangeRequest.create(range), bounds);
-  assert.ok(long !== undefined);
+  const deletion = IncrementalDelete.tryBegin(state.store, DeleteRangeRequest.create(range), bounds);
+  assert.ok(deletion !== undefined);
   const request = LeaseTimeToLiveRequest.create({ ID: LEASE, keys: true });
   assert.equal((await leases.timeToLiveAsLeader(request)).keys.length, KEYS);
-  await long.run();
-  const meanwhile = leases.timeToLiveAsLeader(request);
+  await deletion.run();
+  const concurrent = leases.timeToLiveAsLeader(request);
   const withoutKeys = await leases.timeToLiveAsLeader({ ...request, keys: false });
   assert.equal(withoutKeys.grantedTTL, 60);
-  const { header } = long.finish();
-  const after = await meanwhile;
+  const { header } = deletion.finish();
+  const after = await concurrent;
   assert.deepEqual([after.keys, after.header?.revision], [[], header?.revision]);
 });
 
@@ -70,8 +70,8 @@ test("a lease's checkpoint is cleared before it is renewed", async () => {
     saved.push(lease!.remainingTTL);
     state.lessor.checkpoint(lease!.ID, lease!.remainingTTL);
   };
-  const afterAsLeader = async <T>(read: () => T): Promise<T> => read();
-  const parts = { driver: { isLeader: true }, reads: { afterAsLeader }, proposals: { submit } };
+  const runAsLeader = async <T>(read: () => T): Promise<T> => read();
+  const parts = { driver: { isLeader: true }, reads: { runAsLeader }, proposals: { submit } };
   const options = { state, clock: nodeClock, ...parts } as unknown as LeaseServiceOptions;
   const leases = new LeaseService(options);
   assert.equal(await leases.renewAsLeader(LEASE), 60);
@@ -106,8 +106,8 @@ test("a renewal takes precedence over a concurrent checkpoint of the lease", asy
       void submit("", { checkpoints: [{ ID, remainingTTL }] });
     }
   };
-  const afterAsLeader = async <T>(read: () => T): Promise<T> => read();
-  const parts = { driver: { isLeader: true }, reads: { afterAsLeader }, proposals: { submit } };
+  const runAsLeader = async <T>(read: () => T): Promise<T> => read();
+  const parts = { driver: { isLeader: true }, reads: { runAsLeader }, proposals: { submit } };
   const leases = new LeaseService({ state, clock, ...parts } as unknown as LeaseServiceOptions);
   const renew = async (): Promise<void> => {
     const renewed = leases.renewAsLeader(id);
@@ -133,13 +133,13 @@ test("a renewal takes precedence over a concurrent checkpoint of the lease", asy
 
 test("a keep-alive is resent to the next leader if the current one never responds", async () => {
   const { state } = await setUp();
-  const changed = new Set<() => void>();
+  const listeners = new Set<() => void>();
   const driver = {
     isLeader: false,
     leader: 1n,
     onLeaderChange: (listener: () => void) => {
-      changed.add(listener);
-      return () => changed.delete(listener);
+      listeners.add(listener);
+      return () => listeners.delete(listener);
     },
   };
   const unresponsive = { leaseRenew: () => new Promise(() => undefined) };
@@ -150,9 +150,9 @@ test("a keep-alive is resent to the next leader if the current one never respond
   const options = { state, clock, ...parts } as unknown as LeaseServiceOptions;
   const renewed = new LeaseService(options).leaseRenew(LEASE, () => MEMBER);
   driver.leader = 2n;
-  for (const listener of changed) listener();
+  for (const listener of listeners) listener();
   await new Promise((resolve) => setImmediate(resolve));
   clock.advance(1_000);
   assert.equal(await renewed, 60);
-  assert.equal(changed.size, 0);
+  assert.equal(listeners.size, 0);
 });

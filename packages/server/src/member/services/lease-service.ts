@@ -56,7 +56,7 @@ export class LeaseService {
   leaseGrant(request: LeaseGrantRequest, getCaller: GetCaller): Reply<LeaseGrantResponse> {
     const { proposals, space } = this.#options;
     space.check(leaseGrantCost(request));
-    const ID = request.ID === 0n ? this.#freshId() : request.ID;
+    const ID = request.ID === 0n ? this.#generateId() : request.ID;
     return proposals.submit("leaseGrant", { ...request, ID }, getCaller());
   }
 
@@ -69,9 +69,9 @@ export class LeaseService {
     const { driver, reads, state } = this.#options;
     // A lease keeps its keys alive, so renewing it requires permission to write them.
     if (state.auth.isEnabled) state.permissions.lease(getCaller(), "write", id);
-    if (!driver.isLeader) return this.#renewAtLeader(id);
-    const renewal = new Renewal(() => this.#renewAtLeader(id));
-    reads.afterAsLeader(() => this.#renew(id)).listen(renewal);
+    if (!driver.isLeader) return this.#renewOnLeader(id);
+    const renewal = new Renewal(() => this.#renewOnLeader(id));
+    reads.runAsLeader(() => this.#renew(id)).listen(renewal);
     return renewal;
   }
 
@@ -81,7 +81,7 @@ export class LeaseService {
   ): Promise<LeaseTimeToLiveResponse> {
     const { state } = this.#options;
     state.auth.checkUser(getCaller());
-    const response = await this.#atLeader(
+    const response = await this.#runOnLeader(
       () => this.timeToLiveAsLeader(request),
       (leader) => leader.leaseTimeToLive(request),
     );
@@ -114,7 +114,7 @@ export class LeaseService {
   renewAsLeader(id: bigint): Reply<number> {
     const { driver, reads } = this.#options;
     if (!driver.isLeader) return Reply.rejected(EtcdError.from(EtcdErrors.notLeader));
-    return reads.afterAsLeader(() => this.#renew(id));
+    return reads.runAsLeader(() => this.#renew(id));
   }
 
   #renew(id: bigint): number | AsyncResult<number> {
@@ -162,15 +162,15 @@ export class LeaseService {
     });
   }
 
-  #renewAtLeader(id: bigint): Promise<number> {
-    return this.#atLeader(
+  #renewOnLeader(id: bigint): Promise<number> {
+    return this.#runOnLeader(
       async () => this.renewAsLeader(id),
       (leader) => leader.leaseRenew(id),
     );
   }
 
   /** Retries the request across leader changes. A leader's response is final. */
-  async #atLeader<T>(
+  async #runOnLeader<T>(
     runLocally: () => Promise<T>,
     forward: (leader: PeerRequests) => Promise<T>,
   ): Promise<T> {
@@ -180,7 +180,7 @@ export class LeaseService {
       try {
         if (driver.isLeader) return await runLocally();
         const leader = transport.peer(driver.leader);
-        if (leader !== undefined) return await this.#untilLeaderChange(forward(leader));
+        if (leader !== undefined) return await this.#rejectOnLeaderChange(forward(leader));
       } catch (error) {
         if (!isLeaderUnavailable(error)) throw error;
       }
@@ -193,7 +193,7 @@ export class LeaseService {
   }
 
   /** Rejects as soon as the leader changes, because a stalled leader may never respond. */
-  #untilLeaderChange<T>(response: Promise<T>): Promise<T> {
+  #rejectOnLeaderChange<T>(response: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const unsubscribe = this.#options.driver.onLeaderChange(() => {
         fail(EtcdError.from(EtcdErrors.leaderChanged));
@@ -211,7 +211,7 @@ export class LeaseService {
 
   async #confirmLeadership(): Promise<void> {
     this.#checkIsLeader();
-    await this.#options.reads.afterAsLeader(() => undefined);
+    await this.#options.reads.runAsLeader(() => undefined);
   }
 
   #checkIsLeader(): void {
@@ -219,7 +219,7 @@ export class LeaseService {
   }
 
   /** Returns a random positive 63-bit ID. On a collision, the grant is rejected at apply time. */
-  #freshId(): bigint {
+  #generateId(): bigint {
     let id = 0n;
     while (id === 0n) id = BigInt.asUintN(63, this.#options.random.nextUint64());
     return id;

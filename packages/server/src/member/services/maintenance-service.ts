@@ -119,10 +119,10 @@ export class MaintenanceService {
    * `forComparison` is true if the hash will be compared with those of other members, some of which may already have
    * compacted to this revision.
    */
-  async hashKV(request: HashKVRequest, toCompare = false): Promise<HashKVResponse> {
+  async hashKV(request: HashKVRequest, forComparison = false): Promise<HashKVResponse> {
     const { clock, measurements, state } = this.#options;
     const result = await timed(clock, measurements.hashKv, () =>
-      state.store.hashByRevision(request.revision, toCompare),
+      state.store.hashByRevision(request.revision, forComparison),
     );
     return HashKVResponse.create({
       header: ResponseHeader.create({ revision: result.currentRevision }),
@@ -140,7 +140,7 @@ export class MaintenanceService {
     const { clock, measurements, state, space } = this.#options;
     this.#defragmentations += 1;
     try {
-      await this.#compacted();
+      await this.#waitForCompactions();
       // Deletions that exist only in memory free no space on disk.
       await state.checkpoint();
       // Wait for any live-data scan, which would pin the files.
@@ -156,7 +156,7 @@ export class MaintenanceService {
    * Waits for every compaction that any member has acknowledged, because scripts often defragment immediately
    * after compacting. Without a leader, waits only for those known locally.
    */
-  async #compacted(): Promise<void> {
+  async #waitForCompactions(): Promise<void> {
     const { driver, reads, state } = this.#options;
     if (driver.leader !== NONE) await Promise.resolve(reads.wait()).catch(() => undefined);
     await state.store.compacted;
@@ -254,7 +254,7 @@ export class MaintenanceService {
     const corrupt = state.store.corruptRecords.size;
     return [
       ...(driver.leader === NONE ? [EtcdErrors.noLeader.message] : []),
-      ...state.alarms.list(AlarmType.NONE).map(alarmText),
+      ...state.alarms.list(AlarmType.NONE).map(formatAlarm),
       ...(disk.isLow ? [`disk nearly full: ${mebibytes(disk.freeBytes)} MiB left`] : []),
       // Report only the number of corrupt records, because the caller may not be authorized to see the keys.
       // The log lists them.
@@ -268,7 +268,7 @@ function mebibytes(bytes = 0): number {
 }
 
 /** Formats the alarm as Go prints the message, omitting zero values. */
-function alarmText({ memberID, alarm }: AlarmMember): string {
+function formatAlarm({ memberID, alarm }: AlarmMember): string {
   const member = memberID === 0n ? [] : [`memberID:${memberID}`];
   const name = Object.entries(AlarmType).find(([, type]) => type === alarm)?.[0] ?? alarm;
   return [...member, ...(alarm === AlarmType.NONE ? [] : [`alarm:${name}`])].join(" ");
@@ -278,11 +278,11 @@ function alarmText({ memberID, alarm }: AlarmMember): string {
 async function* trackCorruption(
   chunks: AsyncGenerator<Buffer>,
   corrupt: CorruptRecords,
-  onRead: () => void,
+  onComplete: () => void,
 ): AsyncGenerator<Buffer> {
   try {
     yield* chunks;
-    onRead();
+    onComplete();
   } catch (error) {
     if (error instanceof CorruptRecordError) corrupt.add(error.versions);
     throw error;

@@ -2,14 +2,14 @@
 import { EtcdError, EtcdErrors, Member as MemberMessage } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import type { Cluster } from "../../membership/cluster.ts";
-import { encodeMemberChange, kindOf, type MemberChange } from "../../membership/member-change.ts";
+import { encodeMemberChange, toChangeKind, type MemberChange } from "../../membership/member-change.ts";
 import { computeMemberId, type Member } from "../../membership/member.ts";
 import type { ConfChangeType } from "../../raft/messages.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { RequestIds } from "../log/request-ids.ts";
-import type { ClusterPort, Transport } from "../ports.ts";
+import type { ClusterInterface, Transport } from "../ports.ts";
 import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 
 /** A learner can be promoted once it has this fraction of the leader's log, as in etcd. */
@@ -27,7 +27,7 @@ export interface MembershipServiceOptions {
   readonly learnersMax: number;
 }
 
-export class MembershipService implements ClusterPort {
+export class MembershipService implements ClusterInterface {
   readonly #options: MembershipServiceOptions;
   #promotedTotal = 0;
 
@@ -118,8 +118,8 @@ export class MembershipService implements ClusterPort {
   ): Promise<MemberMessage[]> {
     const { ids, cluster, driver, proposals, learnersMax } = this.#options;
     const change: MemberChange = { requestId: ids.next(), isPromote, member };
-    cluster().validate(kindOf(type), change, learnersMax);
-    const applied = proposals.expect(change.requestId);
+    cluster().validate(toChangeKind(type), change, learnersMax);
+    const applied = proposals.register(change.requestId);
     driver.proposeConfChange({
       type,
       nodeId: member.id,

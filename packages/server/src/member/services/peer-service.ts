@@ -20,7 +20,7 @@ import type { StableLog } from "../log/stable-log.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { Identity } from "../member-options.ts";
-import type { EraseStep, OfferedSegment, PeerHost, SegmentChunkRequest } from "../ports.ts";
+import type { EraseStep, OfferedSegment, PeerHandler, SegmentChunkRequest } from "../ports.ts";
 import type { HistoryBackfill } from "../routines/history-backfill.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { ErasureService } from "./erasure-service.ts";
@@ -29,7 +29,7 @@ import type { MaintenanceService } from "./maintenance-service.ts";
 import type { MembershipService } from "./membership-service.ts";
 
 /** The parts of the member that peer requests use. */
-interface ServedMember {
+interface PeerServiceMember {
   readonly identity: Identity;
   readonly leaderId: bigint;
   readonly isLeader: boolean;
@@ -47,7 +47,7 @@ export interface PeerServiceOptions {
   readonly stableLog: StableLog;
   readonly fetchMembership: BootstrapOptions["fetchMembership"];
   /** A function, because this service is created before the member is fully constructed. */
-  readonly member: () => ServedMember;
+  readonly member: () => PeerServiceMember;
   readonly state: StateMachine;
   readonly clock: Clock;
   readonly log: Log;
@@ -90,10 +90,10 @@ function describeMismatch(
   };
 }
 
-export class PeerService implements PeerHost {
+export class PeerService implements PeerHandler {
   readonly #options: PeerServiceOptions;
   /** Peers that have wrongly reported this member as removed. */
-  readonly #disputed = new Set<bigint>();
+  readonly #falseReporters = new Set<bigint>();
   readonly #earlierRestores: EarlierRestoreFilter;
 
   constructor(options: PeerServiceOptions) {
@@ -129,15 +129,15 @@ export class PeerService implements PeerHost {
    * partitioned and forced into a single-member cluster. If this member really was removed, it loses contact with the
    * leader, and its peers repeat the report a second later.
    */
-  removedFromCluster(by: bigint): void {
+  removedFromCluster(reporterId: bigint): void {
     const { log, onRemoved } = this.#options;
     if (!this.#hasLeaderContact()) return onRemoved();
-    if (this.#disputed.has(by)) return;
-    this.#disputed.add(by);
+    if (this.#falseReporters.has(reporterId)) return;
+    this.#falseReporters.add(reporterId);
     log.error(
       "a peer reports that this member was removed, but its cluster is healthy; ignoring the report",
       {
-        "remote-peer-id": formatId(by),
+        "remote-peer-id": formatId(reporterId),
         remedy:
           "the peer was probably started with --force-new-cluster while partitioned: if its data is not needed, " +
           "stop it and add it again with an empty data directory",

@@ -16,7 +16,7 @@ interface Voter {
 }
 
 /** Member 1 is the local member, and member 9 is a learner. */
-async function guardOf(others: readonly Voter[], strict = true): Promise<ReconfigurationGuard> {
+async function createGuard(others: readonly Voter[], strict = true): Promise<ReconfigurationGuard> {
   const voters = [{}, ...others].map((voter: Voter, i): Member & Voter => {
     const name = voter.started === false ? "" : `m${i + 1}`;
     return { id: BigInt(i + 1), name, peerURLs: [], clientURLs: [], isLearner: false, ...voter };
@@ -45,37 +45,37 @@ async function guardOf(others: readonly Voter[], strict = true): Promise<Reconfi
   });
 }
 
-const is = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
+const hasStatus = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
 const DISCONNECTED: Voter = { connectedMs: undefined };
 
 test("a voter is added only if there is a quorum without it", async () => {
-  (await guardOf([])).checkAdd(false);
-  (await guardOf([{}, {}])).checkAdd(false);
-  const oneDown = await guardOf([{}, DISCONNECTED]);
-  assert.throws(() => oneDown.checkAdd(false), is(EtcdErrors.unhealthy));
-  const fresh = await guardOf([{}, { connectedMs: 1_000 }]);
-  assert.throws(() => fresh.checkAdd(false), is(EtcdErrors.unhealthy));
-  const unstarted = await guardOf([{ started: false }]);
-  assert.throws(() => unstarted.checkAdd(false), is(EtcdErrors.memberNotEnoughStarted));
-  (await guardOf([{}, DISCONNECTED], false)).checkAdd(false);
+  (await createGuard([])).checkAdd(false);
+  (await createGuard([{}, {}])).checkAdd(false);
+  const oneDown = await createGuard([{}, DISCONNECTED]);
+  assert.throws(() => oneDown.checkAdd(false), hasStatus(EtcdErrors.unhealthy));
+  const justConnected = await createGuard([{}, { connectedMs: 1_000 }]);
+  assert.throws(() => justConnected.checkAdd(false), hasStatus(EtcdErrors.unhealthy));
+  const unstarted = await createGuard([{ started: false }]);
+  assert.throws(() => unstarted.checkAdd(false), hasStatus(EtcdErrors.memberNotEnoughStarted));
+  (await createGuard([{}, DISCONNECTED], false)).checkAdd(false);
 });
 
 test("removing a connected voter requires a remaining quorum, unlike a disconnected voter or a learner", async () => {
-  (await guardOf([{}, {}])).checkRemove(2n);
-  const oneDown = await guardOf([{}, DISCONNECTED]);
+  (await createGuard([{}, {}])).checkRemove(2n);
+  const oneDown = await createGuard([{}, DISCONNECTED]);
   oneDown.checkRemove(3n);
   oneDown.checkRemove(9n);
-  assert.throws(() => oneDown.checkRemove(2n), is(EtcdErrors.unhealthy));
-  assert.throws(() => oneDown.checkRemove(1n), is(EtcdErrors.unhealthy));
-  const unstarted = await guardOf([{}, { started: false }]);
-  assert.throws(() => unstarted.checkRemove(2n), is(EtcdErrors.memberNotEnoughStarted));
-  (await guardOf([{}, DISCONNECTED], false)).checkRemove(2n);
+  assert.throws(() => oneDown.checkRemove(2n), hasStatus(EtcdErrors.unhealthy));
+  assert.throws(() => oneDown.checkRemove(1n), hasStatus(EtcdErrors.unhealthy));
+  const unstarted = await createGuard([{}, { started: false }]);
+  assert.throws(() => unstarted.checkRemove(2n), hasStatus(EtcdErrors.memberNotEnoughStarted));
+  (await createGuard([{}, DISCONNECTED], false)).checkRemove(2n);
 });
 
 test("a learner is promoted only if a quorum of voters, including it, has started", async () => {
-  (await guardOf([])).checkPromote();
-  (await guardOf([{ started: false }])).checkPromote();
-  const unstarted = await guardOf([{ started: false }, { started: false }, { started: false }]);
-  assert.throws(() => unstarted.checkPromote(), is(EtcdErrors.memberNotEnoughStarted));
+  (await createGuard([])).checkPromote();
+  (await createGuard([{ started: false }])).checkPromote();
+  const unstarted = await createGuard([{ started: false }, { started: false }, { started: false }]);
+  assert.throws(() => unstarted.checkPromote(), hasStatus(EtcdErrors.memberNotEnoughStarted));
 });

@@ -3,7 +3,7 @@
  * reconfiguration check). It counts the members that have ever started and those that are currently
  * connected.
  */
-import { EtcdError, EtcdErrors, quorumOf } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, quorumSize } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import type { Cluster } from "../../membership/cluster.ts";
 import type { Member } from "../../membership/member.ts";
@@ -37,12 +37,12 @@ export class ReconfigurationGuard {
     if (!this.#options.strict) return;
     const voters = this.#options.cluster().voters();
     const started = startedCount(voters);
-    const alone = voters.length === 1;
+    const isSoleVoter = voters.length === 1;
     const newSize = voters.length + 1;
-    if (!isLearner && !(started === 1 && alone) && started < quorumOf(newSize)) {
+    if (!isLearner && !(started === 1 && isSoleVoter) && started < quorumSize(newSize)) {
       throw EtcdError.from(EtcdErrors.memberNotEnoughStarted);
     }
-    if (!alone && this.#connectedCount(voters) < quorumOf(newSize)) {
+    if (!isSoleVoter && this.#connectedCount(voters) < quorumSize(newSize)) {
       throw EtcdError.from(EtcdErrors.unhealthy);
     }
   }
@@ -57,11 +57,11 @@ export class ReconfigurationGuard {
     if (cluster().member(id)?.isLearner === true) return;
     const voters = cluster().voters();
     const remaining = voters.filter((member) => member.id !== id);
-    if (startedCount(remaining) < quorumOf(remaining.length)) {
+    if (startedCount(remaining) < quorumSize(remaining.length)) {
       throw EtcdError.from(EtcdErrors.memberNotEnoughStarted);
     }
     if (id !== localId && transport.activeSince(id) === undefined) return;
-    if (this.#connectedCount(voters) - 1 < quorumOf(voters.length - 1)) {
+    if (this.#connectedCount(voters) - 1 < quorumSize(voters.length - 1)) {
       throw EtcdError.from(EtcdErrors.unhealthy);
     }
   }
@@ -70,7 +70,7 @@ export class ReconfigurationGuard {
   checkPromote(): void {
     if (!this.#options.strict) return;
     const voters = this.#options.cluster().voters();
-    if (startedCount(voters) + 1 < quorumOf(voters.length + 1)) {
+    if (startedCount(voters) + 1 < quorumSize(voters.length + 1)) {
       throw EtcdError.from(EtcdErrors.memberNotEnoughStarted);
     }
   }
@@ -78,10 +78,10 @@ export class ReconfigurationGuard {
   /** Counts the connected members, including this one. */
   #connectedCount(members: readonly Member[]): number {
     const { clock, transport, localId } = this.#options;
-    const since = clock.monotonicMs() - HEALTH_INTERVAL_MS;
+    const cutoffMs = clock.monotonicMs() - HEALTH_INTERVAL_MS;
     return members.filter((member) => {
-      const active = member.id === localId ? -Infinity : transport.activeSince(member.id);
-      return active !== undefined && active < since;
+      const activeSinceMs = member.id === localId ? -Infinity : transport.activeSince(member.id);
+      return activeSinceMs !== undefined && activeSinceMs < cutoffMs;
     }).length;
   }
 }

@@ -11,7 +11,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import { checkChange } from "../settings/check-change.ts";
-import { type SettingValues, textsOf } from "../settings/setting-values.ts";
+import { type SettingValues, formatSettings } from "../settings/setting-values.ts";
 
 export interface SettingsServiceOptions {
   readonly state: StateMachine;
@@ -29,7 +29,7 @@ export class SettingsService {
 
   /** The cluster-wide overrides, keyed by setting name. */
   get clusterValues(): Readonly<Record<string, string>> {
-    return Object.fromEntries(this.#options.state.settings.texts);
+    return Object.fromEntries(this.#options.state.settings.rawValues);
   }
 
   /** Requires the root role, which is checked when the entry is applied. */
@@ -39,7 +39,7 @@ export class SettingsService {
   ): Promise<SettingsChangeResponse> {
     const { state, proposals, reads } = this.#options;
     await reads.wait();
-    const change = checkChange(request, state.settings.texts);
+    const change = checkChange(request, state.settings.rawValues);
     const { header } = await proposals.submit("settingsChange", change, getCaller());
     return SettingsChangeResponse.create({ header });
   }
@@ -47,10 +47,10 @@ export class SettingsService {
   async list(): Promise<SettingsListResponse> {
     const { state, reads, flags } = this.#options;
     await reads.wait();
-    const own = textsOf(flags);
+    const flagValues = formatSettings(flags);
     const settings = CLUSTER_SETTINGS.map((name) => {
-      const cluster = state.settings.texts.get(name) ?? "";
-      return SettingState.create({ name, cluster, own: own.get(name) ?? "" });
+      const cluster = state.settings.rawValues.get(name) ?? "";
+      return SettingState.create({ name, cluster, own: flagValues.get(name) ?? "" });
     });
     return SettingsListResponse.create({ settings });
   }

@@ -1,5 +1,5 @@
 import type { Caller } from "../../auth/caller.ts";
-import { hashToken, newSimpleToken } from "../../auth/simple-tokens.ts";
+import { hashToken, createSimpleToken } from "../../auth/simple-tokens.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { Random } from "../../env/env.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
@@ -27,22 +27,22 @@ export class SimpleTokenProvider implements TokenProvider {
 
   async issue(caller: Caller): Promise<string> {
     const { proposals, random, state } = this.#options;
-    const token = newSimpleToken(random, state.applied.index);
+    const token = createSimpleToken(random, state.applied.index);
     const request = { name: caller.user, password: "", simpleToken: hashToken(token) };
     await proposals.submit("authenticate", request, caller);
     return token;
   }
 
   /** Returns the caller at the current auth revision, so a revision change does not invalidate the token. */
-  callerOf(token: string): Caller | undefined {
+  getCaller(token: string): Caller | undefined {
     const { auth, tokens } = this.#options.state;
-    const user = tokens.userOf(token);
+    const user = tokens.getUser(token);
     return user === undefined ? undefined : { user, authRevision: auth.revision };
   }
 
   /** Waits if the token is unknown, because another member may have just issued it. */
   verify(token: string): AsyncResult<void> | undefined {
     const { reads, state } = this.#options;
-    return state.tokens.userOf(token) === undefined ? reads.wait() : undefined;
+    return state.tokens.getUser(token) === undefined ? reads.wait() : undefined;
   }
 }

@@ -3,9 +3,9 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Member } from "../../membership/member.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 
-type Members = Pick<StateMachine, "cluster" | "invitations">;
+type MembershipState = Pick<StateMachine, "cluster" | "invitations">;
 
-function unstartedLearners({ cluster, invitations }: Members): Member[] {
+function unstartedLearners({ cluster, invitations }: MembershipState): Member[] {
   const isInvited = (id: bigint): boolean =>
     invitations.all.some(({ memberId }) => memberId === id);
   return cluster
@@ -13,8 +13,8 @@ function unstartedLearners({ cluster, invitations }: Members): Member[] {
     .filter(({ id, name, isLearner }) => isLearner && name === "" && !isInvited(id));
 }
 
-export function unstartedLearnerAt(
-  state: Members,
+export function findUnstartedLearner(
+  state: MembershipState,
   peerURLs: readonly string[],
 ): Member | undefined {
   return unstartedLearners(state).find((learner) => learner.peerURLs.join() === peerURLs.join());
@@ -24,7 +24,7 @@ export function unstartedLearnerAt(
  * Runs `check` for a joining member. If the learner limit is reached, adds the unstarted learner's URL to the error.
  * The joining host may be that learner, started without the peer URL it was added with.
  */
-export function withLearnerLimitHint(state: Members, check: () => void): void {
+export function withLearnerLimitHint(state: MembershipState, check: () => void): void {
   try {
     check();
   } catch (error) {

@@ -3,15 +3,15 @@ import { test } from "node:test";
 import { EtcdError, GrpcCode, Setting, SettingsChangeRequest } from "@kvorum/proto";
 import { checkChange } from "./check-change.ts";
 
-type Texts = Readonly<Record<string, string>>;
+type RawValues = Readonly<Record<string, string>>;
 
 interface Change {
-  readonly set?: Texts;
+  readonly set?: RawValues;
   readonly unset?: readonly string[];
 }
 
 /** Returns what the log would store. */
-function checked({ set = {}, unset = [] }: Change, current: Texts = {}): Change {
+function normalize({ set = {}, unset = [] }: Change, current: RawValues = {}): Change {
   const pairs = Object.entries(set).map(([flag, value]) => Setting.create({ flag, value }));
   const request = SettingsChangeRequest.create({ set: pairs, unset: [...unset] });
   const change = checkChange(request, new Map(Object.entries(current)));
@@ -19,9 +19,9 @@ function checked({ set = {}, unset = [] }: Change, current: Texts = {}): Change 
   return { set: texts, unset: change.unset };
 }
 
-function rejection(change: Change, current?: Texts): string {
+function getErrorMessage(change: Change, current?: RawValues): string {
   try {
-    return `taken: ${JSON.stringify(checked(change, current))}`;
+    return `taken: ${JSON.stringify(normalize(change, current))}`;
   } catch (error) {
     assert.ok(error instanceof EtcdError && error.code === GrpcCode.InvalidArgument);
     return error.message;
@@ -30,13 +30,13 @@ function rejection(change: Change, current?: Texts): string {
 
 test("equal values are normalized to the same text", () => {
   for (const text of ["8GiB", "8 gib", "8192MiB", "8589934592"]) {
-    const { set } = checked({ set: { "quota-backend-bytes": text } });
+    const { set } = normalize({ set: { "quota-backend-bytes": text } });
     assert.deepEqual(set, { "quota-backend-bytes": "8GiB" });
   }
 });
 
 test("the error for an invalid name or value explains what is expected", () => {
-  const cases: readonly (readonly [Texts, RegExp])[] = [
+  const cases: readonly (readonly [RawValues, RegExp])[] = [
     [
       { "quota-backend-byte": "8GiB" },
       /^unknown cluster setting "quota-.*: did you mean quota-backend-bytes\?$/,
@@ -53,37 +53,37 @@ test("the error for an invalid name or value explains what is expected", () => {
     [{ "auto-compaction-mode": "hourly" }, /^auto-compaction-mode must be periodic or revision/],
     [{ "quota-backend-bytes": "8GiB", "max-txn-ops": "many" }, /^max-txn-ops must be/],
   ];
-  for (const [set, expected] of cases) assert.match(rejection({ set }), expected);
-  assert.match(rejection({}), /specifies no settings/);
+  for (const [set, expected] of cases) assert.match(getErrorMessage({ set }), expected);
+  assert.match(getErrorMessage({}), /specifies no settings/);
   assert.match(
-    rejection({ unset: ["max-txn-ops", "max-txn-ops"] }),
+    getErrorMessage({ unset: ["max-txn-ops", "max-txn-ops"] }),
     /max-txn-ops is specified twice/,
   );
   const both = { set: { "max-txn-ops": "9" }, unset: ["max-txn-ops"] };
-  assert.match(rejection(both), /max-txn-ops is specified twice/);
+  assert.match(getErrorMessage(both), /max-txn-ops is specified twice/);
 });
 
 test("compaction mode and retention are set and unset together", () => {
   const [mode, retention] = ["auto-compaction-mode", "auto-compaction-retention"] as const;
   const hourly = { [mode]: "periodic", [retention]: "1h" };
   for (const text of ["1", "+1", "60m"]) {
-    assert.deepEqual(checked({ set: { [retention]: text } }).set, hourly);
+    assert.deepEqual(normalize({ set: { [retention]: text } }).set, hourly);
   }
   // An empty value behaves as it does for the flag.
-  assert.equal(checked({ set: { [retention]: "" } }).set?.[retention], "0");
+  assert.equal(normalize({ set: { [retention]: "" } }).set?.[retention], "0");
   assert.match(
-    rejection({ set: { [mode]: "revision" } }),
+    getErrorMessage({ set: { [mode]: "revision" } }),
     /-mode requires auto-compaction-retention/,
   );
   assert.match(
-    rejection({ set: { [mode]: "revision" } }, hourly),
+    getErrorMessage({ set: { [mode]: "revision" } }, hourly),
     /must be a number of revisions, got/,
   );
   const thousand = { [mode]: "revision", [retention]: "1000" };
-  assert.deepEqual(checked({ set: thousand }, hourly).set, thousand);
-  assert.deepEqual(checked({ set: { [retention]: "500" } }, thousand).set?.[mode], "revision");
-  assert.deepEqual(checked({ unset: [retention] }, hourly), { set: {}, unset: [retention, mode] });
-  assert.deepEqual(checked({ set: { [retention]: "2h" }, unset: [mode] }, thousand), {
+  assert.deepEqual(normalize({ set: thousand }, hourly).set, thousand);
+  assert.deepEqual(normalize({ set: { [retention]: "500" } }, thousand).set?.[mode], "revision");
+  assert.deepEqual(normalize({ unset: [retention] }, hourly), { set: {}, unset: [retention, mode] });
+  assert.deepEqual(normalize({ set: { [retention]: "2h" }, unset: [mode] }, thousand), {
     set: { [mode]: "periodic", [retention]: "2h" },
     unset: [],
   });
@@ -91,7 +91,7 @@ test("compaction mode and retention are set and unset together", () => {
 
 test("days and weeks are stored as hours, which release 0.2.0 can parse", () => {
   const set = { "history-retention": "1w", "auto-compaction-retention": "1d12h" };
-  assert.deepEqual(checked({ set }).set, {
+  assert.deepEqual(normalize({ set }).set, {
     "auto-compaction-mode": "periodic",
     "auto-compaction-retention": "36h",
     "history-retention": "168h",

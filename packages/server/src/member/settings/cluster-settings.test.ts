@@ -26,7 +26,7 @@ test("settings survive a restart, and a crash followed by log replay", async () 
   assert.equal(replica.state.settings.values.quotaBytes, 8 * 1024 ** 3);
   await replica.restart();
   assert.deepEqual(
-    [...replica.state.settings.texts.keys()],
+    [...replica.state.settings.rawValues.keys()],
     ["quota-backend-bytes", "max-txn-ops"],
   );
   log.push(change({ "quota-backend-bytes": "none" }, ["max-txn-ops"]));
@@ -42,7 +42,7 @@ test("settings that only a later release understands are ignored but preserved",
   await replica.catchUp([change({ "quota-backend-bytes": "a lot", "new-limit": "7" })]);
   await replica.restart();
   assert.equal(replica.state.settings.values.quotaBytes, undefined);
-  assert.equal(replica.state.settings.texts.get("new-limit"), "7");
+  assert.equal(replica.state.settings.rawValues.get("new-limit"), "7");
 });
 
 test("history is deleted soon after the cluster sets its retention to zero", async () => {

@@ -7,25 +7,25 @@
 import type { SettingsChangeRequest } from "@kvorum/proto";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { type PartialSettings, type SettingTexts, valuesOf } from "./setting-values.ts";
+import { type PartialSettings, type RawSettings, parseSettings } from "./setting-values.ts";
 
 export const clusterSettingsKey: Buffer = Buffer.from("kvorumSettings");
 
 export class ClusterSettings {
   readonly #backend: Backend;
-  #texts: SettingTexts;
+  #rawValues: RawSettings;
   #values: PartialSettings;
 
   constructor(backend: Backend) {
     const stored = backend.get(buckets.cluster, clusterSettingsKey);
     this.#backend = backend;
-    this.#texts = stored === undefined ? new Map() : decode(stored);
-    this.#values = valuesOf(this.#texts);
+    this.#rawValues = stored === undefined ? new Map() : decode(stored);
+    this.#values = parseSettings(this.#rawValues);
   }
 
   /** The unparsed values, keyed by name. Contains only the settings that are set. */
-  get texts(): SettingTexts {
-    return this.#texts;
+  get rawValues(): RawSettings {
+    return this.#rawValues;
   }
 
   /** The parsed values. A member falls back to its own flag for any that is undefined. */
@@ -35,20 +35,20 @@ export class ClusterSettings {
 
   /** Applies a log entry. */
   change({ set, unset }: SettingsChangeRequest): void {
-    const texts = new Map(this.#texts);
-    for (const { flag, value } of set) texts.set(flag, value);
-    for (const name of unset) texts.delete(name);
-    this.#texts = texts;
-    this.#values = valuesOf(texts);
-    this.#backend.put(buckets.cluster, clusterSettingsKey, encode(texts));
+    const rawValues = new Map(this.#rawValues);
+    for (const { flag, value } of set) rawValues.set(flag, value);
+    for (const name of unset) rawValues.delete(name);
+    this.#rawValues = rawValues;
+    this.#values = parseSettings(rawValues);
+    this.#backend.put(buckets.cluster, clusterSettingsKey, encode(rawValues));
   }
 }
 
-function encode(texts: SettingTexts): Uint8Array {
-  return Buffer.from(JSON.stringify(Object.fromEntries(texts)));
+function encode(rawValues: RawSettings): Uint8Array {
+  return Buffer.from(JSON.stringify(Object.fromEntries(rawValues)));
 }
 
-function decode(bytes: Uint8Array): SettingTexts {
+function decode(bytes: Uint8Array): RawSettings {
   const stored = JSON.parse(Buffer.from(bytes).toString()) as Readonly<Record<string, string>>;
   return new Map(Object.entries(stored));
 }

@@ -2,7 +2,7 @@
 import { type ClusterSetting, parseSize } from "@kvorum/proto";
 import {
   type AutoCompaction,
-  type CompactionTexts,
+  type CompactionFlags,
   parseCompaction,
 } from "../../config/auto-compaction.ts";
 import { formatDuration, formatSize, parseCount, parseNonNegativeMs } from "./units.ts";
@@ -21,7 +21,7 @@ export type PartialSettings = {
   readonly [Name in keyof SettingValues]: SettingValues[Name] | undefined;
 };
 
-export type SettingTexts = ReadonlyMap<string, string>;
+export type RawSettings = ReadonlyMap<string, string>;
 
 const NO_QUOTA = "none";
 
@@ -34,16 +34,16 @@ function formatQuota(bytes: number): string {
 }
 
 /** Parses the settings, skipping those that are unset or that only a later release understands. */
-export function valuesOf(texts: SettingTexts): PartialSettings {
+export function parseSettings(raw: RawSettings): PartialSettings {
   const read = (
     name: ClusterSetting,
     parse: (text: string) => number | undefined,
   ): number | undefined => {
-    const text = texts.get(name);
+    const text = raw.get(name);
     return text === undefined ? undefined : parse(text);
   };
-  const mode = texts.get("auto-compaction-mode") ?? "periodic";
-  const retention = texts.get("auto-compaction-retention");
+  const mode = raw.get("auto-compaction-mode") ?? "periodic";
+  const retention = raw.get("auto-compaction-retention");
   return {
     quotaBytes: read("quota-backend-bytes", parseQuota),
     txnOpsMax: read("max-txn-ops", parseCount),
@@ -54,26 +54,26 @@ export function valuesOf(texts: SettingTexts): PartialSettings {
 }
 
 /** Formats the settings canonically, so that equal values produce equal strings. Omits undefined values. */
-export function textsOf(values: PartialSettings): SettingTexts {
-  const compaction = compactionTexts(values.autoCompaction);
-  const texts: Readonly<Record<ClusterSetting, string | undefined>> = {
-    "quota-backend-bytes": textOf(values.quotaBytes, formatQuota),
+export function formatSettings(values: PartialSettings): RawSettings {
+  const compaction = formatCompaction(values.autoCompaction);
+  const raw: Readonly<Record<ClusterSetting, string | undefined>> = {
+    "quota-backend-bytes": formatOptional(values.quotaBytes, formatQuota),
     "auto-compaction-mode": compaction?.mode,
     "auto-compaction-retention": compaction?.retention,
-    "history-retention": textOf(values.historyRetentionMs, formatDuration),
-    "history-max-bytes": textOf(values.historyBytesMax, formatSize),
-    "max-txn-ops": textOf(values.txnOpsMax, String),
+    "history-retention": formatOptional(values.historyRetentionMs, formatDuration),
+    "history-max-bytes": formatOptional(values.historyBytesMax, formatSize),
+    "max-txn-ops": formatOptional(values.txnOpsMax, String),
   };
   const isSet = (entry: [string, string | undefined]): entry is [string, string] =>
     entry[1] !== undefined;
-  return new Map(Object.entries(texts).filter(isSet));
+  return new Map(Object.entries(raw).filter(isSet));
 }
 
-function textOf(value: number | undefined, format: (value: number) => string): string | undefined {
+function formatOptional(value: number | undefined, format: (value: number) => string): string | undefined {
   return value === undefined ? undefined : format(value);
 }
 
-function compactionTexts(compaction: AutoCompaction | undefined): CompactionTexts | undefined {
+function formatCompaction(compaction: AutoCompaction | undefined): CompactionFlags | undefined {
   switch (compaction?.mode) {
     case undefined:
       return undefined;

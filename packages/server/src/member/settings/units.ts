@@ -5,8 +5,8 @@ import { formatGoDuration } from "../../lib/go-duration.ts";
 /** Formats a size in the largest binary unit that divides it evenly. */
 export function formatSize(bytes: number): string {
   const units = ["TiB", "GiB", "MiB", "KiB"];
-  for (const [at, unit] of units.entries()) {
-    const size = 1024 ** (units.length - at);
+  for (const [index, unit] of units.entries()) {
+    const size = 1024 ** (units.length - index);
     if (bytes > 0 && bytes % size === 0) return `${bytes / size}${unit}`;
   }
   return String(bytes);

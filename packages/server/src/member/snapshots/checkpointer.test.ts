@@ -8,7 +8,7 @@ import { Checkpointer } from "./checkpointer.ts";
 
 const MIB = 1024 * 1024;
 
-function at(index: number): SnapshotMetadata {
+function metadataAt(index: number): SnapshotMetadata {
   return { index, term: 1, confState: createConfState() };
 }
 
@@ -32,7 +32,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
   });
   const hardState = { term: 1, vote: 0n, commit: 100 };
   const previous = { index: 0, term: 0 };
-  const stableLog = new StableLog({ previous, entries, hardState, checkpoint: at(0) });
+  const stableLog = new StableLog({ previous, entries, hardState, checkpoint: metadataAt(0) });
   const wal = {
     append: ({ checkpoint }: WalAppend) => {
       events.push(`note ${checkpoint?.index}`);
@@ -54,7 +54,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
       if (state.fails) throw new Error("disk full");
       state.pendingBytes = 0;
       events.push(`checkpoint ${applied}`);
-      return at(applied);
+      return metadataAt(applied);
     },
     snapshotCount: 20,
     catchupEntries,
@@ -68,13 +68,13 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
 test("applied entries are checkpointed promptly, but the log is released only periodically", async () => {
   const { time, checkpointer, stableLog, state, events } = setUp();
   state.applied = 10;
-  checkpointer.applied();
-  checkpointer.applied();
+  checkpointer.onApplied();
+  checkpointer.onApplied();
   await time.run(1_000);
   assert.deepEqual(events.splice(0), ["checkpoint 10", "relieved"]);
   assert.equal(stableLog.firstIndex(), 1);
   state.applied = 30;
-  checkpointer.applied();
+  checkpointer.onApplied();
   await time.run(2_000);
   assert.deepEqual(events, ["checkpoint 30", "note 30", "relieved", "release 25"]);
   assert.equal(stableLog.firstIndex(), 26);
@@ -83,7 +83,7 @@ test("applied entries are checkpointed promptly, but the log is released only pe
 test("an oversized log retains its newest entries for followers", async () => {
   const { time, checkpointer, stableLog, state } = setUp(3 * MIB, 5000);
   state.applied = 100;
-  checkpointer.applied();
+  checkpointer.onApplied();
   await time.run(1_000);
   assert.equal(stableLog.bytes, 192 * MIB);
 });
@@ -91,7 +91,7 @@ test("an oversized log retains its newest entries for followers", async () => {
 test("a member with little memory retains a shorter log", async () => {
   const { time, checkpointer, stableLog, state } = setUp(MIB, 5000, 32 * MIB);
   state.applied = 100;
-  checkpointer.applied();
+  checkpointer.onApplied();
   await time.run(1_000);
   assert.equal(stableLog.bytes, 24 * MIB);
 });
@@ -100,7 +100,7 @@ test("a large backlog is written at once, and applying waits for it", async () =
   const { time, checkpointer, state, events } = setUp();
   state.pendingBytes = 200 * MIB;
   assert.ok(checkpointer.isBehind);
-  checkpointer.applied();
+  checkpointer.onApplied();
   await time.run(60);
   assert.deepEqual(events, ["checkpoint 0", "relieved"]);
   assert.ok(!checkpointer.isBehind);
@@ -120,25 +120,25 @@ test("changes from background tasks are checkpointed even when nothing is applie
 test("a checkpoint during snapshot installation is not applied to the old log", async () => {
   const { time, checkpointer, stableLog, state, events } = setUp();
   state.applied = 50;
-  checkpointer.applied();
+  checkpointer.onApplied();
   await time.run(220);
   checkpointer.suspend();
   state.applied = 500;
-  checkpointer.applied();
+  checkpointer.onApplied();
   checkpointer.tick();
   await time.run(1_000);
   assert.deepEqual(events.splice(0), ["checkpoint 50", "relieved"]);
   assert.equal(stableLog.snapshot().metadata.index, 0);
-  stableLog.reset(at(500));
+  stableLog.reset(metadataAt(500));
   checkpointer.reset(500);
-  checkpointer.applied();
+  checkpointer.onApplied();
   await time.run(2_000);
   assert.deepEqual(events, ["checkpoint 500", "relieved"]);
 });
 
 test("a failure stops checkpointing, and stop waits for the checkpoint in progress", async () => {
   const { time, checkpointer, state, events } = setUp();
-  checkpointer.applied();
+  checkpointer.onApplied();
   await time.run(210);
   let stopped = false;
   void checkpointer.stop().then(() => (stopped = true));
@@ -149,9 +149,9 @@ test("a failure stops checkpointing, and stop waits for the checkpoint in progre
   assert.deepEqual(events, ["checkpoint 0"]);
   const other = setUp();
   other.state.fails = true;
-  other.checkpointer.applied();
+  other.checkpointer.onApplied();
   await other.time.run(1_000);
-  other.checkpointer.applied();
+  other.checkpointer.onApplied();
   await other.time.run(2_000);
   assert.deepEqual(other.events, ["fatal: disk full"]);
   assert.equal(state.fails, false);

@@ -49,14 +49,14 @@ export class Checkpointer {
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
   /** The checkpoint index at the last log compaction. */
-  #compactedAt: number;
+  #lastCompactionIndex: number;
   /** True while a snapshot is replacing the log. A checkpoint that completes in the meantime is ignored. */
-  #suspended = false;
-  #stopped = false;
+  #isSuspended = false;
+  #isStopped = false;
 
   constructor(options: CheckpointerOptions) {
     this.#options = options;
-    this.#compactedAt = options.stableLog.snapshot().metadata.index;
+    this.#lastCompactionIndex = options.stableLog.snapshot().metadata.index;
   }
 
   /** True if applying has to wait for the disk. */
@@ -65,15 +65,15 @@ export class Checkpointer {
   }
 
   /** Call after applying entries. */
-  applied(): void {
-    if (this.#stopped || this.#suspended || this.#running !== undefined) return;
+  onApplied(): void {
+    if (this.#isStopped || this.#isSuspended || this.#running !== undefined) return;
     if (this.#options.backend().pendingBytes > EAGER_BYTES) this.#start();
     else this.#timer ??= this.#options.clock.setTimer(INTERVAL_MS, () => this.#start());
   }
 
   /** Call periodically, because background tasks modify the store even when nothing is applied. */
   tick(): void {
-    if (this.#options.backend().pendingBytes > 0) this.applied();
+    if (this.#options.backend().pendingBytes > 0) this.onApplied();
   }
 
   #onDurable(checkpoint: SnapshotMetadata): void {
@@ -92,36 +92,36 @@ export class Checkpointer {
    * Releases the log early: in memory up to `memoryIndex`, and on disk up to `diskIndex`. A follower that lacks these
    * entries will need a snapshot.
    */
-  async releaseLog(inMemory: number, onDisk: number): Promise<void> {
+  async releaseLog(memoryIndex: number, diskIndex: number): Promise<void> {
     const { stableLog, wal, onFatal } = this.#options;
     const { index, term } = stableLog.snapshot().metadata;
-    assert(onDisk <= index, `release of entry ${onDisk} beyond the checkpoint ${index}`);
-    stableLog.compact(inMemory);
+    assert(diskIndex <= index, `release of entry ${diskIndex} beyond the checkpoint ${index}`);
+    stableLog.compact(memoryIndex);
     try {
       await wal.append({ checkpoint: { index, term } }, { sync: true });
-      await wal.release(onDisk);
+      await wal.release(diskIndex);
     } catch (error) {
-      if (!this.#stopped) onFatal(error);
+      if (!this.#isStopped) onFatal(error);
       throw error;
     }
   }
 
   /** Call before a snapshot replaces the state and the log. No checkpoint starts until `reset`. */
   suspend(): void {
-    this.#suspended = true;
+    this.#isSuspended = true;
     this.#timer?.cancel();
     this.#timer = undefined;
   }
 
   /** Call after a snapshot at this index has replaced the log. */
   reset(index: number): void {
-    this.#compactedAt = index;
-    this.#suspended = false;
+    this.#lastCompactionIndex = index;
+    this.#isSuspended = false;
   }
 
   /** Waits for any checkpoint in progress and prevents new ones. */
   async stop(): Promise<void> {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#timer?.cancel();
     await this.#running;
   }
@@ -129,22 +129,22 @@ export class Checkpointer {
   #start(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    if (this.#stopped || this.#suspended || this.#running !== undefined) return;
+    if (this.#isStopped || this.#isSuspended || this.#running !== undefined) return;
     this.#running = this.#run();
   }
 
   async #run(): Promise<void> {
     try {
       const checkpoint = await this.#options.checkpoint();
-      if (checkpoint !== undefined && !this.#suspended) this.#onDurable(checkpoint);
+      if (checkpoint !== undefined && !this.#isSuspended) this.#onDurable(checkpoint);
     } catch (error) {
-      this.#stopped = true;
+      this.#isStopped = true;
       this.#options.onFatal(error);
     }
     this.#running = undefined;
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     this.#options.onCaughtUp();
-    if (this.#options.backend().pendingBytes > 0) this.applied();
+    if (this.#options.backend().pendingBytes > 0) this.onApplied();
   }
 
   #compactLog(checkpoint: SnapshotMetadata): void {
@@ -152,8 +152,8 @@ export class Checkpointer {
     const { index, term } = checkpoint;
     const { logBytesMax = LOG_BYTES_MAX } = this.#options;
     const isLarge = stableLog.bytes > logBytesMax;
-    if (index - this.#compactedAt < snapshotCount && !isLarge) return;
-    this.#compactedAt = index;
+    if (index - this.#lastCompactionIndex < snapshotCount && !isLarge) return;
+    this.#lastCompactionIndex = index;
     const bySize = isLarge
       ? Math.min(index, stableLog.indexRetaining(logBytesMax * RETAINED_FRACTION))
       : 0;

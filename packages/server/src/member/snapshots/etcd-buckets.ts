@@ -112,21 +112,21 @@ function passthroughBucket(view: FrozenView, name: string, bucket: Bucket): Buck
   return {
     name,
     async *lengths() {
-      for await (const batch of batchesOf(view, bucket)) {
+      for await (const batch of readBatches(view, bucket)) {
         yield batch.flatMap(({ key, value }) => [key.length, value.length]);
       }
     },
-    entries: () => batchesOf(view, bucket),
+    entries: () => readBatches(view, bucket),
   };
 }
 
 async function readAll(view: FrozenView, bucket: Bucket): Promise<BucketEntry[]> {
   const all: BucketEntry[] = [];
-  for await (const batch of batchesOf(view, bucket)) all.push(...batch);
+  for await (const batch of readBatches(view, bucket)) all.push(...batch);
   return all;
 }
 
-async function* batchesOf(view: FrozenView, bucket: Bucket): AsyncGenerator<BucketEntry[]> {
+async function* readBatches(view: FrozenView, bucket: Bucket): AsyncGenerator<BucketEntry[]> {
   for await (const entries of entryBatches(view.iterate(bucket))) {
     yield entries.map(([key, value]) => ({ key, value }));
   }

@@ -12,11 +12,11 @@ import { encodeSnapshot, SnapshotReader } from "./snapshot-stream.ts";
 
 type Content = ReadonlyMap<Bucket, readonly EngineEntry[]>;
 
-function viewOf(content: Content): FrozenView {
+function createView(content: Content): FrozenView {
   const iterate = (bucket: Bucket): BucketIterator => {
-    const left = [...(content.get(bucket) ?? [])];
+    const remaining = [...(content.get(bucket) ?? [])];
     return {
-      next: (count: number) => Promise.resolve(left.splice(0, count)),
+      next: (count: number) => Promise.resolve(remaining.splice(0, count)),
       close: () => Promise.resolve(),
     } as BucketIterator;
   };
@@ -32,24 +32,24 @@ function viewOf(content: Content): FrozenView {
   return { get: () => undefined, iterate, records } as unknown as FrozenView;
 }
 
-async function encoded(content: Content): Promise<Buffer> {
+async function encode(content: Content): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of encodeSnapshot(viewOf(content), () => assert.fail())) {
+  for await (const chunk of encodeSnapshot(createView(content), () => assert.fail())) {
     chunks.push(Buffer.from(chunk));
   }
   return Buffer.concat(chunks);
 }
 
 /** Decodes the stream in chunks of this size, and returns the records as text. */
-function decoded(stream: Buffer, chunkBytes: number): string[] {
+function decode(stream: Buffer, chunkBytes: number): string[] {
   const records: string[] = [];
   const reader = new SnapshotReader((bucket, key, value) => {
     records.push(
       `${bucket} ${Buffer.from(key).toString("hex")} ${Buffer.from(value).toString("hex")}`,
     );
   });
-  for (let at = 0; at < stream.length; at += chunkBytes) {
-    reader.push(stream.subarray(at, at + chunkBytes));
+  for (let offset = 0; offset < stream.length; offset += chunkBytes) {
+    reader.push(stream.subarray(offset, offset + chunkBytes));
   }
   reader.finish();
   return records;
@@ -73,15 +73,15 @@ test("a stream decodes to the same records for any chunk size", async () => {
           return `${bucket} ${Buffer.from(key).toString("hex")} ${Buffer.from(value).toString("hex")}`;
         }),
       );
-      assert.deepEqual(decoded(await encoded(content), chunkBytes), expected);
+      assert.deepEqual(decode(await encode(content), chunkBytes), expected);
     }),
     { numRuns: 20 },
   );
 });
 
-const long = fc.integer({ min: 100_000, max: 900_000 });
+const largeSize = fc.integer({ min: 100_000, max: 900_000 });
 const longRecords = fc.array(
-  fc.tuple(fc.integer({ min: 0, max: 20 }), fc.oneof(fc.integer({ min: 0, max: 20 }), long)),
+  fc.tuple(fc.integer({ min: 0, max: 20 }), fc.oneof(fc.integer({ min: 0, max: 20 }), largeSize)),
   { minLength: 1, maxLength: 6 },
 );
 
@@ -94,11 +94,11 @@ test("records longer than a chunk are split and reassembled", async () => {
         const entries = lengths.map(([keyBytes, valueBytes], i): EngineEntry => {
           return [Buffer.alloc(keyBytes, i), Buffer.alloc(valueBytes, i + 1)];
         });
-        const stream = await encoded(new Map([[buckets.lease, entries]]));
+        const stream = await encode(new Map([[buckets.lease, entries]]));
         const read: EngineEntry[] = [];
         const reader = new SnapshotReader((_bucket, key, value) => read.push([key, value]));
-        for (let at = 0; at < stream.length; at += chunkBytes) {
-          reader.push(Buffer.from(stream.subarray(at, at + chunkBytes)));
+        for (let offset = 0; offset < stream.length; offset += chunkBytes) {
+          reader.push(Buffer.from(stream.subarray(offset, offset + chunkBytes)));
         }
         reader.finish();
         assert.equal(read.length, entries.length);
@@ -118,7 +118,7 @@ test("chunks have a fixed size and share memory, and records within one chunk ar
   });
   const chunks: { readonly memory: ArrayBufferLike; readonly bytes: number }[] = [];
   for await (const { buffer, length } of encodeSnapshot(
-    viewOf(new Map([[buckets.lease, entries]])),
+    createView(new Map([[buckets.lease, entries]])),
     () => assert.fail(),
   )) {
     chunks.push({ memory: buffer, bytes: length });
@@ -127,7 +127,7 @@ test("chunks have a fixed size and share memory, and records within one chunk ar
   assert.ok(full.length > 2);
   assert.equal(new Set(chunks.slice(0, -1).map(({ memory }) => memory)).size, 1);
   assert.equal(new Set(full.map(({ bytes }) => bytes)).size, 1);
-  const stream = await encoded(new Map([[buckets.lease, entries]]));
+  const stream = await encode(new Map([[buckets.lease, entries]]));
   const reader = new SnapshotReader((_bucket, key, value) => {
     assert.equal(key.buffer, stream.buffer);
     assert.equal(value.buffer, stream.buffer);
@@ -138,19 +138,19 @@ test("chunks have a fixed size and share memory, and records within one chunk ar
 
 test("a stream that is truncated or modified anywhere is rejected", async () => {
   const key = Buffer.from("key");
-  const stream = await encoded(new Map([[buckets.lease, [[key, Buffer.from("value")]]]]));
+  const stream = await encode(new Map([[buckets.lease, [[key, Buffer.from("value")]]]]));
   for (let length = 0; length < stream.length; length++) {
-    assert.throws(() => decoded(stream.subarray(0, length), 7), CorruptionError);
+    assert.throws(() => decode(stream.subarray(0, length), 7), CorruptionError);
   }
-  for (let at = 0; at < stream.length; at++) {
+  for (let offset = 0; offset < stream.length; offset++) {
     const altered = Buffer.from(stream);
-    altered[at]! ^= 4;
-    assert.throws(() => decoded(altered, 7), CorruptionError, `byte ${at}`);
+    altered[offset]! ^= 4;
+    assert.throws(() => decode(altered, 7), CorruptionError, `byte ${offset}`);
   }
-  assert.throws(() => decoded(Buffer.concat([stream, Buffer.alloc(1)]), 100), CorruptionError);
-  const own = await encoded(new Map([[buckets.lease, [[key, key]]]]));
-  own[0] = buckets.backend;
-  assert.throws(() => decoded(own, 100), /unknown bucket/);
+  assert.throws(() => decode(Buffer.concat([stream, Buffer.alloc(1)]), 100), CorruptionError);
+  const internal = await encode(new Map([[buckets.lease, [[key, key]]]]));
+  internal[0] = buckets.backend;
+  assert.throws(() => decode(internal, 100), /unknown bucket/);
 });
 
 test("the backend's internal records are neither sent nor accepted", async () => {
@@ -160,16 +160,16 @@ test("the backend's internal records are neither sent nor accepted", async () =>
   const meta = encodePutMeta({ main: 2, sub: 0 }, put, 1, Buffer.from("k"));
   all.set(buckets.keyMeta, [[encodeRevision(2, 0), Buffer.from(meta)]]);
   all.set(buckets.keyValue, [[encodeRevision(2, 0), Buffer.from("v")]]);
-  const records = decoded(await encoded(all), 1000);
-  const own = [buckets.backend, buckets.keyValueBlocks];
+  const records = decode(await encode(all), 1000);
+  const internal = [buckets.backend, buckets.keyValueBlocks];
   const sent = records.map((record) => Number(record.split(" ")[0]));
-  const others = Object.values(buckets).filter((bucket) => !own.some((one) => one === bucket));
+  const others = Object.values(buckets).filter((bucket) => !internal.some((one) => one === bucket));
   assert.deepEqual(sent, others);
-  const stream = await encoded(new Map([[buckets.lease, [entry]]]));
+  const stream = await encode(new Map([[buckets.lease, [entry]]]));
   // Bucket 3 is retired. Records in it would leave keys without values.
-  for (const bucket of [...own, legacyKeyValue, 200]) {
+  for (const bucket of [...internal, legacyKeyValue, 200]) {
     const forged = Buffer.from(stream);
     forged[0] = bucket;
-    assert.throws(() => decoded(forged, 1000), { message: new RegExp(`unknown bucket ${bucket}`) });
+    assert.throws(() => decode(forged, 1000), { message: new RegExp(`unknown bucket ${bucket}`) });
   }
 });

@@ -124,7 +124,7 @@ export class SnapshotReader {
   #needed = 0;
   #offset = 0;
   #crc = 0;
-  #ended = false;
+  #hasEnded = false;
 
   constructor(visit: SnapshotVisitor) {
     this.#visit = visit;
@@ -136,7 +136,7 @@ export class SnapshotReader {
    */
   push(chunk: Uint8Array): void {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-    let offset = this.#complete(bytes);
+    let offset = this.#continueRecord(bytes);
     while (offset < bytes.length) {
       const length = this.#consume(bytes, offset);
       if (length === 0) {
@@ -149,22 +149,22 @@ export class SnapshotReader {
 
   /** Call at the end of the stream. Throws if the snapshot is incomplete. */
   finish(): void {
-    if (!this.#ended || this.#buffered > 0) this.#fail("snapshot stream is truncated");
+    if (!this.#hasEnded || this.#buffered > 0) this.#fail("snapshot stream is truncated");
   }
 
   /** Continues a record started in an earlier chunk. Returns the number of bytes consumed. */
-  #complete(bytes: Buffer): number {
+  #continueRecord(bytes: Buffer): number {
     let offset = 0;
     while (this.#buffered > 0 && offset < bytes.length) {
       const part = bytes.subarray(offset, offset + this.#needed - this.#buffered);
       offset += part.length;
       this.#buffer(part);
       if (this.#buffered < this.#needed) continue;
-      const whole = Buffer.concat(this.#parts, this.#buffered);
+      const joined = Buffer.concat(this.#parts, this.#buffered);
       this.#parts = [];
       this.#buffered = 0;
       // If only the header was buffered, it may show that more bytes are needed.
-      if (this.#consume(whole, 0) === 0) this.#buffer(whole);
+      if (this.#consume(joined, 0) === 0) this.#buffer(joined);
     }
     return offset;
   }
@@ -176,7 +176,7 @@ export class SnapshotReader {
 
   /** Visits the record at `offset` and returns its length; returns 0 if the record is incomplete. */
   #consume(bytes: Buffer, offset: number): number {
-    if (this.#ended) this.#fail("bytes after the end of the snapshot");
+    if (this.#hasEnded) this.#fail("bytes after the end of the snapshot");
     const length = this.#lengthAt(bytes, offset);
     this.#needed = length;
     if (bytes.length - offset < length) return 0;
@@ -210,7 +210,7 @@ export class SnapshotReader {
     if (bytes.readUInt32LE(offset + 1) !== this.#crc) {
       this.#fail("snapshot checksum does not match");
     }
-    this.#ended = true;
+    this.#hasEnded = true;
   }
 
   #fail(reason: string): never {

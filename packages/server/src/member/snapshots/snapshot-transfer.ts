@@ -27,7 +27,7 @@ export interface SnapshotTransferOptions {
   readonly log: Log;
 }
 
-interface Received {
+interface ReceivedSnapshot {
   readonly metadata: SnapshotMetadata;
   readonly staged: StagedStore;
 }
@@ -38,9 +38,9 @@ const FLUSH_BYTES = 4 * 1024 * 1024;
 export class SnapshotTransfer {
   readonly #options: SnapshotTransferOptions;
   /** A locally durable snapshot that Raft has not yet accepted or rejected. */
-  #received: Received | undefined;
-  #receiving = false;
-  #closed = false;
+  #received: ReceivedSnapshot | undefined;
+  #isReceiving = false;
+  #isClosed = false;
 
   constructor(options: SnapshotTransferOptions) {
     this.#options = options;
@@ -77,18 +77,18 @@ export class SnapshotTransfer {
   async receive(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const metadata = message.snapshot?.metadata;
     if (metadata === undefined) throw new Error("message carries no snapshot");
-    if (this.#receiving) throw new Error("another snapshot is being received");
-    this.#receiving = true;
+    if (this.#isReceiving) throw new Error("another snapshot is being received");
+    this.#isReceiving = true;
     try {
       // By the next event-loop iteration, the previous snapshot is either being installed or was rejected and
       // can be discarded.
       await new Promise<void>((resolve) => this.#options.clock.defer(resolve));
       await this.#discardReceived();
-      const staged = await fill(await this.#options.stageStore(), metadata, chunks);
+      const staged = await writeStagedStore(await this.#options.stageStore(), metadata, chunks);
       this.#received = { metadata, staged };
-      if (this.#closed) await this.#discardReceived();
+      if (this.#isClosed) await this.#discardReceived();
     } finally {
-      this.#receiving = false;
+      this.#isReceiving = false;
     }
   }
 
@@ -101,7 +101,7 @@ export class SnapshotTransfer {
   }
 
   get isReceiving(): boolean {
-    return this.#receiving;
+    return this.#isReceiving;
   }
 
   /**
@@ -113,7 +113,7 @@ export class SnapshotTransfer {
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#isClosed = true;
     await this.#discardReceived();
   }
 
@@ -124,7 +124,7 @@ export class SnapshotTransfer {
   }
 }
 
-async function fill(
+async function writeStagedStore(
   staged: StagedStore,
   metadata: SnapshotMetadata,
   chunks: AsyncIterable<Uint8Array>,

@@ -24,13 +24,13 @@ export interface EraserOptions {
 }
 
 /** Timeouts for the member's own progress, and for readers that pin its files. */
-const PROGRESS_MS = 60_000;
-const PINNED_MS = 20_000;
+const PROGRESS_TIMEOUT_MS = 60_000;
+const PINNED_TIMEOUT_MS = 20_000;
 const POLL_MS = 20;
 /** A longer interval, because each poll for obsolete files flushes the engine. */
 const FILES_POLL_MS = 250;
 
-const PINNED = "a backup, a snapshot transfer or a long read pins its files";
+const PINNED_REASON = "a backup, a snapshot transfer or a long read pins its files";
 
 export class Eraser {
   readonly #options: EraserOptions;
@@ -54,9 +54,9 @@ export class Eraser {
     const { state } = opened;
     const isApplied = (): boolean =>
       core.driver.basicStatus().applied >= index && !core.driver.isInstalling;
-    await this.#waitUntil(isApplied, PROGRESS_MS, "it has not caught up with the cluster");
-    await this.#withTimeout(state.store.compacted, PROGRESS_MS, "its compaction has not finished");
-    await this.#withTimeout(state.checkpoint(), PROGRESS_MS, "its disk is full or too slow");
+    await this.#waitUntil(isApplied, PROGRESS_TIMEOUT_MS, "it has not caught up with the cluster");
+    await this.#withTimeout(state.store.compacted, PROGRESS_TIMEOUT_MS, "its compaction has not finished");
+    await this.#withTimeout(state.checkpoint(), PROGRESS_TIMEOUT_MS, "its disk is full or too slow");
   }
 
   async #erase(step: EraseStep): Promise<void> {
@@ -81,10 +81,10 @@ export class Eraser {
   async #eraseLog(index: number): Promise<void> {
     const { wal } = this.#options.opened;
     const { checkpointer } = this.#options.core;
-    const last = await this.#withTimeout(wal.cut(), PROGRESS_MS, "its disk is full or too slow");
+    const last = await this.#withTimeout(wal.cut(), PROGRESS_TIMEOUT_MS, "its disk is full or too slow");
     // The old segments may end with uncommitted or unapplied entries that exist nowhere else.
     const isCovered = (): boolean => checkpointer.durableIndex >= Math.max(index, last);
-    await this.#waitUntil(isCovered, PROGRESS_MS, "its log has uncommitted entries");
+    await this.#waitUntil(isCovered, PROGRESS_TIMEOUT_MS, "its log has uncommitted entries");
     await checkpointer.releaseLog(index, last);
     await wal.removeBroken();
   }
@@ -94,20 +94,20 @@ export class Eraser {
     // The engine retains deleted data for older views, and a backup opens its view in another thread.
     await this.#waitUntil(
       () => !maintenance.isBackingUp,
-      PINNED_MS,
+      PINNED_TIMEOUT_MS,
       "a running backup pins its files",
     );
-    await this.#withTimeout(backend.snapshotsClosed(), PINNED_MS, PINNED);
+    await this.#withTimeout(backend.snapshotsClosed(), PINNED_TIMEOUT_MS, PINNED_REASON);
     await backend.expunge();
     let remaining: readonly string[] | undefined;
-    const areGone = async (): Promise<boolean> => {
+    const areRemoved = async (): Promise<boolean> => {
       // Files that become obsolete later were written without the values.
       remaining = (await backend.obsoleteFiles()).filter(
         (name) => remaining?.includes(name) ?? true,
       );
       return remaining.length === 0;
     };
-    await this.#waitUntil(areGone, PINNED_MS, PINNED, FILES_POLL_MS);
+    await this.#waitUntil(areRemoved, PINNED_TIMEOUT_MS, PINNED_REASON, FILES_POLL_MS);
   }
 
   async #eraseOtherStores(): Promise<void> {
@@ -115,8 +115,8 @@ export class Eraser {
     const { driver, snapshots } = this.#options.core;
     const isStaging = (): boolean => snapshots.isReceiving || driver.isInstalling;
     // A reopened engine retains its previous directory for existing readers.
-    await this.#withTimeout(state.backend.snapshotsClosed(), PINNED_MS, PINNED);
-    const areGone = async (): Promise<boolean> => {
+    await this.#withTimeout(state.backend.snapshotsClosed(), PINNED_TIMEOUT_MS, PINNED_REASON);
+    const areRemoved = async (): Promise<boolean> => {
       // Yield first, so that any received snapshot has been passed to Raft.
       await sleep(state.clock, 0);
       if (isStaging()) return false;
@@ -124,7 +124,7 @@ export class Eraser {
       return (await store.removeOlderStores(isStaging)).length === 0;
     };
     const reason = "it is receiving a snapshot, or has a leftover store that a restart removes";
-    await this.#waitUntil(areGone, PINNED_MS, reason);
+    await this.#waitUntil(areRemoved, PINNED_TIMEOUT_MS, reason);
   }
 
   async #waitUntil(

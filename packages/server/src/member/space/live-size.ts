@@ -2,7 +2,7 @@
  * Tracks the size of the store's live data: the result of a scan after each compaction, plus the bytes appended since.
  */
 import type { Log } from "../../env/env.ts";
-import { type LiveExtent, liveExtents } from "../../mvcc/compaction/live-extents.ts";
+import { type LiveExtent, measureLiveExtents } from "../../mvcc/compaction/live-extents.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 
@@ -23,7 +23,7 @@ export interface LiveScan {
 const UNCERTAIN_FRACTION = 1 / 8;
 const SCAN_INTERVAL_MS = 1_000;
 
-function otherBytesOf({ writtenBytes, appendedBytes }: Backend): number {
+function getOtherBytes({ writtenBytes, appendedBytes }: Backend): number {
   return writtenBytes - appendedBytes;
 }
 
@@ -77,7 +77,7 @@ export class LiveSize {
     const { scan, bytes = 0 } = this;
     if (scan === undefined || this.#hasFailed) return true;
     if (this.#state.store.compactionsQueued > 0) return false;
-    return otherBytesOf(scan.backend) - scan.otherBytes > bytes * UNCERTAIN_FRACTION;
+    return getOtherBytes(scan.backend) - scan.otherBytes > bytes * UNCERTAIN_FRACTION;
   }
 
   #start(): Promise<void> {
@@ -99,8 +99,8 @@ export class LiveSize {
     const { removedTotal, currentRevision } = store;
     const view = await this.#state.freeze();
     try {
-      const counters = { appendedBytes: backend.appendedBytes, otherBytes: otherBytesOf(backend) };
-      const extents = await liveExtents(view, currentRevision);
+      const counters = { appendedBytes: backend.appendedBytes, otherBytes: getOtherBytes(backend) };
+      const extents = await measureLiveExtents(view, currentRevision);
       const liveBytes = extents.reduce((sum, extent) => sum + extent.liveBytes, 0);
       this.#scan = { backend, extents, liveBytes, removedTotal, ...counters };
       this.#hasFailed = false;

@@ -6,21 +6,21 @@ import { LowDiskMonitor, type LowDiskMonitorOptions } from "./low-disk-monitor.t
 
 const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-type Other = boolean | "gone" | "old";
+type PeerState = boolean | "gone" | "old";
 
 /**
  * Runs one check on member 1, which is low on disk space. Each argument describes a peer: true or false for whether it
  * has free space, "gone" if it is disconnected, and "old" if its release lacks the request.
  */
-async function runCheck(...others: readonly Other[]) {
+async function runCheck(...others: readonly PeerState[]) {
   return runCheckAs(1n, others);
 }
 
-async function runCheckAs(memberId: bigint, others: readonly Other[]) {
+async function runCheckAs(memberId: bigint, others: readonly PeerState[]) {
   const transferees: bigint[] = [];
   const space = { totalBytes: 100, freeBytes: 1 };
   const diskSpace = { isLow: true, isFull: false, space, measure: async () => undefined };
-  const voters = [1n, ...others.map((_, at) => BigInt(at + 2))].map((id) => ({ id }));
+  const voters = [1n, ...others.map((_, index) => BigInt(index + 2))].map((id) => ({ id }));
   const response = (id: bigint) => others[Number(id) - 2];
   const hasFreeSpace = async (id: bigint): Promise<boolean> => {
     if (response(id) === "old") throw new Error("404");

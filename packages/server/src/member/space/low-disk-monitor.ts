@@ -3,7 +3,7 @@
  * transfers leadership and keeps replicating for as long as it can. Otherwise it requests the NOSPACE alarm,
  * so that the cluster accepts only deletions.
  */
-import { quorumOf } from "@kvorum/proto";
+import { quorumSize } from "@kvorum/proto";
 import type { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
 import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
@@ -82,7 +82,7 @@ export class LowDiskMonitor {
     const others = await this.#peersWithSpace();
     const voters = state.cluster.voters();
     const isVoter = voters.some(({ id }) => id === memberId);
-    this.#needsAlarm = isVoter && others.length < quorumOf(voters.length);
+    this.#needsAlarm = isVoter && others.length < quorumSize(voters.length);
     if (others.length > 0) await transferLeadership(others);
   }
 

@@ -5,7 +5,7 @@ import { silentLog } from "../../env/testing/silent-log.ts";
 import type { Proposals } from "../log/proposals.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
 
-const OWN: AlarmMember = { memberID: 1n, alarm: AlarmType.NOSPACE };
+const LOCAL_ALARM: AlarmMember = { memberID: 1n, alarm: AlarmType.NOSPACE };
 const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** A cluster with these alarms, and a member whose store has `freeBytes` left. */
@@ -32,8 +32,8 @@ class Fixture {
     });
   }
 
-  async after(seconds: number): Promise<readonly AlarmMember[]> {
-    for (let passed = 0; passed < seconds; passed++) {
+  async advance(seconds: number): Promise<readonly AlarmMember[]> {
+    for (let elapsed = 0; elapsed < seconds; elapsed++) {
       this.#nowMs += 1000;
       this.alarm.tick(this.#nowMs);
       await nextIteration();
@@ -45,39 +45,39 @@ class Fixture {
 test("the alarm clears a few seconds after space becomes available", async () => {
   const fixture = new Fixture();
   fixture.alarm.raise("full", 100);
-  assert.deepEqual(await fixture.after(60), [OWN]);
+  assert.deepEqual(await fixture.advance(60), [LOCAL_ALARM]);
   fixture.freeBytes = 50;
-  assert.deepEqual(await fixture.after(60), [OWN], "the rejected write still does not fit");
+  assert.deepEqual(await fixture.advance(60), [LOCAL_ALARM], "the rejected write still does not fit");
   fixture.freeBytes = 500;
-  assert.deepEqual(await fixture.after(3), [OWN]);
+  assert.deepEqual(await fixture.advance(3), [LOCAL_ALARM]);
   fixture.freeBytes = 0;
-  await fixture.after(1);
+  await fixture.advance(1);
   fixture.freeBytes = 500;
-  assert.deepEqual(await fixture.after(4), [OWN], "the delay restarts when space runs out again");
-  assert.deepEqual(await fixture.after(2), []);
+  assert.deepEqual(await fixture.advance(4), [LOCAL_ALARM], "the delay restarts when space runs out again");
+  assert.deepEqual(await fixture.advance(2), []);
 });
 
 test("an alarm from before a restart also clears, because the quota may have been raised", async () => {
-  const fixture = new Fixture(OWN);
+  const fixture = new Fixture(LOCAL_ALARM);
   fixture.freeBytes = 500;
-  assert.deepEqual(await fixture.after(6), []);
+  assert.deepEqual(await fixture.advance(6), []);
 });
 
 test("an alarm from before a restart clears even if it is only in the log", async () => {
   const fixture = new Fixture();
   fixture.freeBytes = 500;
   fixture.hasReplayed = false;
-  await fixture.after(1);
-  fixture.raised.push(OWN);
+  await fixture.advance(1);
+  fixture.raised.push(LOCAL_ALARM);
   fixture.hasReplayed = true;
-  assert.deepEqual(await fixture.after(6), []);
+  assert.deepEqual(await fixture.advance(6), []);
 });
 
 test("alarms raised by clients and other members are not cleared", async () => {
-  const other = { ...OWN, memberID: 2n };
+  const other = { ...LOCAL_ALARM, memberID: 2n };
   const fixture = new Fixture(other);
   fixture.freeBytes = 500;
-  await fixture.after(1);
-  fixture.raised.push(OWN);
-  assert.deepEqual(await fixture.after(60), [other, OWN]);
+  await fixture.advance(1);
+  fixture.raised.push(LOCAL_ALARM);
+  assert.deepEqual(await fixture.advance(60), [other, LOCAL_ALARM]);
 });

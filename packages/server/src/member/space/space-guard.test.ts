@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { TestStore } from "../../mvcc/testing/test-store.ts";
 import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { guardOf } from "../testing/guarded-store.ts";
+import { createGuardedStore } from "../testing/guarded-store.ts";
 import { HourlyGrowth, QuotaWarnings } from "./space-guard.ts";
 
 const KB = 1000;
@@ -16,13 +16,13 @@ async function overwrite(store: TestStore, versions: number): Promise<TestStore>
   return store;
 }
 
-async function sixtyOfHundred() {
+async function openAt60PercentOfQuota() {
   const store = await overwrite(await TestStore.open(), 6);
-  return { store, ...(await guardOf(store, 100 * KB)) };
+  return { store, ...(await createGuardedStore(store, 100 * KB)) };
 }
 
 test("space: bytes written since the last measurement count toward the quota", async () => {
-  const { store, raised, guard } = await sixtyOfHundred();
+  const { store, raised, guard } = await openAt60PercentOfQuota();
   guard.check(30 * KB);
   await overwrite(store, 2);
   assert.throws(() => guard.check(30 * KB), EXCEEDED);
@@ -30,7 +30,7 @@ test("space: bytes written since the last measurement count toward the quota", a
 });
 
 test("space: buckets other than the key bucket count toward the quota", async () => {
-  const { store, guard } = await sixtyOfHundred();
+  const { store, guard } = await openAt60PercentOfQuota();
   store.backend.put(buckets.lease, Buffer.from("1"), Buffer.alloc(50 * KB));
   await store.checkpoint();
   guard.live.tick(0);
@@ -39,7 +39,7 @@ test("space: buckets other than the key bucket count toward the quota", async ()
 });
 
 test("space: compacted revisions raise no alarm, before or after their removal", async () => {
-  const { store, raised, guard } = await sixtyOfHundred();
+  const { store, raised, guard } = await openAt60PercentOfQuota();
   await overwrite(store, 6);
   const removed = store.store.compact(store.store.currentRevision);
   guard.check(80 * KB);
@@ -55,7 +55,7 @@ test("space: compacted revisions raise no alarm, before or after their removal",
 });
 
 test("space: writes that far outpace a compaction are throttled, and the compaction gets priority", async () => {
-  const { store, state, raised, guard } = await sixtyOfHundred();
+  const { store, state, raised, guard } = await openAt60PercentOfQuota();
   const { pins } = store.store.state;
   pins.pin(1);
   const removed = store.store.compact(store.store.currentRevision);
@@ -67,12 +67,12 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   await overwrite(store, 3000);
   store.put("key", "x".repeat(600 * KB));
   guard.tick(0);
-  assert.equal(guard.throttlesApply, false);
+  assert.equal(guard.isApplyThrottled, false);
   void store.store.compact(store.store.currentRevision);
   guard.tick(0);
-  assert.equal(guard.throttlesApply, true);
+  assert.equal(guard.isApplyThrottled, true);
   await store.checkpoint();
-  assert.equal(guard.throttlesApply, false);
+  assert.equal(guard.isApplyThrottled, false);
   pins.unpin(1);
   while (store.store.compactionsQueued > 0) {
     await store.checkpoint().then(() => yieldToEventLoop(state.clock));
@@ -84,7 +84,7 @@ test("space: writes that far outpace a compaction are throttled, and the compact
 });
 
 test("space: after a snapshot, the replaced store no longer counts toward the quota", async () => {
-  const { state, guard } = await sixtyOfHundred();
+  const { state, guard } = await openAt60PercentOfQuota();
   const { backend, store, freeze } = await overwrite(await TestStore.open(), 7);
   Object.assign(state, { backend, store, freeze });
   guard.check(1);
@@ -94,7 +94,7 @@ test("space: after a snapshot, the replaced store no longer counts toward the qu
 });
 
 test("space: the cluster's quota overrides the member's, starting with the next write", async () => {
-  const { state, guard } = await sixtyOfHundred();
+  const { state, guard } = await openAt60PercentOfQuota();
   assert.throws(() => guard.check(50 * KB), EXCEEDED);
   Object.assign(state.settings.values, { quotaBytes: 200 * KB });
   guard.check(50 * KB);
@@ -106,7 +106,7 @@ test("space: the cluster's quota overrides the member's, starting with the next 
 const HOUR_MS = 3_600_000;
 
 /** Records a sample every ten minutes. `sizes` holds the size at the start of each hour. */
-function grown(sizes: readonly number[]): HourlyGrowth {
+function recordGrowth(sizes: readonly number[]): HourlyGrowth {
   const growth = new HourlyGrowth();
   for (const [hour, size] of sizes.entries()) {
     for (let minute = 0; minute < 60; minute += 10) {
@@ -117,12 +117,12 @@ function grown(sizes: readonly number[]): HourlyGrowth {
 }
 
 test("growth: the estimate is the median of the last 24 hours, which ignores spikes", () => {
-  assert.equal(grown([0, 7, 14, 21, 28, 35]).bytes, undefined, "five hours are too few");
-  assert.equal(grown([0, 7, 14, 21, 28, 35, 42]).bytes, 7);
-  assert.equal(grown([0, 0, 9000, 9000, 9000, 9000, 9000]).bytes, 0);
+  assert.equal(recordGrowth([0, 7, 14, 21, 28, 35]).bytes, undefined, "five hours are too few");
+  assert.equal(recordGrowth([0, 7, 14, 21, 28, 35, 42]).bytes, 7);
+  assert.equal(recordGrowth([0, 0, 9000, 9000, 9000, 9000, 9000]).bytes, 0);
   const fast = Array.from({ length: 40 }, (_, hour) => hour * 100);
   const slow = Array.from({ length: 25 }, (_, hour) => 4000 + hour);
-  assert.equal(grown([...fast, ...slow]).bytes, 1, "only the last day counts");
+  assert.equal(recordGrowth([...fast, ...slow]).bytes, 1, "only the last day counts");
 });
 
 test("each threshold is reported once, until the store is well below it again", () => {

@@ -16,11 +16,11 @@ const HOURS_MAX = 24;
 const HOURS_MIN = 6;
 
 /** Warning thresholds, in percent of the quota. */
-const LEVELS = [90, 75];
+const WARNING_PERCENTS = [90, 75];
 /**
  * A warning clears only this many percentage points below its threshold, so that it does not flap with each compaction.
  */
-const HYSTERESIS = 5;
+const HYSTERESIS_PERCENT = 5;
 
 export interface SpaceGuardOptions {
   readonly memberId: bigint;
@@ -39,7 +39,7 @@ const MEASURE_INTERVAL_MS = 1_000;
  * While a compaction is pending, writes are admitted up to this multiple of the quota. Beyond that they are rejected
  * with `too many requests`.
  */
-const UNSETTLED_QUOTAS_MAX = 2;
+const QUOTA_OVERSHOOT_FACTOR = 2;
 /**
  * There is compaction debt once the store has grown by this fraction of its live data since the compaction
  * started.
@@ -65,7 +65,7 @@ export class SpaceGuard {
   #appendedWhenSettled = 0;
   #hasBacklog = false;
   #nextMeasureMs = 0;
-  #measuring = false;
+  #isMeasuring = false;
   readonly #alarm: SpaceAlarm;
   readonly #warnings: QuotaWarnings;
 
@@ -103,7 +103,7 @@ export class SpaceGuard {
   }
 
   /** True if applying must wait for the next checkpoint, so that compactions catch up. */
-  get throttlesApply(): boolean {
+  get isApplyThrottled(): boolean {
     return this.#hasBacklog && this.#options.state.backend.pendingAppendedBytes > THROTTLED_BYTES;
   }
 
@@ -111,15 +111,15 @@ export class SpaceGuard {
   tick(nowMs: number): void {
     this.live.tick(nowMs);
     this.#updateCompactionDebt();
-    if (nowMs < this.#nextMeasureMs || this.#measuring) return;
+    if (nowMs < this.#nextMeasureMs || this.#isMeasuring) return;
     this.#nextMeasureMs = nowMs + MEASURE_INTERVAL_MS;
-    this.#measuring = true;
+    this.#isMeasuring = true;
     if (this.live.scan !== undefined) this.growth.record(nowMs, this.sizeInUseBytes);
     this.measure()
       .then(() => this.#updateAlarm(nowMs))
       .catch((error: unknown) => this.#options.log.warn("failed to measure the store", { error }))
       .finally(() => {
-        this.#measuring = false;
+        this.#isMeasuring = false;
       });
   }
 
@@ -153,7 +153,7 @@ export class SpaceGuard {
     if (this.#options.disk.isFull) throw EtcdError.from(EtcdErrors.noSpace);
     if (quotaBytes === 0 || this.#usedBytes + costBytes < quotaBytes) return;
     if (!this.live.isSettled && costBytes < quotaBytes) {
-      if (this.#usedBytes < quotaBytes * UNSETTLED_QUOTAS_MAX) return;
+      if (this.#usedBytes < quotaBytes * QUOTA_OVERSHOOT_FACTOR) return;
       throw EtcdError.from(EtcdErrors.tooManyRequests);
     }
     this.#alarm.raise("space quota exceeded", costBytes);
@@ -212,7 +212,7 @@ export class QuotaWarnings {
   /** Call after each measurement. A quota of 0 means no quota. */
   update(sizeBytes: number, quotaBytes: number): void {
     const percent = quotaBytes === 0 ? 0 : (sizeBytes / quotaBytes) * 100;
-    const level = LEVELS.find((each) => percent >= each) ?? 0;
+    const level = WARNING_PERCENTS.find((each) => percent >= each) ?? 0;
     if (level > this.#level) {
       this.#log.warn(`the database has reached ${level}% of its quota; puts are rejected at 100%`, {
         size: sizeBytes,
@@ -220,6 +220,6 @@ export class QuotaWarnings {
         remedy: "compact it, delete keys, or raise quota-backend-bytes with kvorumctl config set",
       });
     }
-    if (level > this.#level || percent < this.#level - HYSTERESIS) this.#level = level;
+    if (level > this.#level || percent < this.#level - HYSTERESIS_PERCENT) this.#level = level;
   }
 }

@@ -10,20 +10,20 @@ import { TestStore } from "../../mvcc/testing/test-store.ts";
 import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { classicLevelOpener } from "../../storage/level/classic-level.ts";
-import { guardOf } from "../testing/guarded-store.ts";
+import { createGuardedStore } from "../testing/guarded-store.ts";
 import { SpaceReclaimer } from "./space-reclaimer.ts";
 
 const MB = 1e6;
 
 /** A LevelDB store with 8 MB of cold data, then 2 MB overwritten ten times, and then compacted. */
-async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
+async function createChurnedStore(t: TestContext, valueBytes: number): Promise<TestStore> {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-reclaim-"));
   const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
   const store = await TestStore.open({ openEngine: () => open(directory) });
   t.after(() => store.close().then(() => rm(directory, { recursive: true })));
   for (let round = 0; round < 15; round++) {
-    for (let at = 0; at < (2 * MB) / valueBytes; at++) {
-      store.put(`${Math.min(round, 4)}/${at}`, "x".repeat(valueBytes));
+    for (let index = 0; index < (2 * MB) / valueBytes; index++) {
+      store.put(`${Math.min(round, 4)}/${index}`, "x".repeat(valueBytes));
     }
     await store.checkpoint();
   }
@@ -36,8 +36,8 @@ async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
   return store;
 }
 
-async function reclaimerOf(store: TestStore, log = silentLog) {
-  const { guard, state } = await guardOf(store, 32 * MB);
+async function createReclaimer(store: TestStore, log = silentLog) {
+  const { guard, state } = await createGuardedStore(store, 32 * MB);
   const disk = { isLow: false, isFull: false, needsAlarm: false };
   const maintenance = {
     isBackingUp: false,
@@ -61,10 +61,10 @@ async function reclaimerOf(store: TestStore, log = silentLog) {
 
 for (const valueBytes of [1_000, 500_000]) {
   test(`garbage of ${valueBytes}-byte values is found after a crash, and reclaimed without rewriting cold data`, async (t) => {
-    const store = await churned(t, valueBytes);
+    const store = await createChurnedStore(t, valueBytes);
     await store.killAndRestart();
     const defragment = t.mock.method(store.backend, "defragment");
-    const { guard, tick } = await reclaimerOf(store);
+    const { guard, tick } = await createReclaimer(store);
     assert.ok(
       guard.sizeInUseBytes > 10 * MB && guard.sizeInUseBytes < 11 * MB,
       `${guard.sizeInUseBytes}`,
@@ -78,7 +78,7 @@ for (const valueBytes of [1_000, 500_000]) {
 }
 
 test("a backup is aborted only when the garbage that it pins fills the disk", async (t) => {
-  const { tick, disk, maintenance } = await reclaimerOf(await churned(t, 500_000));
+  const { tick, disk, maintenance } = await createReclaimer(await createChurnedStore(t, 500_000));
   maintenance.isBackingUp = true;
   await tick(0);
   assert.equal(maintenance.isBackingUp, true);
@@ -88,10 +88,10 @@ test("a backup is aborted only when the garbage that it pins fills the disk", as
 });
 
 test("a failed pass is logged, and retried after a backoff", async (t) => {
-  const store = await churned(t, 500_000);
+  const store = await createChurnedStore(t, 500_000);
   const warn = t.mock.fn();
   t.mock.method(store.backend, "flush", () => Promise.reject(new Error("fault")));
-  const { tick } = await reclaimerOf(store, { ...silentLog, warn });
+  const { tick } = await createReclaimer(store, { ...silentLog, warn });
   const nowMs = nodeClock.monotonicMs();
   for (const laterMs of [0, 100, 200]) await tick(nowMs + laterMs);
   assert.equal(warn.mock.callCount(), 1);

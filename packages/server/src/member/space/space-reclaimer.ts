@@ -50,8 +50,8 @@ export class SpaceReclaimer {
   /** The store's removed-revision count at the last pass. */
   #reclaimedTotal = -1;
   /** The backoff between passes. Garbage can survive a pass, for example while a snapshot transfer pins it. */
-  #retry = createBackoff();
-  readonly #reopenRetry = createBackoff();
+  #reclaimBackoff = createBackoff();
+  readonly #reopenBackoff = createBackoff();
 
   constructor(options: SpaceReclaimerOptions) {
     this.#options = options;
@@ -65,16 +65,16 @@ export class SpaceReclaimer {
     if (maintenance.isBackingUp) return this.#limitPinnedGarbage();
     this.#garbageBeforeBackup = this.#garbageBytes;
     if (this.#isRunning || maintenance.isDefragmenting || scan === undefined) return;
-    if (scan.removedTotal !== this.#reclaimedTotal) this.#retry = createBackoff();
+    if (scan.removedTotal !== this.#reclaimedTotal) this.#reclaimBackoff = createBackoff();
     this.#reclaimedTotal = scan.removedTotal;
-    if (state.backend.needsReopen && !disk.isLow && this.#reopenRetry.hasElapsed(nowMs)) {
+    if (state.backend.needsReopen && !disk.isLow && this.#reopenBackoff.hasElapsed(nowMs)) {
       void this.#run(
         () => maintenance.reopenStore(),
-        this.#reopenRetry,
+        this.#reopenBackoff,
         "failed to rotate the manifest of the store",
       );
-    } else if (this.#garbageBytes > this.#toleratedBytes && this.#retry.hasElapsed(nowMs)) {
-      void this.#run(() => this.#reclaim(scan), this.#retry, "failed to free space");
+    } else if (this.#garbageBytes > this.#toleratedBytes && this.#reclaimBackoff.hasElapsed(nowMs)) {
+      void this.#run(() => this.#reclaim(scan), this.#reclaimBackoff, "failed to free space");
     }
   }
 
@@ -96,7 +96,7 @@ export class SpaceReclaimer {
 
   get #toleratedBytes(): number {
     const { disk, space, state } = this.#options;
-    if (disk.isLow || state.alarms.isRaised(AlarmType.NOSPACE)) return EXTENT_GARBAGE_BYTES_MIN;
+    if (disk.isLow || state.alarms.isActive(AlarmType.NOSPACE)) return EXTENT_GARBAGE_BYTES_MIN;
     const floor = Math.min(
       TOLERATED_BYTES_MIN,
       space.quotaBytes * TOLERATED_QUOTA_FRACTION || Infinity,
@@ -104,16 +104,16 @@ export class SpaceReclaimer {
     return Math.max(floor, space.sizeInUseBytes * TOLERATED_FRACTION);
   }
 
-  async #run(work: () => Promise<void>, retry: ExponentialBackoff, failure: string): Promise<void> {
+  async #run(work: () => Promise<void>, backoff: ExponentialBackoff, failureMessage: string): Promise<void> {
     const { log, state } = this.#options;
     const { backend } = state;
     this.#isRunning = true;
     try {
       await work();
     } catch (error) {
-      if (this.#isLive(backend)) log.warn(failure, { error });
+      if (this.#isLive(backend)) log.warn(failureMessage, { error });
     }
-    retry.start(state.clock.monotonicMs());
+    backoff.start(state.clock.monotonicMs());
     this.#isRunning = false;
   }
 

@@ -13,7 +13,7 @@ export interface GuardedStore {
   readonly raised: unknown[];
 }
 
-export async function guardOf(
+export async function createGuardedStore(
   { backend, store, freeze }: TestStore,
   quotaBytes: number,
 ): Promise<GuardedStore> {
@@ -24,7 +24,7 @@ export async function guardOf(
     clock: nodeClock,
     foreground: new Foreground(),
     applied: { index: 0 },
-    alarms: { list: () => [], isRaised: () => false },
+    alarms: { list: () => [], isActive: () => false },
     settings: { values: {} },
   } as unknown as StateMachine;
   const raised: unknown[] = [];

@@ -5,10 +5,10 @@ import type { KeyInterval } from "../../history/archive/segment-reader.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { Replica } from "./replica.ts";
 
-const EVERYTHING = { start: "", end: undefined };
+const ALL_KEYS = { start: "", end: undefined };
 
 /** Formats a record as `key=value@version`. */
-export function textOf(record: Uint8Array | undefined): string | undefined {
+export function formatRecord(record: Uint8Array | undefined): string | undefined {
   if (record === undefined) return undefined;
   const { key, value, version } = KeyValue.decode(record);
   return `${bytesToKey(key)}=${bytesToKey(value)}@${version}`;
@@ -26,11 +26,11 @@ export async function stateAt(
   revision: number,
   limit = Infinity,
 ): Promise<StateAt> {
-  const query = { keys: EVERYTHING, revision, limit, countOnly: false, withMeta: false };
+  const query = { keys: ALL_KEYS, revision, limit, countOnly: false, withMeta: false };
   const found: string[] = [];
   let ended = { count: -1, hasMore: false };
   for await (const { items, end } of replica.history.rangeAt(query, () => undefined)) {
-    found.push(...items.map(({ record }) => textOf(record)!));
+    found.push(...items.map(({ record }) => formatRecord(record)!));
     if (end !== undefined) ended = end;
   }
   return { found, ...ended };
@@ -40,27 +40,27 @@ export async function stateAt(
 export async function changesOf(
   replica: Replica,
   query: Partial<ChangesQuery> = {},
-  large: LargeQuerySlots = new LargeQuerySlots(),
+  querySlots: LargeQuerySlots = new LargeQuerySlots(),
 ): Promise<string[]> {
-  const all = { keys: EVERYTHING, from: 0, to: Infinity, newestFirst: false, limit: Infinity };
-  const { revision: reach } = await replica.history.oldestRevision();
-  const rest = { oldestRevision: reach, withPrevious: true, after: undefined };
+  const all = { keys: ALL_KEYS, from: 0, to: Infinity, newestFirst: false, limit: Infinity };
+  const { revision: oldestRevision } = await replica.history.oldestRevision();
+  const rest = { oldestRevision, withPrevious: true, after: undefined };
   const found: string[] = [];
-  const parts = replica.history.changes({ ...all, ...rest, ...query }, () => undefined, large);
+  const parts = replica.history.changes({ ...all, ...rest, ...query }, () => undefined, querySlots);
   for await (const { items } of parts) {
     for (const { version, record, previous, meta } of items) {
-      const what = textOf(record) ?? version.key;
-      found.push([version.main, what, textOf(previous), meta?.user, meta?.timeMs].join(" "));
+      const change = formatRecord(record) ?? version.key;
+      found.push([version.main, change, formatRecord(previous), meta?.user, meta?.timeMs].join(" "));
     }
   }
   return found;
 }
 
 /** Returns the ranges whose state at a revision is not fully known. */
-export async function unknownAt(
+export async function unknownRangesAt(
   replica: Replica,
   revision: number,
-  keys: KeyInterval = EVERYTHING,
+  keys: KeyInterval = ALL_KEYS,
 ): Promise<readonly KeyInterval[]> {
   const query = { keys, revision, limit: Infinity, countOnly: true, withMeta: false };
   const parts = replica.history.rangeAt(query, () => undefined);

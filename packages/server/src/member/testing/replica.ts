@@ -20,7 +20,7 @@ export interface ReplicaOptions {
   readonly retentionMs?: number;
   readonly bytesMax?: number;
   /** Wraps the history's file system, to inject faults. */
-  readonly faults?: (fs: FileSystem) => FileSystem;
+  readonly wrapFs?: (fs: FileSystem) => FileSystem;
 }
 
 export const DAY_MS = 24 * 60 * 60 * 1000;
@@ -58,10 +58,10 @@ export class Replica {
     for (let { index } = this.state.applied; index < log.length; index++) {
       const data = encodeRaftRequest(1n, log[index]!);
       const entry = { index: index + 1, term: 1, type: "EntryNormal", data } as const;
-      const long = this.#applier.apply(entry);
-      if (long !== undefined) {
-        await long.run();
-        long.finish();
+      const longApply = this.#applier.apply(entry);
+      if (longApply !== undefined) {
+        await longApply.run();
+        longApply.finish();
       }
     }
   }
@@ -94,13 +94,13 @@ export class Replica {
   }
 
   async #open(): Promise<void> {
-    const { retentionMs = DAY_MS, bytesMax = 1e9, faults = (fs) => fs } = this.#options;
+    const { retentionMs = DAY_MS, bytesMax = 1e9, wrapFs = (fs) => fs } = this.#options;
     this.state = await StateMachine.load({
       backend: await openBackend(await new MemoryEngines(this.fs).open("/store")),
       clock: this.#clock,
       leaseTtlSecondsMin: 1,
       longDeleteKeysMin: 20,
-      history: { fs: faults(this.fs), directory: "/history", retentionMs, bytesMax },
+      history: { fs: wrapFs(this.fs), directory: "/history", retentionMs, bytesMax },
       images: { env: { fs: this.fs, log: silentLog }, directory: () => "/store" },
       log: silentLog,
       onFatal: (error) => this.errors.push(error),

@@ -14,7 +14,7 @@ export const finishedCompactKey: Uint8Array = Buffer.from("finishedCompactRev");
  * value at that revision, which hashes include and compactions keep. Kvorum stores only this mark and
  * synthesizes the record wherever it produces etcd's format.
  */
-export const skippedToKey: Uint8Array = Buffer.from("skippedToRev");
+export const bumpedRevisionKey: Uint8Array = Buffer.from("skippedToRev");
 
 export function readCompactRevision(
   backend: Pick<Backend, "get">,

@@ -5,9 +5,9 @@ import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { KeyMetaReader } from "../records/key-meta.ts";
 import { revisionMain, revisionSub } from "../revision.ts";
-import { describe, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
+import { formatKvs, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 
-interface Stored {
+interface EngineContents {
   /** Number of entries in each page, in order. */
   readonly pages: number[];
   /** The `main.sub` revisions of the put entries in the pages. `records` lists those of the stored records. */
@@ -16,8 +16,8 @@ interface Stored {
 }
 
 /** Reads the engine's contents. There must be no pending changes. */
-async function stored({ backend }: TestStore): Promise<Stored> {
-  const found: Stored = { pages: [], puts: [], records: [] };
+async function readEngine({ backend }: TestStore): Promise<EngineContents> {
+  const contents: EngineContents = { pages: [], puts: [], records: [] };
   const meta = new KeyMetaReader();
   for await (const entries of entryBatches(backend.iterate(buckets.keyMeta))) {
     for (const [key, page] of entries) {
@@ -27,15 +27,15 @@ async function stored({ backend }: TestStore): Promise<Stored> {
         if (count++ === 0) {
           assert.deepEqual([revisionMain(key), revisionSub(key)], [meta.main, meta.sub]);
         }
-        if (!meta.isTombstone) found.puts.push(`${meta.main}.${meta.sub}`);
+        if (!meta.isTombstone) contents.puts.push(`${meta.main}.${meta.sub}`);
       }
-      found.pages.push(count);
+      contents.pages.push(count);
     }
   }
   for await (const entries of entryBatches(backend.iterate(buckets.keyValue))) {
-    for (const [key] of entries) found.records.push(`${revisionMain(key)}.${revisionSub(key)}`);
+    for (const [key] of entries) contents.records.push(`${revisionMain(key)}.${revisionSub(key)}`);
   }
-  return found;
+  return contents;
 }
 
 /** Writes `count` revisions of one key, one page per revision. */
@@ -52,7 +52,7 @@ test("revisions written between two checkpoints share a page", async () => {
   t.put("b", "1");
   t.delete("a");
   await t.checkpoint();
-  assert.deepEqual(await stored(t), { pages: [3], puts: ["2.0", "3.0"], records: ["2.0", "3.0"] });
+  assert.deepEqual(await readEngine(t), { pages: [3], puts: ["2.0", "3.0"], records: ["2.0", "3.0"] });
   await t.close();
 });
 
@@ -60,7 +60,7 @@ test("a page is limited to a few kilobytes", async () => {
   const t = await TestStore.open();
   for (let i = 0; i < 30; i++) t.put(`${i}-${"k".repeat(1000)}`, "v");
   await t.checkpoint();
-  const { pages } = await stored(t);
+  const { pages } = await readEngine(t);
   assert.deepEqual(pages, [8, 8, 8, 6]);
   await t.restart();
   assert.equal(t.range("", "\0").count, 30);
@@ -73,7 +73,7 @@ test("compaction drops entries with their records and merges the remaining pages
   await writePages(t, "b", 5);
   await t.store.compact(11);
   await t.checkpoint();
-  assert.deepEqual(await stored(t), {
+  assert.deepEqual(await readEngine(t), {
     pages: [2],
     puts: ["6.0", "11.0"],
     records: ["6.0", "11.0"],
@@ -90,7 +90,7 @@ test("compaction does not touch pages or entries above its revision", async () =
   await writePages(t, "a", 2);
   await t.store.compact(4);
   await t.checkpoint();
-  const { pages, records } = await stored(t);
+  const { pages, records } = await readEngine(t);
   assert.deepEqual(pages, [2, 1, 1]);
   assert.deepEqual(records, ["4.0", "5.0", "6.0", "7.0"]);
   await t.close();
@@ -105,7 +105,7 @@ test("a page that loses only tombstones is rewritten too", async () => {
   await t.checkpoint();
   await t.store.compact(4);
   await t.checkpoint();
-  assert.deepEqual(await stored(t), { pages: [1], puts: ["4.0"], records: ["4.0"] });
+  assert.deepEqual(await readEngine(t), { pages: [1], puts: ["4.0"], records: ["4.0"] });
   await t.close();
 });
 
@@ -122,7 +122,7 @@ test("a large compaction removes at most a few thousand records per event-loop i
     pending.push(t.backend.pendingBytes);
     await runEventLoop(1);
   }
-  const growth = pending.map((bytes, at) => bytes - (pending[at - 1] ?? 0));
+  const growth = pending.map((bytes, i) => bytes - (pending[i - 1] ?? 0));
   assert.ok(pending.at(-1)! > 10_000 * 17, "all are removed");
   assert.ok(Math.max(...growth) < 3500 * 100, `${Math.max(...growth)} bytes in one iteration`);
   await t.close();
@@ -170,14 +170,14 @@ test("pages, records and index stay consistent when crashes interrupt compaction
       }
       // Force one more compaction, which waits for those in progress.
       t.put("last", "v");
-      const before = describe(t.range("", "\0").kvs);
+      const before = formatKvs(t.range("", "\0").kvs);
       await t.store.compact(t.store.currentRevision);
       await t.checkpoint();
-      const { puts, records } = await stored(t);
+      const { puts, records } = await readEngine(t);
       assert.deepEqual(puts, records);
       assert.equal(records.length, before.length);
       await t.restart();
-      assert.deepEqual(describe(t.range("", "\0").kvs), before);
+      assert.deepEqual(formatKvs(t.range("", "\0").kvs), before);
       assert.deepEqual(t.errors, []);
       await t.close();
     }),

@@ -17,7 +17,7 @@ import { encodeRevision } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 
-const READ_PAGES = 16;
+const PAGES_PER_READ = 16;
 /** Pages are merged up to this size. An unchanged page larger than half of it is not rewritten. */
 const PAGE_BYTES_MAX = 8 * 1024;
 /** Limits the records removed in one synchronous step to about 1 ms of work. The last page added may exceed it. */
@@ -37,13 +37,13 @@ export async function compactPages(
 ): Promise<void> {
   const view = await ctx.freeze();
   try {
-    await walk(state, { view, revision }, ctx);
+    await scanPages(state, { view, revision }, ctx);
   } finally {
     await view.close();
   }
 }
 
-async function walk(
+async function scanPages(
   state: StoreState,
   { view, revision }: { readonly view: FrozenView; readonly revision: number },
   ctx: CompactionContext,
@@ -53,9 +53,9 @@ async function walk(
   const iterator = view.iterate(buckets.keyMeta, { lt: encodeRevision(revision + 1, 0) });
   try {
     for (
-      let pages = await iterator.next(READ_PAGES);
+      let pages = await iterator.next(PAGES_PER_READ);
       pages.length > 0 && !ctx.isCanceled();
-      pages = await iterator.next(READ_PAGES)
+      pages = await iterator.next(PAGES_PER_READ)
     ) {
       for (const [key, page] of pages) {
         await waitForCheckpoint(state, ctx);
@@ -66,7 +66,7 @@ async function walk(
   } finally {
     await iterator.close();
   }
-  if (!ctx.isCanceled()) merger.finish();
+  if (!ctx.isCanceled()) merger.flush();
 }
 
 async function waitForCheckpoint({ backend }: StoreState, ctx: CompactionContext): Promise<void> {
@@ -105,10 +105,10 @@ class PageMerger {
 
   add(key: Uint8Array, page: Uint8Array): void {
     const filtered = this.#filter(page);
-    const isLeftAsIs = !filtered.isChanged && filtered.bytes > PAGE_BYTES_MAX / 2;
+    const canSkip = !filtered.isChanged && filtered.bytes > PAGE_BYTES_MAX / 2;
     const isFull = this.#bytes + filtered.bytes > PAGE_BYTES_MAX || this.#dropped > DROPPED_MAX;
-    if (isLeftAsIs || isFull) this.finish();
-    if (!isLeftAsIs) {
+    if (canSkip || isFull) this.flush();
+    if (!canSkip) {
       this.#replaced.push(key);
       this.#pages.push(filtered);
       this.#bytes += filtered.bytes;
@@ -116,7 +116,7 @@ class PageMerger {
     }
   }
 
-  finish(): void {
+  flush(): void {
     const pages = this.#pages;
     if (pages.length > 1 || pages.some(({ isChanged }) => isChanged)) this.#write(pages);
     this.#replaced = [];
@@ -152,7 +152,7 @@ class PageMerger {
     };
     meta.open(page);
     while (meta.next()) {
-      if (this.#isKept()) {
+      if (this.#shouldKeep()) {
         firstKey ??= encodeRevision(meta.main, meta.sub);
         continue;
       }
@@ -169,7 +169,7 @@ class PageMerger {
     return { chunks, bytes, firstKey, isChanged, dropped };
   }
 
-  #isKept(): boolean {
+  #shouldKeep(): boolean {
     const { main, sub, key } = this.#meta;
     return main > this.#revision || this.#state.index.hasRevision(key, main, sub);
   }

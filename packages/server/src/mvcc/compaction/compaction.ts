@@ -23,7 +23,7 @@ import type { DropRevision, KeyIndex } from "../index/key-index.ts";
 import type { StoreState } from "../store-state.ts";
 import { type Foreground, TimeSlicer } from "../time-slicer.ts";
 
-const SLICE_KEYS = 256;
+const KEYS_PER_SLICE = 256;
 
 export interface CompactionJob {
   readonly revision: number;
@@ -88,7 +88,7 @@ export async function runCompaction(
   await state.pins.waitForUnpinnedBelow(job.revision);
   const hash =
     job.isHashed && !ctx.isCanceled()
-      ? await withPageRepair(state, ctx, () => hashBefore(state, job, ctx))
+      ? await withPageRepair(state, ctx, () => hashBeforeCompaction(state, job, ctx))
       : undefined;
   const { removed, maxRemovedKeyRevision } = await archiveAndCompactIndex(state, job, ctx);
   if (!ctx.isCanceled()) await ctx.beforeRemoval?.(job.revision, maxRemovedKeyRevision);
@@ -99,7 +99,7 @@ export async function runCompaction(
   return { hash, removed };
 }
 
-async function hashBefore(
+async function hashBeforeCompaction(
   state: StoreState,
   job: CompactionJob,
   ctx: CompactionContext,
@@ -157,8 +157,8 @@ async function reportDropped(
   const slicer = new TimeSlicer(clock, foreground);
   let next: string | undefined = "";
   while (next !== undefined && !isCanceled()) {
-    next = state.index.visitSlice(next, undefined, SLICE_KEYS, (key, keyIndex) => {
-      if (!keyIndex.isCompactedBy(revision)) return;
+    next = state.index.visitSlice(next, undefined, KEYS_PER_SLICE, (key, keyIndex) => {
+      if (!keyIndex.needsCompaction(revision)) return;
       sink.endKey(key, keyIndex.previewCompaction(revision, sink.add));
     });
     await slicer.pause();
@@ -179,8 +179,8 @@ export async function compactIndex(
   while (next !== undefined && !ctx.isCanceled()) {
     const changed: string[] = [];
     const start: string = next;
-    next = state.index.visitSlice(start, undefined, SLICE_KEYS, (key, keyIndex) => {
-      if (keyIndex.isCompactedBy(revision)) changed.push(key);
+    next = state.index.visitSlice(start, undefined, KEYS_PER_SLICE, (key, keyIndex) => {
+      if (keyIndex.needsCompaction(revision)) changed.push(key);
     });
     const removedKeys: string[] = [];
     const compact = (key: string, keyIndex: KeyIndex): void => {

@@ -38,7 +38,7 @@ class ExtentBuilder {
     this.#entries += 1;
   }
 
-  cut(lt: Uint8Array | undefined): void {
+  endExtent(lt: Uint8Array | undefined): void {
     const span = { bucket: this.#bucket, gte: this.extents.at(-1)?.lt, lt };
     this.extents.push({ ...span, liveBytes: this.#liveBytes, entries: this.#entries });
     this.#liveBytes = 0;
@@ -50,12 +50,12 @@ class ExtentBuilder {
  * Returns the extents of all buckets, in key order per bucket. The view must contain `revision`. Revisions
  * written after the view are outside all extents, so that they are not mistaken for garbage.
  */
-export async function liveExtents(view: FrozenView, revision: number): Promise<LiveExtent[]> {
+export async function measureLiveExtents(view: FrozenView, revision: number): Promise<LiveExtent[]> {
   const records = new ExtentBuilder(buckets.keyValue);
   const meta = new KeyMetaReader();
   const addRecords = (page: Uint8Array): void => {
     for (meta.open(page); meta.next(); ) {
-      if (records.isFull) records.cut(encodeRevision(meta.main, meta.sub));
+      if (records.isFull) records.endExtent(encodeRevision(meta.main, meta.sub));
       if (!meta.isTombstone) {
         records.add(RECORD_OVERHEAD_BYTES + RECORD_KEY_BYTES + meta.recordBytes);
       }
@@ -68,14 +68,14 @@ export async function liveExtents(view: FrozenView, revision: number): Promise<L
     const builder = new ExtentBuilder(bucket);
     for await (const entries of entryBatches(view.iterate(bucket, { corruptAsEmpty: true }))) {
       for (const [key, value] of entries) {
-        if (builder.isFull) builder.cut(key);
+        if (builder.isFull) builder.endExtent(key);
         builder.add(key.length + value.length);
         if (bucket === buckets.keyMeta) addRecords(value);
       }
     }
-    builder.cut(bucket === buckets.keyMeta ? end() : undefined);
+    builder.endExtent(bucket === buckets.keyMeta ? end() : undefined);
     builders.push(builder);
   }
-  records.cut(end());
+  records.endExtent(end());
   return builders.flatMap(({ extents }) => extents);
 }

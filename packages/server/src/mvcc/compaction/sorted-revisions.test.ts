@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ChunkedNumberList } from "../../lib/chunked-list.ts";
 import { Prng } from "../../lib/prng.ts";
-import { sortedRevisions } from "./sorted-revisions.ts";
+import { sortRevisions } from "./sorted-revisions.ts";
 
 test("revisions are sorted incrementally, including duplicate and very large ones", async () => {
   const random = new Prng(7);
@@ -11,8 +11,8 @@ test("revisions are sorted incrementally, including duplicate and very large one
   const list = new ChunkedNumberList();
   for (const main of mains) list.push(main);
   let pauses = 0;
-  const sorted = await sortedRevisions(list, async () => void pauses++);
+  const sorted = await sortRevisions(list, async () => void pauses++);
   assert.deepEqual(sorted, Float64Array.from(mains).sort());
   assert.ok(pauses > 10);
-  assert.equal((await sortedRevisions(new ChunkedNumberList(), async () => undefined)).length, 0);
+  assert.equal((await sortRevisions(new ChunkedNumberList(), async () => undefined)).length, 0);
 });

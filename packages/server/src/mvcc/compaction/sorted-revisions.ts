@@ -1,6 +1,6 @@
-import type { Pause } from "../../lib/key-order.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import type { ChunkedNumberList } from "../../lib/chunked-list.ts";
-import { fullOrder } from "../range/read-order.ts";
+import { sortAllPositions } from "../range/read-order.ts";
 
 /** Revisions copied between yields, which takes a fraction of a millisecond. */
 const YIELD_INTERVAL = 8192;
@@ -9,15 +9,15 @@ const YIELD_INTERVAL = 8192;
  * Sorts revisions in ascending order, yielding periodically. Sorting a million at once would block for 100
  * ms.
  */
-export async function sortedRevisions(
+export async function sortRevisions(
   mains: ChunkedNumberList,
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<Float64Array> {
-  const order = await fullOrder(mains.length, (position) => mains.at(position), pause);
+  const order = await sortAllPositions(mains.length, (position) => mains.at(position), pause);
   const sorted = new Float64Array(order.length);
-  for (let at = 0; at < order.length; at++) {
-    sorted[at] = mains.at(order[at]!);
-    if (at % YIELD_INTERVAL === 0) await pause();
+  for (let i = 0; i < order.length; i++) {
+    sorted[i] = mains.at(order[i]!);
+    if (i % YIELD_INTERVAL === 0) await pause();
   }
   return sorted;
 }

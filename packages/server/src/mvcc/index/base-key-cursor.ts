@@ -5,7 +5,7 @@
 import { asBuffer } from "../../lib/bytes.ts";
 import { FrozenBlock } from "./frozen-block.ts";
 import type { KeyIndex } from "./key-index.ts";
-import { contentOf, firstKeyOf, type IndexLeaf, type LeafWriter } from "./leaf-writer.ts";
+import { decodeLeaf, getFirstKey, type IndexLeaf, type LeafWriter } from "./leaf-writer.ts";
 import { EntryReader, type KeySpan } from "./packed-entry.ts";
 
 export class BaseKeyCursor {
@@ -40,8 +40,8 @@ export class BaseKeyCursor {
     if (this.#remaining > 0) return this.#seekInLeaf(key);
     const leaf = this.#leaves[this.#next];
     if (leaf === undefined) return true;
-    const text = asBuffer(key.bytes).toString("latin1", key.start, key.end);
-    if (this.#isNextBelow(text)) {
+    const keyString = asBuffer(key.bytes).toString("latin1", key.start, key.end);
+    if (this.#isNextBelow(keyString)) {
       this.skipLeaf();
       return false;
     }
@@ -49,7 +49,7 @@ export class BaseKeyCursor {
       this.#open(leaf);
       return this.#seekInLeaf(key);
     }
-    this.#isAtKey = leaf.keys[0] === text;
+    this.#isAtKey = leaf.keys[0] === keyString;
     return true;
   }
 
@@ -72,10 +72,10 @@ export class BaseKeyCursor {
 
   /** Returns the history of the key that `seek` found, and omits that key from the output. */
   take(): KeyIndex {
-    if (this.#remaining === 0) return contentOf(this.#leaves[this.#next++]!).values[0]!;
+    if (this.#remaining === 0) return decodeLeaf(this.#leaves[this.#next++]!).values[0]!;
     this.#entries.skipKey();
     const keyIndex = this.#entries.keyIndex();
-    this.#start = this.#entries.at;
+    this.#start = this.#entries.offset;
     this.#remaining--;
     return keyIndex;
   }
@@ -85,7 +85,7 @@ export class BaseKeyCursor {
     const leaf = this.#leaves[this.#next]!;
     if (!(leaf instanceof FrozenBlock)) return leaf.keys[0]! < key;
     const following = this.#leaves[this.#next + 1];
-    return following !== undefined && firstKeyOf(following) <= key;
+    return following !== undefined && getFirstKey(following) <= key;
   }
 
   #open({ bytes, size, hasLeases }: FrozenBlock): void {
@@ -98,10 +98,10 @@ export class BaseKeyCursor {
 
   #seekInLeaf(key: KeySpan): boolean {
     while (this.#remaining > 0) {
-      const { at } = this.#entries;
+      const { offset: pos } = this.#entries;
       const order = compareNextKey(this.#entries, key);
       if (order >= 0) {
-        this.#entries.at = at;
+        this.#entries.offset = pos;
         this.#isAtKey = order === 0;
         break;
       }
@@ -119,7 +119,7 @@ export class BaseKeyCursor {
   }
 
   #copySkipped(): void {
-    const { bytes, at: end } = this.#entries;
+    const { bytes, offset: end } = this.#entries;
     if (this.#skipped > 0) {
       const stats = { size: this.#skipped, live: this.#live, hasLeases: this.#hasLeases };
       this.#merged.addPacked({ bytes, start: this.#start, end, ...stats });
@@ -132,13 +132,13 @@ export class BaseKeyCursor {
 
 /** Reads the next entry's key and compares it with the given key. Negative if it is smaller, 0 if equal. */
 function compareNextKey(entries: EntryReader, { bytes, start, end }: KeySpan): number {
-  const length = entries.number();
+  const length = entries.varint();
   const entryBytes = entries.bytes;
-  const from = entries.at;
-  entries.at += length;
+  const from = entries.offset;
+  entries.offset += length;
   const common = Math.min(length, end - start);
-  for (let at = 0; at < common; at++) {
-    const order = entryBytes[from + at]! - bytes[start + at]!;
+  for (let pos = 0; pos < common; pos++) {
+    const order = entryBytes[from + pos]! - bytes[start + pos]!;
     if (order !== 0) return order;
   }
   return length - (end - start);

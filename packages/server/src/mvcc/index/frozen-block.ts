@@ -17,8 +17,8 @@ import {
 /** Maximum keys per block, the same as for an index leaf. */
 export const BLOCK_KEYS_MAX = 64;
 /** A block ends at the key that reaches either limit, which keeps decoding fast. */
-const BLOCK_BYTES_FULL = 16 * 1024;
-const BLOCK_REVISIONS_FULL = 2048;
+const TARGET_BLOCK_BYTES = 16 * 1024;
+const TARGET_BLOCK_REVISIONS = 2048;
 /**
  * Maximum history length in a block. A history is encoded and decoded without yielding, which takes 3 ms at
  * this length.
@@ -92,7 +92,7 @@ export interface PackedEntries extends BlockStats {
 /** Writes consecutive blocks. Keys must be added in ascending order. */
 export class BlockWriter {
   #bytes: Buffer;
-  #at = 0;
+  #offset = 0;
   #blocks: BlockExtent[] = [];
   /** Start offset and counters of the current block. */
   #start = 0;
@@ -106,19 +106,19 @@ export class BlockWriter {
   }
 
   get length(): number {
-    return this.#at;
+    return this.#offset;
   }
 
   add(key: string, keyIndex: KeyIndex): void {
     const { length: revisions, lease } = keyIndex;
     this.#reserve(entryBytesMax(key.length, revisions));
-    this.#at = writeEntry(this.#bytes, this.#at, key, keyIndex);
+    this.#offset = writeEntry(this.#bytes, this.#offset, key, keyIndex);
     this.#endKey(revisions, keyIndex.isDeleted, lease !== 0n);
   }
 
   addSingleVersion(key: KeySpan, version: StoredVersion): void {
     this.#reserve(entryBytesMax(key.end - key.start, 1));
-    this.#at = writeSingleVersionEntry(this.#bytes, this.#at, key, version);
+    this.#offset = writeSingleVersionEntry(this.#bytes, this.#offset, key, version);
     this.#endKey(1, version.version === 0, version.lease !== 0n);
   }
 
@@ -126,8 +126,8 @@ export class BlockWriter {
   addPacked({ bytes, start, end, size, live, hasLeases }: PackedEntries): void {
     if (this.#keys + size > BLOCK_KEYS_MAX) this.endBlock();
     this.#reserve(end - start);
-    bytes.copy(this.#bytes, this.#at, start, end);
-    this.#at += end - start;
+    bytes.copy(this.#bytes, this.#offset, start, end);
+    this.#offset += end - start;
     this.#keys += size;
     this.#live += live;
     this.#hasLeases ||= hasLeases;
@@ -137,9 +137,9 @@ export class BlockWriter {
   endBlock(): void {
     if (this.#keys > 0) {
       const stats = { size: this.#keys, live: this.#live, hasLeases: this.#hasLeases };
-      this.#blocks.push({ start: this.#start, end: this.#at, ...stats });
+      this.#blocks.push({ start: this.#start, end: this.#offset, ...stats });
     }
-    this.#start = this.#at;
+    this.#start = this.#offset;
     this.#keys = 0;
     this.#live = 0;
     this.#revisions = 0;
@@ -149,8 +149,8 @@ export class BlockWriter {
   /** Returns everything written since the last call. The bytes are valid until the next write. */
   take(): { readonly bytes: Uint8Array; readonly blocks: readonly BlockExtent[] } {
     this.endBlock();
-    const taken = { bytes: this.#bytes.subarray(0, this.#at), blocks: this.#blocks };
-    this.#at = 0;
+    const taken = { bytes: this.#bytes.subarray(0, this.#offset), blocks: this.#blocks };
+    this.#offset = 0;
     this.#start = 0;
     this.#blocks = [];
     return taken;
@@ -159,8 +159,8 @@ export class BlockWriter {
   #isBlockFull(): boolean {
     return (
       this.#keys === BLOCK_KEYS_MAX ||
-      this.#revisions >= BLOCK_REVISIONS_FULL ||
-      this.#at - this.#start >= BLOCK_BYTES_FULL
+      this.#revisions >= TARGET_BLOCK_REVISIONS ||
+      this.#offset - this.#start >= TARGET_BLOCK_BYTES
     );
   }
 
@@ -173,9 +173,9 @@ export class BlockWriter {
   }
 
   #reserve(count: number): void {
-    if (this.#bytes.length - this.#at < count) {
-      const grown = Buffer.allocUnsafeSlow(Math.max(this.#bytes.length * 2, this.#at + count));
-      this.#bytes.copy(grown, 0, 0, this.#at);
+    if (this.#bytes.length - this.#offset < count) {
+      const grown = Buffer.allocUnsafeSlow(Math.max(this.#bytes.length * 2, this.#offset + count));
+      this.#bytes.copy(grown, 0, 0, this.#offset);
       this.#bytes = grown;
     }
   }

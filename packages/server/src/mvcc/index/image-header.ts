@@ -19,21 +19,21 @@ export interface ImageHeader extends ImageOrigin {
    * Set if the image was written while the member was running. It then also has some changes above
    * `currentRevision`, up to this revision.
    */
-  readonly newest?: number | undefined;
-  /** Number of live keys. Unknown, and stored as 0, if `newest` is set. */
+  readonly maxRevision?: number | undefined;
+  /** Number of live keys. Unknown, and stored as 0, if `maxRevision` is set. */
   readonly keysTotal: number;
   /** Number of keys in the index, including deleted ones. */
   readonly size: number;
   readonly slabs: number;
   /** CRC-32C over the checksums of the slabs. */
-  readonly content: number;
+  readonly contentCrc: number;
 }
 
 export const IMAGE_HEADER_BYTES = 96;
 const MAGIC = Buffer.from("KVRMIDX\n");
 /** The format written by a clean shutdown. The first release can read it too. */
 const FORMAT_SHUTDOWN = 2;
-/** The format written while the member is running. It stores `newest` instead of `keysTotal`. */
+/** The format written while the member is running. It stores `maxRevision` instead of `keysTotal`. */
 const FORMAT_PERIODIC = 3;
 const FIELDS_OFFSET = 16;
 const CRC_OFFSET = IMAGE_HEADER_BYTES - 4;
@@ -41,20 +41,20 @@ const CRC_OFFSET = IMAGE_HEADER_BYTES - 4;
 export function encodeImageHeader(header: ImageHeader): Uint8Array {
   const bytes = new Uint8Array(IMAGE_HEADER_BYTES);
   bytes.set(MAGIC);
-  const format = header.newest === undefined ? FORMAT_SHUTDOWN : FORMAT_PERIODIC;
+  const format = header.maxRevision === undefined ? FORMAT_SHUTDOWN : FORMAT_PERIODIC;
   putUint32(bytes, MAGIC.length, format);
-  for (const [at, number] of fieldsOf(header).entries()) {
-    putUint64(bytes, FIELDS_OFFSET + 8 * at, number);
+  for (const [index, number] of toFields(header).entries()) {
+    putUint64(bytes, FIELDS_OFFSET + 8 * index, number);
   }
   putUint32(bytes, CRC_OFFSET, crc32c(bytes, 0, 0, CRC_OFFSET));
   return bytes;
 }
 
-function fieldsOf(header: ImageHeader): number[] {
+function toFields(header: ImageHeader): number[] {
   const { checkpoint, appliedIndex, appliedTerm, compactRevision } = header;
-  const { currentRevision, newest, keysTotal, size, slabs, content } = header;
+  const { currentRevision, maxRevision, keysTotal, size, slabs, contentCrc } = header;
   const origin = [checkpoint, appliedIndex, appliedTerm, compactRevision + 1];
-  return [...origin, currentRevision, newest ?? keysTotal, size, slabs, content];
+  return [...origin, currentRevision, maxRevision ?? keysTotal, size, slabs, contentCrc];
 }
 
 /** Throws `ImageError`. */
@@ -69,17 +69,17 @@ export function decodeImageHeader(bytes: Uint8Array): ImageHeader {
   if (crc32c(bytes, 0, 0, CRC_OFFSET) !== getUint32(bytes, CRC_OFFSET)) {
     throw new ImageError("the header is corrupt");
   }
-  const number = (at: number): number => tryGetUint64(bytes, FIELDS_OFFSET + 8 * at) ?? 0;
+  const number = (index: number): number => tryGetUint64(bytes, FIELDS_OFFSET + 8 * index) ?? 0;
   return {
     checkpoint: number(0),
     appliedIndex: number(1),
     appliedTerm: number(2),
     compactRevision: number(3) - 1,
     currentRevision: number(4),
-    newest: format === FORMAT_PERIODIC ? number(5) : undefined,
+    maxRevision: format === FORMAT_PERIODIC ? number(5) : undefined,
     keysTotal: format === FORMAT_PERIODIC ? 0 : number(5),
     size: number(6),
     slabs: number(7),
-    content: number(8),
+    contentCrc: number(8),
   };
 }

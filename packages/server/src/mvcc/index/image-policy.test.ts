@@ -5,7 +5,7 @@ import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
 import { FaultFileSystem } from "../../env/testing/fault-file-system.ts";
 import { IncrementalDelete } from "../txn/incremental-delete.ts";
 import {
-  describe,
+  formatKvs,
   DIRECTORY,
   alwaysYieldClock,
   rangeRequest,
@@ -19,7 +19,7 @@ const ACCEPTED = "loaded the index from its image";
 const REJECTED = "the index image cannot be used; reading all keys instead";
 
 /** Opens a store with some versions, tombstones and leases, all checkpointed. */
-async function openFilled(options: { clock?: ReturnType<typeof alwaysYieldClock> } = {}) {
+async function openPopulatedStore(options: { clock?: ReturnType<typeof alwaysYieldClock> } = {}) {
   const t = await TestStore.open({ images: true, ...options });
   for (let i = 0; i < 300; i++) {
     t.put(`k${i % 200}`, `v${i}`, i % 7 === 0 ? 77n : 0n);
@@ -29,20 +29,20 @@ async function openFilled(options: { clock?: ReturnType<typeof alwaysYieldClock>
   return t;
 }
 
-function everything(t: TestStore): unknown {
+function dumpState(t: TestStore): unknown {
   const { currentRevision, compactRevision, keysTotal } = t.store;
   const leases = [...t.leases.keys].sort(([a], [b]) => (a < b ? -1 : 1));
-  const kvs = describe(t.range("\0", "\0").kvs);
+  const kvs = formatKvs(t.range("\0", "\0").kvs);
   return { currentRevision, compactRevision, keysTotal, kvs, leases };
 }
 
 test("startup loads the image of a clean shutdown and removes it", async () => {
-  const t = await openFilled();
-  const before = everything(t);
+  const t = await openPopulatedStore();
+  const before = dumpState(t);
   await t.restart();
   assert.deepEqual(t.logged, [ACCEPTED]);
   assert.equal(await tryStat(t.fs, path), undefined);
-  assert.deepEqual(everything(t), before);
+  assert.deepEqual(dumpState(t), before);
 });
 
 test("limited and count-only ranges return the same result after loading an image", async () => {
@@ -52,7 +52,7 @@ test("limited and count-only ranges return the same result after loading an imag
   const revision = t.store.currentRevision;
   for (let i = 0; i < 100; i++) t.put(`k2${i}`, "v");
   await t.checkpoint();
-  const requested: [string, string, Partial<RangeRequest>][] = [
+  const ranges: [string, string, Partial<RangeRequest>][] = [
     ["\0", "\0", { limit: 5 }],
     ["\0", "\0", { countOnly: true }],
     ["k15", "k4", { limit: 5 }],
@@ -60,37 +60,37 @@ test("limited and count-only ranges return the same result after loading an imag
     ["k15", "k4", { limit: 5, revision }],
     ["k15", "k4", { countOnly: true, revision }],
   ];
-  const expected = requested.map((range) => t.range(...range));
+  const expected = ranges.map((range) => t.range(...range));
   await t.restart();
-  for (const [at, [key, end, options]] of requested.entries()) {
-    assert.deepEqual(t.range(key, end, options), expected[at]);
-    assert.deepEqual(await t.store.range(rangeRequest(key, end, options)), expected[at]);
+  for (const [i, [key, end, options]] of ranges.entries()) {
+    assert.deepEqual(t.range(key, end, options), expected[i]);
+    assert.deepEqual(await t.store.range(rangeRequest(key, end, options)), expected[i]);
   }
 });
 
 test("after a crash the index is rebuilt, even if a stale image exists", async () => {
-  const t = await openFilled();
+  const t = await openPopulatedStore();
   t.store.close();
   await t.store.saveImage();
   const image = await readFile(t.fs, path);
   await t.restart();
   t.put("k1", "newer");
   await t.checkpoint();
-  const before = everything(t);
+  const before = dumpState(t);
   await t.killAndRestart();
   assert.deepEqual(t.logged, [ACCEPTED]);
-  assert.deepEqual(everything(t), before);
+  assert.deepEqual(dumpState(t), before);
 
   await replaceFile(t.fs, DIRECTORY, NAME, image);
   await t.killAndRestart();
   assert.deepEqual(t.logged, [ACCEPTED, REJECTED]);
   assert.equal(await tryStat(t.fs, path), undefined);
-  assert.deepEqual(everything(t), before);
+  assert.deepEqual(dumpState(t), before);
 });
 
 test("a corrupt image only causes a full index rebuild", async () => {
-  const t = await openFilled();
-  const before = everything(t);
+  const t = await openPopulatedStore();
+  const before = dumpState(t);
   t.store.close();
   await t.store.saveImage();
   const image = await readFile(t.fs, path);
@@ -98,11 +98,11 @@ test("a corrupt image only causes a full index rebuild", async () => {
   await replaceFile(t.fs, DIRECTORY, NAME, image);
   await t.killAndRestart();
   assert.deepEqual(t.logged, [REJECTED]);
-  assert.deepEqual(everything(t), before);
+  assert.deepEqual(dumpState(t), before);
 });
 
 test("no image is written if the store is not fully checkpointed", async () => {
-  const t = await openFilled();
+  const t = await openPopulatedStore();
   t.put("k1", "not durable");
   await t.restart();
   assert.deepEqual(t.logged, []);
@@ -110,7 +110,7 @@ test("no image is written if the store is not fully checkpointed", async () => {
 });
 
 test("no image is written during an incremental write", async () => {
-  const t = await openFilled();
+  const t = await openPopulatedStore();
   t.store.beginIncrementalWrite().deleteSlice("k1", undefined, 10);
   await t.restart();
   assert.deepEqual(t.logged, []);
@@ -118,26 +118,26 @@ test("no image is written during an incremental write", async () => {
 });
 
 test("the image includes keys whose deletion was in progress when the store closed", async () => {
-  const t = await openFilled();
-  const before = everything(t);
+  const t = await openPopulatedStore();
+  const before = dumpState(t);
   const key = Buffer.from("k");
   const request = DeleteRangeRequest.create({ key, rangeEnd: Buffer.from("l"), prevKv: true });
-  const long = IncrementalDelete.tryBegin(t.store, request, {
+  const deletion = IncrementalDelete.tryBegin(t.store, request, {
     clock: alwaysYieldClock(),
     keysMin: 100,
   });
   // Apply has stopped, but the deletion is still reading the previous values for its response.
-  const run = long!.run();
+  const run = deletion!.run();
   t.store.close();
   await assert.rejects(run, /the store is closed/);
   await t.restart();
   assert.deepEqual(t.logged, [ACCEPTED]);
-  assert.deepEqual(everything(t), before);
+  assert.deepEqual(dumpState(t), before);
 });
 
 test("no image is written while a compaction is unfinished", async () => {
   const clock = alwaysYieldClock();
-  const t = await openFilled({ clock });
+  const t = await openPopulatedStore({ clock });
   const compaction = t.store.compact(200);
   await t.checkpoint();
   await yieldToEventLoop(clock);
@@ -153,7 +153,7 @@ test("no image is written while a compaction is unfinished", async () => {
 });
 
 test("shutdown succeeds if the image cannot be written", async () => {
-  const t = await openFilled();
+  const t = await openPopulatedStore();
   t.faults = (fs) =>
     new FaultFileSystem(fs, ({ kind }) =>
       kind === "write" || kind === "unlink" ? { kind: "error", code: "ENOSPC" } : undefined,
@@ -164,7 +164,7 @@ test("shutdown succeeds if the image cannot be written", async () => {
 });
 
 test("shutdown succeeds if the store has become unreadable", async () => {
-  const t = await openFilled();
+  const t = await openPopulatedStore();
   await t.close();
   await t.store.saveImage();
   assert.equal(t.logged.length, 1);

@@ -9,7 +9,7 @@
  * An image is redundant with the store, so startup without one is only slower.
  */
 import type { Clock, Env, Log } from "../../env/env.ts";
-import type { Pause } from "../../lib/key-order.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import {
@@ -24,7 +24,7 @@ import {
   type LoadedImage,
   readIndexImage,
   removeIndexImage,
-  requireOrigin,
+  checkOrigin,
   writeIndexImage,
 } from "./index-image.ts";
 import type { StoreState } from "../store-state.ts";
@@ -55,8 +55,8 @@ export function clearImageRefs(backend: Backend): void {
 
 function isReferenced(backend: Backend, id: Uint8Array): boolean {
   const refs = backend.get(buckets.backend, imageRefsKey) ?? Buffer.alloc(0);
-  for (let at = 0; at < refs.length; at += IMAGE_HEADER_BYTES) {
-    if (Buffer.compare(refs.subarray(at, at + IMAGE_HEADER_BYTES), id) === 0) return true;
+  for (let offset = 0; offset < refs.length; offset += IMAGE_HEADER_BYTES) {
+    if (Buffer.compare(refs.subarray(offset, offset + IMAGE_HEADER_BYTES), id) === 0) return true;
   }
   return false;
 }
@@ -65,14 +65,14 @@ function isReferenced(backend: Backend, id: Uint8Array): boolean {
 export async function findImage(
   backend: Backend,
   images: IndexImageOptions,
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<LoadedImage | undefined> {
   const { env } = images;
   const validate = (header: ImageHeader, id: Uint8Array): void => {
     if (isReferenced(backend, id)) return;
-    const origin = originOf(backend);
+    const origin = getOrigin(backend);
     if (origin === undefined) throw new ImageError("the store is not quiescent");
-    requireOrigin(header, origin);
+    checkOrigin(header, origin);
   };
   try {
     return await readIndexImage(imageLocation(images), validate, pause);
@@ -94,7 +94,7 @@ export async function saveImage(
   const { backend, currentRevision, keysTotal } = state;
   const slicer = new TimeSlicer(clock);
   try {
-    const origin = originOf(backend);
+    const origin = getOrigin(backend);
     if (origin !== undefined && backend.pendingBytes === 0) {
       const header = { ...origin, currentRevision, keysTotal };
       await writeIndexImage(imageLocation(images), state.index, header, () => slicer.pause());
@@ -120,7 +120,7 @@ export async function dropImage(images: IndexImageOptions): Promise<void> {
  * Returns undefined if a compaction is unfinished or nothing has been applied. No image is written in those
  * cases.
  */
-function originOf(backend: Backend): ImageOrigin | undefined {
+function getOrigin(backend: Backend): ImageOrigin | undefined {
   const applied = backend.loadApplied();
   const compactRevision = readCompactRevision(backend, finishedCompactKey) ?? -1;
   const scheduled = readCompactRevision(backend, scheduledCompactKey) ?? -1;

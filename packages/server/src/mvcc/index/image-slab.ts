@@ -30,14 +30,14 @@ export function encodeSlab(writer: BlockWriter, slabIndex: number): EncodedSlab 
   putUint32(table, 4, slabIndex);
   putUint32(table, 8, blocks.length);
   putUint32(table, 12, bytes.length);
-  let at = SLAB_HEADER_BYTES;
+  let offset = SLAB_HEADER_BYTES;
   let keys = 0;
   for (const { start, end, size, live, hasLeases } of blocks) {
-    putUint32(table, at, end - start);
-    table[at + 4] = size;
-    table[at + 5] = live;
-    table[at + 6] = hasLeases ? 1 : 0;
-    at += BLOCK_ENTRY_BYTES;
+    putUint32(table, offset, end - start);
+    table[offset + 4] = size;
+    table[offset + 5] = live;
+    table[offset + 6] = hasLeases ? 1 : 0;
+    offset += BLOCK_ENTRY_BYTES;
     keys += size;
   }
   const crc = crc32c(bytes, crc32c(table, 0, 4));
@@ -51,7 +51,7 @@ export function slabBytes(header: Uint8Array): number {
 }
 
 /** Verifies a slab and returns its checksum, which identifies its content. */
-export function checkSlab(slab: Uint8Array, slabIndex: number): number {
+export function verifySlab(slab: Uint8Array, slabIndex: number): number {
   const crc = getUint32(slab, 0);
   if (crc32c(slab, 0, 4) !== crc || getUint32(slab, 4) !== slabIndex) {
     throw new ImageError(`slab ${slabIndex} is corrupt`);

@@ -5,13 +5,13 @@ import type { File } from "../../env/file-system.ts";
 import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
-import { FaultFileSystem, mutatingKinds } from "../../env/testing/fault-file-system.ts";
+import { FaultFileSystem, MUTATING_KINDS } from "../../env/testing/fault-file-system.ts";
 import { Prng } from "../../lib/prng.ts";
 import type { ImageHeader, ImageOrigin } from "./image-header.ts";
 import {
   type ImageMetadata,
   readIndexImage,
-  requireOrigin,
+  checkOrigin,
   removeIndexImage,
   writeIndexImage,
 } from "./index-image.ts";
@@ -23,10 +23,10 @@ const path = `${directory}/index-image`;
 const origin: ImageOrigin = { checkpoint: 9, appliedIndex: 7, appliedTerm: 3, compactRevision: -1 };
 const metadata: ImageMetadata = { ...origin, currentRevision: 5000, keysTotal: 12 };
 const pause = (): Promise<void> => Promise.resolve();
-const isOf =
+const expectOrigin =
   (state: ImageOrigin) =>
   (header: ImageHeader): void =>
-    requireOrigin(header, state);
+    checkOrigin(header, state);
 
 async function createDisk(): Promise<MemoryFileSystem> {
   const fs = new MemoryFileSystem({ clock: nodeClock });
@@ -36,7 +36,7 @@ async function createDisk(): Promise<MemoryFileSystem> {
 }
 
 async function reload(fs: MemoryFileSystem): Promise<TreeIndex> {
-  const image = await readIndexImage({ fs, directory }, isOf(origin), pause);
+  const image = await readIndexImage({ fs, directory }, expectOrigin(origin), pause);
   assert.ok(image !== undefined);
   const index = new TreeIndex();
   await index.load(image.blocks, image.header.currentRevision, pause);
@@ -45,7 +45,7 @@ async function reload(fs: MemoryFileSystem): Promise<TreeIndex> {
 }
 
 /** Applies puts, deletes and single-key compactions to an index. */
-class Writer {
+class IndexWriter {
   readonly index: TreeIndex;
   #main: number;
 
@@ -80,17 +80,17 @@ interface Change {
 }
 
 function dump(index: TreeIndex, start = "", end?: string): unknown[] {
-  const found: unknown[] = [];
+  const entries: unknown[] = [];
   index.visit(start, end, (key, keyIndex) => {
     const { lease, length } = keyIndex;
-    for (let at = 0; at < length; at++) {
-      const main = keyIndex.mainAt(at);
-      const sub = keyIndex.subAt(at);
-      found.push([key, main, sub, keyIndex.createdAt(at), keyIndex.versionAt(at), lease]);
+    for (let i = 0; i < length; i++) {
+      const main = keyIndex.mainAt(i);
+      const sub = keyIndex.subAt(i);
+      entries.push([key, main, sub, keyIndex.createdAt(i), keyIndex.versionAt(i), lease]);
     }
     return true;
   });
-  return found;
+  return entries;
 }
 
 /** Generates keys from a small set, which repeat, and keys of arbitrary bytes. */
@@ -110,35 +110,35 @@ const changesArb = fc.array(changeArb, { maxLength: 1200, size: "max" });
 test("an index loaded from its image equals the original and behaves the same afterward", async () => {
   await fc.assert(
     fc.asyncProperty(changesArb, changesArb, keyArb, keyArb, async (before, after, start, end) => {
-      const written = new Writer(new TreeIndex(), 1);
-      for (const change of before) written.apply(change);
+      const original = new IndexWriter(new TreeIndex(), 1);
+      for (const change of before) original.apply(change);
       const fs = await createDisk();
-      await writeIndexImage({ fs, directory }, written.index, metadata, pause);
-      const loaded = new Writer(await reload(fs), 1 + before.length);
+      await writeIndexImage({ fs, directory }, original.index, metadata, pause);
+      const loaded = new IndexWriter(await reload(fs), 1 + before.length);
       for (const change of after) {
-        written.apply(change);
+        original.apply(change);
         loaded.apply(change);
-        assert.equal(loaded.index.size, written.index.size);
+        assert.equal(loaded.index.size, original.index.size);
       }
       // Some leaves were never decoded, so the second image copies them unchanged.
       await writeIndexImage({ fs, directory }, loaded.index, metadata, pause);
-      const again = await reload(fs);
-      assert.deepEqual(dump(again, start, end), dump(written.index, start, end));
-      assert.deepEqual(dump(again), dump(written.index));
-      assert.deepEqual(dump(loaded.index), dump(written.index));
+      const reloaded = await reload(fs);
+      assert.deepEqual(dump(reloaded, start, end), dump(original.index, start, end));
+      assert.deepEqual(dump(reloaded), dump(original.index));
+      assert.deepEqual(dump(loaded.index), dump(original.index));
     }),
     { numRuns: 30 },
   );
 });
 
 test("an image preserves the leases of its keys", async () => {
-  const writer = new Writer(new TreeIndex(), 1);
+  const writer = new IndexWriter(new TreeIndex(), 1);
   for (let i = 0; i < 500; i++) {
     writer.apply({ op: "put", key: `k${i}`, lease: i === 5 || i > 400 ? BigInt(i) : 0n });
   }
   const fs = await createDisk();
   await writeIndexImage({ fs, directory }, writer.index, metadata, pause);
-  const image = await readIndexImage({ fs, directory }, isOf(origin), pause);
+  const image = await readIndexImage({ fs, directory }, expectOrigin(origin), pause);
   const leases: string[] = [];
   for (const block of image!.blocks) {
     visitLeases(block, (lease, key) => leases.push(`${key}=${lease}`));
@@ -148,8 +148,8 @@ test("an image preserves the leases of its keys", async () => {
 });
 
 /** Builds an index with several slabs and a key whose history exceeds the block size. */
-function largeIndex(): TreeIndex {
-  const writer = new Writer(new TreeIndex(), 1);
+function buildLargeIndex(): TreeIndex {
+  const writer = new IndexWriter(new TreeIndex(), 1);
   for (let i = 0; i < 9000; i++) {
     writer.apply({ op: "put", key: `${i}`.padStart(60, "0"), lease: 0n });
   }
@@ -160,11 +160,11 @@ function largeIndex(): TreeIndex {
 }
 
 test("an image with many slabs is read completely", async () => {
-  const index = largeIndex();
+  const index = buildLargeIndex();
   const fs = await createDisk();
   await writeIndexImage({ fs, directory }, index, metadata, pause);
   assert.deepEqual(dump(await reload(fs)), dump(index));
-  const { header } = (await readIndexImage({ fs, directory }, isOf(origin), pause))!;
+  const { header } = (await readIndexImage({ fs, directory }, expectOrigin(origin), pause))!;
   assert.ok(header.slabs > 2);
   assert.equal(header.currentRevision, metadata.currentRevision);
   assert.equal(header.keysTotal, metadata.keysTotal);
@@ -181,8 +181,8 @@ async function change(
 
 test("a corrupt, truncated, oversized or unrelated file is rejected", async () => {
   const fs = await createDisk();
-  const read = () => readIndexImage({ fs, directory }, isOf(origin), pause);
-  await writeIndexImage({ fs, directory }, largeIndex(), metadata, pause);
+  const read = () => readIndexImage({ fs, directory }, expectOrigin(origin), pause);
+  await writeIndexImage({ fs, directory }, buildLargeIndex(), metadata, pause);
   const intact = await readFile(fs, path);
   const restore = () => change(fs, (file) => writeFully(file, intact, 0));
   const offsets = Array.from({ length: 30 }, (_none, i) => Math.floor((i * intact.length) / 30));
@@ -205,22 +205,22 @@ test("a corrupt, truncated, oversized or unrelated file is rejected", async () =
 
 test("an image of a different store state is rejected", async () => {
   const fs = await createDisk();
-  await writeIndexImage({ fs, directory }, largeIndex(), metadata, pause);
+  await writeIndexImage({ fs, directory }, buildLargeIndex(), metadata, pause);
   for (const name of ["checkpoint", "appliedIndex", "appliedTerm", "compactRevision"] as const) {
     const other = { ...origin, [name]: origin[name] + 1 };
-    const reading = readIndexImage({ fs, directory }, isOf(other), pause);
+    const reading = readIndexImage({ fs, directory }, expectOrigin(other), pause);
     await assert.rejects(reading, { name: "ImageError" }, name);
   }
 });
 
 test("a failed write leaves no image, and a crashed write leaves none or a complete one", async () => {
-  const index = largeIndex();
+  const index = buildLargeIndex();
   const prng = new Prng(3);
-  let ends = 0;
-  for (let step = 0; ends < 2; step++) {
+  let successes = 0;
+  for (let step = 0; successes < 2; step++) {
     for (const isCrash of [false, true]) {
       const fs = await createDisk();
-      let seen = 0;
+      let mutations = 0;
       let crash: (() => void) | undefined;
       const crashed = new Promise<void>((resolve) => {
         crash = () => {
@@ -229,7 +229,7 @@ test("a failed write leaves no image, and a crashed write leaves none or a compl
         };
       });
       const faulty = new FaultFileSystem(fs, ({ kind }) => {
-        if (!mutatingKinds.has(kind) || seen++ !== step) return undefined;
+        if (!MUTATING_KINDS.has(kind) || mutations++ !== step) return undefined;
         return isCrash ? { kind: "last", act: crash! } : { kind: "error", code: "ENOSPC" };
       });
       const writing = writeIndexImage({ fs: faulty, directory }, index, metadata, pause);
@@ -241,12 +241,12 @@ test("a failed write leaves no image, and a crashed write leaves none or a compl
         crashed.then(() => "crashed"),
       ]);
       if (outcome === "written") {
-        ends++;
+        successes++;
         continue;
       }
       assert.equal(outcome, isCrash ? "crashed" : "failed");
       if (isCrash) {
-        const image = await readIndexImage({ fs, directory }, isOf(origin), pause);
+        const image = await readIndexImage({ fs, directory }, expectOrigin(origin), pause);
         assert.ok(image === undefined || image.header.size === index.size);
         await removeIndexImage({ fs, directory });
       }
@@ -257,7 +257,7 @@ test("a failed write leaves no image, and a crashed write leaves none or a compl
 
 test("a removed image does not reappear after a crash", async () => {
   const fs = await createDisk();
-  await writeIndexImage({ fs, directory }, largeIndex(), metadata, pause);
+  await writeIndexImage({ fs, directory }, buildLargeIndex(), metadata, pause);
   await removeIndexImage({ fs, directory });
   fs.crash("random", new Prng(1));
   assert.equal(await tryStat(fs, path), undefined);
@@ -276,7 +276,7 @@ test("no image is written if a key's history is too long for a block", async () 
 });
 
 test("a scan slice limits how many long histories it decodes", async () => {
-  const writer = new Writer(new TreeIndex(), 1);
+  const writer = new IndexWriter(new TreeIndex(), 1);
   for (let i = 0; i < 100; i++) {
     const key = `k${100 + i}`;
     for (let put = 0; put < 300; put++) writer.apply({ op: "put", key, lease: 0n });

@@ -12,7 +12,7 @@ import type { File, FileSystem } from "../../env/file-system.ts";
 import { readFully, tryStat, writeFully } from "../../env/file-io.ts";
 import { EMPTY, putUint32 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import type { Pause } from "../../lib/key-order.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import { BlockWriter, type FrozenBlock } from "./frozen-block.ts";
 import { ImageError } from "./image-error.ts";
 import {
@@ -22,14 +22,14 @@ import {
   type ImageHeader,
   type ImageOrigin,
 } from "./image-header.ts";
-import { checkSlab, encodeSlab, SLAB_HEADER_BYTES, slabBlocks, slabBytes } from "./image-slab.ts";
+import { verifySlab, encodeSlab, SLAB_HEADER_BYTES, slabBlocks, slabBytes } from "./image-slab.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-const NAME = "index-image";
-const TEMPORARY = `${NAME}.tmp`;
-const NAMES: ReadonlySet<string> = new Set([NAME, TEMPORARY]);
+const FILE_NAME = "index-image";
+const TEMP_FILE_NAME = `${FILE_NAME}.tmp`;
+const FILE_NAMES: ReadonlySet<string> = new Set([FILE_NAME, TEMP_FILE_NAME]);
 /** Target slab size. Verifying one takes half a millisecond. */
-const SLAB_BYTES_FULL = 256 * 1024;
+const TARGET_SLAB_BYTES = 256 * 1024;
 /** Slabs are batched up to this size, because on a busy member each write waits many ms for the event loop. */
 const WRITE_BYTES = 2 * 1024 * 1024;
 
@@ -41,7 +41,7 @@ export interface ImageLocation {
 
 /** The header fields that cannot be derived from the index. */
 export type ImageMetadata = ImageOrigin &
-  Pick<ImageHeader, "currentRevision" | "newest" | "keysTotal">;
+  Pick<ImageHeader, "currentRevision" | "maxRevision" | "keysTotal">;
 
 export interface LoadedImage {
   readonly header: ImageHeader;
@@ -58,7 +58,7 @@ export async function writeIndexImage(
   location: ImageLocation,
   index: TreeIndex,
   metadata: ImageMetadata,
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<void> {
   try {
     await prepareIndexImage(location, index, () => Promise.resolve(metadata), pause);
@@ -77,10 +77,10 @@ export async function prepareIndexImage(
   { fs, directory }: ImageLocation,
   index: TreeIndex,
   finalMetadata: () => Promise<ImageMetadata>,
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<Uint8Array> {
-  const path = `${directory}/${TEMPORARY}`;
-  const file = await fs.open(path, { access: "read-write", create: "may", truncate: true });
+  const path = `${directory}/${TEMP_FILE_NAME}`;
+  const file = await fs.open(path, { access: "read-write", create: "if-missing", truncate: true });
   try {
     const written = await new ImageWriter(file, pause).write(index);
     const id = encodeImageHeader({ ...(await finalMetadata()), ...written });
@@ -94,13 +94,13 @@ export async function prepareIndexImage(
 
 /** Replaces the previous image with the prepared one. */
 export async function publishIndexImage({ fs, directory }: ImageLocation): Promise<void> {
-  await fs.rename(`${directory}/${TEMPORARY}`, `${directory}/${NAME}`);
+  await fs.rename(`${directory}/${TEMP_FILE_NAME}`, `${directory}/${FILE_NAME}`);
   await fs.syncDirectory(directory);
 }
 
 /** Removes a prepared image, ignoring errors. */
 export async function discardPreparedImage({ fs, directory }: ImageLocation): Promise<void> {
-  await fs.unlink(`${directory}/${TEMPORARY}`).catch(() => undefined);
+  await fs.unlink(`${directory}/${TEMP_FILE_NAME}`).catch(() => undefined);
 }
 
 /**
@@ -110,9 +110,9 @@ export async function discardPreparedImage({ fs, directory }: ImageLocation): Pr
 export async function readIndexImage(
   { fs, directory }: ImageLocation,
   validate: (header: ImageHeader, id: Uint8Array) => void,
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<LoadedImage | undefined> {
-  const path = `${directory}/${NAME}`;
+  const path = `${directory}/${FILE_NAME}`;
   if ((await tryStat(fs, path)) === undefined) return undefined;
   const file = await fs.open(path);
   try {
@@ -124,7 +124,7 @@ export async function readIndexImage(
 
 /** Durably removes the image and any temporary file left by an interrupted write. */
 export async function removeIndexImage({ fs, directory }: ImageLocation): Promise<void> {
-  const names = (await fs.readdir(directory)).filter((name) => NAMES.has(name));
+  const names = (await fs.readdir(directory)).filter((name) => FILE_NAMES.has(name));
   for (const name of names) {
     await fs.unlink(`${directory}/${name}`);
   }
@@ -133,29 +133,29 @@ export async function removeIndexImage({ fs, directory }: ImageLocation): Promis
 
 class ImageWriter {
   readonly #file: File;
-  readonly #pause: Pause;
-  readonly #blocks = new BlockWriter(SLAB_BYTES_FULL * 2);
+  readonly #pause: MaybeYield;
+  readonly #blocks = new BlockWriter(TARGET_SLAB_BYTES * 2);
   /** Buffered slabs, to be written at `#position`. */
   readonly #buffer = Buffer.allocUnsafeSlow(WRITE_BYTES);
   #bufferedBytes = 0;
   #position = IMAGE_HEADER_BYTES;
   #slabs = 0;
   #size = 0;
-  #content = 0;
+  #contentCrc = 0;
 
-  constructor(file: File, pause: Pause) {
+  constructor(file: File, pause: MaybeYield) {
     this.#file = file;
     this.#pause = pause;
   }
 
-  async write(index: TreeIndex): Promise<Pick<ImageHeader, "slabs" | "size" | "content">> {
+  async write(index: TreeIndex): Promise<Pick<ImageHeader, "slabs" | "size" | "contentCrc">> {
     for (let next: string | undefined = ""; next !== undefined; await this.#pause()) {
       next = index.writeLeaf(next, this.#blocks);
-      if (this.#blocks.length >= SLAB_BYTES_FULL) await this.#writeSlab();
+      if (this.#blocks.length >= TARGET_SLAB_BYTES) await this.#writeSlab();
     }
     await this.#writeSlab();
     await this.#flush();
-    return { slabs: this.#slabs, size: this.#size, content: this.#content };
+    return { slabs: this.#slabs, size: this.#size, contentCrc: this.#contentCrc };
   }
 
   async #writeSlab(): Promise<void> {
@@ -171,7 +171,7 @@ class ImageWriter {
     }
     this.#slabs++;
     this.#size += keys;
-    this.#content = addToContent(this.#content, crc);
+    this.#contentCrc = extendContentCrc(this.#contentCrc, crc);
   }
 
   async #flush(): Promise<void> {
@@ -187,19 +187,19 @@ class ImageWriter {
 
 class ImageReader {
   readonly #file: File;
-  readonly #pause: Pause;
-  #end = 0;
+  readonly #pause: MaybeYield;
+  #fileSize = 0;
   #position = IMAGE_HEADER_BYTES;
-  #content = 0;
+  #contentCrc = 0;
   readonly #blocks: FrozenBlock[] = [];
 
-  constructor(file: File, pause: Pause) {
+  constructor(file: File, pause: MaybeYield) {
     this.#file = file;
     this.#pause = pause;
   }
 
   async read(validate: (header: ImageHeader, id: Uint8Array) => void): Promise<LoadedImage> {
-    this.#end = (await this.#file.stat()).size;
+    this.#fileSize = (await this.#file.stat()).size;
     const id = await this.#readBytes(0, IMAGE_HEADER_BYTES);
     const header = decodeImageHeader(id);
     validate(header, id);
@@ -214,7 +214,7 @@ class ImageReader {
     }
     const blocks = this.#blocks;
     const size = blocks.reduce((sum, block) => sum + block.size, 0);
-    const isComplete = this.#position === this.#end && this.#content === header.content;
+    const isComplete = this.#position === this.#fileSize && this.#contentCrc === header.contentCrc;
     if (!isComplete || size !== header.size) {
       throw new ImageError("its content does not match its header");
     }
@@ -222,7 +222,7 @@ class ImageReader {
   }
 
   async #addSlab(slab: Uint8Array, slabIndex: number): Promise<void> {
-    this.#content = addToContent(this.#content, checkSlab(slab, slabIndex));
+    this.#contentCrc = extendContentCrc(this.#contentCrc, verifySlab(slab, slabIndex));
     this.#blocks.push(...slabBlocks(slab));
     await this.#pause();
   }
@@ -235,7 +235,7 @@ class ImageReader {
   }
 
   async #readBytes(position: number, length: number): Promise<Uint8Array> {
-    if (position + length > this.#end) throw new ImageError("it is truncated");
+    if (position + length > this.#fileSize) throw new ImageError("it is truncated");
     const bytes = Buffer.allocUnsafeSlow(length);
     if ((await readFully(this.#file, bytes, position)) < length) {
       throw new ImageError("it is truncated");
@@ -245,8 +245,8 @@ class ImageReader {
 }
 
 /** Throws `ImageError` unless the image was written by a clean shutdown in exactly this store state. */
-export function requireOrigin(header: ImageHeader, origin: ImageOrigin): void {
-  if (header.newest !== undefined) throw new ImageError("the store does not reference it");
+export function checkOrigin(header: ImageHeader, origin: ImageOrigin): void {
+  if (header.maxRevision !== undefined) throw new ImageError("the store does not reference it");
   const isSame =
     header.checkpoint === origin.checkpoint &&
     header.appliedIndex === origin.appliedIndex &&
@@ -255,7 +255,7 @@ export function requireOrigin(header: ImageHeader, origin: ImageOrigin): void {
   if (!isSame) throw new ImageError("the store has changed since it was written");
 }
 
-function addToContent(content: number, slabCrc: number): number {
+function extendContentCrc(content: number, slabCrc: number): number {
   const bytes = new Uint8Array(4);
   putUint32(bytes, 0, slabCrc);
   return crc32c(bytes, content);

@@ -13,7 +13,7 @@ const pause = (): Promise<void> => Promise.resolve();
 const PAGE_ENTRIES = 50;
 
 /** Packs entries into pages and feeds them to a loader, as startup does. */
-class Feed {
+class LoaderFeed {
   readonly loader: IndexLoader;
   #entries: Uint8Array[] = [];
   readonly #pages: Uint8Array[] = [];
@@ -45,17 +45,17 @@ class Feed {
   }
 }
 
-function historyOf(keyIndex: KeyIndex): number[][] {
-  return Array.from({ length: keyIndex.length }, (_none, at) => [
-    keyIndex.mainAt(at),
-    keyIndex.subAt(at),
-    keyIndex.createdAt(at),
-    keyIndex.versionAt(at),
+function dumpHistory(keyIndex: KeyIndex): number[][] {
+  return Array.from({ length: keyIndex.length }, (_none, i) => [
+    keyIndex.mainAt(i),
+    keyIndex.subAt(i),
+    keyIndex.createdAt(i),
+    keyIndex.versionAt(i),
   ]);
 }
 
 /** Applies a random change to one of `keys` keys and returns that key. */
-function change(index: TreeIndex, main: number, keys: number, prng: Prng): string {
+function applyRandomChange(index: TreeIndex, main: number, keys: number, prng: Prng): string {
   const key = `k${prng.nextInt(keys)}`.repeat(1 + prng.nextInt(2));
   const keyIndex = index.getOrCreate(key);
   if (!keyIndex.isDeleted && prng.chance(0.2)) keyIndex.tombstone(main, 1);
@@ -64,76 +64,76 @@ function change(index: TreeIndex, main: number, keys: number, prng: Prng): strin
   return key;
 }
 
-async function assertSame({ leaves, live, size }: LoadedIndex, written: TreeIndex): Promise<void> {
+async function assertSameIndex({ leaves, live, size }: LoadedIndex, original: TreeIndex): Promise<void> {
   const leases = new Map<string, bigint>();
   for (const leaf of leaves) visitLeases(leaf, (lease, key) => leases.set(key, lease));
   const loaded = new TreeIndex();
   await loaded.load(leaves, 0, pause);
-  assert.equal(loaded.size, written.size);
-  assert.equal(size, written.size);
+  assert.equal(loaded.size, original.size);
+  assert.equal(size, original.size);
   const inOrder: string[] = [];
-  let exist = 0;
+  let liveCount = 0;
   loaded.visit("", undefined, (key, keyIndex) => {
     inOrder.push(key);
-    const expected = written.get(key)!;
-    assert.deepEqual(historyOf(keyIndex), historyOf(expected), key);
+    const expected = original.get(key)!;
+    assert.deepEqual(dumpHistory(keyIndex), dumpHistory(expected), key);
     assert.equal(keyIndex.lease, expected.lease);
     assert.equal(leases.get(key) ?? 0n, expected.lease);
-    exist += keyIndex.isDeleted ? 0 : 1;
+    liveCount += keyIndex.isDeleted ? 0 : 1;
     return true;
   });
-  assert.equal(live, exist);
+  assert.equal(live, liveCount);
   assert.deepEqual(
     inOrder,
     inOrder.toSorted((a, b) => (a < b ? -1 : 1)),
   );
-  assert.equal(inOrder.length, written.size);
+  assert.equal(inOrder.length, original.size);
 }
 
 test("a loaded index equals the original however often pending versions are merged", async () => {
   const prng = new Prng(5);
-  const written = new TreeIndex();
-  const feed = new Feed();
+  const original = new TreeIndex();
+  const feed = new LoaderFeed();
   for (let main = 2; main < 20_000; main++) {
-    const key = change(written, main, 3000, prng);
-    feed.add(key, written.get(key)!);
+    const key = applyRandomChange(original, main, 3000, prng);
+    feed.add(key, original.get(key)!);
     if (prng.chance(0.0005)) await feed.mergePending();
   }
-  await assertSame(await feed.mergePending(), written);
-  assert.equal(feed.loader.lastMain, 19_999);
+  await assertSameIndex(await feed.mergePending(), original);
+  assert.equal(feed.loader.lastMainRevision, 19_999);
 });
 
 for (const keys of [50, 3000, 100_000]) {
   test(`replaying versions of ${keys} keys skips those that the base index already has`, async () => {
     const prng = new Prng(keys);
-    const written = new TreeIndex();
-    const base = new Feed();
+    const original = new TreeIndex();
+    const base = new LoaderFeed();
     const later = [];
     const revision = 20_000;
     // Simulates a scan in key order that ran concurrently with the changes.
-    const isEarlier = (key: string, main: number): boolean =>
+    const isInBase = (key: string, main: number): boolean =>
       main <= revision + (key < "k2" ? 500 : 1500);
     for (let main = 2; main < revision + 2000; main++) {
       // The last changes are clustered, so that most leaves have none.
-      const key = change(written, main, main > revision ? Math.ceil(keys / 8) : keys, prng);
-      const { sub, created, version, lease } = written.get(key)!;
+      const key = applyRandomChange(original, main, main > revision ? Math.ceil(keys / 8) : keys, prng);
+      const { sub, created, version, lease } = original.get(key)!;
       const stored = Object.assign(new KeyIndex(), { main, sub, created, version, lease });
-      if (isEarlier(key, main)) base.add(key, stored);
+      if (isInBase(key, main)) base.add(key, stored);
       later.push([key, stored] as const);
     }
     const { leaves, size } = await base.mergePending();
-    const feed = new Feed({ leaves, size, revision });
+    const feed = new LoaderFeed({ leaves, size, revision });
     for (const [key, stored] of later) feed.add(key, stored);
-    await assertSame(await feed.mergePending(), written);
+    await assertSameIndex(await feed.mergePending(), original);
   });
 }
 
 test("a loaded index can delete and create keys in leaves that were never read", async () => {
-  const feed = new Feed();
-  const written = new TreeIndex();
+  const feed = new LoaderFeed();
+  const original = new TreeIndex();
   for (let main = 2; main < 5000; main++) {
-    written.getOrCreate(`k${main}`).put(main, 0);
-    feed.add(`k${main}`, written.get(`k${main}`)!);
+    original.getOrCreate(`k${main}`).put(main, 0);
+    feed.add(`k${main}`, original.get(`k${main}`)!);
   }
   const index = new TreeIndex();
   await index.load((await feed.mergePending()).leaves, 0, pause);
@@ -147,10 +147,10 @@ test("a loaded index can delete and create keys in leaves that were never read",
 });
 
 test("a history too long for a block is loaded and merged with later versions", async () => {
-  const feed = new Feed();
-  const written = new TreeIndex();
+  const feed = new LoaderFeed();
+  const original = new TreeIndex();
   const put = (key: string, main: number): void => {
-    const keyIndex = written.getOrCreate(key);
+    const keyIndex = original.getOrCreate(key);
     keyIndex.put(main, 0);
     keyIndex.lease = 4n;
     feed.add(key, keyIndex);
@@ -167,6 +167,6 @@ test("a history too long for a block is loaded and merged with later versions", 
   const index = new TreeIndex();
   await index.load(leaves, 0, pause);
   assert.equal(index.get("b")?.length, 100_008);
-  assert.equal(index.get("b")?.version, written.get("b")?.version);
+  assert.equal(index.get("b")?.version, original.get("b")?.version);
   assert.equal(index.get("c")?.main, 100_010);
 });

@@ -3,16 +3,16 @@
  * It performs no key lookups: a stable sort by key groups each key's versions in revision order. Pending versions are
  * merged periodically, so memory use depends on the key count rather than the history length.
  */
-import type { Pause } from "../../lib/key-order.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import { VersionSorter } from "./version-sorter.ts";
 import { addLaterVersion, addVersion, type AddVersion, type LoadedIndex, Merge } from "./merge.ts";
 
 /** Pending versions are merged once they number max(this, twice the key count). */
-const VERSIONS_MAX = 2 ** 20;
+const MERGE_THRESHOLD_VERSIONS = 2 ** 20;
 /** Versions are also merged when their metadata reaches this size. */
-const BYTES_MAX = 2 ** 29;
+const MERGE_THRESHOLD_BYTES = 2 ** 29;
 /** Each merge step covers at most one leaf. */
-const SLICE_STEPS = 128;
+const STEPS_PER_YIELD = 128;
 
 /** An existing index to which later versions are added. */
 export interface BaseIndex extends Pick<LoadedIndex, "leaves" | "size"> {
@@ -33,27 +33,27 @@ export class IndexLoader {
   }
 
   get isFull(): boolean {
-    const versionsMax = Math.max(VERSIONS_MAX, 2 * this.#merged.size);
-    return this.#versions.count >= versionsMax || this.#versions.length >= BYTES_MAX;
+    const threshold = Math.max(MERGE_THRESHOLD_VERSIONS, 2 * this.#merged.size);
+    return this.#versions.count >= threshold || this.#versions.length >= MERGE_THRESHOLD_BYTES;
   }
 
   /** Main revision of the last version; 0 if there is none. */
-  get lastMain(): number {
-    return this.#versions.lastMain;
+  get lastMainRevision(): number {
+    return this.#versions.lastMainRevision;
   }
 
   /**
    * Adds the next batch of version metadata (one entry of `buckets.keyMeta`). If `isFull`, call `mergePending` first.
    */
-  add(page: Uint8Array, pause: Pause): Promise<void> {
+  add(page: Uint8Array, pause: MaybeYield): Promise<void> {
     return this.#versions.add(page, pause);
   }
 
-  async mergePending(pause: Pause): Promise<LoadedIndex> {
+  async mergePending(pause: MaybeYield): Promise<LoadedIndex> {
     const versions = await this.#versions.sorted(pause);
     const merge = new Merge(this.#merged.leaves, versions, this.#addVersion);
     for (let steps = 1; merge.step(); steps++) {
-      if (steps % SLICE_STEPS === 0) await pause();
+      if (steps % STEPS_PER_YIELD === 0) await pause();
     }
     this.#versions.clear();
     const merged = merge.finish();

@@ -11,7 +11,7 @@ interface Entry {
 }
 
 /** The reference model: a list of all revisions, searched from the end. */
-class NaiveKeyIndex {
+class KeyIndexModel {
   entries: Entry[] = [];
 
   put(main: number, sub: number): void {
@@ -29,12 +29,12 @@ class NaiveKeyIndex {
     this.entries.push({ main, sub, created: 0, version: 0 });
   }
 
-  at(revision: number): Entry | undefined {
+  newestAt(revision: number): Entry | undefined {
     return this.entries.findLast(({ main }) => main <= revision);
   }
 
   compact(revision: number): Entry[] {
-    const newest = this.at(revision);
+    const newest = this.newestAt(revision);
     const isKept = newest !== undefined && (newest.version > 0 || newest.main === revision);
     const kept = this.entries.filter(
       (entry) => entry.main > revision || (isKept && entry === newest),
@@ -45,7 +45,7 @@ class NaiveKeyIndex {
   }
 }
 
-function entriesOf(keyIndex: KeyIndex): Entry[] {
+function dumpEntries(keyIndex: KeyIndex): Entry[] {
   return Array.from({ length: keyIndex.length }, (_, i) => ({
     main: keyIndex.mainAt(i),
     sub: keyIndex.subAt(i),
@@ -62,39 +62,39 @@ test("a key's history matches a plain list under puts, deletes and compactions",
   });
   fc.assert(
     fc.property(fc.array(stepArb, { maxLength: 60 }), (steps) => {
-      let real = new KeyIndex();
-      const naive = new NaiveKeyIndex();
+      let actual = new KeyIndex();
+      const model = new KeyIndexModel();
       let main = 1;
       let sub = 0;
       let compacted = 0;
-      for (const { op, gap, back } of steps) {
+      for (const { op, gap, back: lag } of steps) {
         main += gap;
         sub = gap === 0 ? sub + 1 : 0;
         if (op === "put") {
-          real.put(main, sub);
-          naive.put(main, sub);
-        } else if (op === "delete" && !real.isDeleted) {
-          real.tombstone(main, sub);
-          naive.tombstone(main, sub);
-        } else if (op === "compact" && real.length > 0 && main - back > compacted) {
-          compacted = main - back;
+          actual.put(main, sub);
+          model.put(main, sub);
+        } else if (op === "delete" && !actual.isDeleted) {
+          actual.tombstone(main, sub);
+          model.tombstone(main, sub);
+        } else if (op === "compact" && actual.length > 0 && main - lag > compacted) {
+          compacted = main - lag;
           const dropped: [number, number, boolean][] = [];
-          const hasRevisions = real.compact(compacted, (...revision) => dropped.push(revision));
+          const hasRevisions = actual.compact(compacted, (...revision) => dropped.push(revision));
           assert.deepEqual(
             dropped,
-            naive.compact(compacted).map((e) => [e.main, e.sub, e.version === 0]),
+            model.compact(compacted).map((e) => [e.main, e.sub, e.version === 0]),
           );
           if (!hasRevisions) {
-            assert.deepEqual(naive.entries, []);
-            real = new KeyIndex();
+            assert.deepEqual(model.entries, []);
+            actual = new KeyIndex();
           }
         }
-        assert.deepEqual(entriesOf(real), naive.entries);
-        for (let revision = compacted; real.length > 0 && revision <= main + 1; revision++) {
-          const expected = naive.at(revision);
-          const position = real.positionAt(revision);
-          assert.equal(position < 0 ? undefined : real.mainAt(position), expected?.main);
-          assert.equal(real.livePositionAt(revision) >= 0, (expected?.version ?? 0) > 0);
+        assert.deepEqual(dumpEntries(actual), model.entries);
+        for (let revision = compacted; actual.length > 0 && revision <= main + 1; revision++) {
+          const expected = model.newestAt(revision);
+          const position = actual.positionAt(revision);
+          assert.equal(position < 0 ? undefined : actual.mainAt(position), expected?.main);
+          assert.equal(actual.livePositionAt(revision) >= 0, (expected?.version ?? 0) > 0);
         }
       }
     }),
@@ -109,7 +109,7 @@ test("a compaction exactly at a tombstone keeps it until the next one", () => {
     keyIndex.compact(5, () => {}),
     true,
   );
-  assert.deepEqual(entriesOf(keyIndex), [{ main: 5, sub: 1, created: 0, version: 0 }]);
+  assert.deepEqual(dumpEntries(keyIndex), [{ main: 5, sub: 1, created: 0, version: 0 }]);
   assert.equal(keyIndex.isKeptAt(5, 5, 1, 5), true);
   assert.equal(keyIndex.isKeptAt(5, 5, 1), false);
   assert.equal(

@@ -22,7 +22,7 @@ const STRIDE = 4;
 const EXACT_LENGTH_MAX = 8 * STRIDE;
 
 /** Decoding this many revisions takes as long as decoding a key with a single revision. */
-const WEIGHTED_REVISIONS = 128;
+const REVISIONS_PER_WEIGHT = 128;
 
 export type DropRevision = (main: number, sub: number, tombstone: boolean) => void;
 
@@ -55,7 +55,7 @@ export class KeyIndex {
 
   /** The relative cost of visiting the key, including decoding a long history; 1 for most keys. */
   get weight(): number {
-    return 1 + Math.floor(this.length / WEIGHTED_REVISIONS);
+    return 1 + Math.floor(this.length / REVISIONS_PER_WEIGHT);
   }
 
   get isDeleted(): boolean {
@@ -160,7 +160,7 @@ export class KeyIndex {
     );
   }
 
-  isCompactedBy(atRevision: number): boolean {
+  needsCompaction(atRevision: number): boolean {
     const position = this.positionAt(atRevision);
     return position > 0 || (position === 0 && this.#isOldTombstone(position, atRevision));
   }

@@ -12,21 +12,21 @@ export class KeyShards {
   readonly #shards: Map<string, KeyIndex>[] = Array.from({ length: SHARDS }, () => new Map());
 
   get(key: string): KeyIndex | undefined {
-    return this.#shards[shardOf(key)]!.get(key);
+    return this.#shards[shardIndex(key)]!.get(key);
   }
 
   /** The key must not be present yet. */
   add(key: string, keyIndex: KeyIndex): void {
-    this.#shards[shardOf(key)]!.set(key, keyIndex);
+    this.#shards[shardIndex(key)]!.set(key, keyIndex);
   }
 
   delete(key: string): void {
-    this.#shards[shardOf(key)]!.delete(key);
+    this.#shards[shardIndex(key)]!.delete(key);
   }
 
   /** If the shard of `key` is over capacity, evicts and returns its oldest entry. */
   evictOldest(key: string): readonly [string, KeyIndex] | undefined {
-    const shard = this.#shards[shardOf(key)]!;
+    const shard = this.#shards[shardIndex(key)]!;
     if (shard.size <= SHARD_KEYS_MAX) return undefined;
     for (const entry of shard) {
       shard.delete(entry[0]);
@@ -37,10 +37,10 @@ export class KeyShards {
 }
 
 /** Hashes the whole key, because keys may differ at the start, at the end or only in the middle. */
-function shardOf(key: string): number {
+function shardIndex(key: string): number {
   let hash = key.length;
-  for (let at = 0; at < key.length; at++) {
-    hash = (Math.imul(hash, 31) + key.charCodeAt(at)) | 0;
+  for (let i = 0; i < key.length; i++) {
+    hash = (Math.imul(hash, 31) + key.charCodeAt(i)) | 0;
   }
   // Mix in the high bits, because the first characters of a long key barely affect the low ones.
   return (hash ^ (hash >>> 15)) & (SHARDS - 1);

@@ -21,7 +21,7 @@ export class LeafAllocator {
   /** Free lists, indexed by size in units. */
   readonly #free: Region[][] = Array.from({ length: SHARED_UNITS_MAX + 1 }, () => []);
   /** The unallocated part of the newest chunk. */
-  #rest: Region | undefined = undefined;
+  #unallocated: Region | undefined = undefined;
 
   /** Returns an uninitialized region of at least `length` bytes. */
   allocate(length: number): Region {
@@ -30,14 +30,14 @@ export class LeafAllocator {
     const free = this.#free[units]!.pop();
     if (free !== undefined) return free;
     const size = units * UNIT_BYTES;
-    let rest = this.#rest;
-    if (rest === undefined || rest.length < size) {
-      if (rest !== undefined) this.release(rest);
-      rest = newChunk(CHUNK_BYTES);
+    let unallocated = this.#unallocated;
+    if (unallocated === undefined || unallocated.length < size) {
+      if (unallocated !== undefined) this.release(unallocated);
+      unallocated = newChunk(CHUNK_BYTES);
     }
-    const { bytes, words, start } = rest;
-    const remaining = rest.length - size;
-    this.#rest =
+    const { bytes, words, start } = unallocated;
+    const remaining = unallocated.length - size;
+    this.#unallocated =
       remaining === 0 ? undefined : { bytes, words, start: start + size, length: remaining };
     return { bytes, words, start, length: size };
   }

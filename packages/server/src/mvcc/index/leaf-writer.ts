@@ -16,11 +16,11 @@ export type IndexLeaf = FrozenBlock | BlockContent;
 /** Blocks are copied to their own buffer once this many bytes have been written. */
 const CHUNK_BYTES = 256 * 1024;
 
-export function firstKeyOf(leaf: IndexLeaf): string {
+export function getFirstKey(leaf: IndexLeaf): string {
   return leaf instanceof FrozenBlock ? leaf.firstKey : leaf.keys[0]!;
 }
 
-export function contentOf(leaf: IndexLeaf): BlockContent {
+export function decodeLeaf(leaf: IndexLeaf): BlockContent {
   return leaf instanceof FrozenBlock ? leaf.decode() : leaf;
 }
 
@@ -30,9 +30,9 @@ export function mayHaveLeases(leaf: IndexLeaf): boolean {
 
 /** Visits the keys that have a lease. The leaf itself stays frozen. */
 export function visitLeases(leaf: IndexLeaf, visit: (lease: bigint, key: string) => void): void {
-  const { keys, values } = contentOf(leaf);
-  for (const [at, { lease }] of values.entries()) {
-    if (lease !== 0n) visit(lease, keys[at]!);
+  const { keys, values } = decodeLeaf(leaf);
+  for (const [i, { lease }] of values.entries()) {
+    if (lease !== 0n) visit(lease, keys[i]!);
   }
 }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodePutMeta } from "../records/key-meta.ts";
 import { VersionSorter } from "./version-sorter.ts";
-import { contentOf } from "./leaf-writer.ts";
+import { decodeLeaf } from "./leaf-writer.ts";
 import { addVersion, Merge } from "./merge.ts";
 
 const pause = (): Promise<void> => Promise.resolve();
@@ -25,5 +25,5 @@ test("a long history is merged in many steps", async () => {
   }
   const { leaves, size } = merge.finish();
   assert.equal(size, 1);
-  assert.equal(contentOf(leaves[0]!).values[0]!.length, 10_000);
+  assert.equal(decodeLeaf(leaves[0]!).values[0]!.length, 10_000);
 });

@@ -17,15 +17,15 @@ export interface LoadedIndex {
 }
 
 export class Merge {
-  readonly #old: BaseKeyCursor;
+  readonly #base: BaseKeyCursor;
   readonly #versions: VersionReader;
   readonly #addVersion: AddVersion;
   readonly #merged = new LeafWriter();
   /** The key whose versions have been only partly merged. */
   #unfinished: UnfinishedKey | undefined = undefined;
 
-  constructor(old: readonly IndexLeaf[], versions: SortedVersions, addVersion: AddVersion) {
-    this.#old = new BaseKeyCursor(old, this.#merged);
+  constructor(baseLeaves: readonly IndexLeaf[], versions: SortedVersions, addVersion: AddVersion) {
+    this.#base = new BaseKeyCursor(baseLeaves, this.#merged);
     this.#versions = new VersionReader(versions);
     this.#addVersion = addVersion;
   }
@@ -34,21 +34,21 @@ export class Merge {
   step(): boolean {
     const versions = this.#versions;
     if (this.#unfinished !== undefined) {
-      this.#addMore(this.#unfinished);
+      this.#continueKey(this.#unfinished);
       return true;
     }
-    if (versions.isAtEnd) return this.#old.skipLeaf();
+    if (versions.isAtEnd) return this.#base.skipLeaf();
     const key = versions.key;
-    if (!this.#old.seek(key)) return true;
+    if (!this.#base.seek(key)) return true;
     const meta = versions.take();
-    if (!this.#old.isAtKey && !versions.isSameKey) {
+    if (!this.#base.isAtKey && !versions.isSameKey) {
       // A new key with one version, the usual case, needs no object.
       this.#merged.addSingleVersion(key, meta);
       return true;
     }
-    const keyIndex = this.#old.isAtKey ? this.#old.take() : new KeyIndex();
+    const keyIndex = this.#base.isAtKey ? this.#base.take() : new KeyIndex();
     this.#addVersion(keyIndex, meta);
-    this.#addMore({ key: meta.key, keyIndex });
+    this.#continueKey({ key: meta.key, keyIndex });
     return true;
   }
 
@@ -58,7 +58,7 @@ export class Merge {
     return { leaves, live, size };
   }
 
-  #addMore(unfinished: UnfinishedKey): void {
+  #continueKey(unfinished: UnfinishedKey): void {
     const { key, keyIndex } = unfinished;
     const versions = this.#versions;
     for (let left = STEP_VERSIONS; left > 0 && versions.isSameKey; left--) {
@@ -81,20 +81,20 @@ interface UnfinishedKey {
 class VersionReader {
   readonly #versions: SortedVersions;
   /** Index of the next version in the sort order. */
-  #at = 0;
+  #index = 0;
   #next = new KeyMetaReader();
-  #taken = new KeyMetaReader();
+  #current = new KeyMetaReader();
   #isSameKey = false;
 
   constructor(versions: SortedVersions) {
     this.#versions = versions;
     this.#next.open(versions.bytes);
-    this.#taken.open(versions.bytes);
+    this.#current.open(versions.bytes);
     this.#read();
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#versions.order.length;
+    return this.#index === this.#versions.order.length;
   }
 
   get key(): KeySpan {
@@ -109,19 +109,19 @@ class VersionReader {
 
   /** Returns the next version, which is valid until the next call. */
   take(): KeyMetaReader {
-    const taken = this.#next;
-    this.#next = this.#taken;
-    this.#taken = taken;
-    this.#at++;
+    const current = this.#next;
+    this.#next = this.#current;
+    this.#current = current;
+    this.#index++;
     this.#read();
-    this.#isSameKey = !this.isAtEnd && haveSameKey(this.#versions.bytes, taken, this.#next);
-    return taken;
+    this.#isSameKey = !this.isAtEnd && haveSameKey(this.#versions.bytes, current, this.#next);
+    return current;
   }
 
   #read(): void {
     if (this.isAtEnd) return;
     const { entries, order } = this.#versions;
-    this.#next.seek(entries[order[this.#at]!]!);
+    this.#next.seek(entries[order[this.#index]!]!);
     this.#next.next();
   }
 }
@@ -158,8 +158,8 @@ export function addLaterVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
 function haveSameKey(bytes: Uint8Array, left: KeyMetaReader, right: KeyMetaReader): boolean {
   if (left.keyLength !== right.keyLength) return false;
   const distance = right.end - left.end;
-  for (let at = left.end - left.keyLength; at < left.end; at++) {
-    if (bytes[at] !== bytes[at + distance]) return false;
+  for (let i = left.end - left.keyLength; i < left.end; i++) {
+    if (bytes[i] !== bytes[i + distance]) return false;
   }
   return true;
 }

@@ -36,12 +36,12 @@ export function entryBytesMax(keyBytes: number, revisions: number): number {
 export function writeEntry(bytes: Buffer, start: number, key: string, keyIndex: KeyIndex): number {
   const { length: revisions } = keyIndex;
   assert(revisions > 0, "a key without a revision is in the index");
-  let at = writeVarint(bytes, start, key.length);
-  at += bytes.write(key, at, "latin1");
-  at = writeHead(bytes, at, revisions, keyIndex.lease);
-  if (revisions === 1) return writeFirst(bytes, at, keyIndex);
+  let offset = writeVarint(bytes, start, key.length);
+  offset += bytes.write(key, offset, "latin1");
+  offset = writeHeader(bytes, offset, revisions, keyIndex.lease);
+  if (revisions === 1) return writeFirst(bytes, offset, keyIndex);
   let previousMain = keyIndex.mainAt(0);
-  at = writeFirst(bytes, at, {
+  offset = writeFirst(bytes, offset, {
     main: previousMain,
     sub: keyIndex.subAt(0),
     created: keyIndex.createdAt(0),
@@ -49,12 +49,12 @@ export function writeEntry(bytes: Buffer, start: number, key: string, keyIndex: 
   });
   for (let position = 1; position < revisions; position++) {
     const main = keyIndex.mainAt(position);
-    at = writeVarint(bytes, at, main - previousMain);
+    offset = writeVarint(bytes, offset, main - previousMain);
     const flag = keyIndex.versionAt(position) === 0 ? 1 : 0;
-    at = writeVarint(bytes, at, keyIndex.subAt(position) * 2 + flag);
+    offset = writeVarint(bytes, offset, keyIndex.subAt(position) * 2 + flag);
     previousMain = main;
   }
-  return at;
+  return offset;
 }
 
 /** The key `bytes[start, end)`. */
@@ -71,17 +71,17 @@ export function writeSingleVersionEntry(
   key: KeySpan,
   version: StoredVersion,
 ): number {
-  let at = writeVarint(bytes, start, key.end - key.start);
+  let offset = writeVarint(bytes, start, key.end - key.start);
   // Keys are short, so this loop is cheaper than a native call.
-  for (let from = key.start; from < key.end; from++) bytes[at++] = key.bytes[from]!;
-  return writeFirst(bytes, writeHead(bytes, at, 1, version.lease), version);
+  for (let from = key.start; from < key.end; from++) bytes[offset++] = key.bytes[from]!;
+  return writeFirst(bytes, writeHeader(bytes, offset, 1, version.lease), version);
 }
 
-function writeHead(bytes: Buffer, start: number, revisions: number, lease: bigint): number {
-  const at = writeVarint(bytes, start, (revisions - 1) * 2 + (lease === 0n ? 0 : 1));
-  if (lease === 0n) return at;
-  putBigUint64(bytes, at, BigInt.asUintN(64, lease));
-  return at + LEASE_BYTES;
+function writeHeader(bytes: Buffer, start: number, revisions: number, lease: bigint): number {
+  const offset = writeVarint(bytes, start, (revisions - 1) * 2 + (lease === 0n ? 0 : 1));
+  if (lease === 0n) return offset;
+  putBigUint64(bytes, offset, BigInt.asUintN(64, lease));
+  return offset + LEASE_BYTES;
 }
 
 function writeFirst(
@@ -89,10 +89,10 @@ function writeFirst(
   start: number,
   { main, sub, created, version }: Omit<StoredVersion, "lease">,
 ): number {
-  let at = writeVarint(bytes, start, main);
-  at = writeVarint(bytes, at, sub);
-  at = writeVarint(bytes, at, main - created);
-  return writeVarint(bytes, at, version);
+  let offset = writeVarint(bytes, start, main);
+  offset = writeVarint(bytes, offset, sub);
+  offset = writeVarint(bytes, offset, main - created);
+  return writeVarint(bytes, offset, version);
 }
 
 const NO_BYTES = Buffer.alloc(0);
@@ -101,53 +101,53 @@ const NO_BYTES = Buffer.alloc(0);
 export class EntryReader {
   bytes: Buffer = NO_BYTES;
   /** Offset of the next byte. */
-  at = 0;
+  offset = 0;
   /** These two fields describe the history that `skipHistory` skipped last. */
   revisions = 0;
   isLive = false;
 
-  open(bytes: Buffer, at: number): void {
+  open(bytes: Buffer, offset: number): void {
     this.bytes = bytes;
-    this.at = at;
+    this.offset = offset;
   }
 
   /** Reads the key; the history follows. */
   key(): string {
-    const length = this.number();
-    this.at += length;
-    return this.bytes.toString("latin1", this.at - length, this.at);
+    const length = this.varint();
+    this.offset += length;
+    return this.bytes.toString("latin1", this.offset - length, this.offset);
   }
 
   skipKey(): void {
-    const length = this.number();
-    this.at += length;
+    const length = this.varint();
+    this.offset += length;
   }
 
   /** Reads the history that follows the key. */
   keyIndex(): KeyIndex {
     const keyIndex = new KeyIndex();
-    const later = this.#head(keyIndex);
-    if (later > 0) {
-      this.#restoreAll(keyIndex, later);
+    const laterCount = this.#readHeader(keyIndex);
+    if (laterCount > 0) {
+      this.#readRevisions(keyIndex, laterCount);
     } else {
-      const main = this.number();
-      const sub = this.number();
-      const age = this.number();
-      keyIndex.restore(main, sub, main - age, this.number());
+      const main = this.varint();
+      const sub = this.varint();
+      const age = this.varint();
+      keyIndex.restore(main, sub, main - age, this.varint());
     }
     return keyIndex;
   }
 
   /** Returns true if the history that follows the key has the revision. */
   hasRevision(main: number, sub: number): boolean {
-    let remaining = this.#head(undefined);
-    let nextMain = this.number();
-    let nextSub = this.number();
-    this.number();
-    this.number();
+    let remaining = this.#readHeader(undefined);
+    let nextMain = this.varint();
+    let nextSub = this.varint();
+    this.varint();
+    this.varint();
     while (remaining > 0 && (nextMain < main || (nextMain === main && nextSub < sub))) {
-      nextMain += this.number();
-      nextSub = Math.floor(this.number() / 2);
+      nextMain += this.varint();
+      nextSub = Math.floor(this.varint() / 2);
       remaining--;
     }
     return nextMain === main && nextSub === sub;
@@ -155,44 +155,44 @@ export class EntryReader {
 
   /** Skips the history that follows the key, and sets `revisions` and `isLive`. */
   skipHistory(): void {
-    const later = this.#head(undefined);
-    this.revisions = later + 1;
-    this.number();
-    this.number();
-    this.number();
-    this.isLive = this.number() > 0;
-    for (let remaining = later; remaining > 0; remaining--) {
-      this.number();
-      this.isLive = this.number() % 2 === 0;
+    const laterCount = this.#readHeader(undefined);
+    this.revisions = laterCount + 1;
+    this.varint();
+    this.varint();
+    this.varint();
+    this.isLive = this.varint() > 0;
+    for (let remaining = laterCount; remaining > 0; remaining--) {
+      this.varint();
+      this.isLive = this.varint() % 2 === 0;
     }
   }
 
   /** Returns the number of revisions after the first. */
-  #head(keyIndex: KeyIndex | undefined): number {
-    const laterAndFlag = this.number();
+  #readHeader(keyIndex: KeyIndex | undefined): number {
+    const laterAndFlag = this.varint();
     if (laterAndFlag % 2 === 1) {
       if (keyIndex !== undefined) {
-        keyIndex.lease = BigInt.asIntN(64, getBigUint64(this.bytes, this.at));
+        keyIndex.lease = BigInt.asIntN(64, getBigUint64(this.bytes, this.offset));
       }
-      this.at += LEASE_BYTES;
+      this.offset += LEASE_BYTES;
     }
     return Math.floor(laterAndFlag / 2);
   }
 
   /** Preallocates the array, because growing one takes several times as long. */
-  #restoreAll(keyIndex: KeyIndex, later: number): void {
-    const older = new Array<number>(later * REVISION_NUMBERS);
-    let main = this.number();
-    let sub = this.number();
-    let created = main - this.number();
-    let version = this.number();
-    for (let at = 0; at < older.length; at += REVISION_NUMBERS) {
-      older[at] = main;
-      older[at + 1] = sub;
-      older[at + 2] = created;
-      older[at + 3] = version;
-      main += this.number();
-      const subAndFlag = this.number();
+  #readRevisions(keyIndex: KeyIndex, laterCount: number): void {
+    const older = new Array<number>(laterCount * REVISION_NUMBERS);
+    let main = this.varint();
+    let sub = this.varint();
+    let created = main - this.varint();
+    let version = this.varint();
+    for (let offset = 0; offset < older.length; offset += REVISION_NUMBERS) {
+      older[offset] = main;
+      older[offset + 1] = sub;
+      older[offset + 2] = created;
+      older[offset + 3] = version;
+      main += this.varint();
+      const subAndFlag = this.varint();
       const isTombstone = subAndFlag % 2 === 1;
       sub = Math.floor(subAndFlag / 2);
       created = isTombstone ? 0 : version === 0 ? main : created;
@@ -203,14 +203,14 @@ export class EntryReader {
   }
 
   /** Reads a varint without validation. Entries are either written by this process or checksummed. */
-  number(): number {
+  varint(): number {
     // Inlined and unchecked: with `readVarint`, scanning entries takes 50% longer.
     const { bytes } = this;
-    let byte = bytes[this.at++]!;
+    let byte = bytes[this.offset++]!;
     if (byte < 128) return byte;
     let value = byte & 127;
     for (let scale = 128; ; scale *= 128) {
-      byte = bytes[this.at++]!;
+      byte = bytes[this.offset++]!;
       value += (byte & 127) * scale;
       if (byte < 128) return value;
     }

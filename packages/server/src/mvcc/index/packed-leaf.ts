@@ -28,7 +28,7 @@ const LEAF_BYTES_MAX = 16 * 1024;
 export interface KeyGroup {
   readonly live: number;
   /** An upper bound on the keys' revisions. */
-  readonly newest: number;
+  readonly maxRevision: number;
 }
 
 /** A key with a longer history stays loaded, because unpacking it is too slow. */
@@ -47,7 +47,7 @@ export class PackedLeaf implements BlockStats {
   loaded = 0;
   hasLeases = false;
   /** An upper bound on the revisions in the leaf, excluding those of loaded keys. */
-  newest = 0;
+  maxRevision = 0;
   readonly #allocator: LeafAllocator;
   #frozen: FrozenBlock | undefined;
   #region: Region;
@@ -62,18 +62,18 @@ export class PackedLeaf implements BlockStats {
     this.#region = region;
   }
 
-  static of(
+  static fromBlock(
     lowerBound: string,
     allocator: LeafAllocator,
     block: FrozenBlock,
-    newest: number,
+    maxRevision: number,
   ): PackedLeaf {
     const leaf = new PackedLeaf(lowerBound, allocator);
     leaf.#frozen = block;
     leaf.size = block.size;
     leaf.live = block.live;
     leaf.hasLeases = block.hasLeases;
-    leaf.newest = newest;
+    leaf.maxRevision = maxRevision;
     return leaf;
   }
 
@@ -99,18 +99,18 @@ export class PackedLeaf implements BlockStats {
     let highCommon = 0;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      let at = entries + words[table + middle]!;
-      let length = bytes[at++]!;
+      let pos = entries + words[table + middle]!;
+      let length = bytes[pos++]!;
       if (length > 127) {
-        reader.open(bytes, at - 1);
-        length = reader.number();
-        at = reader.at;
+        reader.open(bytes, pos - 1);
+        length = reader.varint();
+        pos = reader.offset;
       }
       const end = length < key.length ? length : key.length;
       let common = lowCommon < highCommon ? lowCommon : highCommon;
-      while (common < end && bytes[at + common] === key.charCodeAt(common)) common++;
+      while (common < end && bytes[pos + common] === key.charCodeAt(common)) common++;
       const order =
-        common < end ? bytes[at + common]! - key.charCodeAt(common) : length - key.length;
+        common < end ? bytes[pos + common]! - key.charCodeAt(common) : length - key.length;
       if (order === 0) return middle;
       if (order < 0) {
         low = middle + 1;
@@ -131,18 +131,18 @@ export class PackedLeaf implements BlockStats {
   /** Summarizes all keys, including loaded ones. Valid until the next change. */
   get group(): KeyGroup {
     if (this.loaded === 0) return this;
-    let { live, newest } = this;
+    let { live, maxRevision } = this;
     for (const keyIndex of this.#histories) {
       if (keyIndex === undefined) continue;
       if (!keyIndex.isDeleted) live++;
-      if (keyIndex.main > newest) newest = keyIndex.main;
+      if (keyIndex.main > maxRevision) maxRevision = keyIndex.main;
     }
-    return { live, newest };
+    return { live, maxRevision };
   }
 
   /** Returns a key's history. Changes to the object are lost unless the key is loaded. */
   historyAt(slot: number): KeyIndex {
-    const cacheHandle = this.#region.words[this.#handleWord(slot)]!;
+    const cacheHandle = this.#region.words[this.#handleIndex(slot)]!;
     if (cacheHandle < 0) return this.#histories[-1 - cacheHandle]!;
     this.#seek(slot);
     reader.skipKey();
@@ -159,7 +159,7 @@ export class PackedLeaf implements BlockStats {
   }
 
   isLoadedAt(slot: number): boolean {
-    return this.#region.words[this.#handleWord(slot)]! < 0;
+    return this.#region.words[this.#handleIndex(slot)]! < 0;
   }
 
   /** Loads a key's history. The caller owns it until it calls `store`. */
@@ -196,9 +196,9 @@ export class PackedLeaf implements BlockStats {
     const { words, start } = this.#region;
     const table = start >>> 2;
     const offset = slot === this.size ? this.#used : words[table + slot]!;
-    for (let at = this.size; at > slot; at--) {
-      words[table + at] = words[table + at - 1]!;
-      words[table + BLOCK_KEYS_MAX + at] = words[table + BLOCK_KEYS_MAX + at - 1]!;
+    for (let pos = this.size; pos > slot; pos--) {
+      words[table + pos] = words[table + pos - 1]!;
+      words[table + BLOCK_KEYS_MAX + pos] = words[table + BLOCK_KEYS_MAX + pos - 1]!;
     }
     words[table + slot] = offset;
     this.size++;
@@ -220,9 +220,9 @@ export class PackedLeaf implements BlockStats {
     this.#replace(slot, this.#lengthAt(slot), 0);
     const table = start >>> 2;
     this.size--;
-    for (let at = slot; at < this.size; at++) {
-      words[table + at] = words[table + at + 1]!;
-      words[table + BLOCK_KEYS_MAX + at] = words[table + BLOCK_KEYS_MAX + at + 1]!;
+    for (let pos = slot; pos < this.size; pos++) {
+      words[table + pos] = words[table + pos + 1]!;
+      words[table + BLOCK_KEYS_MAX + pos] = words[table + BLOCK_KEYS_MAX + pos + 1]!;
     }
   }
 
@@ -257,16 +257,16 @@ export class PackedLeaf implements BlockStats {
     const origin = start + TABLE_BYTES;
     bytes.copy(target.bytes, entries + this.#used, origin + from, origin + other.#used);
     for (let slot = first; slot < other.size; slot++) {
-      const at = (target.start >>> 2) + this.size++;
+      const pos = (target.start >>> 2) + this.size++;
       const cacheHandle = words[table + BLOCK_KEYS_MAX + slot]!;
-      target.words[at] = words[table + slot]! - from + this.#used;
-      target.words[at + BLOCK_KEYS_MAX] = cacheHandle;
+      target.words[pos] = words[table + slot]! - from + this.#used;
+      target.words[pos + BLOCK_KEYS_MAX] = cacheHandle;
       if (cacheHandle < 0) this.#markLoaded(this.size - 1, other.#histories[-1 - cacheHandle]!);
       else if (other.#isLiveAt(slot)) this.live++;
     }
     this.#used += other.#used - from;
     this.hasLeases ||= other.hasLeases;
-    this.newest = Math.max(this.newest, other.newest);
+    this.maxRevision = Math.max(this.maxRevision, other.maxRevision);
   }
 
   /** Releases the leaf's memory. The leaf must not be used afterward. */
@@ -310,14 +310,14 @@ export class PackedLeaf implements BlockStats {
     this.#used = frozen.bytes.length;
     reader.open(bytes, entries);
     for (let slot = 0; slot < this.size; slot++) {
-      words[(start >>> 2) + slot] = reader.at - entries;
-      words[this.#handleWord(slot)] = 0;
+      words[(start >>> 2) + slot] = reader.offset - entries;
+      words[this.#handleIndex(slot)] = 0;
       reader.skipKey();
       reader.skipHistory();
     }
   }
 
-  #handleWord(slot: number): number {
+  #handleIndex(slot: number): number {
     return (this.#region.start >>> 2) + BLOCK_KEYS_MAX + slot;
   }
 
@@ -335,31 +335,31 @@ export class PackedLeaf implements BlockStats {
 
   #lengthAt(slot: number): number {
     const { words, start } = this.#region;
-    const at = (start >>> 2) + slot;
-    return (slot + 1 === this.size ? this.#used : words[at + 1]!) - words[at]!;
+    const pos = (start >>> 2) + slot;
+    return (slot + 1 === this.size ? this.#used : words[pos + 1]!) - words[pos]!;
   }
 
   #markLoaded(slot: number, keyIndex: KeyIndex): void {
     if (this.loaded === 0) this.#histories = [];
     const { length } = this.#histories;
-    const at = this.loaded === length ? length : this.#histories.indexOf(undefined);
-    this.#histories[at] = keyIndex;
-    this.#region.words[this.#handleWord(slot)] = -1 - at;
+    const pos = this.loaded === length ? length : this.#histories.indexOf(undefined);
+    this.#histories[pos] = keyIndex;
+    this.#region.words[this.#handleIndex(slot)] = -1 - pos;
     this.loaded++;
   }
 
   #markUnloaded(slot: number): void {
-    this.#histories[-1 - this.#region.words[this.#handleWord(slot)]!] = undefined;
+    this.#histories[-1 - this.#region.words[this.#handleIndex(slot)]!] = undefined;
     this.loaded--;
     if (this.loaded === 0) this.#histories = NO_HISTORIES;
   }
 
   /** Updates the table and counters for an entry that was just written. */
   #updateStats(slot: number, keyIndex: KeyIndex): void {
-    this.#region.words[this.#handleWord(slot)] = keyIndex.cacheHandle;
+    this.#region.words[this.#handleIndex(slot)] = keyIndex.cacheHandle;
     this.live += keyIndex.isDeleted ? 0 : 1;
     this.hasLeases ||= keyIndex.lease !== 0n;
-    if (keyIndex.main > this.newest) this.newest = keyIndex.main;
+    if (keyIndex.main > this.maxRevision) this.maxRevision = keyIndex.main;
   }
 
   /** Replaces the first `old` bytes of the entry with `length` bytes from the scratch buffer. */
@@ -368,16 +368,16 @@ export class PackedLeaf implements BlockStats {
     const { bytes, words, start } = this.#region;
     const table = start >>> 2;
     const offset = words[table + slot]!;
-    const at = start + TABLE_BYTES + offset;
+    const pos = start + TABLE_BYTES + offset;
     if (length !== old) {
       const end = start + TABLE_BYTES + this.#used;
-      if (at + old < end) bytes.copyWithin(at + length, at + old, end);
+      if (pos + old < end) bytes.copyWithin(pos + length, pos + old, end);
       for (let next = slot + 1; next < this.size; next++) {
         words[table + next] = words[table + next]! + length - old;
       }
       this.#used += length - old;
     }
-    for (let i = 0; i < length; i++) bytes[at + i] = scratch[i]!;
+    for (let i = 0; i < length; i++) bytes[pos + i] = scratch[i]!;
   }
 
   /** Ensures capacity for `count` more bytes of entries. */

@@ -6,23 +6,23 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { tryStat } from "../../env/file-io.ts";
 import { Prng } from "../../lib/prng.ts";
-import { cases } from "../../testing/cases.ts";
+import { caseCount } from "../../testing/cases.ts";
 import { DIRECTORY, dumpState, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 import { yieldToEventLoop } from "../time-slicer.ts";
 
 const path = `${DIRECTORY}/index-image`;
 const ACCEPTED = "loaded the index from its image";
 const clock = alwaysYieldClock();
-const SEEDS = cases(20, 60);
+const SEEDS = caseCount(20, 60);
 
 async function runEventLoop(count: number): Promise<void> {
-  for (let left = count; left > 0; left--) await yieldToEventLoop(clock);
+  for (let remaining = count; remaining > 0; remaining--) await yieldToEventLoop(clock);
 }
 
 /** Restarts without the image, which forces a full rebuild, and compares the result. */
 async function assertMatchesRebuild(t: TestStore, message: string): Promise<void> {
   await t.store.compacted;
-  const fast = dumpState(t);
+  const fromImage = dumpState(t);
   const hash = await t.store.hashByRevision(0);
   await t.checkpoint();
   t.store.close();
@@ -30,7 +30,7 @@ async function assertMatchesRebuild(t: TestStore, message: string): Promise<void
   if ((await tryStat(t.fs, path)) !== undefined) await t.fs.unlink(path);
   await t.killAndRestart();
   await t.store.compacted;
-  assert.deepEqual(fast, dumpState(t), message);
+  assert.deepEqual(fromImage, dumpState(t), message);
   assert.deepEqual(await t.store.hashByRevision(0), hash, message);
 }
 

@@ -42,11 +42,11 @@ interface ReferencedImage {
 export interface ImageContext
   extends Pick<CompactionContext, "clock" | "foreground" | "freeze" | "isCanceled"> {
   /** True during an incremental write, when only some of its changes are in the index. */
-  readonly isWriting: () => boolean;
+  readonly isIncrementalWriteOpen: () => boolean;
 }
 
 export class PeriodicImages {
-  readonly #images: IndexImageOptions;
+  readonly #options: IndexImageOptions;
   readonly #state: StoreState;
   readonly #changesMin: number;
   #referenced: ReferencedImage | undefined = undefined;
@@ -55,15 +55,15 @@ export class PeriodicImages {
   #writing: Promise<void> = Promise.resolve();
 
   /** `loadedImage` is the image that the state was loaded from. */
-  constructor(images: IndexImageOptions, state: StoreState, found: LoadedImage | undefined) {
-    this.#images = images;
+  constructor(options: IndexImageOptions, state: StoreState, loadedImage: LoadedImage | undefined) {
+    this.#options = options;
     this.#state = state;
-    this.#changesMin = images.changesMin ?? CHANGES_MIN;
+    this.#changesMin = options.changesMin ?? CHANGES_MIN;
     // For a small store, the image from a clean shutdown is not worth referencing.
-    const isPeriodic = found?.header.newest !== undefined;
-    if (found !== undefined && (isPeriodic || state.index.size >= this.#changesMin)) {
-      this.#referenced = { id: found.id, revision: found.header.currentRevision };
-      setImageRefs(state.backend, [found.id]);
+    const isPeriodic = loadedImage?.header.maxRevision !== undefined;
+    if (loadedImage !== undefined && (isPeriodic || state.index.size >= this.#changesMin)) {
+      this.#referenced = { id: loadedImage.id, revision: loadedImage.header.currentRevision };
+      setImageRefs(state.backend, [loadedImage.id]);
     } else {
       this.#changes = state.index.size;
       clearImageRefs(state.backend);
@@ -72,7 +72,7 @@ export class PeriodicImages {
 
   /** Removes an unreferenced image. Call this after startup. */
   async removeUnreferenced(): Promise<void> {
-    if (this.#referenced === undefined) await dropImage(this.#images);
+    if (this.#referenced === undefined) await dropImage(this.#options);
   }
 
   /** True if the image contains every change, so that startup after a crash would replay nothing. */
@@ -125,8 +125,8 @@ export class PeriodicImages {
 
   async #write(compactRevision: number, ctx: ImageContext): Promise<void> {
     const { index, backend, currentRevision: revision } = this.#state;
-    const location = imageLocation(this.#images);
-    const { log } = this.#images.env;
+    const location = imageLocation(this.#options);
+    const { log } = this.#options.env;
     const slicer = new TimeSlicer(ctx.clock, ctx.foreground, SLICE_MS_MAX);
     const pause = async (): Promise<void> => {
       await slicer.pause();
@@ -136,7 +136,7 @@ export class PeriodicImages {
     let id: Uint8Array;
     try {
       const finalMetadata = (): Promise<ImageMetadata> =>
-        this.#metadata(revision, compactRevision, ctx);
+        this.#finalMetadata(revision, compactRevision, ctx);
       id = await prepareIndexImage(location, index, finalMetadata, pause);
     } catch (error) {
       await discardPreparedImage(location);
@@ -145,7 +145,7 @@ export class PeriodicImages {
     }
     setImageRefs(backend, this.#referenced === undefined ? [id] : [this.#referenced.id, id]);
     await (await ctx.freeze()).close();
-    if (ctx.isCanceled() || imageLocation(this.#images).directory !== location.directory) return;
+    if (ctx.isCanceled() || imageLocation(this.#options).directory !== location.directory) return;
     try {
       await publishIndexImage(location);
     } catch (error) {
@@ -160,16 +160,16 @@ export class PeriodicImages {
     log.info("saved the index image", { keys: index.size });
   }
 
-  async #metadata(
+  async #finalMetadata(
     currentRevision: number,
     compactRevision: number,
-    { clock, isWriting, isCanceled }: ImageContext,
+    { clock, isIncrementalWriteOpen, isCanceled }: ImageContext,
   ): Promise<ImageMetadata> {
-    while (isWriting() && !isCanceled()) await sleep(clock, WRITE_POLL_MS);
-    const { backend, currentRevision: newest } = this.#state;
+    while (isIncrementalWriteOpen() && !isCanceled()) await sleep(clock, WRITE_POLL_MS);
+    const { backend, currentRevision: maxRevision } = this.#state;
     const { index: appliedIndex = 0, term: appliedTerm = 0 } = backend.loadApplied() ?? {};
     const { checkpointNumber: checkpoint } = backend;
     const origin = { checkpoint, appliedIndex, appliedTerm, compactRevision };
-    return { ...origin, currentRevision, newest, keysTotal: 0 };
+    return { ...origin, currentRevision, maxRevision, keysTotal: 0 };
   }
 }

@@ -6,7 +6,7 @@
  */
 import type { Clock, Log } from "../../env/env.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
-import type { Pause } from "../../lib/key-order.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import type { Backend, BucketRange } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
@@ -25,7 +25,7 @@ import { type CacheLimits, StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import type { LeaseHooks } from "../txn/write-txn.ts";
 
-const LOAD_PAGES = 16;
+const PAGES_PER_READ = 16;
 
 export interface RestoredState {
   readonly state: StoreState;
@@ -51,17 +51,17 @@ export interface RestoreOptions {
 export async function restoreState(options: RestoreOptions): Promise<RestoredState> {
   const { backend, leases, images } = options;
   const slicer = new TimeSlicer(options.clock);
-  const pause: Pause = () => slicer.pause();
+  const pause: MaybeYield = () => slicer.pause();
   const create = (): StoreState => new StoreState(backend, options.cacheLimits, options.log);
-  const found = images && (await findImage(backend, images, pause));
-  const loaded = found && (await tryImage(create(), found, options, pause));
+  const storedImage = images && (await findImage(backend, images, pause));
+  const loaded = storedImage && (await tryLoadFromImage(create(), storedImage, options, pause));
   const state = loaded ?? create();
   if (loaded === undefined) await loadIndexWithRepair(state, leases, pause);
   const finished = readCompactRevision(backend, finishedCompactKey) ?? -1;
   const scheduled = readCompactRevision(backend, scheduledCompactKey) ?? -1;
   state.compactRevision = finished;
   state.currentRevision = Math.max(state.currentRevision, finished, scheduled);
-  const image = loaded && found;
+  const image = loaded && storedImage;
   return {
     state,
     unfinishedCompaction: scheduled > finished ? scheduled : undefined,
@@ -71,16 +71,16 @@ export async function restoreState(options: RestoreOptions): Promise<RestoredSta
 }
 
 /** Resolves to undefined if the later changes are corrupt. A full rebuild tolerates more corruption. */
-async function tryImage(
+async function tryLoadFromImage(
   state: StoreState,
   { header, blocks }: LoadedImage,
   { images, leases }: RestoreOptions,
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<StoreState | undefined> {
-  const { currentRevision: revision, newest = revision } = header;
+  const { currentRevision: revision, maxRevision = revision } = header;
   const loader = new IndexLoader({ leaves: blocks, size: header.size, revision });
   try {
-    await readPages(loader, await pagesFrom(state.backend, revision), state.backend, pause);
+    await readPages(loader, await findPagesAfter(state.backend, revision), state.backend, pause);
   } catch (error) {
     if (!(error instanceof CorruptionError)) throw error;
     images?.env.log.warn(
@@ -89,7 +89,7 @@ async function tryImage(
     );
     return undefined;
   }
-  await installIndex(state, loader, newest, leases, pause);
+  await installIndex(state, loader, maxRevision, leases, pause);
   images?.env.log.info("loaded the index from its image", { keys: state.index.size });
   return state;
 }
@@ -97,7 +97,7 @@ async function tryImage(
 /**
  * Returns the key-meta range that starts at the page holding `revision + 1`. That page may also hold earlier revisions.
  */
-async function pagesFrom(backend: Backend, revision: number): Promise<BucketRange> {
+async function findPagesAfter(backend: Backend, revision: number): Promise<BucketRange> {
   const lt = encodeRevision(revision + 1, 0);
   const iterator = backend.iterate(buckets.keyMeta, { lt, reverse: true, keysOnly: true });
   try {
@@ -111,7 +111,7 @@ async function pagesFrom(backend: Backend, revision: number): Promise<BucketRang
 async function loadIndexWithRepair(
   state: StoreState,
   leases: LeaseHooks,
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<void> {
   const { backend } = state;
   let loader = new IndexLoader();
@@ -131,13 +131,13 @@ async function readPages(
   loader: IndexLoader,
   range: BucketRange,
   backend: Backend,
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<void> {
   const iterator = backend.iterate(buckets.keyMeta, range);
   try {
-    let pages = await iterator.next(LOAD_PAGES);
+    let pages = await iterator.next(PAGES_PER_READ);
     while (pages.length > 0) {
-      const [next] = await Promise.all([iterator.next(LOAD_PAGES), addPages(loader, pages, pause)]);
+      const [next] = await Promise.all([iterator.next(PAGES_PER_READ), addPages(loader, pages, pause)]);
       pages = next;
       if (loader.isFull) await loader.mergePending(pause);
     }
@@ -149,7 +149,7 @@ async function readPages(
 async function addPages(
   loader: IndexLoader,
   pages: readonly EngineEntry[],
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<void> {
   for (const [, page] of pages) await loader.add(page, pause);
 }
@@ -158,12 +158,12 @@ async function addPages(
 async function installIndex(
   state: StoreState,
   loader: IndexLoader,
-  newest: number,
+  maxRevision: number,
   leases: LeaseHooks,
-  pause: Pause,
+  pause: MaybeYield,
 ): Promise<void> {
   const { leaves, live } = await loader.mergePending(pause);
-  state.currentRevision = Math.max(state.currentRevision, newest, loader.lastMain);
+  state.currentRevision = Math.max(state.currentRevision, maxRevision, loader.lastMainRevision);
   state.keysTotal = live;
   await state.index.load(leaves, state.currentRevision, pause);
   for (const leaf of leaves) {

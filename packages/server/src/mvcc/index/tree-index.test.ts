@@ -7,22 +7,22 @@ import { TreeIndex } from "./tree-index.ts";
 
 const pause = (): Promise<void> => Promise.resolve();
 
-function describe(key: string, keyIndex: KeyIndex): string {
-  const revisions = Array.from({ length: keyIndex.length }, (_none, at) =>
+function formatEntry(key: string, keyIndex: KeyIndex): string {
+  const revisions = Array.from({ length: keyIndex.length }, (_none, i) =>
     [
-      keyIndex.mainAt(at),
-      keyIndex.subAt(at),
-      keyIndex.createdAt(at),
-      keyIndex.versionAt(at),
+      keyIndex.mainAt(i),
+      keyIndex.subAt(i),
+      keyIndex.createdAt(i),
+      keyIndex.versionAt(i),
     ].join(),
   );
   return `${key} #${keyIndex.lease} @${keyIndex.cacheHandle} ${revisions.join(" ")}`;
 }
 
-function contents(index: TreeIndex, start = "", end?: string): string[] {
-  const found: string[] = [];
-  index.visit(start, end, (key, keyIndex) => found.push(describe(key, keyIndex)) > 0);
-  return found;
+function dumpIndex(index: TreeIndex, start = "", end?: string): string[] {
+  const lines: string[] = [];
+  index.visit(start, end, (key, keyIndex) => lines.push(formatEntry(key, keyIndex)) > 0);
+  return lines;
 }
 
 /** An index and a plain map that receive the same changes. */
@@ -57,9 +57,9 @@ class IndexWithModel {
       keyIndex.cacheHandle = main;
       return !isCompacted || keyIndex.compact(main + 1, () => undefined);
     };
-    const isKept = change(this.index.getOrCreate(key));
-    assert.equal(change(this.model.get(key)!), isKept);
-    if (!isKept) this.remove(key);
+    const hasRevisions = change(this.index.getOrCreate(key));
+    assert.equal(change(this.model.get(key)!), hasRevisions);
+    if (!hasRevisions) this.remove(key);
   }
 
   /** Deletes the keys from `start` to `end` in slices. */
@@ -68,35 +68,35 @@ class IndexWithModel {
     for (let next: string | undefined = start; next !== undefined; ) {
       next = this.index.updateSlice(next, end, 50, (key, keyIndex) => {
         keyIndex.tombstone(main, 1);
-        const known = this.model.get(key)!;
-        assert.equal(known.isDeleted, false);
-        known.tombstone(main, 1);
+        const modelEntry = this.model.get(key)!;
+        assert.equal(modelEntry.isDeleted, false);
+        modelEntry.tombstone(main, 1);
       });
     }
-    const left = [...this.model].find(([key, { isDeleted }]) => {
+    const survivor = [...this.model].find(([key, { isDeleted }]) => {
       return !isDeleted && key >= start && key < end;
     });
-    assert.equal(left?.[0], undefined);
+    assert.equal(survivor?.[0], undefined);
   }
 
   /** Compacts both to the current revision and compares their remaining revisions. */
   compact(): void {
-    for (const [key, known] of [...this.model]) {
-      const mains = Array.from({ length: known.length }, (_none, at) => known.mainAt(at));
+    for (const [key, modelEntry] of [...this.model]) {
+      const mains = Array.from({ length: modelEntry.length }, (_none, i) => modelEntry.mainAt(i));
       let hasRevisions = true;
       this.index.update(key, (_key, keyIndex) => {
         hasRevisions = keyIndex.compact(this.main, () => undefined);
       });
       assert.equal(
-        known.compact(this.main, () => undefined),
+        modelEntry.compact(this.main, () => undefined),
         hasRevisions,
       );
       for (const main of mains) {
         for (const sub of [0, 1, 3, 69]) {
-          assert.equal(this.index.hasRevision(key, main, sub), known.has(main, sub));
+          assert.equal(this.index.hasRevision(key, main, sub), modelEntry.has(main, sub));
         }
       }
-      assert.equal(describe(key, this.index.peek(key)!), describe(key, known));
+      assert.equal(formatEntry(key, this.index.peek(key)!), formatEntry(key, modelEntry));
       if (!hasRevisions) this.remove(key);
     }
   }
@@ -108,7 +108,7 @@ class IndexWithModel {
 
   expected(start = "", end?: string): string[] {
     const keys = [...this.model.keys()].filter((key) => key >= start && (end ?? "\u00ff") > key);
-    return keys.sort().map((key) => describe(key, this.model.get(key)!));
+    return keys.sort().map((key) => formatEntry(key, this.model.get(key)!));
   }
 
   /** Counts the live keys, skipping whole groups where possible. */
@@ -120,7 +120,7 @@ class IndexWithModel {
     };
     this.index.visit(start, end, visit, (keys) => {
       live += keys.live;
-      assert.equal(Math.max(keys.newest, this.main), this.main);
+      assert.equal(Math.max(keys.maxRevision, this.main), this.main);
       return true;
     });
     return live;
@@ -129,13 +129,13 @@ class IndexWithModel {
 
 /** Compares only the first differing line, because formatting a diff of the whole arrays takes a minute. */
 function assertSame(actual: readonly string[], expected: readonly string[]): void {
-  const at = expected.findIndex((line, place) => line !== actual[place]);
-  assert.equal(actual[at], expected[at]);
+  const i = expected.findIndex((line, position) => line !== actual[position]);
+  assert.equal(actual[i], expected[i]);
   assert.equal(actual.length, expected.length);
 }
 
 /** Writes the index leaf by leaf and loads the result. */
-async function reloaded(index: TreeIndex, newest: number): Promise<TreeIndex> {
+async function reload(index: TreeIndex, maxRevision: number): Promise<TreeIndex> {
   const writer = new BlockWriter(1000);
   let next: string | undefined = "";
   while (next !== undefined) next = index.writeLeaf(next, writer);
@@ -145,35 +145,35 @@ async function reloaded(index: TreeIndex, newest: number): Promise<TreeIndex> {
   const leaves = blocks.map(
     (block) => new FrozenBlock(copy.subarray(block.start, block.end), block),
   );
-  await loaded.load(leaves, newest, pause);
+  await loaded.load(leaves, maxRevision, pause);
   return loaded;
 }
 
 test("the index matches a map of histories, whether they are packed or loaded", async () => {
   for (const seed of [1, 2]) {
-    const pair = new IndexWithModel(seed);
+    const harness = new IndexWithModel(seed);
     for (let round = 0; round < 4; round++) {
-      for (let step = 0; step < 1200; step++) pair.change();
-      const [start, end] = [pair.key(), pair.key()].sort() as [string, string];
-      assert.equal(pair.index.size, pair.model.size);
-      assertSame(contents(pair.index, start, end), pair.expected(start, end));
-      const live = [...pair.model].filter(([key, { isDeleted }]) => {
+      for (let step = 0; step < 1200; step++) harness.change();
+      const [start, end] = [harness.key(), harness.key()].sort() as [string, string];
+      assert.equal(harness.index.size, harness.model.size);
+      assertSame(dumpIndex(harness.index, start, end), harness.expected(start, end));
+      const live = [...harness.model].filter(([key, { isDeleted }]) => {
         return key >= start && key < end && !isDeleted;
       });
-      assert.equal(pair.countLive(start, end), live.length);
-      pair.deleteRange(start, end);
-      if (round % 2 === 0) pair.compact();
-      assertSame(contents(pair.index), pair.expected());
+      assert.equal(harness.countLive(start, end), live.length);
+      harness.deleteRange(start, end);
+      if (round % 2 === 0) harness.compact();
+      assertSame(dumpIndex(harness.index), harness.expected());
       if (round % 3 === 2) {
-        pair.index = await reloaded(pair.index, pair.main);
+        harness.index = await reload(harness.index, harness.main);
         // Cache handles do not survive a restart.
-        for (const keyIndex of pair.model.values()) keyIndex.cacheHandle = 0;
-        assert.equal(pair.countLive("", "\u00ff"), pair.countLive("", "\u00fe"));
+        for (const keyIndex of harness.model.values()) keyIndex.cacheHandle = 0;
+        assert.equal(harness.countLive("", "\u00ff"), harness.countLive("", "\u00fe"));
       }
     }
-    for (const key of [...pair.model.keys()]) pair.remove(key);
-    assertSame(contents(pair.index), []);
-    assert.equal(pair.index.size, 0);
+    for (const key of [...harness.model.keys()]) harness.remove(key);
+    assertSame(dumpIndex(harness.index), []);
+    assert.equal(harness.index.size, 0);
   }
 });
 
@@ -199,11 +199,11 @@ test("loaded keys are included in group counts", () => {
   for (let i = 0; i < 300; i++) index.getOrCreate(`k${i}`).put(i + 2, 0);
   index.get("k7")!.tombstone(900, 0);
   for (let i = 0; i < 300; i += 2) index.get(`k${i}`);
-  const groups: { live: number; newest: number }[] = [];
+  const groups: { live: number; maxRevision: number }[] = [];
   index.visit("", undefined, assert.fail, (group) => groups.push({ ...group }) > 0);
   assert.equal(
     groups.reduce((sum, { live }) => sum + live, 0),
     299,
   );
-  assert.equal(Math.max(...groups.map(({ newest }) => newest)), 900);
+  assert.equal(Math.max(...groups.map(({ maxRevision }) => maxRevision)), 900);
 });

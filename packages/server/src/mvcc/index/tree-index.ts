@@ -12,17 +12,17 @@
  */
 import { assert } from "../../lib/assert.ts";
 import { BPlusTree } from "../../lib/b-plus-tree.ts";
-import type { Pause } from "../../lib/key-order.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import { type BlockWriter, FrozenBlock } from "./frozen-block.ts";
 import { KeyIndex } from "./key-index.ts";
 import { KeyShards } from "./key-shards.ts";
 import { LeafAllocator } from "./leaf-allocator.ts";
-import { firstKeyOf, type IndexLeaf } from "./leaf-writer.ts";
+import { getFirstKey, type IndexLeaf } from "./leaf-writer.ts";
 import { EntryReader } from "./packed-entry.ts";
 import { type KeyGroup, PACKED_REVISIONS_MAX, PackedLeaf } from "./packed-leaf.ts";
 
 /** Leaves added to the tree between yields. */
-const SLICE_LEAVES = 256;
+const LEAVES_PER_YIELD = 256;
 /** A leaf with at most this many keys may be merged with the next one. */
 const SMALL_LEAF_KEYS = 16;
 const MERGED_KEYS_MAX = 32;
@@ -37,9 +37,9 @@ export class TreeIndex {
   readonly #loaded = new KeyShards();
   #size = 0;
   /** A key created by the last call that has not been inserted into its leaf yet. */
-  #created: CreatedKey | undefined = undefined;
+  #pendingKey: PendingKey | undefined = undefined;
   /** Number of visits in progress. Leaves must not change during a visit. */
-  #visits = 0;
+  #activeVisits = 0;
 
   constructor() {
     this.#leaves.set("", new PackedLeaf("", this.#allocator));
@@ -47,15 +47,15 @@ export class TreeIndex {
 
   /** Number of keys, including deleted keys that still have history. */
   get size(): number {
-    this.#insertCreated();
+    this.#insertPendingKey();
     return this.#size;
   }
 
   get(key: string): KeyIndex | undefined {
-    this.#insertCreated();
+    this.#insertPendingKey();
     const loaded = this.#loaded.get(key);
     if (loaded !== undefined) return loaded;
-    const leaf = this.#leafOf(key);
+    const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
     return slot < 0 ? undefined : this.#load(leaf, slot, key);
   }
@@ -65,35 +65,35 @@ export class TreeIndex {
    * for one-off scans of many keys, which would otherwise evict the histories in use.
    */
   peek(key: string): KeyIndex | undefined {
-    this.#insertCreated();
-    const leaf = this.#leafOf(key);
+    this.#insertPendingKey();
+    const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
     return slot < 0 ? undefined : leaf.historyAt(slot);
   }
 
   /** The caller must add a revision to a new key before the next call. */
   getOrCreate(key: string): KeyIndex {
-    this.#insertCreated();
+    this.#insertPendingKey();
     const loaded = this.#loaded.get(key);
     if (loaded !== undefined) return loaded;
-    const leaf = this.#leafOf(key);
+    const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
     if (slot >= 0) return this.#load(leaf, slot, key);
     const keyIndex = new KeyIndex();
-    this.#created = { key, keyIndex, leaf, slot: -1 - slot };
+    this.#pendingKey = { key, keyIndex, leaf, slot: -1 - slot };
     return keyIndex;
   }
 
   /**
-   * Fills an empty index with leaves that are in key order and have no revision above `newest`. Takes
+   * Fills an empty index with leaves that are in key order and have no revision above `maxRevision`. Takes
    * ownership of the leaves.
    */
-  async load(leaves: readonly IndexLeaf[], newest: number, pause: Pause): Promise<void> {
+  async load(leaves: readonly IndexLeaf[], maxRevision: number, pause: MaybeYield): Promise<void> {
     assert(this.#size === 0, "the index is already loaded");
-    for (const [at, content] of leaves.entries()) {
-      const lowerBound = at === 0 ? "" : firstKeyOf(content);
+    for (const [i, content] of leaves.entries()) {
+      const lowerBound = i === 0 ? "" : getFirstKey(content);
       if (content instanceof FrozenBlock) {
-        this.#leaves.set(lowerBound, PackedLeaf.of(lowerBound, this.#allocator, content, newest));
+        this.#leaves.set(lowerBound, PackedLeaf.fromBlock(lowerBound, this.#allocator, content, maxRevision));
         this.#size += content.size;
       } else {
         const leaf = new PackedLeaf(lowerBound, this.#allocator);
@@ -102,13 +102,13 @@ export class TreeIndex {
         this.#leaves.set(lowerBound, leaf);
         this.#size++;
       }
-      if (at % SLICE_LEAVES === 0) await pause();
+      if (i % LEAVES_PER_YIELD === 0) await pause();
     }
   }
 
   delete(key: string): void {
-    this.#insertCreated();
-    const leaf = this.#leafOf(key);
+    this.#insertPendingKey();
+    const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
     if (slot < 0) return;
     this.#loaded.delete(key);
@@ -133,10 +133,10 @@ export class TreeIndex {
     visit: Visit,
     trySkip?: (keys: KeyGroup) => boolean,
   ): void {
-    this.#insertCreated();
-    this.#visits++;
+    this.#insertPendingKey();
+    this.#activeVisits++;
     try {
-      let leaf: PackedLeaf | undefined = this.#leafOf(key);
+      let leaf: PackedLeaf | undefined = this.#findLeaf(key);
       let start = key;
       while (leaf !== undefined && (end === undefined || start < end)) {
         const next: PackedLeaf | undefined = this.#leaves.higher(leaf.lowerBound);
@@ -149,7 +149,7 @@ export class TreeIndex {
         start = next?.lowerBound ?? start;
       }
     } finally {
-      this.#visits--;
+      this.#activeVisits--;
     }
   }
 
@@ -166,13 +166,13 @@ export class TreeIndex {
   ): string | undefined {
     let remaining = limit;
     let next: string | undefined;
-    const visitKey = (found: string, keyIndex: KeyIndex): boolean => {
+    const visitKey = (currentKey: string, keyIndex: KeyIndex): boolean => {
       if (remaining <= 0) {
-        next = found;
+        next = currentKey;
         return false;
       }
       remaining -= keyIndex.weight;
-      visit(found, keyIndex);
+      visit(currentKey, keyIndex);
       return true;
     };
     // A slice can only end at a key, so the group in which it ends must be visited.
@@ -182,16 +182,16 @@ export class TreeIndex {
 
   /** Like `peek`, does not load the history. */
   hasRevision(key: string, main: number, sub: number): boolean {
-    this.#insertCreated();
-    const leaf = this.#leafOf(key);
+    this.#insertPendingKey();
+    const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
     return slot >= 0 && leaf.hasRevision(slot, main, sub);
   }
 
   /** Calls `update` to modify a key's history, which it must not retain. See `peek` for when to use this. */
   update(key: string, update: UpdateHistory): void {
-    this.#insertCreated();
-    const leaf = this.#leafOf(key);
+    this.#insertPendingKey();
+    const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
     if (slot >= 0) this.#updateAt(leaf, slot, key, leaf.historyAt(slot), update);
   }
@@ -206,19 +206,19 @@ export class TreeIndex {
     limit: number,
     update: UpdateHistory,
   ): string | undefined {
-    this.#insertCreated();
+    this.#insertPendingKey();
     let remaining = limit;
     let start = key;
-    let leaf: PackedLeaf | undefined = this.#leafOf(key);
+    let leaf: PackedLeaf | undefined = this.#findLeaf(key);
     while (leaf !== undefined) {
       const first = leaf.find(start);
       for (let slot = first < 0 ? -1 - first : first; slot < leaf.size; slot++) {
-        const found = leaf.keyAt(slot);
-        if (end !== undefined && found >= end) return undefined;
-        if (remaining <= 0) return found;
+        const currentKey = leaf.keyAt(slot);
+        if (end !== undefined && currentKey >= end) return undefined;
+        if (remaining <= 0) return currentKey;
         const keyIndex = leaf.historyAt(slot);
         remaining -= keyIndex.weight;
-        if (!keyIndex.isDeleted) this.#updateAt(leaf, slot, found, keyIndex, update);
+        if (!keyIndex.isDeleted) this.#updateAt(leaf, slot, currentKey, keyIndex, update);
       }
       leaf = this.#leaves.higher(leaf.lowerBound);
       start = leaf?.lowerBound ?? start;
@@ -231,46 +231,46 @@ export class TreeIndex {
    * end. The index may change between calls.
    */
   writeLeaf(start: string, writer: BlockWriter): string | undefined {
-    this.#insertCreated();
-    const leaf = this.#leafOf(start);
+    this.#insertPendingKey();
+    const leaf = this.#findLeaf(start);
     const slot = start <= leaf.lowerBound ? 0 : leaf.find(start);
     leaf.writeTo(writer, slot < 0 ? -1 - slot : slot);
     return this.#leaves.higher(leaf.lowerBound)?.lowerBound;
   }
 
-  #leafOf(key: string): PackedLeaf {
+  #findLeaf(key: string): PackedLeaf {
     return this.#leaves.floor(key)!;
   }
 
   #load(leaf: PackedLeaf, slot: number, key: string): KeyIndex {
     const keyIndex = leaf.load(slot);
     this.#loaded.add(key, keyIndex);
-    if (this.#visits === 0) this.#unloadFor(key);
+    if (this.#activeVisits === 0) this.#evictFromShard(key);
     return keyIndex;
   }
 
   /** Evicts and packs up to two histories from the shard of `key`. */
-  #unloadFor(key: string): void {
+  #evictFromShard(key: string): void {
     for (let remaining = 2; remaining > 0; remaining--) {
       const evicted = this.#loaded.evictOldest(key);
       if (evicted === undefined) return;
-      const [old, keyIndex] = evicted;
+      const [evictedKey, keyIndex] = evicted;
       if (keyIndex.length > PACKED_REVISIONS_MAX) {
-        this.#loaded.add(old, keyIndex);
+        this.#loaded.add(evictedKey, keyIndex);
       } else {
-        const leaf = this.#leafOf(old);
-        leaf.store(leaf.find(old), old, keyIndex);
+        const leaf = this.#findLeaf(evictedKey);
+        leaf.store(leaf.find(evictedKey), evictedKey, keyIndex);
       }
     }
   }
 
-  #insertCreated(): void {
-    const created = this.#created;
-    if (created === undefined) return;
-    this.#created = undefined;
-    const { key, keyIndex } = created;
+  #insertPendingKey(): void {
+    const pendingKey = this.#pendingKey;
+    if (pendingKey === undefined) return;
+    this.#pendingKey = undefined;
+    const { key, keyIndex } = pendingKey;
     if (keyIndex.length === 0) return;
-    let { leaf, slot } = created;
+    let { leaf, slot } = pendingKey;
     this.#size++;
     if (leaf.isFull && slot === leaf.size) {
       leaf = new PackedLeaf(key, this.#allocator);
@@ -351,7 +351,7 @@ export class TreeIndex {
   }
 }
 
-interface CreatedKey {
+interface PendingKey {
   readonly key: string;
   readonly keyIndex: KeyIndex;
   readonly leaf: PackedLeaf;

@@ -6,7 +6,7 @@ import { VersionSorter } from "./version-sorter.ts";
 const VERSIONS = 500;
 
 /** The result is valid until the next call. */
-function pageOf(version: number): Uint8Array {
+function encodePage(version: number): Uint8Array {
   return encodeTombstoneMeta(2 + version, 0, Buffer.from(`${version}`.padStart(100_000, "0")));
 }
 
@@ -17,12 +17,12 @@ test("growing the buffers yields periodically and preserves existing versions", 
     pauses++;
     return Promise.resolve();
   };
-  for (let version = 0; version < VERSIONS; version++) await versions.add(pageOf(version), pause);
+  for (let version = 0; version < VERSIONS; version++) await versions.add(encodePage(version), pause);
   assert.ok(pauses > 20, `${pauses} pauses`);
   const { bytes, entries, order } = await versions.sorted(pause);
   assert.equal(order.length, VERSIONS);
   for (const [version, position] of order.entries()) {
-    const page = pageOf(version);
+    const page = encodePage(version);
     const start = entries[position]!;
     assert.equal(bytes.compare(page, 0, page.length, start, start + page.length), 0);
   }

@@ -3,7 +3,7 @@
  * so any other order would cause a cache miss per key. Pages stay encoded, so that no version needs an
  * object.
  */
-import { keyOrder, type Pause } from "../../lib/key-order.ts";
+import { sortKeyIndexes, type MaybeYield } from "../../lib/key-order.ts";
 import { KeyMetaReader } from "../records/key-meta.ts";
 
 const INITIAL_BYTES = 2 ** 18;
@@ -11,7 +11,7 @@ const INITIAL_VERSIONS = 2 ** 13;
 /** The smallest entry: a tombstone with a one-byte key. */
 const ENTRY_BYTES_MIN = 4;
 /** Bytes copied between yields when a buffer grows. */
-const COPY_BYTES = 2 ** 22;
+const COPY_BYTES_PER_YIELD = 2 ** 22;
 
 export interface SortedVersions {
   readonly bytes: Buffer;
@@ -30,12 +30,12 @@ export class VersionSorter {
   #keys: Uint32Array = new Uint32Array(INITIAL_VERSIONS);
   #count = 0;
   readonly #meta = new KeyMetaReader();
-  readonly #above: number;
-  #lastMain = 0;
+  readonly #baseRevision: number;
+  #lastMainRevision = 0;
 
   /** Skips versions at or below `baseRevision`. */
-  constructor(above: number) {
-    this.#above = above;
+  constructor(baseRevision: number) {
+    this.#baseRevision = baseRevision;
   }
 
   get count(): number {
@@ -48,34 +48,34 @@ export class VersionSorter {
   }
 
   /** Main revision of the last version ever added; 0 if there is none. */
-  get lastMain(): number {
-    return this.#lastMain;
+  get lastMainRevision(): number {
+    return this.#lastMainRevision;
   }
 
   /** Adds the next page of the key-meta bucket. Calls must not overlap. */
-  async add(page: Uint8Array, pause: Pause): Promise<void> {
+  async add(page: Uint8Array, pause: MaybeYield): Promise<void> {
     await this.#reserve(page.length, pause);
     this.#bytes.set(page, this.#length);
     const meta = this.#meta;
     meta.open(page);
     while (meta.next()) {
-      if (meta.main <= this.#above) continue;
+      if (meta.main <= this.#baseRevision) continue;
       this.#entries[this.#count] = this.#length + meta.start;
       this.#keys[this.#count] = this.#length + meta.end - meta.keyLength;
       this.#count++;
     }
-    this.#lastMain = meta.main;
+    this.#lastMainRevision = meta.main;
     this.#length += page.length;
   }
 
   /** The result is valid until the next `add`. */
-  async sorted(pause: Pause): Promise<SortedVersions> {
+  async sorted(pause: MaybeYield): Promise<SortedVersions> {
     // A key ends where the next entry begins.
     this.#entries[this.#count] = this.#length;
     const ends = this.#entries.subarray(1, this.#count + 1);
     const bytes = this.#bytes.subarray(0, this.#length);
     const starts = this.#keys.subarray(0, this.#count);
-    const order = await keyOrder({ bytes, starts, ends }, pause);
+    const order = await sortKeyIndexes({ bytes, starts, ends }, pause);
     return { bytes, entries: this.#entries, order };
   }
 
@@ -84,7 +84,7 @@ export class VersionSorter {
     this.#length = 0;
   }
 
-  async #reserve(pageBytes: number, pause: Pause): Promise<void> {
+  async #reserve(pageBytes: number, pause: MaybeYield): Promise<void> {
     const length = this.#length + pageBytes;
     if (length > this.#bytes.length) {
       const grown = Buffer.allocUnsafeSlow(Math.max(this.#bytes.length * 2, length));
@@ -100,15 +100,15 @@ export class VersionSorter {
   }
 }
 
-async function growArray(numbers: Uint32Array, length: number, pause: Pause): Promise<Uint32Array> {
+async function growArray(numbers: Uint32Array, length: number, pause: MaybeYield): Promise<Uint32Array> {
   const grown = new Uint32Array(Math.max(numbers.length * 2, length));
   await copy(new Uint8Array(numbers.buffer), new Uint8Array(grown.buffer), pause);
   return grown;
 }
 
-async function copy(from: Uint8Array, to: Uint8Array, pause: Pause): Promise<void> {
-  for (let at = 0; at < from.length; at += COPY_BYTES) {
-    to.set(from.subarray(at, at + COPY_BYTES), at);
+async function copy(from: Uint8Array, to: Uint8Array, pause: MaybeYield): Promise<void> {
+  for (let offset = 0; offset < from.length; offset += COPY_BYTES_PER_YIELD) {
+    to.set(from.subarray(offset, offset + COPY_BYTES_PER_YIELD), offset);
     await pause();
   }
 }

@@ -8,7 +8,7 @@ import { rangeRequest, TestStore } from "../testing/test-store.ts";
 const KEYS = 1500;
 
 /** Some records are in the cache; most are read from the engine. */
-async function populatedStore(): Promise<TestStore> {
+async function openPopulatedStore(): Promise<TestStore> {
   const t = await TestStore.open({ cacheBytesMax: 20_000 });
   for (let i = 0; i < KEYS; i++) t.put(`k${i}`, `v${i}`.repeat(i % 40), BigInt(i % 3));
   await t.checkpoint();
@@ -27,7 +27,7 @@ function readAll(message: LongMessage): Buffer {
 }
 
 test("a large range is pre-encoded and equals the plain response", async () => {
-  const t = await populatedStore();
+  const t = await openPopulatedStore();
   for (const limit of [0, 1000, KEYS, KEYS + 1]) {
     const request = rangeRequest("", "\0", { limit });
     const large = await t.store.range(request);
@@ -41,7 +41,7 @@ test("a large range is pre-encoded and equals the plain response", async () => {
 });
 
 test("a large range of small records retains little memory and reports the amount", async () => {
-  const t = await populatedStore();
+  const t = await openPopulatedStore();
   const large = await t.store.range(rangeRequest("", "\0", { limit: 513 }));
   assert.ok(large instanceof LargeRangeResponse);
   const { length, retainedBytes } = large.encode();
@@ -62,13 +62,13 @@ test("widely scattered versions do not retain the memory between them", async ()
   const { kvs } = await t.store.range(rangeRequest("wanted", "x"));
   assert.equal(kvs.length, 200);
   const memory = new Set(kvs.map(({ value }) => value.buffer));
-  const kept = [...memory].reduce((bytes, { byteLength }) => bytes + byteLength, 0);
-  assert.ok(kept < 100_000, `${kept} bytes`);
+  const retainedBytes = [...memory].reduce((bytes, { byteLength }) => bytes + byteLength, 0);
+  assert.ok(retainedBytes < 100_000, `${retainedBytes} bytes`);
   await t.close();
 });
 
 test("a large range that is sorted, filtered or keys-only is also pre-encoded", async () => {
-  const t = await populatedStore();
+  const t = await openPopulatedStore();
   const requests = [
     { sortOrder: RangeRequest_SortOrder.DESCEND },
     { minModRevision: 100 },
@@ -93,13 +93,13 @@ test("large records are read a few at a time, because reading them blocks the ev
   await t.checkpoint();
   const { backend } = t;
   const getMany = backend.getMany.bind(backend);
-  let read = 0;
+  let recordsRead = 0;
   backend.getMany = (bucket, keys, memory) => {
     assert.ok(keys.length <= 32, `${keys.length} records`);
-    read += keys.length;
+    recordsRead += keys.length;
     return getMany(bucket, keys, memory);
   };
   assert.equal((await t.store.range(rangeRequest("k", "l"))).kvs.length, 80);
-  assert.equal(read, 80);
+  assert.equal(recordsRead, 80);
   await t.close();
 });

@@ -12,7 +12,7 @@ import { RangeMessage } from "./range-message.ts";
 import type { TimeSlicer } from "../time-slicer.ts";
 
 /** Versions encoded between clock checks. */
-const SLICE_KEYS = 128;
+const KEYS_PER_SLICE = 128;
 
 export class LargeRangeResponse implements RangeResponse {
   header: ResponseHeader | undefined;
@@ -35,8 +35,8 @@ export class LargeRangeResponse implements RangeResponse {
   /** Decoded on first use. */
   get kvs(): KeyValue[] {
     const records = this.#records;
-    this.#kvs ??= Array.from({ length: records.size }, (_none, at) =>
-      KeyValue.decode(records.at(at)),
+    this.#kvs ??= Array.from({ length: records.size }, (_none, i) =>
+      KeyValue.decode(records.at(i)),
     );
     return this.#kvs;
   }
@@ -56,7 +56,7 @@ export class LargeRangeResponse implements RangeResponse {
   }
 
   /** Returns a response with the same records and the given fields. This response must not be used afterward. */
-  with(fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>): LargeRangeResponse {
+  withFields(fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>): LargeRangeResponse {
     const { header, more = false, count = 0 } = fields;
     return new LargeRangeResponse(header, { more, count }, this.#records);
   }
@@ -88,9 +88,9 @@ export async function encodeLargeRange(
   slicer: TimeSlicer,
 ): Promise<LargeRangeResponse> {
   const records = new RecordBuffer(pool);
-  for (const [at, kv] of response.kvs.entries()) {
+  for (const [i, kv] of response.kvs.entries()) {
     records.push(KeyValue.encode(kv));
-    if (at % SLICE_KEYS === 0) await slicer.pause();
+    if (i % KEYS_PER_SLICE === 0) await slicer.pause();
   }
   records.trim();
   const header = response.header ?? ResponseHeader.create();

@@ -7,7 +7,7 @@ import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 import type { RecordBuffer } from "../records/record-buffer.ts";
 
 const KVS_TAG = 0x12;
-const FIELD_HEAD_BYTES_MAX = 1 + VARINT_BYTES_MAX;
+const FIELD_HEADER_BYTES_MAX = 1 + VARINT_BYTES_MAX;
 
 export class RangeMessage implements LongMessage {
   readonly length: number;
@@ -40,13 +40,13 @@ export class RangeMessage implements LongMessage {
   }
 
   take(target: Buffer, start: number, end: number): void {
-    for (let at = start; at < end; ) {
+    for (let offset = start; offset < end; ) {
       if (this.#prefix.length > 0) {
-        at = this.#copyPrefix(target, at, end);
+        offset = this.#copyPrefix(target, offset, end);
       } else if (this.#recordRemaining > 0) {
-        at = this.#copyRecord(target, at, end);
+        offset = this.#copyRecord(target, offset, end);
       } else {
-        at = this.#startRecord(target, at, end);
+        offset = this.#startRecord(target, offset, end);
       }
     }
     this.#advance(end - start);
@@ -96,16 +96,16 @@ export class RangeMessage implements LongMessage {
       return start;
     }
     this.#recordRemaining = this.#records.lengthAt(this.#next++);
-    if (end - start >= FIELD_HEAD_BYTES_MAX) {
-      return writeFieldHead(target, start, this.#recordRemaining);
+    if (end - start >= FIELD_HEADER_BYTES_MAX) {
+      return writeFieldHeader(target, start, this.#recordRemaining);
     }
-    const head = Buffer.allocUnsafe(FIELD_HEAD_BYTES_MAX);
-    this.#prefix = head.subarray(0, writeFieldHead(head, 0, this.#recordRemaining));
+    const head = Buffer.allocUnsafe(FIELD_HEADER_BYTES_MAX);
+    this.#prefix = head.subarray(0, writeFieldHeader(head, 0, this.#recordRemaining));
     return start;
   }
 }
 
-function writeFieldHead(bytes: Uint8Array, start: number, length: number): number {
+function writeFieldHeader(bytes: Uint8Array, start: number, length: number): number {
   bytes[start] = KVS_TAG;
   return writeVarint(bytes, start + 1, length);
 }

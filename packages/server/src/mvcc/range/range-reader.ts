@@ -11,25 +11,25 @@ import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import { encodeLargeRange, finishLargeRange } from "./large-range.ts";
 import { decodedBytes, finishRange, planRange, type RangePlan, Selection } from "./range.ts";
-import { readOrder } from "./read-order.ts";
+import { sortByRevision } from "./read-order.ts";
 import type { StoreState } from "../store-state.ts";
 import { type Foreground, TimeSlicer } from "../time-slicer.ts";
 
 /** A read that visits more keys than this continues in time slices. */
 const SYNC_KEYS_MAX = 512;
 /** Keys visited between clock checks. */
-const SLICE_KEYS = 512;
+const KEYS_PER_SLICE = 512;
 /** Records per engine read, fewer if they are large. A batch takes about half a millisecond. */
-const READ_BATCH = 256;
-const READ_BYTES = 2 * 1024 * 1024;
+const MAX_BATCH_RECORDS = 256;
+const MAX_BATCH_BYTES = 2 * 1024 * 1024;
 /** The first batch is small, because the record size is still unknown. */
-const INITIAL_BATCH = 2;
+const INITIAL_BATCH_RECORDS = 2;
 const BATCH_GROWTH = 16;
 /** An estimate selects at most `ESTIMATE_KEYS` keys and samples `ESTIMATE_RECORDS` of their records. */
 const ESTIMATE_KEYS = 2048;
 const ESTIMATE_RECORDS = 16;
 /** Records decoded between clock checks. */
-const DECODE_KEYS = 128;
+const DECODES_PER_SLICE = 128;
 /** Larger results are not cached, because a single scan would flush the cache. */
 const CACHED_RECORDS_MAX = 16;
 
@@ -117,7 +117,7 @@ async function readSliced(
     let next = pending.next;
     while (next !== undefined) {
       await slicer.pause();
-      next = selectSlice(state, plan, selection, next, SLICE_KEYS);
+      next = selectSlice(state, plan, selection, next, KEYS_PER_SLICE);
       reserve(budget, selection);
     }
     await readMissing(state, plan, pending, slicer);
@@ -128,7 +128,7 @@ async function readSliced(
   cacheSmallResult(state, selection);
   const found: KeyValue[] = [];
   for (let i = 0; i < selection.keys.length; i++) {
-    if (i % DECODE_KEYS === 0) await slicer.pause();
+    if (i % DECODES_PER_SLICE === 0) await slicer.pause();
     found.push(selection.keyValueAt(i));
   }
   const response = finishRange(plan, selection, found);
@@ -189,8 +189,8 @@ async function readMissing(
 ): Promise<void> {
   const missing = new Uint32Array(selection.missingPositions());
   const positions =
-    missing.length > READ_BATCH
-      ? await readOrder(
+    missing.length > MAX_BATCH_RECORDS
+      ? await sortByRevision(
           missing,
           (position) => selection.mains[position]!,
           () => slicer.pause(),
@@ -200,7 +200,7 @@ async function readMissing(
   const memory = selection.buffer === undefined ? undefined : new SlabArena(state.slabs);
   const read = state.repeatedReads.begin();
   try {
-    let count = INITIAL_BATCH;
+    let count = INITIAL_BATCH_RECORDS;
     let readBytes = 0;
     for (let start = 0, end = 0; start < positions.length; start = end) {
       end = Math.min(start + count, positions.length);
@@ -208,10 +208,10 @@ async function readMissing(
       const mains = batch.map((i) => selection.mains[i]!);
       const subs = batch.map((i) => selection.subs[i]!);
       const found = await state.readRecords(mains, subs, memory);
-      const corruptAt = found.indexOf(undefined);
-      if (corruptAt >= 0) {
+      const corruptIndex = found.indexOf(undefined);
+      if (corruptIndex >= 0) {
         throw state.corruptRecords.report(
-          await versionAt(state, plan, selection, batch[corruptAt]!),
+          await findVersion(state, plan, selection, batch[corruptIndex]!),
         );
       }
       const records = found as Uint8Array[];
@@ -221,7 +221,7 @@ async function readMissing(
       const bytes = records.reduce((sum, { length }) => sum + length, 0);
       readBytes += bytes;
       reserve(budget, selection, (readBytes / end) * (positions.length - end));
-      count = nextBatch(records.length, bytes);
+      count = nextBatchSize(records.length, bytes);
       await slicer.pause();
     }
   } finally {
@@ -230,15 +230,15 @@ async function readMissing(
 }
 
 /** Returns the size of the next batch, assuming records of the same average length. */
-function nextBatch(records: number, bytes: number): number {
-  const count = Math.floor((READ_BYTES * records) / Math.max(bytes, 1));
-  return Math.max(1, Math.min(count, records * BATCH_GROWTH, READ_BATCH));
+function nextBatchSize(records: number, bytes: number): number {
+  const count = Math.floor((MAX_BATCH_BYTES * records) / Math.max(bytes, 1));
+  return Math.max(1, Math.min(count, records * BATCH_GROWTH, MAX_BATCH_RECORDS));
 }
 
 /**
  * Returns the key and revision at a position. A large selection stores no keys, so the range is scanned for the key.
  */
-async function versionAt(
+async function findVersion(
   state: StoreState,
   { range }: RangePlan,
   { keys, mains, subs }: Selection,
@@ -249,8 +249,8 @@ async function versionAt(
   let key = keys[position];
   let next: string | undefined = range.start;
   while (key === undefined && next !== undefined) {
-    next = state.index.visitSlice(next, range.end, SLICE_KEYS, (name, keyIndex) => {
-      if (keyIndex.has(main, sub)) key = name;
+    next = state.index.visitSlice(next, range.end, KEYS_PER_SLICE, (candidate, keyIndex) => {
+      if (keyIndex.has(main, sub)) key = candidate;
     });
     await Promise.resolve();
   }

@@ -12,7 +12,7 @@ async function collect(stream: AsyncIterable<RangeResponse>): Promise<RangeRespo
   return chunks;
 }
 
-async function filled(count: number): Promise<TestStore> {
+async function openPopulatedStore(count: number): Promise<TestStore> {
   const t = await TestStore.open();
   for (let i = 0; i < count; i++) {
     t.put(`k${String(i).padStart(4, "0")}`, "x".repeat(50));
@@ -21,7 +21,7 @@ async function filled(count: number): Promise<TestStore> {
 }
 
 test("chunks share one revision, start at ten keys and double toward the target size", async () => {
-  const t = await filled(200);
+  const t = await openPopulatedStore(200);
   const stream = rangeStream(t.store, rangeRequest("k", "l"), 10_000);
   const chunks: RangeResponse[] = [];
   for await (const chunk of stream) {
@@ -41,7 +41,7 @@ test("chunks share one revision, start at ten keys and double toward the target 
 });
 
 test("a limit truncates the stream but not the count", async () => {
-  const t = await filled(30);
+  const t = await openPopulatedStore(30);
   const chunks = await collect(rangeStream(t.store, rangeRequest("k", "l", { limit: 13 }), 1e6));
   assert.deepEqual(
     chunks.map(({ kvs }) => kvs.length),
@@ -51,9 +51,9 @@ test("a limit truncates the stream but not the count", async () => {
 });
 
 test("an empty range and count_only each produce one chunk", async () => {
-  const t = await filled(30);
-  const [empty, ...none] = await collect(rangeStream(t.store, rangeRequest("x", "y"), 1e6));
-  assert.deepEqual([empty?.kvs.length, empty?.count, none.length], [0, 0, 0]);
+  const t = await openPopulatedStore(30);
+  const [empty, ...extra] = await collect(rangeStream(t.store, rangeRequest("x", "y"), 1e6));
+  assert.deepEqual([empty?.kvs.length, empty?.count, extra.length], [0, 0, 0]);
   const counted = await collect(
     rangeStream(t.store, rangeRequest("k", "l", { countOnly: true }), 1e6),
   );
@@ -61,7 +61,7 @@ test("an empty range and count_only each produce one chunk", async () => {
 });
 
 test("a compaction between chunks fails the stream", async () => {
-  const t = await filled(30);
+  const t = await openPopulatedStore(30);
   const stream = rangeStream(t.store, rangeRequest("k", "l"), 1e6);
   await stream.next();
   t.put("z", "1");

@@ -1,6 +1,6 @@
 import { type RangeRequest, RangeResponse, ResponseHeader } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
-import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
+import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
 import { LargeRangeResponse } from "./large-range.ts";
 import type { Store } from "../store.ts";
 
@@ -33,20 +33,20 @@ export async function* rangeStream(
   const readNext = () => store.range(next, { withTotal: false, memory });
   let sent = 0;
   for (;;) {
-    const chunk: RangeResponse = await whenAdmitted(readNext);
+    const chunk: RangeResponse = await runWithAdmission(readNext);
     sent += chunk instanceof LargeRangeResponse ? chunk.size : chunk.kvs.length;
-    const rest: RangeRequest | undefined = chunk.more ? remainderOf(next, chunk) : undefined;
+    const rest: RangeRequest | undefined = chunk.more ? requestAfter(next, chunk) : undefined;
     if (rest === undefined || sent === keysMax) {
-      yield await lastChunk(store, chunk, rest, { headerRevision, sent });
+      yield await buildLastChunk(store, chunk, rest, { headerRevision, sent });
       return;
     }
-    const limit = nextLimit(next.limit, bytesOf(chunk), chunkBytes);
+    const limit = nextLimit(next.limit, encodedSize(chunk), chunkBytes);
     next = { ...rest, limit: Math.min(limit, keysMax - sent) };
     yield withFields(chunk, {});
   }
 }
 
-async function lastChunk(
+async function buildLastChunk(
   store: Store,
   chunk: RangeResponse,
   rest: RangeRequest | undefined,
@@ -65,16 +65,16 @@ function withFields(
   chunk: RangeResponse,
   fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>,
 ): RangeResponse {
-  if (chunk instanceof LargeRangeResponse) return chunk.with(fields);
+  if (chunk instanceof LargeRangeResponse) return chunk.withFields(fields);
   return RangeResponse.create({ ...fields, kvs: chunk.kvs });
 }
 
-function bytesOf(chunk: RangeResponse): number {
+function encodedSize(chunk: RangeResponse): number {
   if (chunk instanceof LargeRangeResponse) return chunk.bytes;
   return RangeResponse.encode(chunk).length;
 }
 
-function remainderOf(request: RangeRequest, chunk: RangeResponse): RangeRequest {
+function requestAfter(request: RangeRequest, chunk: RangeResponse): RangeRequest {
   const last = chunk instanceof LargeRangeResponse ? chunk.lastKey : chunk.kvs.at(-1)!.key;
   return { ...request, key: keyToBytes(`${bytesToKey(last)}\0`) };
 }

@@ -22,7 +22,7 @@ import type { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
-import { type KeyInterval, toKeyRange } from "../key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../key-range.ts";
 import { RecordBuffer } from "../records/record-buffer.ts";
 import type { RecordCache } from "../records/record-cache.ts";
 import type { StoreState } from "../store-state.ts";
@@ -58,7 +58,7 @@ export function planRange(
   if (atRevision < state.compactRevision) throw EtcdError.from(EtcdErrors.compacted);
   return {
     request,
-    range: toKeyRange(request.key, request.rangeEnd),
+    range: toKeyInterval(request.key, request.rangeEnd),
     atRevision,
     currentRevision,
     limit: selectLimit(request),
@@ -188,10 +188,10 @@ export class Selection {
   }
 
   /** Counts the keys of a group that is entirely in range. Returns false if they must be visited individually. */
-  trySkip({ live, newest }: KeyGroup): boolean {
+  trySkip({ live, maxRevision }: KeyGroup): boolean {
     const { atRevision, limit, request, withTotal } = this.#plan;
     const isFull = withTotal && limit > 0 && this.size >= limit;
-    if (atRevision < newest || !(isFull || request.countOnly)) return false;
+    if (atRevision < maxRevision || !(isFull || request.countOnly)) return false;
     this.total += live;
     if (isFull && live > 0) this.hasMore = true;
     return true;
@@ -204,7 +204,7 @@ export class Selection {
       this.#switchToBuffer(this.#slabs);
     }
     if (this.buffer !== undefined) {
-      const record = this.#cached(keyIndex, position);
+      const record = this.#getCached(keyIndex, position);
       this.buffer.push(record);
       if (record === undefined) this.missing++;
       return;
@@ -215,13 +215,13 @@ export class Selection {
       this.versions.push(keyIndex.versionAt(position));
       return;
     }
-    const record = this.#cached(keyIndex, position);
+    const record = this.#getCached(keyIndex, position);
     this.records.push(record);
     if (record === undefined) this.missing++;
     else this.#recordBytes += record.length;
   }
 
-  #cached(keyIndex: KeyIndex, position: number): Uint8Array | undefined {
+  #getCached(keyIndex: KeyIndex, position: number): Uint8Array | undefined {
     const isNewest = position === keyIndex.length - 1;
     return isNewest ? this.#cache.get(keyIndex) : undefined;
   }
@@ -245,10 +245,10 @@ export class Selection {
       this.buffer.setAll(positions, records, memory);
       return;
     }
-    for (const [at, position] of positions.entries()) {
+    for (const [i, position] of positions.entries()) {
       // Copy, because a view would retain its whole block for the lifetime of the result.
-      this.records[position] = copyBytes(records[at]!);
-      this.#recordBytes += records[at]!.length;
+      this.records[position] = copyBytes(records[i]!);
+      this.#recordBytes += records[i]!.length;
     }
   }
 
@@ -269,12 +269,12 @@ export class Selection {
 export function finishRange(
   plan: RangePlan,
   selection: Selection,
-  found: KeyValue[],
+  selectedKvs: KeyValue[],
 ): RangeResponse {
   const { request } = plan;
   const kvs = hasRevisionFilters(request)
-    ? found.filter((kv) => passesFilters(request, kv))
-    : found;
+    ? selectedKvs.filter((kv) => passesFilters(request, kv))
+    : selectedKvs;
   sortKeyValues(request, kvs);
   const isTruncated = request.limit > 0 && kvs.length > request.limit;
   if (isTruncated) kvs.length = request.limit;
@@ -301,9 +301,9 @@ function passesFilters(request: RangeRequest, kv: KeyValue): boolean {
   );
 }
 
-type Order = (a: KeyValue, b: KeyValue) => number;
+type Comparator = (a: KeyValue, b: KeyValue) => number;
 
-const orders: Readonly<Record<number, Order>> = {
+const comparators: Readonly<Record<number, Comparator>> = {
   [RangeRequest_SortTarget.KEY]: (a, b) => compareBytes(a.key, b.key),
   [RangeRequest_SortTarget.VERSION]: (a, b) => a.version - b.version,
   [RangeRequest_SortTarget.CREATE]: (a, b) => a.createRevision - b.createRevision,
@@ -314,11 +314,11 @@ const orders: Readonly<Record<number, Order>> = {
 function sortKeyValues(request: RangeRequest, kvs: KeyValue[]): void {
   const { sortTarget, sortOrder } = request;
   const isByKey = sortTarget === RangeRequest_SortTarget.KEY;
-  const order = orders[sortTarget];
-  if (order === undefined || (isByKey && sortOrder !== RangeRequest_SortOrder.DESCEND)) return;
+  const compare = comparators[sortTarget];
+  if (compare === undefined || (isByKey && sortOrder !== RangeRequest_SortOrder.DESCEND)) return;
   if (sortOrder === RangeRequest_SortOrder.DESCEND) {
-    kvs.sort((a, b) => order(b, a));
+    kvs.sort((a, b) => compare(b, a));
   } else {
-    kvs.sort(order);
+    kvs.sort(compare);
   }
 }

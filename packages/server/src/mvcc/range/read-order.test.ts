@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { fullOrder, readOrder } from "./read-order.ts";
+import { sortAllPositions, sortByRevision } from "./read-order.ts";
 
 const pause = (): Promise<void> => Promise.resolve();
 
@@ -9,8 +9,8 @@ test("positions are sorted stably by revision", async () => {
   const revision = fc.oneof(fc.nat({ max: 5000 }), fc.maxSafeNat());
   await fc.assert(
     fc.asyncProperty(fc.array(revision, { maxLength: 300 }), fc.nat(10), async (mains, skip) => {
-      const positions = mains.map((_main, at) => at).filter((at) => at % 11 !== skip);
-      const order = await readOrder(Uint32Array.from(positions), (at) => mains[at]!, pause);
+      const positions = mains.map((_main, i) => i).filter((i) => i % 11 !== skip);
+      const order = await sortByRevision(Uint32Array.from(positions), (i) => mains[i]!, pause);
       const expected = positions.toSorted((a, b) => mains[a]! - mains[b]!);
       assert.deepEqual([...order], expected);
     }),
@@ -19,16 +19,16 @@ test("positions are sorted stably by revision", async () => {
 });
 
 test("sorting many positions yields periodically", async () => {
-  const mains = Array.from({ length: 50_000 }, (_none, at) => 7 + ((at * 61_543) % 50_000));
+  const mains = Array.from({ length: 50_000 }, (_none, i) => 7 + ((i * 61_543) % 50_000));
   let pauses = 0;
-  const order = await fullOrder(
+  const order = await sortAllPositions(
     mains.length,
-    (at) => mains[at]!,
+    (i) => mains[i]!,
     async () => void pauses++,
   );
   assert.ok(pauses > 20);
   assert.deepEqual(
-    Array.from(order, (at) => mains[at]),
-    mains.map((_main, at) => 7 + at),
+    Array.from(order, (i) => mains[i]),
+    mains.map((_main, i) => 7 + i),
   );
 });

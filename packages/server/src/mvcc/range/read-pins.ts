@@ -6,7 +6,7 @@ import { createDeferred, type Deferred } from "../../lib/deferred.ts";
  */
 export class ReadPins {
   readonly #counts = new Map<number, number>();
-  #waiters: { readonly below: number; readonly done: Deferred<void> }[] = [];
+  #waiters: { readonly minRevision: number; readonly done: Deferred<void> }[] = [];
 
   pin(revision: number): void {
     this.#counts.set(revision, (this.#counts.get(revision) ?? 0) + 1);
@@ -19,8 +19,8 @@ export class ReadPins {
       return;
     }
     this.#counts.delete(revision);
-    this.#waiters = this.#waiters.filter(({ below, done }) => {
-      const isPinned = this.#isPinnedBelow(below);
+    this.#waiters = this.#waiters.filter(({ minRevision, done }) => {
+      const isPinned = this.#isPinnedBelow(minRevision);
       if (!isPinned) done.resolve();
       return isPinned;
     });
@@ -29,7 +29,7 @@ export class ReadPins {
   async waitForUnpinnedBelow(revision: number): Promise<void> {
     if (this.#isPinnedBelow(revision)) {
       const done = createDeferred<void>();
-      this.#waiters.push({ below: revision, done });
+      this.#waiters.push({ minRevision: revision, done });
       await done.promise;
     }
   }

@@ -7,7 +7,7 @@ const KEYS = 600;
 const RECORD_BYTES = 1000;
 
 /** The cache can grow to four times `cacheBytesMax`. */
-async function populatedStore(cacheBytesMax: number): Promise<TestStore> {
+async function openPopulatedStore(cacheBytesMax: number): Promise<TestStore> {
   // With a real clock, the interleaving of concurrent reads would depend on the load of the host.
   const t = await TestStore.open({ cacheBytesMax, clock: alwaysYieldClock() });
   for (let i = 0; i < KEYS; i++) {
@@ -18,7 +18,7 @@ async function populatedStore(cacheBytesMax: number): Promise<TestStore> {
 }
 
 /** Returns the number of records that a range request reads from the engine. */
-async function recordsReadBy(t: TestStore): Promise<number> {
+async function countEngineReads(t: TestStore): Promise<number> {
   const { backend } = t;
   const getMany = backend.getMany.bind(backend);
   let read = 0;
@@ -33,14 +33,14 @@ async function recordsReadBy(t: TestStore): Promise<number> {
 }
 
 test("a repeated range is served from memory", async () => {
-  const t = await populatedStore((KEYS * RECORD_BYTES) / 2);
-  const first = await recordsReadBy(t);
+  const t = await openPopulatedStore((KEYS * RECORD_BYTES) / 2);
+  const first = await countEngineReads(t);
   assert.ok(first > KEYS / 3, `${first} records`);
-  assert.equal(await recordsReadBy(t), first);
-  assert.equal(await recordsReadBy(t), 0);
+  assert.equal(await countEngineReads(t), first);
+  assert.equal(await countEngineReads(t), 0);
   t.put("k5", "changed");
   await t.checkpoint();
-  assert.equal(await recordsReadBy(t), 0);
+  assert.equal(await countEngineReads(t), 0);
   await t.close();
 });
 
@@ -50,21 +50,21 @@ async function listConcurrently(t: TestStore): Promise<void> {
 }
 
 test("a range that several clients repeat concurrently is served from memory", async () => {
-  const t = await populatedStore((KEYS * RECORD_BYTES) / 2);
+  const t = await openPopulatedStore((KEYS * RECORD_BYTES) / 2);
   await listConcurrently(t);
   await listConcurrently(t);
-  assert.equal(await recordsReadBy(t), 0);
+  assert.equal(await countEngineReads(t), 0);
   await t.close();
 });
 
 test("a repeated range that does not fit does not evict the rest of the cache", async () => {
-  const t = await populatedStore((KEYS * RECORD_BYTES) / 5);
+  const t = await openPopulatedStore((KEYS * RECORD_BYTES) / 5);
   const { cache } = t.store.state;
   const { bytes } = cache;
-  const first = await recordsReadBy(t);
-  for (let i = 0; i < 3; i++) assert.equal(await recordsReadBy(t), first);
+  const first = await countEngineReads(t);
+  for (let i = 0; i < 3; i++) assert.equal(await countEngineReads(t), first);
   await listConcurrently(t);
-  assert.equal(await recordsReadBy(t), first);
+  assert.equal(await countEngineReads(t), first);
   assert.equal(cache.bytes, bytes);
   await t.close();
 });

@@ -15,7 +15,7 @@ const SAMPLE_INTERVAL = 16;
 /** The samples take about a megabyte. */
 const SAMPLES_MAX = 2 ** 14;
 /** The multiplier that packs main and sub into one number. Collisions are mostly harmless. */
-const SUBS = 2 ** 12;
+const SUB_REVISION_RANGE = 2 ** 12;
 
 /** The start and end of a read on a logical clock, used to detect concurrent reads. */
 export interface LargeRead {
@@ -27,7 +27,7 @@ export interface LargeRead {
 
 /** The most recent read of a version. */
 interface Sample {
-  readonly by: LargeRead;
+  readonly reader: LargeRead;
   /** Total bytes that large reads had read from disk at that time. */
   readonly bytes: number;
 }
@@ -36,10 +36,10 @@ export class RepeatedReads {
   readonly #index: TreeIndex;
   readonly #cache: RecordCache;
   /** Total bytes that large reads have read from disk. */
-  #bytes = 0;
+  #diskBytesRead = 0;
   /** Keyed by version, oldest first. */
   readonly #samples = new Map<number, Sample>();
-  #areRepeated = false;
+  #isRepeating = false;
   /** Advances whenever a read starts or ends. */
   #logicalClock = 0;
 
@@ -67,27 +67,27 @@ export class RepeatedReads {
     let sampled = 0;
     let repeated = 0;
     let concurrent = 0;
-    for (const [at, main] of mains.entries()) {
-      const sub = subs[at]!;
+    for (const [i, main] of mains.entries()) {
+      const sub = subs[i]!;
       // Always sample the first record of a read. Its first batch is small and might otherwise have no sample.
       if (read.hasSample && (main + sub) % SAMPLE_INTERVAL !== 0) continue;
       read.hasSample = true;
       sampled++;
-      const version = main * SUBS + sub;
+      const version = main * SUB_REVISION_RANGE + sub;
       const last = this.#samples.get(version);
-      if (last !== undefined && last.by.ended > read.started) {
+      if (last !== undefined && last.reader.ended > read.started) {
         concurrent++;
         continue;
       }
-      if (last !== undefined && this.#bytes - last.bytes <= this.#cache.growthBytesMax) repeated++;
-      this.#addSample(version, { by: read, bytes: this.#bytes });
+      if (last !== undefined && this.#diskBytesRead - last.bytes <= this.#cache.growthBytesMax) repeated++;
+      this.#addSample(version, { reader: read, bytes: this.#diskBytesRead });
     }
     // Concurrent reads of the same range are common and do not predict another read.
     if (concurrent * 2 > sampled) return;
-    for (const { length } of records) this.#bytes += length;
+    for (const { length } of records) this.#diskBytesRead += length;
     // A small batch may contain no sample. It usually belongs to the same range as the previous batch.
-    if (sampled > 0) this.#areRepeated = repeated * 2 > sampled;
-    if (this.#areRepeated) this.#admit(mains, subs, records);
+    if (sampled > 0) this.#isRepeating = repeated * 2 > sampled;
+    if (this.#isRepeating) this.#admit(mains, subs, records);
   }
 
   #addSample(version: number, sample: Sample): void {
@@ -99,9 +99,9 @@ export class RepeatedReads {
   }
 
   #admit(mains: readonly number[], subs: readonly number[], records: readonly Uint8Array[]): void {
-    for (const [at, record] of records.entries()) {
+    for (const [i, record] of records.entries()) {
       const cacheIfNewest = (_key: string, keyIndex: KeyIndex): void => {
-        const isNewest = keyIndex.main === mains[at] && keyIndex.sub === subs[at];
+        const isNewest = keyIndex.main === mains[i] && keyIndex.sub === subs[i];
         // A concurrent read of the same range may have cached it already.
         const isCached = this.#cache.get(keyIndex) !== undefined;
         if (isNewest && !isCached) this.#cache.putRepeated(keyIndex, record);

@@ -14,12 +14,12 @@ import { applyDeleteRange, applyPut } from "../txn/apply-kv.ts";
 import { applyTxn } from "../txn/apply-txn.ts";
 import { formatVersions } from "./corrupt-records.ts";
 import { IncrementalDelete } from "../txn/incremental-delete.ts";
-import { describe, putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
+import { formatKvs, putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
 import { TestWatch } from "../testing/test-watch.ts";
 
 const leases = { has: () => true };
-const range = (t: TestStore, key: string, end = "", more = {}): Promise<string[]> =>
-  Promise.resolve(t.store.range(rangeRequest(key, end, more))).then(({ kvs }) => describe(kvs));
+const range = (t: TestStore, key: string, end = "", overrides = {}): Promise<string[]> =>
+  Promise.resolve(t.store.range(rangeRequest(key, end, overrides))).then(({ kvs }) => formatKvs(kvs));
 const corrupt = (names: string) => ({
   name: "CorruptRecordError",
   code: 15,
@@ -27,7 +27,7 @@ const corrupt = (names: string) => ({
 });
 
 /** Keys a to e at revisions 2 to 6. The record of c is corrupt. */
-async function corruptStore(): Promise<TestStore> {
+async function openCorruptStore(): Promise<TestStore> {
   const t = await TestStore.open();
   for (const key of "abcde") t.put(key, `${key}1`);
   await t.checkpoint();
@@ -36,11 +36,11 @@ async function corruptStore(): Promise<TestStore> {
 }
 
 test("reading a corrupt record fails with an error that identifies it; other reads succeed", async () => {
-  const t = await corruptStore();
-  const lost = corrupt('key "c" at revision 4');
-  await assert.rejects(range(t, "c"), lost);
-  assert.throws(() => t.range("c"), lost);
-  await assert.rejects(range(t, "a", "z"), lost);
+  const t = await openCorruptStore();
+  const corruptError = corrupt('key "c" at revision 4');
+  await assert.rejects(range(t, "c"), corruptError);
+  assert.throws(() => t.range("c"), corruptError);
+  await assert.rejects(range(t, "a", "z"), corruptError);
   assert.deepEqual(await range(t, "a", "c"), ["a=a1@2,2,1", "b=b1@3,3,1"]);
   assert.deepEqual(await range(t, "d", "z"), ["d=d1@5,5,1", "e=e1@6,6,1"]);
   assert.equal(t.range("a", "z", { countOnly: true }).count, 5);
@@ -48,7 +48,7 @@ test("reading a corrupt record fails with an error that identifies it; other rea
   assert.equal(t.store.corruptRecords.size, 1);
   t.put("c", "c2");
   assert.deepEqual(await range(t, "c"), ["c=c2@4,7,2"]);
-  await assert.rejects(range(t, "c", "", { revision: 6 }), lost);
+  await assert.rejects(range(t, "c", "", { revision: 6 }), corruptError);
   await t.close();
 });
 
@@ -86,8 +86,8 @@ test("a compaction removes an obsolete corrupt record and keeps a live one", asy
 });
 
 test("a transaction whose outcome depends on a corrupt record changes nothing", async () => {
-  const t = await corruptStore();
-  const lost = corrupt('key "c" at revision 4');
+  const t = await openCorruptStore();
+  const corruptError = corrupt('key "c" at revision 4');
   const compare = Compare.create({
     key: Buffer.from("c"),
     rangeEnd: Buffer.alloc(0),
@@ -100,12 +100,12 @@ test("a transaction whose outcome depends on a corrupt record changes nothing", 
     compare: [compare],
     success: [RequestOp.create({ requestPut: put })],
   });
-  assert.throws(() => applyTxn(t.store, request, { leases }), lost);
-  assert.throws(() => applyPut(t.store, putRequest("c", "", { ignoreValue: true }), leases), lost);
+  assert.throws(() => applyTxn(t.store, request, { leases }), corruptError);
+  assert.throws(() => applyPut(t.store, putRequest("c", "", { ignoreValue: true }), leases), corruptError);
   assert.equal(t.store.currentRevision, 6);
   // Unlike ignoreValue, ignoreLease does not need the value.
   applyPut(t.store, putRequest("c", "c2", { ignoreLease: true }), leases);
-  assert.deepEqual(describe(t.range("c").kvs), ["c=c2@4,7,2"]);
+  assert.deepEqual(formatKvs(t.range("c").kvs), ["c=c2@4,7,2"]);
   await t.close();
 });
 
@@ -138,14 +138,14 @@ test("a write whose response needs a corrupt record is applied, and its error sa
           rangeEnd: Buffer.from("z"),
           prevKv: true,
         });
-        const work = IncrementalDelete.tryBegin(t.store, request, { clock: nodeClock, keysMin: 3 });
-        await work!.run();
-        return work!.finish();
+        const deletion = IncrementalDelete.tryBegin(t.store, request, { clock: nodeClock, keysMin: 3 });
+        await deletion!.run();
+        return deletion!.finish();
       },
     ],
   ];
   for (const [name, change] of changes) {
-    const t = await corruptStore();
+    const t = await openCorruptStore();
     await assert.rejects(
       async () => change(t),
       {
@@ -155,7 +155,7 @@ test("a write whose response needs a corrupt record is applied, and its error sa
       name,
     );
     assert.equal(t.store.currentRevision, 7);
-    assert.ok(!JSON.stringify(describe(t.range("c").kvs)).includes("c1"));
+    assert.ok(!JSON.stringify(formatKvs(t.range("c").kvs)).includes("c1"));
     // The next transaction can start.
     t.put("b", "b2");
     await t.close();
@@ -163,7 +163,7 @@ test("a write whose response needs a corrupt record is applied, and its error sa
 });
 
 test("a read-only transaction fails without blocking the next one", async () => {
-  const t = await corruptStore();
+  const t = await openCorruptStore();
   const request = TxnRequest.create({
     success: [RequestOp.create({ requestRange: rangeRequest("c") })],
   });
@@ -173,37 +173,37 @@ test("a read-only transaction fails without blocking the next one", async () => 
 });
 
 test("a corrupt record cancels only the watchers that need it", async () => {
-  const t = await corruptStore();
+  const t = await openCorruptStore();
   t.delete("c");
   const w = TestWatch.wrap(t);
   const client = w.client();
-  const watch = (more: Partial<WatchCreateRequest>): number => {
+  const watch = (overrides: Partial<WatchCreateRequest>): number => {
     const all = { key: Buffer.from("a"), rangeEnd: Buffer.from("z"), startRevision: 2 };
-    return client.stream.create(WatchCreateRequest.create({ ...all, ...more }), () => undefined);
+    return client.stream.create(WatchCreateRequest.create({ ...all, ...overrides }), () => undefined);
   };
-  const whole = watch({});
+  const fullHistory = watch({});
   const lagging = watch({ startRevision: 5 });
-  const others = watch({ rangeEnd: Buffer.from("c") });
-  const previous = watch({ startRevision: 7, prevKv: true });
+  const intactRange = watch({ rangeEnd: Buffer.from("c") });
+  const withPrevKv = watch({ startRevision: 7, prevKv: true });
   await w.settle();
   const reason =
     'rpc error: code = DataLoss desc = kvorum: corrupt on this member: key "c" at revision 4';
-  const seen = (id: number): [number[], string[]] => {
-    const own = client.responses.filter(({ watchId }) => watchId === id);
-    const events = own.flatMap(({ events: some }) => some.map(({ kv }) => kv!.modRevision));
-    return [events, own.filter(({ canceled }) => canceled).map(({ cancelReason }) => cancelReason)];
+  const getResults = (id: number): [number[], string[]] => {
+    const responses = client.responses.filter(({ watchId }) => watchId === id);
+    const events = responses.flatMap(({ events: batch }) => batch.map(({ kv }) => kv!.modRevision));
+    return [events, responses.filter(({ canceled }) => canceled).map(({ cancelReason }) => cancelReason)];
   };
-  assert.deepEqual(seen(whole), [[2, 3], [reason]]);
-  assert.deepEqual(seen(lagging), [[5, 6, 7], []]);
-  assert.deepEqual(seen(others), [[2, 3], []]);
-  assert.deepEqual(seen(previous), [[], [reason]]);
-  assert.equal(client.stream.cancel(whole), false);
+  assert.deepEqual(getResults(fullHistory), [[2, 3], [reason]]);
+  assert.deepEqual(getResults(lagging), [[5, 6, 7], []]);
+  assert.deepEqual(getResults(intactRange), [[2, 3], []]);
+  assert.deepEqual(getResults(withPrevKv), [[], [reason]]);
+  assert.equal(client.stream.cancel(fullHistory), false);
   assert.equal(client.stream.cancel(lagging), true);
   await t.close();
 });
 
 test("a prevKv watcher is canceled at the change that overwrites a corrupt version", async () => {
-  const t = await corruptStore();
+  const t = await openCorruptStore();
   const w = TestWatch.wrap(t);
   const client = w.client();
   const all = { key: Buffer.from("a"), rangeEnd: Buffer.from("z") };
@@ -213,13 +213,13 @@ test("a prevKv watcher is canceled at the change that overwrites a corrupt versi
   t.put("c", "c2");
   t.put("d", "d2");
   await w.settle();
-  const ends = client.responses.filter(({ canceled }) => canceled);
+  const cancellations = client.responses.filter(({ canceled }) => canceled);
   assert.deepEqual(
-    ends.map(({ watchId, cancelReason }) => [watchId, cancelReason.includes('key "c"')]),
+    cancellations.map(({ watchId, cancelReason }) => [watchId, cancelReason.includes('key "c"')]),
     [[1, true]],
   );
-  const own = client.responses.filter(({ watchId }) => watchId === plain);
-  assert.equal(own.flatMap(({ events }) => events).length, 3);
+  const responses = client.responses.filter(({ watchId }) => watchId === plain);
+  assert.equal(responses.flatMap(({ events }) => events).length, 3);
   await t.close();
 });
 

@@ -20,12 +20,12 @@ const KEY_BYTES_MAX = 200;
 
 /** Formats each version as `key "k" at revision 5`. A long list is truncated. */
 export function formatVersions(versions: readonly VersionId[]): string {
-  let names = "";
-  for (const [at, { key, main }] of versions.entries()) {
-    if (names.length > NAMES_CHARACTERS_MAX) return `${names}, and ${versions.length - at} more`;
-    names += `${at > 0 ? ", " : ""}key ${formatKey(key)} at revision ${main}`;
+  let list = "";
+  for (const [i, { key, main }] of versions.entries()) {
+    if (list.length > NAMES_CHARACTERS_MAX) return `${list}, and ${versions.length - i} more`;
+    list += `${i > 0 ? ", " : ""}key ${formatKey(key)} at revision ${main}`;
   }
-  return names;
+  return list;
 }
 
 function formatKey(key: string): string {

@@ -10,11 +10,11 @@ import type { BucketIterator, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
 import { lengthDelimitedBytes, writeLengthDelimited } from "../change.ts";
-import { readCompactRevision, skippedToKey } from "../compaction/compact-marks.ts";
+import { readCompactRevision, bumpedRevisionKey } from "../compaction/compact-marks.ts";
 import { CorruptRecordError, type VersionId } from "./corrupt-records.ts";
 import { encodePutMeta, encodeTombstoneMeta, KeyMetaReader } from "./key-meta.ts";
 import { OrderedRecords } from "./ordered-records.ts";
-import { RecordHead } from "./record-head.ts";
+import { RecordHeader } from "./record-head.ts";
 import {
   encodeRevision,
   encodeTombstone,
@@ -24,21 +24,21 @@ import {
   TOMBSTONE_KEY_BYTES,
 } from "../revision.ts";
 
-const BATCH = 500;
+const PAGES_PER_READ = 500;
 const KEY_TAG = 0x0a;
 
 /** Yields the key and value lengths of all records in order, as flat pairs. Reads no values. */
 export async function* etcdRecordLengths(view: FrozenView): AsyncGenerator<number[]> {
   const meta = new KeyMetaReader();
-  let skippedTo = readCompactRevision(view, skippedToKey) ?? Infinity;
+  let bumpedRevision = readCompactRevision(view, bumpedRevisionKey) ?? Infinity;
   for await (const pages of batches(view.iterate(buckets.keyMeta))) {
     const lengths: number[] = [];
     for (const [, page] of pages) {
       meta.open(page);
       while (meta.next()) {
-        if (meta.main > skippedTo) {
+        if (meta.main > bumpedRevision) {
           lengths.push(REVISION_BYTES, 0);
-          skippedTo = Infinity;
+          bumpedRevision = Infinity;
         }
         if (meta.isTombstone) {
           lengths.push(TOMBSTONE_KEY_BYTES, lengthDelimitedBytes(meta.keyLength));
@@ -49,7 +49,7 @@ export async function* etcdRecordLengths(view: FrozenView): AsyncGenerator<numbe
     }
     yield lengths;
   }
-  if (skippedTo < Infinity) yield [REVISION_BYTES, 0];
+  if (bumpedRevision < Infinity) yield [REVISION_BYTES, 0];
 }
 
 /** A record and its metadata from the key-meta bucket. */
@@ -72,7 +72,7 @@ export interface KeyedRecord extends VersionId {
 export async function* etcdRecords(view: FrozenView): AsyncGenerator<EntrySlice[]> {
   const corrupt: VersionId[] = [];
   const addCorrupt = (meta: RecordMeta): undefined => {
-    corrupt.push(versionOf(meta));
+    corrupt.push(toVersionId(meta));
   };
   const mapRecord: RecordMapper<EntrySlice | undefined> = (record, meta) =>
     meta.isTombstone ? tombstoneEntry(meta) : (record ?? addCorrupt(meta));
@@ -91,7 +91,7 @@ export function salvagedRecords(
   onCorrupt: (version: VersionId) => void,
 ): AsyncGenerator<EntrySlice[]> {
   return walkRecords(view, Infinity, (record, meta) => {
-    if (record === undefined && !meta.isTombstone) onCorrupt(versionOf(meta));
+    if (record === undefined && !meta.isTombstone) onCorrupt(toVersionId(meta));
     return record ?? tombstoneEntry(meta);
   });
 }
@@ -105,7 +105,7 @@ export async function* storedRecords(
   onCorrupt: (version: VersionId) => void,
 ): AsyncGenerator<EntrySlice[]> {
   const mapRecord: RecordMapper<EntrySlice | undefined> = (record, meta) => {
-    if (record === undefined && !meta.isTombstone) onCorrupt(versionOf(meta));
+    if (record === undefined && !meta.isTombstone) onCorrupt(toVersionId(meta));
     // The record at a bumped revision exists only in etcd's format.
     return meta.keyLength === 0 ? undefined : record;
   };
@@ -131,12 +131,12 @@ type RecordMeta = Pick<KeyMetaReader, "main" | "sub" | "isTombstone" | "keyLengt
 /** `record` is undefined for a tombstone, which has no record, and for a corrupt record. */
 type RecordMapper<R> = (record: EntrySlice | undefined, meta: RecordMeta) => R;
 
-function versionOf({ key, main, sub }: RecordMeta): VersionId {
+function toVersionId({ key, main, sub }: RecordMeta): VersionId {
   return { key, main, sub };
 }
 
 /** Synthesizes the record that etcd stores at a bumped revision. */
-function skippedRecord<R>(main: number, mapRecord: RecordMapper<R>): R {
+function mapBumpedRecord<R>(main: number, mapRecord: RecordMapper<R>): R {
   const entry = EntrySlice.of(encodeRevision(main, 0), new Uint8Array(0));
   return mapRecord(entry, { main, sub: 0, isTombstone: false, keyLength: 0, key: "" });
 }
@@ -147,19 +147,19 @@ async function* walkRecords<R>(
   mapRecord: RecordMapper<R>,
 ): AsyncGenerator<R[]> {
   const below = belowMain === Infinity ? undefined : encodeRevision(belowMain, 0);
-  const records = new OrderedRecords(view.records(below));
+  const records = new OrderedRecords(view.scanRecords(below));
   const meta = new KeyMetaReader();
   const range = below === undefined ? {} : { lt: below };
-  let skippedTo = readCompactRevision(view, skippedToKey) ?? Infinity;
+  let bumpedRevision = readCompactRevision(view, bumpedRevisionKey) ?? Infinity;
   try {
     for await (const pages of batches(view.iterate(buckets.keyMeta, range))) {
       for (const [, page] of pages) {
         meta.open(page);
         const mapped: R[] = [];
         while (meta.next() && meta.main < belowMain) {
-          if (meta.main > skippedTo) {
-            mapped.push(skippedRecord(skippedTo, mapRecord));
-            skippedTo = Infinity;
+          if (meta.main > bumpedRevision) {
+            mapped.push(mapBumpedRecord(bumpedRevision, mapRecord));
+            bumpedRevision = Infinity;
           }
           const found = meta.isTombstone ? undefined : records.find(meta.main, meta.sub);
           mapped.push(mapRecord(found instanceof Promise ? await found : found, meta));
@@ -167,7 +167,7 @@ async function* walkRecords<R>(
         yield mapped;
       }
     }
-    if (skippedTo < belowMain) yield [skippedRecord(skippedTo, mapRecord)];
+    if (bumpedRevision < belowMain) yield [mapBumpedRecord(bumpedRevision, mapRecord)];
   } finally {
     await records.close();
   }
@@ -182,7 +182,7 @@ export interface HistoryTarget {
   packMeta(key: Uint8Array, entry: Uint8Array): void;
 }
 
-const head = new RecordHead();
+const head = new RecordHeader();
 
 /** Imports one record of an etcd snapshot. Records must arrive in revision order. */
 export function importEtcdRecord(store: HistoryTarget, record: EntrySlice): void {
@@ -218,7 +218,7 @@ function tombstoneEntry({ main, sub, key }: RecordMeta): EntrySlice {
 async function* batches(iterator: BucketIterator): AsyncGenerator<readonly EngineEntry[]> {
   try {
     for (;;) {
-      const entries = await iterator.next(BATCH);
+      const entries = await iterator.next(PAGES_PER_READ);
       if (entries.length === 0) return;
       yield entries;
     }

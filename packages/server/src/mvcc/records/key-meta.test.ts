@@ -35,7 +35,7 @@ test("a page round-trips its entries", () => {
       const reader = new KeyMetaReader();
       const page = Buffer.concat(parts);
       reader.open(page);
-      for (const [at, entry] of entries.entries()) {
+      for (const [i, entry] of entries.entries()) {
         assert.ok(reader.next());
         const { main, sub, isTombstone, key } = entry;
         assert.deepEqual(
@@ -47,7 +47,7 @@ test("a page round-trips its entries", () => {
           ? [0, 0, 0, 0n]
           : [entry.created, entry.version, entry.recordBytes, entry.lease];
         assert.deepEqual([created, version, recordBytes, lease], expected);
-        assert.deepEqual(page.subarray(reader.start, reader.end), parts[at]);
+        assert.deepEqual(page.subarray(reader.start, reader.end), parts[i]);
       }
       assert.equal(reader.next(), false);
     }),

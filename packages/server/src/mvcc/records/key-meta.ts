@@ -18,7 +18,7 @@ import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../lib/varint.ts
 
 const LEASE_BYTES = 8;
 /** Six varints and a lease. */
-const HEAD_BYTES_MAX = 6 * VARINT_BYTES_MAX + LEASE_BYTES;
+const HEADER_BYTES_MAX = 6 * VARINT_BYTES_MAX + LEASE_BYTES;
 
 /** Iterates over the entries of a page. It is mutable so that one instance can be reused for a whole load. */
 export class KeyMetaReader {
@@ -33,24 +33,24 @@ export class KeyMetaReader {
   keyLength = 0;
   #page: Buffer = Buffer.alloc(0);
   #start = 0;
-  #numbers = new VarintReader(this.#page);
+  #varints = new VarintReader(this.#page);
 
   /** Positions the reader before the first entry of `page`. */
   open(page: Uint8Array): void {
     this.#page = asBuffer(page);
     this.#start = 0;
-    this.#numbers = new VarintReader(this.#page);
+    this.#varints = new VarintReader(this.#page);
   }
 
   /** Positions the reader before the entry at offset `start`. */
   seek(start: number): void {
-    this.#numbers.at = start;
+    this.#varints.pos = start;
   }
 
   /** Reads the next entry into the fields. Returns false at the end of the page. Throws `CorruptionError`. */
   next(): boolean {
-    if (this.#numbers.at === this.#page.length) return false;
-    this.#start = this.#numbers.at;
+    if (this.#varints.pos === this.#page.length) return false;
+    this.#start = this.#varints.pos;
     this.main = this.#varint();
     const subAndFlag = this.#varint();
     this.sub = Math.floor(subAndFlag / 2);
@@ -66,7 +66,7 @@ export class KeyMetaReader {
 
   /** Decoded on demand, because many scans need only a few of the keys. */
   get key(): string {
-    return this.#page.toString("latin1", this.#numbers.at - this.keyLength, this.#numbers.at);
+    return this.#page.toString("latin1", this.#varints.pos - this.keyLength, this.#varints.pos);
   }
 
   get start(): number {
@@ -74,7 +74,7 @@ export class KeyMetaReader {
   }
 
   get end(): number {
-    return this.#numbers.at;
+    return this.#varints.pos;
   }
 
   #clearPutFields(): void {
@@ -92,22 +92,22 @@ export class KeyMetaReader {
     this.lease = 0n;
     if (this.created === 0 || this.version === 0) this.#fail("zero field");
     if (recordAndFlag % 2 === 1) {
-      if (this.#numbers.at + LEASE_BYTES > this.#page.length) this.#fail("truncated entry");
-      this.lease = BigInt.asIntN(64, getBigUint64(this.#page, this.#numbers.at));
-      this.#numbers.at += LEASE_BYTES;
+      if (this.#varints.pos + LEASE_BYTES > this.#page.length) this.#fail("truncated entry");
+      this.lease = BigInt.asIntN(64, getBigUint64(this.#page, this.#varints.pos));
+      this.#varints.pos += LEASE_BYTES;
     }
   }
 
   #readKey(): void {
     this.keyLength = this.#varint();
-    this.#numbers.at += this.keyLength;
-    if (this.keyLength === 0 || this.#numbers.at > this.#page.length) {
+    this.#varints.pos += this.keyLength;
+    if (this.keyLength === 0 || this.#varints.pos > this.#page.length) {
       this.#fail("invalid key length");
     }
   }
 
   #varint(): number {
-    const value = this.#numbers.next();
+    const value = this.#varints.next();
     return value < 0 ? this.#fail("bad varint") : value;
   }
 
@@ -137,39 +137,39 @@ export function encodePutMeta(
   keyEnd: number = key.length,
 ): Uint8Array {
   reserve(keyEnd - keyStart);
-  let at = writeVarint(scratch, 0, main);
-  at = writeVarint(scratch, at, sub * 2);
-  at = writeVarint(scratch, at, createRevision);
-  at = writeVarint(scratch, at, version);
-  at = writeVarint(scratch, at, recordBytes * 2 + (lease === 0n ? 0 : 1));
+  let offset = writeVarint(scratch, 0, main);
+  offset = writeVarint(scratch, offset, sub * 2);
+  offset = writeVarint(scratch, offset, createRevision);
+  offset = writeVarint(scratch, offset, version);
+  offset = writeVarint(scratch, offset, recordBytes * 2 + (lease === 0n ? 0 : 1));
   if (lease !== 0n) {
-    putBigUint64(scratch, at, BigInt.asUintN(64, lease));
-    at += LEASE_BYTES;
+    putBigUint64(scratch, offset, BigInt.asUintN(64, lease));
+    offset += LEASE_BYTES;
   }
-  return withKey(at, key, keyStart, keyEnd);
+  return appendKey(offset, key, keyStart, keyEnd);
 }
 
 /** Encodes a tombstone entry. The result is valid until the next encode call. */
 export function encodeTombstoneMeta(main: number, sub: number, key: Uint8Array): Uint8Array {
   reserve(key.length);
-  const at = writeVarint(scratch, writeVarint(scratch, 0, main), sub * 2 + 1);
-  return withKey(at, key, 0, key.length);
+  const offset = writeVarint(scratch, writeVarint(scratch, 0, main), sub * 2 + 1);
+  return appendKey(offset, key, 0, key.length);
 }
 
-function withKey(start: number, key: Uint8Array, keyStart: number, keyEnd: number): Uint8Array {
+function appendKey(start: number, key: Uint8Array, keyStart: number, keyEnd: number): Uint8Array {
   assert(keyEnd > keyStart, "a key is empty");
-  let at = writeVarint(scratch, start, keyEnd - keyStart);
+  let offset = writeVarint(scratch, start, keyEnd - keyStart);
   // Keys are short, so this loop is cheaper than a native call.
   for (let from = keyStart; from < keyEnd; from++) {
-    scratch[at++] = key[from]!;
+    scratch[offset++] = key[from]!;
   }
-  if (encoded.length !== at) encoded = scratch.subarray(0, at);
+  if (encoded.length !== offset) encoded = scratch.subarray(0, offset);
   return encoded;
 }
 
 function reserve(keyBytes: number): void {
-  if (scratch.length < HEAD_BYTES_MAX + keyBytes) {
-    scratch = Buffer.allocUnsafe(HEAD_BYTES_MAX + keyBytes);
+  if (scratch.length < HEADER_BYTES_MAX + keyBytes) {
+    scratch = Buffer.allocUnsafe(HEADER_BYTES_MAX + keyBytes);
     encoded = scratch;
   }
 }

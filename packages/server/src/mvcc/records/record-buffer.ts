@@ -16,7 +16,7 @@ const SLAB_BYTES = 256 * 1024;
 const POOLED_SLABS_MAX = 128;
 
 /** Creates a slab pool. The default size suits a pool shared by all large results of a store. */
-export function recordSlabs(slabsMax: number = POOLED_SLABS_MAX): SlabPool {
+export function createRecordSlabPool(slabsMax: number = POOLED_SLABS_MAX): SlabPool {
   return new SlabPool(SLAB_BYTES, slabsMax);
 }
 
@@ -38,7 +38,7 @@ export class RecordBuffer {
   /** Indexes of the externally owned entries in `#slabs`. */
   readonly #external = new Set<number>();
   /** Index of the slab that receives the next record; −1 if there is none. */
-  #open = -1;
+  #openSlab = -1;
   /** Per record: slab index × SLAB_BYTES + offset in the slab, or `MISSING`. */
   #starts = new Float64Array(INITIAL_CAPACITY);
   #lengths = new Uint32Array(INITIAL_CAPACITY);
@@ -90,13 +90,13 @@ export class RecordBuffer {
   }
 
   set(at: number, record: Uint8Array): void {
-    const slab = this.#slabs[this.#open];
+    const slab = this.#slabs[this.#openSlab];
     // Even an empty record must not start at the end of a slab, because that position decodes as the next slab.
     const hasSpace = this.#used < SLAB_BYTES;
     const fits = slab !== undefined && hasSpace && this.#used + record.length <= slab.length;
     const target = fits ? slab : this.#addSlab(record.length);
     target.set(record, this.#used);
-    this.#starts[at] = this.#open * SLAB_BYTES + this.#used;
+    this.#starts[at] = this.#openSlab * SLAB_BYTES + this.#used;
     this.#setLength(at, record.length);
     this.#used += record.length;
   }
@@ -108,15 +108,15 @@ export class RecordBuffer {
   setAll(indexes: readonly number[], records: readonly Uint8Array[], memory: SlabArena): void {
     const bytes = records.reduce((sum, { length }) => sum + length, 0);
     const slabs = bytes < memory.slabBytes * FILL_RATIO_MIN ? [] : memory.detachSlabs();
-    const numbers = new Map(slabs.map((slab, at) => [slab.buffer, this.#slabs.length + at]));
+    const slabIndexes = new Map(slabs.map((slab, at) => [slab.buffer, this.#slabs.length + at]));
     this.#slabs.push(...slabs);
     for (const [at, position] of indexes.entries()) {
       const record = records[at]!;
-      const number = numbers.get(record.buffer as ArrayBuffer);
-      if (number === undefined || record.byteOffset >= SLAB_BYTES) {
+      const slabIndex = slabIndexes.get(record.buffer as ArrayBuffer);
+      if (slabIndex === undefined || record.byteOffset >= SLAB_BYTES) {
         this.set(position, record);
       } else {
-        this.#starts[position] = number * SLAB_BYTES + record.byteOffset;
+        this.#starts[position] = slabIndex * SLAB_BYTES + record.byteOffset;
         this.#setLength(position, record.length);
       }
     }
@@ -155,35 +155,35 @@ export class RecordBuffer {
   borrow(at: number, offset: number, count: number): Buffer | undefined {
     if (count < BORROW_BYTES_MIN) return undefined;
     const position = this.#starts[at]!;
-    const number = Math.floor(position / SLAB_BYTES);
-    if (!this.#external.has(number)) this.isBorrowed = true;
+    const slabIndex = Math.floor(position / SLAB_BYTES);
+    if (!this.#external.has(slabIndex)) this.isBorrowed = true;
     const start = (position % SLAB_BYTES) + offset;
-    return this.#slabs[number]!.subarray(start, start + count);
+    return this.#slabs[slabIndex]!.subarray(start, start + count);
   }
 
   /** Call after the last record. Replaces a mostly empty open slab with a smaller copy. */
   trim(): void {
-    const slab = this.#slabs[this.#open];
+    const slab = this.#slabs[this.#openSlab];
     if (slab !== undefined && this.#used < slab.length / 2) {
       const used = Buffer.allocUnsafe(this.#used);
       slab.copy(used, 0, 0, this.#used);
-      this.#slabs[this.#open] = used;
+      this.#slabs[this.#openSlab] = used;
       this.#pool.release(slab);
     }
   }
 
   /** Returns the memory to the pool. No view returned by `at` may still be in use. */
   release(): void {
-    for (const [number, slab] of this.#slabs.entries()) {
-      if (!this.#external.has(number)) this.#pool.release(slab);
+    for (const [slabIndex, slab] of this.#slabs.entries()) {
+      if (!this.#external.has(slabIndex)) this.#pool.release(slab);
     }
     this.#slabs.length = 0;
-    this.#open = -1;
+    this.#openSlab = -1;
   }
 
   #addSlab(bytes: number): Buffer {
     const slab = this.#pool.acquire(bytes);
-    this.#open = this.#slabs.length;
+    this.#openSlab = this.#slabs.length;
     this.#slabs.push(slab);
     this.#used = 0;
     return slab;

@@ -10,17 +10,17 @@ test("a handle from before the page numbers wrapped around is a miss", () => {
   cache.put(early, Buffer.alloc(10, 2));
   const late = new KeyIndex();
   const record = Buffer.alloc(10, 3);
-  let foundSameHandle = 0;
+  let handleCollisions = 0;
   // A page fits one such record, and there are 2^20 page numbers.
-  for (let round = 0; round < 2 ** 20 + 10; round++) {
-    late.put(3 + round, 0);
+  for (let i = 0; i < 2 ** 20 + 10; i++) {
+    late.put(3 + i, 0);
     cache.put(late, record);
     if (late.cacheHandle === early.cacheHandle) {
-      foundSameHandle += 1;
+      handleCollisions += 1;
       assert.equal(cache.get(early), undefined);
       assert.deepEqual(cache.get(late), record);
     }
-    late.compact(3 + round, () => undefined);
+    late.compact(3 + i, () => undefined);
   }
-  assert.equal(foundSameHandle, 1);
+  assert.equal(handleCollisions, 1);
 });

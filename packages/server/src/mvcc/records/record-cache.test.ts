@@ -4,13 +4,13 @@ import fc from "fast-check";
 import { KeyIndex } from "../index/key-index.ts";
 import { RecordCache } from "./record-cache.ts";
 
-const recordOf = (main: number, bytes: number): Buffer => Buffer.alloc(bytes, main);
+const makeRecord = (main: number, bytes: number): Buffer => Buffer.alloc(bytes, main);
 
 test("the cache returns the stored record or nothing, and stays within its limit", () => {
   const step = fc.record({
     key: fc.nat(9),
     bytes: fc.constantFrom(0, 1, 30, 100, 400, 3000),
-    isKept: fc.boolean(),
+    shouldCache: fc.boolean(),
   });
   fc.assert(
     fc.property(
@@ -21,21 +21,21 @@ test("the cache returns the stored record or nothing, and stays within its limit
         const keys = Array.from({ length: 10 }, () => new KeyIndex());
         const cached = new Map<KeyIndex, Buffer>();
         let main = 1;
-        for (const { key, bytes, isKept: isCached } of steps) {
+        for (const { key, bytes, shouldCache: isCached } of steps) {
           const keyIndex = keys[key]!;
           keyIndex.put((main += 1), 0);
           cached.delete(keyIndex);
           if (isCached) {
-            const record = recordOf(main, bytes);
+            const record = makeRecord(main, bytes);
             cached.set(keyIndex, Buffer.from(record));
             const copy = cache.put(keyIndex, record);
             record.fill(0xff);
             assert.deepEqual(copy, cached.get(keyIndex));
             assert.equal(cache.get(keyIndex) !== undefined, bytes + 20 <= bytesMax / 2);
           }
-          for (const known of keys) {
-            const found = cache.get(known);
-            if (found !== undefined) assert.deepEqual(found, cached.get(known));
+          for (const candidate of keys) {
+            const found = cache.get(candidate);
+            if (found !== undefined) assert.deepEqual(found, cached.get(candidate));
           }
           assert.ok(cache.bytes <= bytesMax);
         }
@@ -49,14 +49,14 @@ test("a returned record stays intact after eviction", () => {
   const cache = new RecordCache(1000);
   const keyIndex = new KeyIndex();
   keyIndex.put(2, 0);
-  const record = cache.put(keyIndex, recordOf(2, 90));
+  const record = cache.put(keyIndex, makeRecord(2, 90));
   for (let main = 3; main < 100; main++) {
     const other = new KeyIndex();
     other.put(main, 0);
-    cache.put(other, recordOf(main, 90));
+    cache.put(other, makeRecord(main, 90));
   }
   assert.equal(cache.get(keyIndex), undefined);
-  assert.deepEqual(record, recordOf(2, 90));
+  assert.deepEqual(record, makeRecord(2, 90));
 });
 
 test("frequently overwritten keys use little memory", () => {
@@ -65,7 +65,7 @@ test("frequently overwritten keys use little memory", () => {
   for (let main = 2; main < 10_000; main++) {
     const keyIndex = keys[main % keys.length]!;
     keyIndex.put(main, 0);
-    cache.put(keyIndex, recordOf(main, 100));
+    cache.put(keyIndex, makeRecord(main, 100));
   }
   for (const keyIndex of keys) assert.ok(cache.get(keyIndex) !== undefined);
   assert.ok(cache.bytes < 50_000, `${cache.bytes} bytes`);
@@ -73,16 +73,16 @@ test("frequently overwritten keys use little memory", () => {
 
 test("the cache grows up to its limit for records that large reads request repeatedly", () => {
   const cache = new RecordCache(10_000, 50_000);
-  const keepRepeated = (main: number): KeyIndex => {
+  const putRepeated = (main: number): KeyIndex => {
     const keyIndex = new KeyIndex();
     keyIndex.put(main, 0);
-    cache.putRepeated(keyIndex, recordOf(main, 500));
+    cache.putRepeated(keyIndex, makeRecord(main, 500));
     return keyIndex;
   };
-  const first = Array.from({ length: 70 }, (_none, at) => keepRepeated(2 + at));
+  const first = Array.from({ length: 70 }, (_none, i) => putRepeated(2 + i));
   assert.ok(first.every((keyIndex) => cache.get(keyIndex) !== undefined));
   for (let main = 100; main < 300; main++) {
-    keepRepeated(main);
+    putRepeated(main);
     assert.ok(cache.bytes <= 50_000, `${cache.bytes} bytes`);
   }
 });

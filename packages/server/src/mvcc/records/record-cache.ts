@@ -26,8 +26,8 @@ export class RecordCache {
   readonly #pageBytes: number;
   readonly #pages = new RingBuffer<RecordPage>(PAGE_NUMBERS);
   /** Number of the oldest page. Starts at 1, because keys without a cached record have handle 0. */
-  #first = 1;
-  #last: RecordPage | undefined = undefined;
+  #firstPageNumber = 1;
+  #lastPage: RecordPage | undefined = undefined;
   /** Nominal size of all pages, including released ones, so that releasing memory does not delay eviction. */
   #bytes = 0;
   #allocatedBytes = 0;
@@ -45,7 +45,7 @@ export class RecordCache {
 
   /** Returns the newest version's record if it is cached. The bytes are immutable, so callers may retain them. */
   get({ cacheHandle, main, sub }: KeyIndex): Uint8Array | undefined {
-    return this.#pageOf(cacheHandle)?.get(cacheHandle % SLOTS_PER_PAGE, main, sub);
+    return this.#findPage(cacheHandle)?.get(cacheHandle % SLOTS_PER_PAGE, main, sub);
   }
 
   /**
@@ -56,14 +56,14 @@ export class RecordCache {
     const bytes = RecordPage.bytesFor(record);
     this.#invalidate(keyIndex.cacheHandle);
     if (bytes > this.#bytesMax / 2) return Buffer.from(record);
-    if (this.#last === undefined || bytes > this.#last.freeBytes) {
+    if (this.#lastPage === undefined || bytes > this.#lastPage.freeBytes) {
       const needsOwnPage = bytes * 2 > this.#pageBytes;
-      this.#last = this.#addPage(needsOwnPage ? bytes : this.#pageBytes);
+      this.#lastPage = this.#addPage(needsOwnPage ? bytes : this.#pageBytes);
     }
-    const slot = this.#last.add(keyIndex.main, keyIndex.sub, record);
-    const number = (this.#first + this.#pages.size - 1) % PAGE_NUMBERS;
-    keyIndex.cacheHandle = number * SLOTS_PER_PAGE + slot;
-    return this.#last.recordAt(slot);
+    const slot = this.#lastPage.add(keyIndex.main, keyIndex.sub, record);
+    const pageNumber = (this.#firstPageNumber + this.#pages.size - 1) % PAGE_NUMBERS;
+    keyIndex.cacheHandle = pageNumber * SLOTS_PER_PAGE + slot;
+    return this.#lastPage.recordAt(slot);
   }
 
   /**
@@ -76,15 +76,15 @@ export class RecordCache {
     this.put(keyIndex, record);
   }
 
-  #pageOf(recordPlace: number): RecordPage | undefined {
-    const number = Math.floor(recordPlace / SLOTS_PER_PAGE);
-    return this.#pages.at((number - this.#first + PAGE_NUMBERS) % PAGE_NUMBERS);
+  #findPage(cacheHandle: number): RecordPage | undefined {
+    const pageNumber = Math.floor(cacheHandle / SLOTS_PER_PAGE);
+    return this.#pages.at((pageNumber - this.#firstPageNumber + PAGE_NUMBERS) % PAGE_NUMBERS);
   }
 
-  #invalidate(recordPlace: number): void {
-    const page = this.#pageOf(recordPlace);
-    if (page === undefined || !page.invalidate(recordPlace % SLOTS_PER_PAGE)) return;
-    if (page === this.#last) return;
+  #invalidate(cacheHandle: number): void {
+    const page = this.#findPage(cacheHandle);
+    if (page === undefined || !page.invalidate(cacheHandle % SLOTS_PER_PAGE)) return;
+    if (page === this.#lastPage) return;
     this.#allocatedBytes -= page.allocatedBytes;
     page.clear();
   }
@@ -94,7 +94,7 @@ export class RecordCache {
       const oldest = this.#pages.shift()!;
       this.#bytes -= oldest.bytes;
       this.#allocatedBytes -= oldest.allocatedBytes;
-      this.#first = (this.#first + 1) % PAGE_NUMBERS;
+      this.#firstPageNumber = (this.#firstPageNumber + 1) % PAGE_NUMBERS;
     }
     const page = new RecordPage(bytes);
     this.#pages.push(page);

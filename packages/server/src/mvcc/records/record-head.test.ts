@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { KeyValue } from "@kvorum/proto";
 import fc from "fast-check";
 import type { PutMeta } from "./key-meta.ts";
-import { RecordHead } from "./record-head.ts";
+import { RecordHeader } from "./record-head.ts";
 
 const record = fc.record({
   key: fc.uint8Array({ minLength: 1, maxLength: 300 }),
@@ -15,38 +15,38 @@ const record = fc.record({
 });
 
 /** Parses the record from the middle of a larger buffer. */
-function readHead(record: Uint8Array): (PutMeta & { key: Uint8Array }) | undefined {
-  const head = new RecordHead();
+function readHeader(record: Uint8Array): (PutMeta & { key: Uint8Array }) | undefined {
+  const header = new RecordHeader();
   const bytes = Buffer.concat([Buffer.alloc(5, 0x10), record, Buffer.alloc(40, 0x20)]);
-  if (!head.read(bytes, 5, 5 + record.length)) return undefined;
-  const { createRevision, version, lease, keyStart, keyEnd } = head;
+  if (!header.read(bytes, 5, 5 + record.length)) return undefined;
+  const { createRevision, version, lease, keyStart, keyEnd } = header;
   return { key: Uint8Array.from(bytes.subarray(keyStart, keyEnd)), createRevision, version, lease };
 }
 
 test("parsing either matches a full decode or is rejected", () => {
-  let read = 0;
+  let parsedCount = 0;
   fc.assert(
     fc.property(record, (fields) => {
-      const head = readHead(KeyValue.encode(KeyValue.create(fields)));
-      if (head === undefined) return;
-      read++;
+      const header = readHeader(KeyValue.encode(KeyValue.create(fields)));
+      if (header === undefined) return;
+      parsedCount++;
       const { key, createRevision, version, lease } = fields;
-      assert.deepEqual(head, { key, createRevision, version, lease });
+      assert.deepEqual(header, { key, createRevision, version, lease });
     }),
   );
-  assert.ok(read > 10);
+  assert.ok(parsedCount > 10);
 });
 
 test("truncated records and fields out of etcd's order are rejected", () => {
-  const whole = KeyValue.encode(
+  const encoded = KeyValue.encode(
     KeyValue.create({ key: Buffer.from("k"), createRevision: 2, modRevision: 300, version: 1 }),
   );
-  assert.ok(readHead(whole) !== undefined);
-  for (let length = 0; length < whole.length; length++) {
-    const head = readHead(whole.subarray(0, length));
-    if (head !== undefined) KeyValue.decode(whole.subarray(0, length));
+  assert.ok(readHeader(encoded) !== undefined);
+  for (let length = 0; length < encoded.length; length++) {
+    const header = readHeader(encoded.subarray(0, length));
+    if (header !== undefined) KeyValue.decode(encoded.subarray(0, length));
   }
-  assert.equal(readHead(Buffer.concat([whole, whole])), undefined);
-  assert.equal(readHead(Buffer.concat([whole, Buffer.from([0x30, 7])])), undefined);
-  assert.equal(readHead(Buffer.concat([whole, Buffer.from([0x30])])), undefined);
+  assert.equal(readHeader(Buffer.concat([encoded, encoded])), undefined);
+  assert.equal(readHeader(Buffer.concat([encoded, Buffer.from([0x30, 7])])), undefined);
+  assert.equal(readHeader(Buffer.concat([encoded, Buffer.from([0x30])])), undefined);
 });

@@ -14,7 +14,7 @@ const TAG = {
 } as const;
 
 /** Mutable, so that one instance can be reused for a whole import. */
-export class RecordHead implements PutMeta {
+export class RecordHeader implements PutMeta {
   /** The user key is at `[keyStart, keyEnd)` in the most recently parsed bytes. */
   keyStart = 0;
   keyEnd = 0;
@@ -22,7 +22,7 @@ export class RecordHead implements PutMeta {
   version = 0;
   readonly lease = 0n;
   #bytes: Uint8Array = new Uint8Array(0);
-  #at = 0;
+  #offset = 0;
   #isMalformed = false;
 
   /**
@@ -34,31 +34,31 @@ export class RecordHead implements PutMeta {
     if (bytes[start] !== TAG.key) return false;
     this.#bytes = bytes;
     this.#isMalformed = false;
-    this.#at = start + 1;
+    this.#offset = start + 1;
     this.keyStart = this.#skipField();
-    this.keyEnd = this.#at;
+    this.keyEnd = this.#offset;
     this.createRevision = this.#field(TAG.createRevision);
     this.#field(TAG.modRevision);
     this.version = this.#field(TAG.version);
-    if (this.#at < end) {
-      if (bytes[this.#at++] !== TAG.value) return false;
+    if (this.#offset < end) {
+      if (bytes[this.#offset++] !== TAG.value) return false;
       this.#skipField();
     }
-    return this.#at === end && !this.#isMalformed;
+    return this.#offset === end && !this.#isMalformed;
   }
 
   /** Skips a length-delimited value and returns the offset of its content. */
   #skipField(): number {
     const length = this.#varint();
-    const start = this.#at;
-    this.#at += length;
+    const start = this.#offset;
+    this.#offset += length;
     return start;
   }
 
   /** Reads the next varint field if it has this tag, and returns 0 otherwise. */
   #field(tag: number): number {
-    if (this.#bytes[this.#at] !== tag) return 0;
-    this.#at++;
+    if (this.#bytes[this.#offset] !== tag) return 0;
+    this.#offset++;
     return this.#varint();
   }
 
@@ -67,7 +67,7 @@ export class RecordHead implements PutMeta {
     let value = 0;
     let scale = 1;
     for (let i = 0; i < VARINT_BYTES_MAX; i++) {
-      const byte = this.#bytes[this.#at++];
+      const byte = this.#bytes[this.#offset++];
       if (byte === undefined) break;
       value += (byte & 127) * scale;
       if (byte < 128 && value <= Number.MAX_SAFE_INTEGER) return value;

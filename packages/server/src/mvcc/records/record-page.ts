@@ -53,7 +53,7 @@ export class RecordPage {
     putUint32(page, start + 8, sub);
     putUint32(page, start + 12, end);
     page.set(record, start + HEADER_BYTES);
-    putUint32(page, this.#startAt(slot), start);
+    putUint32(page, this.#slotOffset(slot), start);
     this.#used = end;
     this.#count += 1;
     this.#live += 1;
@@ -63,7 +63,7 @@ export class RecordPage {
   /** Marks a record as obsolete by zeroing its revision. Returns true if it was the last live record. */
   invalidate(slot: number): boolean {
     if (slot >= this.#count) return false;
-    const start = getUint32(this.#page, this.#startAt(slot));
+    const start = getUint32(this.#page, this.#slotOffset(slot));
     if (getUint64(this.#page, start) === 0) return false;
     putUint64(this.#page, start, 0);
     this.#live -= 1;
@@ -77,20 +77,20 @@ export class RecordPage {
   }
 
   recordAt(slot: number): Uint8Array {
-    const start = getUint32(this.#page, this.#startAt(slot));
+    const start = getUint32(this.#page, this.#slotOffset(slot));
     return this.#page.subarray(start + HEADER_BYTES, getUint32(this.#page, start + 12));
   }
 
   /** Returns the record in a slot if it has this revision. */
   get(slot: number, main: number, sub: number): Uint8Array | undefined {
     if (slot >= this.#count) return undefined;
-    const start = getUint32(this.#page, this.#startAt(slot));
+    const start = getUint32(this.#page, this.#slotOffset(slot));
     const isMatch =
       getUint64(this.#page, start) === main && getUint32(this.#page, start + 8) === sub;
     return isMatch ? this.recordAt(slot) : undefined;
   }
 
-  #startAt(slot: number): number {
+  #slotOffset(slot: number): number {
     return this.#page.length - (slot + 1) * OFFSET_BYTES;
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describe, TestStore } from "../testing/test-store.ts";
+import { formatKvs, TestStore } from "../testing/test-store.ts";
 
 /** Revisions 2 to 5 are the first page, 6 to 9 the second. */
 async function openStore(): Promise<TestStore> {
@@ -18,20 +18,20 @@ async function openStore(): Promise<TestStore> {
   return t;
 }
 
-const all = (t: TestStore): string[] => describe(t.range("a", "z").kvs);
+const rangeAll = (t: TestStore): string[] => formatKvs(t.range("a", "z").kvs);
 
 test("a running store repairs corrupt metadata pages when it needs them", async () => {
   const [t, intact] = [await openStore(), await openStore()];
-  for (const first of [2, 6]) {
-    await t.corruptPage(first);
+  for (const pageRevision of [2, 6]) {
+    await t.corruptPage(pageRevision);
     const hash = await t.store.hashByRevision(0);
     assert.equal(hash.hash, (await intact.store.hashByRevision(0)).hash);
-    await t.corruptPage(first);
+    await t.corruptPage(pageRevision);
     await t.store.repairPages();
     await t.checkpoint();
     await t.killAndRestart();
-    assert.deepEqual(all(t), all(intact));
-    assert.deepEqual(describe(t.range("b", "", { revision: 3 }).kvs), ["b=b1@3,3,1#5"]);
+    assert.deepEqual(rangeAll(t), rangeAll(intact));
+    assert.deepEqual(formatKvs(t.range("b", "", { revision: 3 }).kvs), ["b=b1@3,3,1#5"]);
     assert.deepEqual([...t.leases.keys], [["b", 6n]]);
   }
   await t.close();
@@ -50,16 +50,16 @@ test("a key whose value is also corrupt is still deleted with its lease", async 
 });
 
 test("a compaction gives the same result with corrupt and intact metadata", async () => {
-  for (const first of [2, 6]) {
+  for (const pageRevision of [2, 6]) {
     const [t, intact] = [await openStore(), await openStore()];
-    await t.corruptPage(first);
+    await t.corruptPage(pageRevision);
     for (const store of [t, intact]) {
       await store.store.compact(8);
       await store.checkpoint();
       await store.killAndRestart();
     }
     assert.deepEqual(t.errors, []);
-    assert.deepEqual(all(t), all(intact));
+    assert.deepEqual(rangeAll(t), rangeAll(intact));
     const hashes = await Promise.all([t, intact].map((each) => each.store.hashByRevision(0)));
     assert.equal(hashes[0]!.hash, hashes[1]!.hash);
     await t.close();
@@ -77,10 +77,10 @@ test("startup rebuilds compacted metadata from the records, and fails if tombsto
   await t.store.compact(11);
   t.put("g", "g1");
   await t.checkpoint();
-  const before = all(t);
+  const before = rangeAll(t);
   await t.corruptPage(4);
   await t.killAndRestart();
-  assert.deepEqual(all(t), before);
+  assert.deepEqual(rangeAll(t), before);
   await t.corruptPage(12);
   await assert.rejects(t.killAndRestart(), { name: "CorruptionError" });
 });

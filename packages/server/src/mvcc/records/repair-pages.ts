@@ -17,14 +17,14 @@ import { encodeRevision, revisionMain, revisionSub } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 
-const SLICE_KEYS = 256;
-const READ_RECORDS = 256;
+const KEYS_PER_SLICE = 256;
+const RECORDS_PER_READ = 256;
 const PAGE_BYTES = 8 * 1024;
 
 /** A corrupt page. It held all revisions from its key up to the next page. */
 interface CorruptPage {
   readonly key: Uint8Array;
-  readonly below: Uint8Array | undefined;
+  readonly endKey: Uint8Array | undefined;
 }
 
 interface Version {
@@ -44,19 +44,19 @@ interface Entry {
 }
 
 /**
- * Runs `work`, which reads pages. If it fails on corrupt pages, repairs them and retries once. No compaction
+ * Runs `task`, which reads pages. If it fails on corrupt pages, repairs them and retries once. No compaction
  * may modify pages concurrently.
  */
 export async function withPageRepair<T>(
   state: StoreState,
   ctx: CompactionContext,
-  work: () => Promise<T>,
+  task: () => Promise<T>,
 ): Promise<T> {
   try {
-    return await work();
+    return await task();
   } catch (error) {
     if (!(error instanceof CorruptionError) || !(await repairPages(state, ctx))) throw error;
-    return work();
+    return task();
   }
 }
 
@@ -80,21 +80,21 @@ export async function repairPages(state: StoreState, ctx: CompactionContext): Pr
     const view = await ctx.freeze();
     try {
       // A concurrently written version is either in the last page or in a page outside the view.
-      const isExact = currentRevision === state.currentRevision;
-      const gaps = await findCorruptPages(view, slicer);
-      if (gaps.length === 0 || ctx.isCanceled()) return false;
-      if (!isExact && gaps.at(-1)!.below === undefined) continue;
+      const isRevisionUnchanged = currentRevision === state.currentRevision;
+      const corruptPages = await findCorruptPages(view, slicer);
+      if (corruptPages.length === 0 || ctx.isCanceled()) return false;
+      if (!isRevisionUnchanged && corruptPages.at(-1)!.endKey === undefined) continue;
       const end = encodeRevision(currentRevision + 1, 0);
-      for (const { key, below = end } of gaps) {
-        const gap = { key, below };
-        const versions = await versionsIn(state, gap, slicer);
-        const entries = await entriesOf(state, versions);
-        const known = new Set(entries.map(({ revision }) => bytesToKey(revision)));
-        const { records } = await recordsIn(view, gap);
-        writePages(state.backend, gap, entries);
+      for (const { key, endKey = end } of corruptPages) {
+        const corruptPage = { key, endKey };
+        const versions = await collectVersions(state, corruptPage, slicer);
+        const entries = await buildEntries(state, versions);
+        const indexedRevisions = new Set(entries.map(({ revision }) => bytesToKey(revision)));
+        const { records } = await scanRecords(view, corruptPage);
+        writePages(state.backend, corruptPage, entries);
         // Delete the remaining records, which a compaction has already removed from the index.
         for (const [revision] of records) {
-          if (!known.has(bytesToKey(revision))) state.backend.delete(buckets.keyValue, revision);
+          if (!indexedRevisions.has(bytesToKey(revision))) state.backend.delete(buckets.keyValue, revision);
         }
       }
       return true;
@@ -115,11 +115,11 @@ export async function repairPagesFromRecords(backend: Backend): Promise<boolean>
   const view = await backend.frozenView(() => applied);
   try {
     const end = encodeRevision(compacted, 0);
-    for (const { key, below } of await findCorruptPages(view)) {
-      if (below === undefined || Buffer.compare(below, end) > 0) return false;
-      const { records, hasCorrupt } = await recordsIn(view, { key, below });
+    for (const { key, endKey } of await findCorruptPages(view)) {
+      if (endKey === undefined || Buffer.compare(endKey, end) > 0) return false;
+      const { records, hasCorrupt } = await scanRecords(view, { key, endKey });
       if (hasCorrupt) return false;
-      writePages(backend, { key, below }, records.map(entryOfRecord));
+      writePages(backend, { key, endKey }, records.map(buildEntryFromRecord));
     }
   } finally {
     await view.close();
@@ -129,54 +129,54 @@ export async function repairPagesFromRecords(backend: Backend): Promise<boolean>
 }
 
 async function findCorruptPages(view: FrozenView, slicer?: TimeSlicer): Promise<CorruptPage[]> {
-  const gaps: CorruptPage[] = [];
+  const corruptPages: CorruptPage[] = [];
   let corruptKey: Uint8Array | undefined;
   for await (const pages of entryBatches(view.iterate(buckets.keyMeta, { corruptAsEmpty: true }))) {
     for (const [key, page] of pages) {
-      if (corruptKey !== undefined) gaps.push({ key: corruptKey, below: key });
+      if (corruptKey !== undefined) corruptPages.push({ key: corruptKey, endKey: key });
       corruptKey = page.length === 0 ? key : undefined;
     }
     await slicer?.pause();
   }
-  return corruptKey === undefined ? gaps : [...gaps, { key: corruptKey, below: undefined }];
+  return corruptKey === undefined ? corruptPages : [...corruptPages, { key: corruptKey, endKey: undefined }];
 }
 
-function isIn({ key, below }: CorruptPage, revision: Uint8Array): boolean {
+function coversRevision({ key, endKey }: CorruptPage, revision: Uint8Array): boolean {
   return (
     Buffer.compare(revision, key) >= 0 &&
-    (below === undefined || Buffer.compare(revision, below) < 0)
+    (endKey === undefined || Buffer.compare(revision, endKey) < 0)
   );
 }
 
-async function versionsIn(
+async function collectVersions(
   state: StoreState,
-  gap: CorruptPage,
+  corruptPage: CorruptPage,
   slicer: TimeSlicer,
 ): Promise<Version[]> {
   const found: Version[] = [];
-  const first = revisionMain(gap.key);
+  const first = revisionMain(corruptPage.key);
   const visit = (key: string, keyIndex: KeyIndex): void => {
-    for (let at = keyIndex.length - 1; at >= 0 && keyIndex.mainAt(at) >= first; at--) {
-      const [main, sub] = [keyIndex.mainAt(at), keyIndex.subAt(at)];
-      if (!isIn(gap, encodeRevision(main, sub))) continue;
-      const [createRevision, version] = [keyIndex.createdAt(at), keyIndex.versionAt(at)];
-      const lease = at === keyIndex.length - 1 ? keyIndex.lease : 0n;
+    for (let i = keyIndex.length - 1; i >= 0 && keyIndex.mainAt(i) >= first; i--) {
+      const [main, sub] = [keyIndex.mainAt(i), keyIndex.subAt(i)];
+      if (!coversRevision(corruptPage, encodeRevision(main, sub))) continue;
+      const [createRevision, version] = [keyIndex.createdAt(i), keyIndex.versionAt(i)];
+      const lease = i === keyIndex.length - 1 ? keyIndex.lease : 0n;
       found.push({ main, sub, key, createRevision, version, lease });
     }
   };
   for (let next: string | undefined = ""; next !== undefined; await slicer.pause()) {
-    next = state.index.visitSlice(next, undefined, SLICE_KEYS, visit);
+    next = state.index.visitSlice(next, undefined, KEYS_PER_SLICE, visit);
   }
   return found.sort((a, b) => a.main - b.main || a.sub - b.sub);
 }
 
-async function entriesOf(state: StoreState, versions: readonly Version[]): Promise<Entry[]> {
+async function buildEntries(state: StoreState, versions: readonly Version[]): Promise<Entry[]> {
   const entries: Entry[] = [];
-  for (let start = 0; start < versions.length; start += READ_RECORDS) {
-    const batch = versions.slice(start, start + READ_RECORDS);
+  for (let start = 0; start < versions.length; start += RECORDS_PER_READ) {
+    const batch = versions.slice(start, start + RECORDS_PER_READ);
     const [mains, subs] = [batch.map(({ main }) => main), batch.map(({ sub }) => sub)];
     const records = await state.readRecords(mains, subs);
-    entries.push(...batch.map((version, at) => entryOf(version, records[at])));
+    entries.push(...batch.map((version, i) => buildEntry(version, records[i])));
   }
   return entries;
 }
@@ -185,7 +185,7 @@ async function entriesOf(state: StoreState, versions: readonly Version[]): Promi
  * The length of a corrupt record is unknown, which is harmless because it is never served. The newest version
  * must keep its lease, because all members delete the key when the lease expires.
  */
-function entryOf(put: Version, record: Uint8Array | undefined): Entry {
+function buildEntry(put: Version, record: Uint8Array | undefined): Entry {
   const { main, sub } = put;
   const key = keyToBytes(put.key);
   const lease = record === undefined ? put.lease : KeyValue.decode(record).lease;
@@ -196,26 +196,26 @@ function entryOf(put: Version, record: Uint8Array | undefined): Entry {
   return { revision: encodeRevision(main, sub), meta: Buffer.from(meta) };
 }
 
-function entryOfRecord([revision, record]: readonly [Uint8Array, Uint8Array]): Entry {
+function buildEntryFromRecord([revision, record]: readonly [Uint8Array, Uint8Array]): Entry {
   const { key, createRevision, version, lease } = KeyValue.decode(record);
   const [main, sub] = [revisionMain(revision), revisionSub(revision)];
-  return entryOf({ main, sub, key: bytesToKey(key), createRevision, version, lease }, record);
+  return buildEntry({ main, sub, key: bytesToKey(key), createRevision, version, lease }, record);
 }
 
-interface FoundRecords {
+interface ScannedRecords {
   readonly records: readonly (readonly [revision: Uint8Array, record: Uint8Array])[];
   /** True if any records may be missing. */
   readonly hasCorrupt: boolean;
 }
 
-async function recordsIn(view: FrozenView, gap: CorruptPage): Promise<FoundRecords> {
+async function scanRecords(view: FrozenView, corruptPage: CorruptPage): Promise<ScannedRecords> {
   const records: [Uint8Array, Uint8Array][] = [];
-  const scan = view.records(gap.below);
+  const scan = view.scanRecords(corruptPage.endKey);
   try {
     while (await scan.read()) {
       for (let record = scan.take(); record !== undefined; record = scan.take()) {
         const { key, value } = record;
-        if (isIn(gap, key)) records.push([Buffer.from(key), Buffer.from(value)]);
+        if (coversRevision(corruptPage, key)) records.push([Buffer.from(key), Buffer.from(value)]);
       }
     }
     return { records, hasCorrupt: scan.hasCorrupt };
@@ -224,8 +224,8 @@ async function recordsIn(view: FrozenView, gap: CorruptPage): Promise<FoundRecor
   }
 }
 
-function writePages(backend: Backend, gap: CorruptPage, entries: readonly Entry[]): void {
-  backend.delete(buckets.keyMeta, gap.key);
+function writePages(backend: Backend, corruptPage: CorruptPage, entries: readonly Entry[]): void {
+  backend.delete(buckets.keyMeta, corruptPage.key);
   let page: Entry[] = [];
   let bytes = 0;
   const end = (): void => {

@@ -3,7 +3,7 @@ import { buckets } from "../../storage/buckets.ts";
 import type { HistoryTarget } from "../records/etcd-records.ts";
 
 /** Lets `importEtcdRecord` write to a live store. */
-export function historyTarget(backend: Backend): HistoryTarget {
+export function createHistoryTarget(backend: Backend): HistoryTarget {
   return {
     append: ({ key, value }) => backend.append(key, value),
     tryExtendMeta: () => false,

@@ -31,17 +31,17 @@ export class MvccModel {
     const versions = new Map<string, ModelVersion>();
     for (const { main, key, value, lease } of this.changes) {
       if (main > revision) break;
-      const before = versions.get(key);
+      const prev = versions.get(key);
       if (value === undefined) {
         versions.delete(key);
       } else {
-        const created = before?.created ?? main;
+        const created = prev?.created ?? main;
         versions.set(key, {
           key,
           value,
           created,
           main,
-          version: (before?.version ?? 0) + 1,
+          version: (prev?.version ?? 0) + 1,
           lease,
         });
       }

@@ -13,7 +13,7 @@ import { entryBatches } from "../../storage/entry-batches.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import type { IndexImageOptions } from "../index/image-policy.ts";
-import { toKeyRange } from "../key-range.ts";
+import { toKeyInterval } from "../key-range.ts";
 import { encodeRevision, REVISION_BYTES } from "../revision.ts";
 import { Store, type StoreOptions } from "../store.ts";
 
@@ -160,7 +160,7 @@ export class TestStore {
   /** `end` works as in requests: empty for one key, `\0` for no upper bound. */
   delete(key: string, end = ""): number {
     const txn = this.store.beginWrite();
-    const deleted = txn.deleteRange(toKeyRange(Buffer.from(key), Buffer.from(end)));
+    const deleted = txn.deleteRange(toKeyInterval(Buffer.from(key), Buffer.from(end)));
     txn.end();
     return deleted;
   }
@@ -224,15 +224,15 @@ export class TestStore {
 /** Dumps the index, revision by revision, and all state derived from it. */
 export function dumpState(t: TestStore): string[] {
   const { currentRevision, compactRevision, keysTotal } = t.store;
-  const found = [`at ${currentRevision}, compacted to ${compactRevision}, ${keysTotal} keys`];
+  const lines = [`at ${currentRevision}, compacted to ${compactRevision}, ${keysTotal} keys`];
   t.store.state.index.visit("", undefined, (key, keyIndex) => {
-    for (let at = 0; at < keyIndex.length; at++) {
-      const revision = [keyIndex.mainAt(at), keyIndex.subAt(at), keyIndex.createdAt(at)];
-      found.push([key, ...revision, keyIndex.versionAt(at), keyIndex.lease].join());
+    for (let i = 0; i < keyIndex.length; i++) {
+      const revision = [keyIndex.mainAt(i), keyIndex.subAt(i), keyIndex.createdAt(i)];
+      lines.push([key, ...revision, keyIndex.versionAt(i), keyIndex.lease].join());
     }
     return true;
   });
-  return [...found, ...[...t.leases.keys].map(([key, lease]) => `${lease} has ${key}`).sort()];
+  return [...lines, ...[...t.leases.keys].map(([key, lease]) => `${lease} has ${key}`).sort()];
 }
 
 export function rangeRequest(
@@ -252,15 +252,15 @@ export function putRequest(
 }
 
 /** Formats each as `key=value@create,mod,version`, followed by `#lease` if it has one. */
-export function describe(kvs: readonly KeyValue[]): string[] {
+export function formatKvs(kvs: readonly KeyValue[]): string[] {
   return kvs.map((kv) => {
     const { createRevision, modRevision, version, lease } = kv;
-    const leaseText = lease === 0n ? "" : `#${lease}`;
+    const leaseSuffix = lease === 0n ? "" : `#${lease}`;
     const value = bytesToKey(kv.value);
-    return `${bytesToKey(kv.key)}=${value}@${createRevision},${modRevision},${version}${leaseText}`;
+    return `${bytesToKey(kv.key)}=${value}@${createRevision},${modRevision},${version}${leaseSuffix}`;
   });
 }
 
-export function describeRecord(record: Uint8Array | undefined): string | undefined {
-  return record === undefined ? undefined : describe([KeyValue.decode(record)])[0];
+export function formatRecord(record: Uint8Array | undefined): string | undefined {
+  return record === undefined ? undefined : formatKvs([KeyValue.decode(record)])[0];
 }

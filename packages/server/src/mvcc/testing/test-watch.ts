@@ -105,8 +105,8 @@ export class TestClient {
   }
 
   /** Formats events as `PUT a=1@2` or `DELETE a@3`, with `<-0` for a previous value. */
-  described(watchId?: number): string[] {
-    return this.events(watchId).map(describeEvent);
+  formatEvents(watchId?: number): string[] {
+    return this.events(watchId).map(formatEvent);
   }
 
   #receive(response: WatchResponse, encoded: Uint8Array | undefined): void {
@@ -122,7 +122,7 @@ export class TestClient {
   }
 }
 
-export function describeEvent({ type, kv, prevKv }: Event): string {
+export function formatEvent({ type, kv, prevKv }: Event): string {
   const key = bytesToKey(kv!.key);
   const previous = prevKv === undefined ? "" : `<-${bytesToKey(prevKv.value)}`;
   return type === 0

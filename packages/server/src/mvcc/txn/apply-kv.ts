@@ -13,7 +13,7 @@ import {
   ResponseHeader,
 } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
-import { toKeyRange } from "../key-range.ts";
+import { toKeyInterval } from "../key-range.ts";
 import type { Store } from "../store.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
@@ -54,10 +54,10 @@ export function checkPut(store: Store, request: PutRequest, leases: LeaseTable):
 /** The caller must have run `checkPut`. */
 export function putInTxn(txn: WriteTxn, request: PutRequest): PutResponse {
   const { ignoreValue, ignoreLease, prevKv } = request;
-  const previous = prevKv ? txn.previous(request.key) : undefined;
+  const previous = prevKv ? txn.getPrevKv(request.key) : undefined;
   // As in etcd, a transaction may delete all keys from \0 and then put one of them, leaving no value to keep.
   const value = ignoreValue ? (txn.get(request.key)?.value ?? request.value) : request.value;
-  const lease = ignoreLease ? txn.leaseOf(request.key) : request.lease;
+  const lease = ignoreLease ? txn.getLease(request.key) : request.lease;
   txn.put(request.key, value, lease);
   return PutResponse.create({
     header: ResponseHeader.create({ revision: txn.revision }),
@@ -68,7 +68,7 @@ export function putInTxn(txn: WriteTxn, request: PutRequest): PutResponse {
 export function deleteRangeInTxn(txn: WriteTxn, request: DeleteRangeRequest): DeleteRangeResponse {
   const { key, rangeEnd } = request;
   const prevKvs = request.prevKv ? txn.range(RangeRequest.create({ key, rangeEnd })).kvs : [];
-  const deleted = txn.deleteRange(toKeyRange(key, rangeEnd));
+  const deleted = txn.deleteRange(toKeyInterval(key, rangeEnd));
   return DeleteRangeResponse.create({
     header: ResponseHeader.create({ revision: txn.revision }),
     deleted,

@@ -22,7 +22,7 @@ import {
 import { bytesToKey, compareBytes, EMPTY } from "../../lib/bytes.ts";
 import { checkPut, deleteRangeInTxn, type LeaseTable, putInTxn } from "./apply-kv.ts";
 import type { KeyIndex } from "../index/key-index.ts";
-import { toKeyRange } from "../key-range.ts";
+import { toKeyInterval } from "../key-range.ts";
 import type { Store } from "../store.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
@@ -138,14 +138,14 @@ function executeOp(txn: WriteTxn, op: RequestOp, skipRanges: boolean): ResponseO
  * missing key, whose numeric fields are all 0 and for which value comparisons always fail.
  */
 function applyCompare(store: Store, compare: Compare): boolean {
-  let found = 0;
+  let keyCount = 0;
   let allSatisfied = true;
-  store.visitLive(toKeyRange(compare.key, compare.rangeEnd), (keyIndex, key) => {
-    found++;
+  store.visitLive(toKeyInterval(compare.key, compare.rangeEnd), (keyIndex, key) => {
+    keyCount++;
     allSatisfied = satisfies(compare.result, compareKey(store, compare, key, keyIndex));
     return allSatisfied;
   });
-  if (found > 0) return allSatisfied;
+  if (keyCount > 0) return allSatisfied;
   const isValue = compare.target === Compare_CompareTarget.VALUE;
   return !isValue && satisfies(compare.result, compareKey(store, compare, "", undefined));
 }
@@ -170,13 +170,13 @@ function compareKey(
     case Compare_CompareTarget.LEASE:
       return compareBigints(keyIndex?.lease ?? 0n, compare.lease ?? 0n);
     case Compare_CompareTarget.VALUE:
-      return compareBytes(valueOf(store, key), compare.value ?? EMPTY);
+      return compareBytes(readValue(store, key), compare.value ?? EMPTY);
     default:
       return 0;
   }
 }
 
-function valueOf(store: Store, key: string): Uint8Array {
+function readValue(store: Store, key: string): Uint8Array {
   const record = store.newestRecord(key);
   return record === undefined ? EMPTY : KeyValue.decode(record).value;
 }

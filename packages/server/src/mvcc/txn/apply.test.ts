@@ -14,7 +14,7 @@ import {
 } from "@kvorum/proto";
 import { applyDeleteRange, applyPut } from "./apply-kv.ts";
 import { applyTxn } from "./apply-txn.ts";
-import { describe, putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
+import { formatKvs, putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
 
 const { EQUAL, GREATER, LESS, NOT_EQUAL } = Compare_CompareResult;
 const { VERSION, CREATE, MOD, VALUE, LEASE } = Compare_CompareTarget;
@@ -60,7 +60,7 @@ test("put returns the new revision and, if requested, the previous version", asy
   const first = applyPut(t.store, putRequest("k", "1", { prevKv: true }), noLease);
   assert.deepEqual([first.header?.revision, first.prevKv], [2, undefined]);
   const second = applyPut(t.store, putRequest("k", "2", { prevKv: true }), noLease);
-  assert.deepEqual(describe([second.prevKv!]), ["k=1@2,2,1"]);
+  assert.deepEqual(formatKvs([second.prevKv!]), ["k=1@2,2,1"]);
   assert.equal(applyPut(t.store, putRequest("k", "3"), noLease).prevKv, undefined);
 });
 
@@ -71,9 +71,9 @@ test("put with ignoreValue or ignoreLease keeps that field and requires the key 
   assert.equal(t.store.currentRevision, 1);
   applyPut(t.store, putRequest("k", "1", { lease: 4n }), anyLease);
   applyPut(t.store, putRequest("k", "", { ignoreValue: true, lease: 5n }), anyLease);
-  assert.deepEqual(describe(t.range("k").kvs), ["k=1@2,3,2#5"]);
+  assert.deepEqual(formatKvs(t.range("k").kvs), ["k=1@2,3,2#5"]);
   applyPut(t.store, putRequest("k", "2", { ignoreLease: true }), noLease);
-  assert.deepEqual(describe(t.range("k").kvs), ["k=2@2,4,3#5"]);
+  assert.deepEqual(formatKvs(t.range("k").kvs), ["k=2@2,4,3#5"]);
 });
 
 test("put with an unknown lease changes nothing", async () => {
@@ -90,7 +90,7 @@ test("delete returns the deleted keys, and the current revision if nothing was d
   const range = { key: Buffer.from("a"), rangeEnd: Buffer.from("z"), prevKv: true };
   const first = applyDeleteRange(t.store, DeleteRangeRequest.create(range));
   assert.deepEqual([first.deleted, first.header?.revision], [2, 4]);
-  assert.deepEqual(describe(first.prevKvs), ["a=1@2,2,1", "b=2@3,3,1"]);
+  assert.deepEqual(formatKvs(first.prevKvs), ["a=1@2,2,1", "b=2@3,3,1"]);
   const second = applyDeleteRange(t.store, DeleteRangeRequest.create(range));
   assert.deepEqual([second.deleted, second.header?.revision, second.prevKvs.length], [0, 4, 0]);
 });
@@ -152,14 +152,14 @@ test("operations run in order, share the main revision and see earlier writes", 
   assert.equal(response.header?.revision, 3);
   const ranges = response.responses.flatMap(({ responseRange }) => responseRange ?? []);
   assert.deepEqual(
-    ranges.map(({ kvs, header }) => [describe(kvs).join(), header?.revision]),
+    ranges.map(({ kvs, header }) => [formatKvs(kvs).join(), header?.revision]),
     [
       ["a=0@2,2,1", 2],
       ["a=1@2,3,2", 3],
       ["", 3],
     ],
   );
-  assert.deepEqual(describe(t.range("\0", "\0").kvs), ["b=2@3,3,1"]);
+  assert.deepEqual(formatKvs(t.range("\0", "\0").kvs), ["b=2@3,3,1"]);
 });
 
 test("nested transactions select their branches from the pre-transaction state", async () => {
@@ -176,12 +176,12 @@ test("nested transactions select their branches from the pre-transaction state",
     failure: [put("in", "no")],
   });
   const response = txn(t, { success: [put("a", "1"), inner, nested({ success: [get("a")] })] });
-  assert.deepEqual(describe(t.range("in").kvs), ["in=no@2,2,1"]);
+  assert.deepEqual(formatKvs(t.range("in").kvs), ["in=no@2,2,1"]);
   const innerResponse = response.responses[1]?.responseTxn;
   assert.equal(innerResponse?.succeeded, false);
   assert.equal(innerResponse?.header?.revision, 0);
   const read = response.responses[2]?.responseTxn?.responses[0]?.responseRange;
-  assert.deepEqual(describe(read!.kvs), ["a=1@2,2,1"]);
+  assert.deepEqual(formatKvs(read!.kvs), ["a=1@2,2,1"]);
 });
 
 test("a transaction with an invalid operation changes nothing on any member", async () => {
@@ -236,7 +236,7 @@ test("a delete from \\0 followed by a put with ignoreValue does not crash the me
   t.put("k", "1");
   const response = txn(t, { success: [del("a", "\0"), put("k", "", { ignoreValue: true })] });
   assert.equal(response.header?.revision, 3);
-  assert.deepEqual(describe(t.range("k").kvs), ["k=@3,3,1"]);
+  assert.deepEqual(formatKvs(t.range("k").kvs), ["k=@3,3,1"]);
 });
 
 test("a no-op transaction does not advance the revision", async () => {

@@ -7,7 +7,7 @@ import {
   IncrementalDelete,
   type IncrementalDeleteOptions,
 } from "./incremental-delete.ts";
-import { describe, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
+import { formatKvs, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 
 const KEYS = 5000;
 
@@ -15,7 +15,7 @@ const KEYS = 5000;
  * Creates the `k…` keys and one key on each side. Every tenth is already deleted, and every third has a
  * lease.
  */
-async function populatedStore(): Promise<TestStore> {
+async function openPopulatedStore(): Promise<TestStore> {
   const t = await TestStore.open({ clock: alwaysYieldClock(), cacheBytesMax: 50_000 });
   t.put("j", "stays");
   for (let i = 0; i < KEYS; i++) t.put(`k${i}`, `v${i}`, i % 3 === 0 ? 7n : 0n);
@@ -25,43 +25,43 @@ async function populatedStore(): Promise<TestStore> {
   return t;
 }
 
-function deletion(prevKv = false): DeleteRangeRequest {
+function deleteRequest(prevKv = false): DeleteRangeRequest {
   return DeleteRangeRequest.create({ key: Buffer.from("k"), rangeEnd: Buffer.from("l"), prevKv });
 }
 
-const bounds = (): IncrementalDeleteOptions => ({
+const deleteOptions = (): IncrementalDeleteOptions => ({
   clock: alwaysYieldClock(),
   keysMin: INCREMENTAL_DELETE_KEYS_MIN,
 });
 
-function begin(t: TestStore, request = deletion()): IncrementalDelete {
-  const incremental = IncrementalDelete.tryBegin(t.store, request, bounds());
+function begin(t: TestStore, request = deleteRequest()): IncrementalDelete {
+  const incremental = IncrementalDelete.tryBegin(t.store, request, deleteOptions());
   assert.ok(incremental !== undefined);
   return incremental;
 }
 
 /** Calls `onIteration` on every event-loop iteration until `task` finishes. Returns the number of calls. */
-async function during(work: Promise<void>, each: (iteration: number) => unknown): Promise<number> {
+async function pollUntilDone(task: Promise<void>, onIteration: (iteration: number) => unknown): Promise<number> {
   let isDone = false;
   let iterations = 0;
-  void work.then(() => (isDone = true));
+  void task.then(() => (isDone = true));
   while (!isDone) {
-    await each(iterations++);
+    await onIteration(iterations++);
     await new Promise((resolve) => setImmediate(resolve));
   }
-  await work;
+  await task;
   return iterations;
 }
 
 test("an incremental delete is invisible until it finishes, then removes all keys at once", async () => {
-  const t = await populatedStore();
+  const t = await openPopulatedStore();
   const before = t.range("", "\0");
   const revision = t.store.currentRevision;
   let changes = 0;
-  t.store.setChangeListener((_revision, found) => (changes += found.length));
+  t.store.setChangeListener((_revision, batch) => (changes += batch.length));
   const incremental = begin(t);
   let checkpoint: Promise<void> | undefined;
-  const iterations = await during(incremental.run(), (iteration) => {
+  const iterations = await pollUntilDone(incremental.run(), (iteration) => {
     assert.equal(t.range("", "\0", { countOnly: true }).count, before.count);
     if (iteration % 10 === 0) assert.deepEqual(t.range("", "\0"), before);
     if (iteration === 3) checkpoint = t.checkpoint();
@@ -75,13 +75,13 @@ test("an incremental delete is invisible until it finishes, then removes all key
   assert.equal(changes, deleted);
   assert.equal(t.store.keysTotal, 2);
   assert.equal(t.leases.keys.size, 0);
-  assert.deepEqual(describe(t.range("", "\0").kvs).length, 2);
+  assert.deepEqual(formatKvs(t.range("", "\0").kvs).length, 2);
   assert.deepEqual(t.range("", "\0", { revision }).kvs, before.kvs);
   await t.close();
 });
 
 test("a crash during an incremental delete leaves the store unchanged", async () => {
-  const t = await populatedStore();
+  const t = await openPopulatedStore();
   const before = t.range("", "\0");
   await begin(t).run();
   await t.checkpoint();
@@ -91,11 +91,11 @@ test("a crash during an incremental delete leaves the store unchanged", async ()
 });
 
 test("an incremental delete stores the same data as a synchronous one", async () => {
-  const [incremental, synchronous] = await Promise.all([populatedStore(), populatedStore()]);
-  const work = begin(incremental);
-  await work.run();
-  work.finish();
-  applyDeleteRange(synchronous.store, deletion());
+  const [incremental, synchronous] = await Promise.all([openPopulatedStore(), openPopulatedStore()]);
+  const task = begin(incremental);
+  await task.run();
+  task.finish();
+  applyDeleteRange(synchronous.store, deleteRequest());
   for (const t of [incremental, synchronous]) {
     t.put("after", "v");
     await t.checkpoint();
@@ -106,14 +106,14 @@ test("an incremental delete stores the same data as a synchronous one", async ()
     await synchronous.store.hashByRevision(0),
   );
   assert.deepEqual(
-    describe(incremental.range("", "\0").kvs),
-    describe(synchronous.range("", "\0").kvs),
+    formatKvs(incremental.range("", "\0").kvs),
+    formatKvs(synchronous.range("", "\0").kvs),
   );
   await Promise.all([incremental.close(), synchronous.close()]);
 });
 
 test("an incremental delete runs concurrently with a compaction and a backup view", async () => {
-  const t = await populatedStore();
+  const t = await openPopulatedStore();
   const revision = t.store.currentRevision;
   const incremental = begin(t);
   const running = incremental.run();
@@ -132,9 +132,9 @@ test("an incremental delete runs concurrently with a compaction and a backup vie
 });
 
 test("an incremental delete returns the previous versions if requested", async () => {
-  const t = await populatedStore();
+  const t = await openPopulatedStore();
   const expected = t.range("k", "l").kvs;
-  const incremental = begin(t, deletion(true));
+  const incremental = begin(t, deleteRequest(true));
   await incremental.run();
   assert.deepEqual(incremental.finish().prevKvs, expected);
   await t.close();
@@ -146,7 +146,7 @@ async function waitForWrite({ store }: TestStore): Promise<void> {
 }
 
 test("other transactions can wait for an incremental write to finish", async () => {
-  const t = await populatedStore();
+  const t = await openPopulatedStore();
   assert.ok(t.store.incrementalWrite === undefined);
   const incremental = begin(t);
   await incremental.run();
@@ -161,11 +161,11 @@ test("other transactions can wait for an incremental write to finish", async () 
 });
 
 test("small deletes are not incremental", async () => {
-  const t = await populatedStore();
-  const one = DeleteRangeRequest.create({ key: Buffer.from("k1") });
-  const few = DeleteRangeRequest.create({ key: Buffer.from("k1"), rangeEnd: Buffer.from("k2") });
-  for (const request of [one, few]) {
-    assert.equal(IncrementalDelete.tryBegin(t.store, request, bounds()), undefined);
+  const t = await openPopulatedStore();
+  const singleKey = DeleteRangeRequest.create({ key: Buffer.from("k1") });
+  const smallRange = DeleteRangeRequest.create({ key: Buffer.from("k1"), rangeEnd: Buffer.from("k2") });
+  for (const request of [singleKey, smallRange]) {
+    assert.equal(IncrementalDelete.tryBegin(t.store, request, deleteOptions()), undefined);
   }
   await t.close();
 });

@@ -15,7 +15,7 @@ import type { Clock } from "../../env/env.ts";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { assert } from "../../lib/assert.ts";
 import { CorruptRecordError, ResponseUnavailableError } from "../records/corrupt-records.ts";
-import { type KeyInterval, toKeyRange } from "../key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../key-range.ts";
 import type { Store } from "../store.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import type { WriteTxn } from "./write-txn.ts";
@@ -23,9 +23,9 @@ import type { WriteTxn } from "./write-txn.ts";
 /** Deletes of fewer keys are applied synchronously, within a few milliseconds. */
 export const INCREMENTAL_DELETE_KEYS_MIN = 2048;
 /** Keys deleted between clock checks; fewer if `keysMin` is small. */
-const SLICE_KEYS = 128;
+const KEYS_PER_SLICE = 128;
 /** Previous versions read per batch. */
-const READ_KEYS = 500;
+const KEYS_PER_READ = 500;
 
 export interface IncrementalDeleteOptions {
   readonly clock: Clock;
@@ -39,7 +39,7 @@ export class IncrementalDelete {
   readonly #range: KeyInterval;
   readonly #slicer: TimeSlicer;
   readonly #sliceKeys: number;
-  readonly #previous: KeyValue[] = [];
+  readonly #prevKvs: KeyValue[] = [];
   #txn: WriteTxn | undefined;
   #corruption: CorruptRecordError | undefined;
 
@@ -49,9 +49,9 @@ export class IncrementalDelete {
     { clock, keysMin }: IncrementalDeleteOptions,
   ) {
     this.#store = store;
-    this.#sliceKeys = Math.min(SLICE_KEYS, Math.ceil(keysMin / 2));
+    this.#sliceKeys = Math.min(KEYS_PER_SLICE, Math.ceil(keysMin / 2));
     this.#request = request;
-    this.#range = toKeyRange(request.key, request.rangeEnd);
+    this.#range = toKeyInterval(request.key, request.rangeEnd);
     this.#slicer = new TimeSlicer(clock);
   }
 
@@ -62,7 +62,7 @@ export class IncrementalDelete {
     options: IncrementalDeleteOptions,
   ): IncrementalDelete | undefined {
     if (request.rangeEnd.length === 0) return undefined;
-    const { start, end } = toKeyRange(request.key, request.rangeEnd);
+    const { start, end } = toKeyInterval(request.key, request.rangeEnd);
     const { index } = store.state;
     const isLarge = index.visitSlice(start, end, options.keysMin, () => undefined) !== undefined;
     return isLarge ? new IncrementalDelete(store, request, options) : undefined;
@@ -99,7 +99,7 @@ export class IncrementalDelete {
     return DeleteRangeResponse.create({
       header: ResponseHeader.create({ revision: txn.revision }),
       deleted: txn.changes.length,
-      prevKvs: this.#previous,
+      prevKvs: this.#prevKvs,
     });
   }
 
@@ -113,10 +113,10 @@ export class IncrementalDelete {
     const { rangeEnd } = this.#request;
     let key = this.#request.key;
     for (;;) {
-      const request = RangeRequest.create({ key, rangeEnd, limit: READ_KEYS });
+      const request = RangeRequest.create({ key, rangeEnd, limit: KEYS_PER_READ });
       const { kvs, more } = await this.#store.range(request, { withTotal: false });
       for (const kv of kvs) {
-        this.#previous.push(kv);
+        this.#prevKvs.push(kv);
       }
       if (!more) return;
       key = keyToBytes(`${bytesToKey(kvs.at(-1)!.key)}\0`);

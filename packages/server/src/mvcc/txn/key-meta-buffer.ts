@@ -28,8 +28,8 @@ export class KeyMetaBuffer {
   /** Moves all entries to the backend. Call it once. */
   moveTo(backend: Pick<Backend, "pack">): void {
     this.#endChunk();
-    for (const [at, key] of this.#keys.entries()) {
-      backend.pack(buckets.keyMeta, key, this.#chunks[at]!);
+    for (const [i, key] of this.#keys.entries()) {
+      backend.pack(buckets.keyMeta, key, this.#chunks[i]!);
     }
   }
 

@@ -32,7 +32,7 @@ const del = (key: string, end = ""): RequestOp =>
 const txn = (success: RequestOp[], failure: RequestOp[] = []): RequestOp =>
   RequestOp.create({ requestTxn: TxnRequest.create({ success, failure }) });
 
-function statusOf(check: () => void): EtcdStatus | undefined {
+function catchStatus(check: () => void): EtcdStatus | undefined {
   try {
     check();
     return undefined;
@@ -66,8 +66,8 @@ test("a transaction that writes a key twice is rejected", () => {
     const check = (request: Partial<TxnRequest>) => (): void => {
       checkTxnRequest(TxnRequest.create(request), 128);
     };
-    assert.equal(statusOf(check({ success: ops })), expected, name);
-    assert.equal(statusOf(check({ failure: ops })), expected, name);
+    assert.equal(catchStatus(check({ success: ops })), expected, name);
+    assert.equal(catchStatus(check({ failure: ops })), expected, name);
   }
 });
 
@@ -76,35 +76,35 @@ test("the outer branches may write the same keys", () => {
 });
 
 test("the operation limit counts the longest list at each nesting level", () => {
-  const many = (count: number): RequestOp[] =>
+  const gets = (count: number): RequestOp[] =>
     Array.from({ length: count }, (_, i) => get(`k${i}`));
   const check = (request: Partial<TxnRequest>) => (): void => {
     checkTxnRequest(TxnRequest.create(request), 10);
   };
-  assert.equal(statusOf(check({ success: many(10), failure: many(10) })), undefined);
-  assert.equal(statusOf(check({ failure: many(11) })), EtcdErrors.tooManyOps);
-  assert.equal(statusOf(check({ success: [txn(many(9))] })), undefined);
-  assert.equal(statusOf(check({ success: [txn(many(10))] })), EtcdErrors.tooManyOps);
+  assert.equal(catchStatus(check({ success: gets(10), failure: gets(10) })), undefined);
+  assert.equal(catchStatus(check({ failure: gets(11) })), EtcdErrors.tooManyOps);
+  assert.equal(catchStatus(check({ success: [txn(gets(9))] })), undefined);
+  assert.equal(catchStatus(check({ success: [txn(gets(10))] })), EtcdErrors.tooManyOps);
 });
 
 test("required request fields are validated", () => {
   const checkOp = (op: RequestOp) => (): void => {
     checkTxnRequest(TxnRequest.create({ success: [op] }), 128);
   };
-  assert.equal(statusOf(checkOp(RequestOp.create())), EtcdErrors.keyNotFound);
+  assert.equal(catchStatus(checkOp(RequestOp.create())), EtcdErrors.keyNotFound);
   for (const op of [put(""), get(""), del("")]) {
-    assert.equal(statusOf(checkOp(op)), EtcdErrors.emptyKey);
+    assert.equal(catchStatus(checkOp(op)), EtcdErrors.emptyKey);
   }
   const compare = [Compare.create()];
   const emptyCompare = (): void => checkTxnRequest(TxnRequest.create({ compare }), 128);
-  assert.equal(statusOf(emptyCompare), EtcdErrors.emptyKey);
+  assert.equal(catchStatus(emptyCompare), EtcdErrors.emptyKey);
   const badPuts: [Parameters<typeof putRequest>[2], EtcdStatus][] = [
     [{ ignoreValue: true }, EtcdErrors.valueProvided],
     [{ ignoreLease: true, lease: 1n }, EtcdErrors.leaseProvided],
   ];
   for (const [options, expected] of badPuts) {
     assert.equal(
-      statusOf(() => {
+      catchStatus(() => {
         checkPutRequest(putRequest("k", "v", options));
       }),
       expected,
@@ -112,7 +112,7 @@ test("required request fields are validated", () => {
   }
   for (const options of [{ sortOrder: 3 }, { sortTarget: 5 }, { sortTarget: -1 }]) {
     assert.equal(
-      statusOf(() => {
+      catchStatus(() => {
         checkRangeRequest(rangeRequest("k", "", options));
       }),
       EtcdErrors.invalidSortOption,

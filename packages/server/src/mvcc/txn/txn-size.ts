@@ -17,35 +17,35 @@ import type { Store } from "../store.ts";
 const SMALL_TXN_KEYS = 2;
 
 export function mayReadManyKeys(request: TxnRequest): boolean {
-  return keysReadMax(request) > SMALL_TXN_KEYS;
+  return maxKeysRead(request) > SMALL_TXN_KEYS;
 }
 
-function keysReadMax({ success, failure }: TxnRequest): number {
+function maxKeysRead({ success, failure }: TxnRequest): number {
   return Math.max(success.reduce(addKeysRead, 0), failure.reduce(addKeysRead, 0));
 }
 
 function addKeysRead(sum: number, op: RequestOp): number {
-  if (op.requestTxn !== undefined) return sum + keysReadMax(op.requestTxn);
+  if (op.requestTxn !== undefined) return sum + maxKeysRead(op.requestTxn);
   const read = op.requestDeleteRange?.prevKv === true ? op.requestDeleteRange : op.requestRange;
   if (read === undefined) return sum;
   return read.rangeEnd.length === 0 ? sum + 1 : Infinity;
 }
 
 export function estimateTxn(store: Store, request: TxnRequest): number {
-  return sumOfReads(request, Infinity, (read) => estimateRange(store.state, read));
+  return sumReadSizes(request, Infinity, (read) => estimateRange(store.state, read));
 }
 
 /** Reads the records to get their actual size, and stops once it exceeds `bytesMax`. */
 export function measureTxn(store: Store, request: TxnRequest, bytesMax: number): number {
-  return sumOfReads(request, bytesMax, (read, remaining) =>
+  return sumReadSizes(request, bytesMax, (read, remaining) =>
     measureRange(store.state, read, remaining),
   );
 }
 
-type SizeOf = (read: RangeRequest, bytesMax: number) => number;
+type RangeSizer = (read: RangeRequest, bytesMax: number) => number;
 
 /** Uses the larger branch, because the comparisons may have a different outcome at apply time. */
-function sumOfReads({ success, failure }: TxnRequest, bytesMax: number, sizeOf: SizeOf): number {
+function sumReadSizes({ success, failure }: TxnRequest, bytesMax: number, sizeOf: RangeSizer): number {
   const sizes = [success, failure].map((ops) => {
     let bytes = 0;
     for (const op of ops) {
@@ -57,9 +57,9 @@ function sumOfReads({ success, failure }: TxnRequest, bytesMax: number, sizeOf: 
   return Math.max(...sizes);
 }
 
-function sizeOfOp(op: RequestOp, bytesMax: number, sizeOf: SizeOf): number {
-  if (op.requestTxn !== undefined) return sumOfReads(op.requestTxn, bytesMax, sizeOf);
-  const read = op.requestRange ?? previousKeysOf(op.requestDeleteRange);
+function sizeOfOp(op: RequestOp, bytesMax: number, sizeOf: RangeSizer): number {
+  if (op.requestTxn !== undefined) return sumReadSizes(op.requestTxn, bytesMax, sizeOf);
+  const read = op.requestRange ?? toPrevKvRange(op.requestDeleteRange);
   try {
     return read === undefined || read.countOnly ? 0 : sizeOf(read, bytesMax);
   } catch (error) {
@@ -69,7 +69,7 @@ function sizeOfOp(op: RequestOp, bytesMax: number, sizeOf: SizeOf): number {
   }
 }
 
-function previousKeysOf(deletion: DeleteRangeRequest | undefined): RangeRequest | undefined {
+function toPrevKvRange(deletion: DeleteRangeRequest | undefined): RangeRequest | undefined {
   if (deletion?.prevKv !== true) return undefined;
   return RangeRequest.create({ key: deletion.key, rangeEnd: deletion.rangeEnd });
 }

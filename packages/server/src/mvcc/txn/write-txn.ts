@@ -82,10 +82,10 @@ export class WriteTxn {
     const state = this.#state;
     const main = this.beginRevision + 1;
     const sub = this.changes.length;
-    const keyText = bytesToKey(key);
-    const keyIndex = state.index.getOrCreate(keyText);
+    const keyString = bytesToKey(key);
+    const keyIndex = state.index.getOrCreate(keyString);
     const isCreate = keyIndex.isDeleted;
-    const replaced = this.#replacedRecord(keyIndex);
+    const replaced = this.#getReplacedRecord(keyIndex);
     keyIndex.put(main, sub);
     const version = {
       key,
@@ -101,10 +101,10 @@ export class WriteTxn {
     state.backend.pack(buckets.keyMeta, revisionKey, meta);
     state.backend.append(revisionKey, record);
     state.keysTotal += isCreate ? 1 : 0;
-    const change = new Change(keyText, main, sub, record, isCreate);
+    const change = new Change(keyString, main, sub, record, isCreate);
     if (replaced !== undefined) change.setPrevious(replaced);
     this.#add(change);
-    this.#moveLease(keyIndex, keyText, lease);
+    this.#moveLease(keyIndex, keyString, lease);
   }
 
   /** Returns the number of keys deleted. */
@@ -138,7 +138,7 @@ export class WriteTxn {
   }
 
   /** Like `get`, for the response's `prevKv`. Corruption is deferred to `checkResponse` instead of thrown. */
-  previous(key: Uint8Array): KeyValue | undefined {
+  getPrevKv(key: Uint8Array): KeyValue | undefined {
     return this.#readForResponse(() => this.get(key));
   }
 
@@ -149,7 +149,7 @@ export class WriteTxn {
   }
 
   /** Returns the key's lease, or 0n if it has none or does not exist. */
-  leaseOf(key: Uint8Array): bigint {
+  getLease(key: Uint8Array): bigint {
     return this.#state.index.get(bytesToKey(key))?.lease ?? 0n;
   }
 
@@ -182,7 +182,7 @@ export class WriteTxn {
     const state = this.#state;
     const main = this.beginRevision + 1;
     const sub = this.changes.length;
-    const replaced = this.#replacedRecord(keyIndex);
+    const replaced = this.#getReplacedRecord(keyIndex);
     keyIndex.tombstone(main, sub);
     const meta = encodeTombstoneMeta(main, sub, keyToBytes(key));
     if (this.#buffer === undefined) {
@@ -203,7 +203,7 @@ export class WriteTxn {
   }
 
   /** Returns the newest record if watchers need it, it is cached, and this transaction did not write it. */
-  #replacedRecord(keyIndex: KeyIndex): Uint8Array | undefined {
+  #getReplacedRecord(keyIndex: KeyIndex): Uint8Array | undefined {
     const isOlder = keyIndex.main <= this.beginRevision;
     return this.#owner.capturesPrevious && isOlder ? this.#state.cache.get(keyIndex) : undefined;
   }
@@ -219,24 +219,24 @@ export class WriteTxn {
 
 /** Asserts that transactions do not overlap. */
 export class TxnGuard {
-  #open: WriteTxn | undefined = undefined;
+  #openTxn: WriteTxn | undefined = undefined;
   #ended: Deferred<void> | undefined = undefined;
 
   /** Resolves when the open transaction ends; undefined if there is none. */
   get ended(): Promise<void> | undefined {
-    if (this.#open === undefined) return undefined;
+    if (this.#openTxn === undefined) return undefined;
     this.#ended ??= createDeferred<void>();
     return this.#ended.promise;
   }
 
   begin(txn: WriteTxn): void {
-    assert(this.#open === undefined, "a write transaction is already open");
-    this.#open = txn;
+    assert(this.#openTxn === undefined, "a write transaction is already open");
+    this.#openTxn = txn;
   }
 
   end(txn: WriteTxn): void {
-    assert(this.#open === txn, "the write transaction has already ended");
-    this.#open = undefined;
+    assert(this.#openTxn === txn, "the write transaction has already ended");
+    this.#openTxn = undefined;
     this.#ended?.resolve();
     this.#ended = undefined;
   }

@@ -17,7 +17,7 @@ test("a long history is read in several scans that end at revision boundaries", 
     txn.end();
   }
   let from = 1;
-  const found: [through: number, changes: number][] = [];
+  const scans: [through: number, changes: number][] = [];
   while (from <= t.store.currentRevision) {
     let changes = 0;
     let through = 0;
@@ -29,10 +29,10 @@ test("a long history is read in several scans that end at revision boundaries", 
       changes += batch.changes.length;
       through = batch.throughRevision;
     }
-    found.push([through, changes]);
+    scans.push([through, changes]);
     from = through + 1;
   }
-  assert.deepEqual(found, [
+  assert.deepEqual(scans, [
     [3, 2 * txnKeys],
     [5, 2 * txnKeys],
   ]);

@@ -49,8 +49,8 @@ test("recent changes are found while groups of older keys are skipped", async ()
   for (const key of ["k77", "k2999", "l"]) t.put(key, "newer");
   const keysFrom = async (from: number): Promise<string[]> => {
     const keys: string[] = [];
-    const how = { clock: alwaysYieldClock(), withPrevious: false };
-    for await (const { changes } of readHistory(t.store.state, range, from, how)) {
+    const options = { clock: alwaysYieldClock(), withPrevious: false };
+    for await (const { changes } of readHistory(t.store.state, range, from, options)) {
       keys.push(...changes.map(({ key }) => key));
     }
     return keys;

@@ -13,7 +13,7 @@ import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 
-const SLICE_KEYS = 1000;
+const KEYS_PER_SLICE = 1000;
 const CHANGES_MAX = 50_000;
 /** Minimum number of changes per batch, except for the last batch. */
 const BATCH_CHANGES = 500;
@@ -55,11 +55,11 @@ export async function* readHistory(
     const slicer = new TimeSlicer(clock);
     const scan = new ChangeScan(fromRevision, state.currentRevision);
     await scanIndex(state, range, scan, slicer);
-    const found = scan.sorted();
+    const indexed = scan.sorted();
     let start = 0;
-    while (start < found.length) {
-      const end = batchEnd(found, start);
-      const changes = await readChanges(state, found.slice(start, end), withPrevious);
+    while (start < indexed.length) {
+      const end = findBatchEnd(indexed, start);
+      const changes = await readChanges(state, indexed.slice(start, end), withPrevious);
       yield { changes, throughRevision: changes.at(-1)!.main };
       start = end;
       await slicer.pause();
@@ -73,44 +73,44 @@ export async function* readHistory(
 /** Collects the changes from `#fromRevision` to `throughRevision`. Lowers `throughRevision` if there are too many. */
 class ChangeScan {
   throughRevision: number;
-  readonly #from: number;
-  #found: IndexedChange[] = [];
+  readonly #fromRevision: number;
+  #changes: IndexedChange[] = [];
   #lengthMax = 2 * CHANGES_MAX;
 
-  constructor(from: number, throughRevision: number) {
-    this.#from = from;
+  constructor(fromRevision: number, throughRevision: number) {
+    this.#fromRevision = fromRevision;
     this.throughRevision = throughRevision;
   }
 
   /** True if the group has no changes to collect. */
-  trySkip({ newest }: KeyGroup): boolean {
-    return newest < this.#from;
+  trySkip({ maxRevision }: KeyGroup): boolean {
+    return maxRevision < this.#fromRevision;
   }
 
   visit(key: string, keyIndex: KeyIndex): void {
-    if (keyIndex.main < this.#from) return;
+    if (keyIndex.main < this.#fromRevision) return;
     for (let position = keyIndex.length - 1; position >= 0; position--) {
       const main = keyIndex.mainAt(position);
-      if (main < this.#from) return;
+      if (main < this.#fromRevision) return;
       if (main <= this.throughRevision) {
         const sub = keyIndex.subAt(position);
-        this.#found.push({ key, main, sub, version: keyIndex.versionAt(position) });
+        this.#changes.push({ key, main, sub, version: keyIndex.versionAt(position) });
       }
     }
   }
 
   /** Drops the highest revisions if there are too many changes. Never splits a revision. */
   trim(): void {
-    if (this.#found.length > this.#lengthMax) {
+    if (this.#changes.length > this.#lengthMax) {
       const sorted = this.sorted();
       this.throughRevision = sorted[CHANGES_MAX - 1]!.main;
-      this.#found = sorted.filter(({ main }) => main <= this.throughRevision);
-      this.#lengthMax = 2 * Math.max(CHANGES_MAX, this.#found.length);
+      this.#changes = sorted.filter(({ main }) => main <= this.throughRevision);
+      this.#lengthMax = 2 * Math.max(CHANGES_MAX, this.#changes.length);
     }
   }
 
   sorted(): IndexedChange[] {
-    return this.#found.sort((a, b) => a.main - b.main || a.sub - b.sub);
+    return this.#changes.sort((a, b) => a.main - b.main || a.sub - b.sub);
   }
 }
 
@@ -130,16 +130,16 @@ async function scanIndex(
   const trySkip = (keys: KeyGroup): boolean => scan.trySkip(keys);
   let next: string | undefined = range.start;
   while (next !== undefined) {
-    next = index.visitSlice(next, range.end, SLICE_KEYS, visit, trySkip);
+    next = index.visitSlice(next, range.end, KEYS_PER_SLICE, visit, trySkip);
     scan.trim();
     await slicer.pause();
   }
 }
 
 /** Returns the end of the batch that starts at `start`, rounded up to a whole revision. */
-function batchEnd(found: readonly IndexedChange[], start: number): number {
-  let end = Math.min(start + BATCH_CHANGES, found.length);
-  while (end < found.length && found[end]!.main === found[end - 1]!.main) {
+function findBatchEnd(indexed: readonly IndexedChange[], start: number): number {
+  let end = Math.min(start + BATCH_CHANGES, indexed.length);
+  while (end < indexed.length && indexed[end]!.main === indexed[end - 1]!.main) {
     end++;
   }
   return end;
@@ -147,12 +147,12 @@ function batchEnd(found: readonly IndexedChange[], start: number): number {
 
 async function readChanges(
   state: StoreState,
-  found: readonly IndexedChange[],
+  indexed: readonly IndexedChange[],
   withPrevious: boolean,
 ): Promise<Change[]> {
-  const puts = found.filter(({ version }) => version > 0);
+  const puts = indexed.filter(({ version }) => version > 0);
   const toRead: { main: number; sub: number }[] = puts.map(({ main, sub }) => ({ main, sub }));
-  const previous = withPrevious ? found.map((change) => previousOf(state, change)) : [];
+  const previous = withPrevious ? indexed.map((change) => findPreviousVersion(state, change)) : [];
   for (const revision of previous) {
     if (revision !== undefined) toRead.push(revision);
   }
@@ -162,17 +162,17 @@ async function readChanges(
   );
   let nextPut = 0;
   let nextPrevious = puts.length;
-  return found.map(({ key, main, sub, version }, i) => {
+  return indexed.map(({ key, main, sub, version }, i) => {
     const record = version > 0 ? records[nextPut++] : undefined;
     const isCorrupt = version > 0 && record === undefined;
     const change = new Change(key, main, sub, isCorrupt ? EMPTY : record, version === 1);
     if (isCorrupt) change.corruption = state.corruptRecords.report({ key, main, sub });
-    const before = previous[i];
+    const prevRevision = previous[i];
     if (withPrevious) {
-      const previousRecord = before === undefined ? undefined : records[nextPrevious++];
+      const previousRecord = prevRevision === undefined ? undefined : records[nextPrevious++];
       change.setPrevious(previousRecord);
-      if (before !== undefined && previousRecord === undefined) {
-        change.previousCorruption = state.corruptRecords.report({ key, ...before });
+      if (prevRevision !== undefined && previousRecord === undefined) {
+        change.previousCorruption = state.corruptRecords.report({ key, ...prevRevision });
       }
     }
     return change;
@@ -180,7 +180,7 @@ async function readChanges(
 }
 
 /** Returns the version before a change, unless it is compacted. */
-function previousOf(
+function findPreviousVersion(
   state: StoreState,
   { key, main, version }: IndexedChange,
 ): { main: number; sub: number } | undefined {

@@ -3,7 +3,7 @@ import { TimeSlicer } from "../time-slicer.ts";
 import type { Watcher } from "./watcher.ts";
 
 /** Watchers removed between clock checks. */
-const STEP = 64;
+const WATCHERS_PER_STEP = 64;
 
 /** Removes the watchers of closed streams in time slices, because there may be 100,000 of them. */
 export class Reaper {
@@ -28,12 +28,12 @@ export class Reaper {
       this.#isRunning = true;
       this.#clock.defer(() => {
         this.#isRunning = false;
-        this.#slice();
+        this.#runSlice();
       });
     }
   }
 
-  #slice(): void {
+  #runSlice(): void {
     const slicer = new TimeSlicer(this.#clock);
     while (this.#pending.length > 0) {
       if (!this.#step(this.#pending.at(-1)!)) this.#pending.pop();
@@ -44,7 +44,7 @@ export class Reaper {
 
   /** Returns false when the iterator is exhausted. */
   #step(watchers: Iterator<Watcher>): boolean {
-    for (let i = 0; i < STEP; i++) {
+    for (let i = 0; i < WATCHERS_PER_STEP; i++) {
       const next = watchers.next();
       if (next.done === true) return false;
       this.#remove(next.value);

@@ -10,24 +10,24 @@ import { test } from "node:test";
 import type { WatchResponse } from "@kvorum/proto";
 import fc from "fast-check";
 import type { Clock } from "../../env/env.ts";
-import { toKeyRange } from "../key-range.ts";
+import { toKeyInterval } from "../key-range.ts";
 import { MvccModel } from "../testing/mvcc-model.ts";
 import { alwaysYieldClock, TestStore } from "../testing/test-store.ts";
-import { describeEvent, type TestClient, TestWatch } from "../testing/test-watch.ts";
+import { formatEvent, type TestClient, TestWatch } from "../testing/test-watch.ts";
 
 const keyArb = fc.constantFrom("a", "b", "c", "d");
-const shareArb = fc.integer({ min: 0, max: 100 });
+const percentArb = fc.integer({ min: 0, max: 100 });
 
 type Step =
   | { op: "put"; keys: string[] }
   | { op: "delete"; key: string; end: string }
-  | { op: "compact"; share: number }
+  | { op: "compact"; percent: number }
   | {
       op: "watch";
       client: number;
       key: string;
       end: string;
-      share: number;
+      percent: number;
       prevKv: boolean;
       filter: number;
     }
@@ -53,7 +53,7 @@ const stepArb: fc.Arbitrary<Step> = fc.oneof(
       end: fc.constantFrom("", "c", "\0"),
     }),
   },
-  { weight: 1, arbitrary: fc.record({ op: fc.constant("compact" as const), share: shareArb }) },
+  { weight: 1, arbitrary: fc.record({ op: fc.constant("compact" as const), percent: percentArb }) },
   {
     weight: 3,
     arbitrary: fc.record({
@@ -61,7 +61,7 @@ const stepArb: fc.Arbitrary<Step> = fc.oneof(
       client: clientArb,
       key: keyArb,
       end: fc.constantFrom("", "", "c", "z", "\0"),
-      share: fc.integer({ min: -20, max: 120 }),
+      percent: fc.integer({ min: -20, max: 120 }),
       prevKv: fc.boolean(),
       filter: fc.constantFrom(-1, -1, -1, 0, 1),
     }),
@@ -101,11 +101,11 @@ interface WatcherRecord {
   readonly prevKv: boolean;
   readonly filter: number;
   /** The client's response count when the watcher was created and when it was canceled. */
-  readonly createdAt: number;
-  canceledAt: number | undefined;
+  readonly createdIndex: number;
+  canceledIndex: number | undefined;
 }
 
-class Rig {
+class WatchHarness {
   readonly model = new MvccModel();
   readonly #w: TestWatch;
   /** The leader's store. It receives every write, including while the follower is partitioned. */
@@ -129,12 +129,12 @@ class Rig {
         );
         return;
       case "delete": {
-        const { start, end } = toKeyRange(Buffer.from(step.key), Buffer.from(step.end));
+        const { start, end } = toKeyInterval(Buffer.from(step.key), Buffer.from(step.end));
         this.#write([{ delete: start, end }]);
         return;
       }
       case "compact":
-        this.#compact(step.share);
+        this.#compact(step.percent);
         return;
       case "watch":
         this.#watch(step);
@@ -149,17 +149,17 @@ class Rig {
         this.#clients[step.client]!.stream.requestProgress();
         return;
       case "turns":
-        await this.iterations(step.count);
+        await this.runEventLoop(step.count);
     }
   }
 
-  cutOff(): void {
+  partition(): void {
     this.#isPartitioned = true;
   }
 
   async restore(): Promise<void> {
     await this.#leader.checkpoint();
-    await this.iterations(20);
+    await this.runEventLoop(20);
     await this.#leader.checkpoint();
     await this.#w.t.store.restore(this.#leader.backend);
     this.#isPartitioned = false;
@@ -167,7 +167,7 @@ class Rig {
     assert.equal(this.#w.t.store.currentRevision, this.model.revision);
   }
 
-  async iterations(count: number): Promise<void> {
+  async runEventLoop(count: number): Promise<void> {
     for (let i = 0; i < count; i++) {
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -177,7 +177,7 @@ class Rig {
     for (const client of this.#clients) {
       client.drain();
     }
-    await this.iterations(60);
+    await this.runEventLoop(60);
     assert.deepEqual([...this.#w.t.errors, ...this.#leader.errors], []);
     assert.equal(this.#w.watchable.counts.slowWatchers, 0);
     for (const watcher of this.#watchers) {
@@ -208,9 +208,9 @@ class Rig {
     }
   }
 
-  #compact(share: number): void {
+  #compact(percent: number): void {
     const lowest = Math.max(this.model.compactRevision, 1);
-    const revision = lowest + Math.round(((this.model.revision - lowest) * share) / 100);
+    const revision = lowest + Math.round(((this.model.revision - lowest) * percent) / 100);
     if (revision > this.model.compactRevision) {
       this.model.compactRevision = revision;
       for (const { store } of this.#stores()) {
@@ -222,10 +222,10 @@ class Rig {
   #watch(step: Step & { op: "watch" }): void {
     const client = this.#clients[step.client]!;
     const current = this.#w.t.store.currentRevision;
-    const startRevision = Math.max(0, Math.round((current * step.share) / 100));
-    const { start, end } = toKeyRange(Buffer.from(step.key), Buffer.from(step.end));
+    const startRevision = Math.max(0, Math.round((current * step.percent) / 100));
+    const { start, end } = toKeyInterval(Buffer.from(step.key), Buffer.from(step.end));
     if (end !== undefined && start >= end) return;
-    const createdAt = client.responses.length;
+    const createdIndex = client.responses.length;
     const filters = step.filter < 0 ? [] : [step.filter];
     const { prevKv, filter } = step;
     const id = client.watch(step.key, step.end, { startRevision, prevKv, filters });
@@ -238,16 +238,16 @@ class Rig {
       from,
       prevKv,
       filter,
-      createdAt,
-      canceledAt: undefined,
+      createdIndex,
+      canceledIndex: undefined,
     });
   }
 
-  #cancel(clientAt: number, id: number): void {
-    const client = this.#clients[clientAt]!;
+  #cancel(clientIndex: number, id: number): void {
+    const client = this.#clients[clientIndex]!;
     const watcher = this.#watchers.find((each) => each.client === client && each.id === id);
     if (client.stream.cancel(id) && watcher !== undefined) {
-      watcher.canceledAt = client.responses.length;
+      watcher.canceledIndex = client.responses.length;
     }
   }
 
@@ -265,16 +265,16 @@ class Rig {
     const events = responses.flatMap((response) => response.events);
     checkWholeRevisions(responses);
     const expected = this.#expected(watcher);
-    const isTruncated = isCompacted || watcher.canceledAt !== undefined;
-    const wanted = isTruncated ? expected.slice(0, events.length) : expected;
+    const isTruncated = isCompacted || watcher.canceledIndex !== undefined;
+    const expectedPrefix = isTruncated ? expected.slice(0, events.length) : expected;
     const actual = events.map((event, i) => {
-      const text = describeEvent(event);
+      const formatted = formatEvent(event);
       const main = event.kv!.modRevision;
       // The previous version may be compacted by the time the event is sent.
-      const mayMiss = event.prevKv === undefined && main - 1 < this.model.compactRevision;
-      return mayMiss && wanted[i]?.startsWith(`${text}<-`) ? wanted[i] : text;
+      const mayLackPrevKv = event.prevKv === undefined && main - 1 < this.model.compactRevision;
+      return mayLackPrevKv && expectedPrefix[i]?.startsWith(`${formatted}<-`) ? expectedPrefix[i] : formatted;
     });
-    assert.deepEqual(actual, wanted);
+    assert.deepEqual(actual, expectedPrefix);
     if (isCompacted) {
       assert.ok(last.compactRevision <= this.model.compactRevision);
       assert.ok(
@@ -282,28 +282,28 @@ class Rig {
         "the watcher was canceled although its start revision was not compacted",
       );
     }
-    if (watcher.canceledAt !== undefined) {
-      const late = watcher.client.responses.slice(watcher.canceledAt);
+    if (watcher.canceledIndex !== undefined) {
+      const late = watcher.client.responses.slice(watcher.canceledIndex);
       assert.ok(late.every(({ watchId }) => watchId !== watcher.id));
     }
   }
 
   #checkProgress(client: TestClient): void {
-    client.responses.forEach(({ watchId, header }, at) => {
+    client.responses.forEach(({ watchId, header }, index) => {
       if (watchId !== -1) return;
-      const before = client.responses.slice(0, at);
+      const before = client.responses.slice(0, index);
       const alive = this.#watchers.filter(
         (watcher) =>
           watcher.client === client &&
-          watcher.createdAt <= at &&
-          (watcher.canceledAt === undefined || watcher.canceledAt > at) &&
+          watcher.createdIndex <= index &&
+          (watcher.canceledIndex === undefined || watcher.canceledIndex > index) &&
           !before.some((response) => response.canceled && response.watchId === watcher.id),
       );
       for (const watcher of alive) {
         const sent = before.filter((response) => response.watchId === watcher.id);
         const count = sent.flatMap(({ events }) => events).length;
-        const due = this.#expected(watcher).filter((text) => mainOf(text) <= header!.revision);
-        if (watcher.createdAt < at) {
+        const due = this.#expected(watcher).filter((formatted) => parseRevision(formatted) <= header!.revision);
+        if (watcher.createdIndex < index) {
           assert.equal(
             count,
             due.length,
@@ -315,8 +315,8 @@ class Rig {
   }
 }
 
-function mainOf(text: string): number {
-  return Number(/@(\d+)/.exec(text)?.[1]);
+function parseRevision(formatted: string): number {
+  return Number(/@(\d+)/.exec(formatted)?.[1]);
 }
 
 /** A clock that advances on every read, and whose timers fire in the next event-loop iteration. */
@@ -352,25 +352,25 @@ test("watchers receive all events in order or are canceled", async () => {
       // Response costs that cause throttling never, occasionally and after every response.
       fc.constantFrom(0, 6, 30),
       fc.tuple(stepsArb, stepsArb, stepsArb),
-      async (windowBytesMax, responseMs, [before, cutOff, after]) => {
-        const rig = new Rig(
+      async (windowBytesMax, responseMs, [before, partition, after]) => {
+        const harness = new WatchHarness(
           await TestWatch.open({ windowBytesMax, responseMs, clock: fastClock() }),
           await TestStore.open(),
         );
         for (const step of before) {
-          await rig.run(step);
+          await harness.run(step);
         }
-        if (cutOff.length > 0) {
-          rig.cutOff();
-          for (const step of cutOff) {
-            await rig.run(step);
+        if (partition.length > 0) {
+          harness.partition();
+          for (const step of partition) {
+            await harness.run(step);
           }
-          await rig.restore();
+          await harness.restore();
         }
         for (const step of after) {
-          await rig.run(step);
+          await harness.run(step);
         }
-        await rig.check();
+        await harness.check();
       },
     ),
     { numRuns: 90 },

@@ -75,7 +75,7 @@ class ResponseCache {
   }
 
   clear(): void {
-    for (let at = 0; at < this.#count; at++) this.#byId[this.#ids[at]!] = undefined;
+    for (let offset = 0; offset < this.#count; offset++) this.#byId[this.#ids[offset]!] = undefined;
     this.#count = 0;
   }
 }
@@ -91,7 +91,7 @@ export class ResponseEncoder {
   #last: EventsResponse | undefined = undefined;
   #lastHeader: ResponseHeader | undefined = undefined;
   #lastEvents: Uint8Array = Buffer.alloc(0);
-  readonly #lastBytes = new ResponseCache();
+  readonly #lastEncoded = new ResponseCache();
   #sharedBytes = 0;
 
   constructor(headerFields: () => HeaderFields) {
@@ -112,23 +112,23 @@ export class ResponseEncoder {
    * Encodes a response, using the header from the latest `header` call. The result is shared and must not be modified.
    */
   encode(response: EventsResponse): Uint8Array {
-    if (!this.#isLast(response)) {
-      this.#lastBytes.clear();
+    if (!this.#matchesLast(response)) {
+      this.#lastEncoded.clear();
       this.#sharedBytes = 0;
       this.#last = response;
       this.#lastHeader = this.#header;
       this.#lastEvents = encodeEvents(response);
     }
-    let bytes = this.#lastBytes.get(response.watchId);
+    let bytes = this.#lastEncoded.get(response.watchId);
     if (bytes === undefined) {
       bytes = this.#encode(response);
       this.#sharedBytes += bytes.length;
-      if (this.#sharedBytes <= SHARED_BYTES_MAX) this.#lastBytes.add(response.watchId, bytes);
+      if (this.#sharedBytes <= SHARED_BYTES_MAX) this.#lastEncoded.add(response.watchId, bytes);
     }
     return bytes;
   }
 
-  #isLast(response: EventsResponse): boolean {
+  #matchesLast(response: EventsResponse): boolean {
     const last = this.#last;
     return (
       last !== undefined &&
@@ -143,17 +143,17 @@ export class ResponseEncoder {
     const events = this.#lastEvents;
     const headBytesMax = this.#headerBytes.length + FIELD_OVERHEAD_BYTES + FIELDS_BYTES_MAX;
     const bytes = Buffer.allocUnsafe(headBytesMax + events.length);
-    let at = writeField(bytes, 0, HEADER_TAG, this.#headerBytes);
+    let offset = writeField(bytes, 0, HEADER_TAG, this.#headerBytes);
     if (response.watchId !== 0) {
-      bytes[at++] = WATCH_ID_TAG;
-      at = writeInt64(bytes, at, response.watchId);
+      bytes[offset++] = WATCH_ID_TAG;
+      offset = writeInt64(bytes, offset, response.watchId);
     }
     if (response.fragment) {
-      bytes[at++] = FRAGMENT_TAG;
-      bytes[at++] = 1;
+      bytes[offset++] = FRAGMENT_TAG;
+      bytes[offset++] = 1;
     }
-    bytes.set(events, at);
-    return bytes.subarray(0, at + events.length);
+    bytes.set(events, offset);
+    return bytes.subarray(0, offset + events.length);
   }
 }
 
@@ -165,30 +165,30 @@ export function eventBytes(change: Change, withPrevious: boolean): number {
 function encodeEvents({ changes, withPrevious }: EventsResponse): Uint8Array {
   const bytesMax = changes.reduce((sum, change) => sum + eventBytes(change, withPrevious), 0);
   const bytes = Buffer.allocUnsafe(bytesMax);
-  let at = 0;
+  let offset = 0;
   for (const change of changes) {
-    bytes[at] = EVENTS_TAG;
-    at = writeVarint(bytes, at + 1, change.eventBytes(withPrevious));
-    at = change.writeEvent(bytes, at, withPrevious);
+    bytes[offset] = EVENTS_TAG;
+    offset = writeVarint(bytes, offset + 1, change.eventBytes(withPrevious));
+    offset = change.writeEvent(bytes, offset, withPrevious);
   }
-  return bytes.subarray(0, at);
+  return bytes.subarray(0, offset);
 }
 
 function writeField(bytes: Uint8Array, start: number, tag: number, content: Uint8Array): number {
   bytes[start] = tag;
-  const at = writeVarint(bytes, start + 1, content.length);
-  bytes.set(content, at);
-  return at + content.length;
+  const offset = writeVarint(bytes, start + 1, content.length);
+  bytes.set(content, offset);
+  return offset + content.length;
 }
 
 function writeInt64(bytes: Uint8Array, start: number, value: number): number {
   if (value >= 0) return writeVarint(bytes, start, value);
-  let at = start;
+  let offset = start;
   let rest = BigInt.asUintN(64, BigInt(value));
   while (rest > 127n) {
-    bytes[at++] = Number(rest & 127n) | 128;
+    bytes[offset++] = Number(rest & 127n) | 128;
     rest >>= 7n;
   }
-  bytes[at++] = Number(rest);
-  return at;
+  bytes[offset++] = Number(rest);
+  return offset;
 }

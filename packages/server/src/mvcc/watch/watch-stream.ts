@@ -8,7 +8,7 @@ import {
   WatchResponse,
 } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
-import type { Due } from "../../lib/due-queue.ts";
+import type { DueEntry } from "../../lib/due-queue.ts";
 import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
@@ -39,7 +39,7 @@ export class WatchStream implements Throttled {
   /** The watchers that are waiting for `resume`. */
   readonly blocked: FifoQueue<Watcher> = new FifoQueue();
   /** When the next periodic progress notifications are due. Managed by the store. */
-  progressDue: Due<WatchStream> | undefined = undefined;
+  progressDue: DueEntry<WatchStream> | undefined = undefined;
   /** Number of unsynced watchers. Updated by `Watcher.moveTo`. */
   unsyncedCount = 0;
   readonly #store: WatchableStore;
@@ -51,7 +51,7 @@ export class WatchStream implements Throttled {
   #isClosed = false;
   /** The last revision passed to `canSendLive`. */
   #checkedRevision = 0;
-  #servedAtMs = Number.NEGATIVE_INFINITY;
+  #lastSentMs = Number.NEGATIVE_INFINITY;
   #isProgressRequested = false;
   #progressWatchers = 0;
 
@@ -144,7 +144,7 @@ export class WatchStream implements Throttled {
     if (revision > this.#checkedRevision) {
       this.#checkedRevision = revision;
       const mayThrottle = !this.#isThrottled && !this.#isProgressRequested;
-      if (mayThrottle && throttle.shouldThrottle(this.#servedAtMs)) {
+      if (mayThrottle && throttle.shouldThrottle(this.#lastSentMs)) {
         this.#isThrottled = true;
         throttle.enqueue(this);
       }
@@ -169,7 +169,7 @@ export class WatchStream implements Throttled {
     const { fragmentBytes } = this.#store;
     let start = 0;
     while (watcher.fragment && start < changes.length) {
-      const end = fragmentEnd(changes, start, watcher.withPrevious, fragmentBytes);
+      const end = findFragmentEnd(changes, start, watcher.withPrevious, fragmentBytes);
       if (start === 0 && end === changes.length) break;
       this.#sendFragment(watcher, revision, changes.slice(start, end), end < changes.length);
       start = end;
@@ -193,7 +193,7 @@ export class WatchStream implements Throttled {
     if (!this.#isProgressRequested || !canSend) return;
     const revision = this.#store.currentRevision;
     this.#isProgressRequested = false;
-    if (this.#watchers.size > 0 && this.#isAllStarted(revision)) {
+    if (this.#watchers.size > 0 && this.#haveAllStarted(revision)) {
       this.#sendProgress(PROGRESS_WATCH_ID, revision);
     }
   }
@@ -256,7 +256,7 @@ export class WatchStream implements Throttled {
     this.#store.removeWatcher(watcher);
   }
 
-  #isAllStarted(revision: number): boolean {
+  #haveAllStarted(revision: number): boolean {
     for (const watcher of this.#watchers.values()) {
       if (watcher.startRevision > revision) return false;
     }
@@ -272,7 +272,7 @@ export class WatchStream implements Throttled {
     const { encoder, throttle } = this.#store;
     throttle.charge();
     this.#store.eventsTotal += changes.length;
-    this.#servedAtMs = throttle.nowMs;
+    this.#lastSentMs = throttle.nowMs;
     const header = encoder.header(revision);
     const response = new EventsResponse(header, watcher, changes, fragment);
     this.#send(response, encoder.encode(response));
@@ -319,7 +319,7 @@ function toFilters(types: readonly number[]): WatcherFilters | undefined {
 }
 
 /** Returns the end of the fragment that starts at `start`. A fragment has at least one event. */
-function fragmentEnd(
+function findFragmentEnd(
   changes: readonly Change[],
   start: number,
   withPrevious: boolean,

@@ -16,7 +16,7 @@ import type { WatchThrottle } from "./watch-throttle.ts";
 import { eventBytes } from "./watch-response.ts";
 import type { Watcher } from "./watcher.ts";
 
-const ROUND_WATCHERS = 256;
+const WATCHERS_PER_ROUND = 256;
 /** A response that spans several revisions ends when it reaches either limit. */
 const RESPONSE_REVISIONS_MAX = 1000;
 const RESPONSE_BYTES_MAX = 1024 * 1024;
@@ -45,7 +45,7 @@ export class WatchSync {
   }
 
   add(watcher: Watcher): void {
-    watcher.moveTo("unsynced");
+    watcher.setState("unsynced");
     this.#unsynced.push(watcher);
     if (!this.#isRunning) {
       this.#isRunning = true;
@@ -88,7 +88,7 @@ export class WatchSync {
   async #run(): Promise<void> {
     try {
       while (this.#unsynced.size > 0 && !this.#options.store.isClosed) {
-        await this.#round();
+        await this.#runRound();
         await yieldToEventLoop(this.#options.clock);
       }
     } catch (error) {
@@ -98,12 +98,12 @@ export class WatchSync {
     }
   }
 
-  async #round(): Promise<void> {
+  async #runRound(): Promise<void> {
     this.#options.throttle.updateTime();
     const inWindow: Watcher[] = [];
     const beforeWindow = new Map<string, Watcher[]>();
-    for (const watcher of this.#takeRound()) {
-      if (this.#isReady(watcher)) {
+    for (const watcher of this.#nextRoundWatchers()) {
+      if (this.#prepareCatchUp(watcher)) {
         if (watcher.nextRevision >= this.#options.window.firstRevision) {
           inWindow.push(watcher);
         } else {
@@ -119,19 +119,19 @@ export class WatchSync {
   }
 
   /** Returns the longest-waiting watchers and moves them to the back of the queue. */
-  #takeRound(): Watcher[] {
-    const taken: Watcher[] = [];
-    const count = Math.min(ROUND_WATCHERS, this.#unsynced.size);
-    while (taken.length < count) {
+  #nextRoundWatchers(): Watcher[] {
+    const watchers: Watcher[] = [];
+    const count = Math.min(WATCHERS_PER_ROUND, this.#unsynced.size);
+    while (watchers.length < count) {
       const watcher = this.#unsynced.shift()!;
       this.#unsynced.push(watcher);
-      taken.push(watcher);
+      watchers.push(watcher);
     }
-    return taken;
+    return watchers;
   }
 
   /** Returns true if there is history to send. Otherwise blocks the watcher, cancels it or marks it as synced. */
-  #isReady(watcher: Watcher): boolean {
+  #prepareCatchUp(watcher: Watcher): boolean {
     const { store } = this.#options;
     if (!watcher.isUnsynced) return false;
     if (watcher.stream.isPaused) {
@@ -143,7 +143,7 @@ export class WatchSync {
       return false;
     }
     if (watcher.nextRevision > store.currentRevision) {
-      this.#finish(watcher);
+      this.#markSynced(watcher);
       return false;
     }
     return true;
@@ -158,8 +158,8 @@ export class WatchSync {
       cohorts.add(watcher);
     }
     const throughRevision = this.#collect(cohorts, slicer);
-    for (const { watchers: members, changes } of cohorts.all) {
-      this.#deliver(members, changes, throughRevision, slicer);
+    for (const { watchers: cohortWatchers, changes } of cohorts.all) {
+      this.#deliver(cohortWatchers, changes, throughRevision, slicer);
     }
   }
 
@@ -186,7 +186,7 @@ export class WatchSync {
   async #catchUpFromHistory(watchers: readonly Watcher[]): Promise<void> {
     const { store, clock } = this.#options;
     // Earlier reads in this round took time, so these watchers may have changed state.
-    const ready = watchers.filter((watcher) => this.#isReady(watcher));
+    const ready = watchers.filter((watcher) => this.#prepareCatchUp(watcher));
     const first = ready[0];
     if (first === undefined) return;
     const from = Math.min(...ready.map(({ nextRevision }) => nextRevision));
@@ -220,27 +220,27 @@ export class WatchSync {
     const { withPrevious } = watchers[0]!;
     if (withPrevious) this.findPrevious(changes);
     const corrupt = changes.find((change) => change.corruptionFor(withPrevious) !== undefined);
-    const intactEnd = corrupt === undefined ? changes.length : firstOf(corrupt.main, changes);
-    let reached = 0;
+    const intactEnd = corrupt === undefined ? changes.length : indexOfRevision(corrupt.main, changes);
+    let sentBelow = 0;
     for (let start = 0; start < intactEnd; ) {
-      const end = Math.min(intactEnd, responseEnd(changes, start, withPrevious));
+      const end = Math.min(intactEnd, findResponseEnd(changes, start, withPrevious));
       const response = changes.slice(start, end);
       for (const watcher of watchers) {
-        this.#send(watcher, response, reached);
+        this.#send(watcher, response, sentBelow);
         if (slicer?.shouldYield === true) return;
       }
-      reached = changes[end - 1]!.main + 1;
+      sentBelow = changes[end - 1]!.main + 1;
       start = end;
     }
     for (const watcher of watchers) {
-      if (corrupt === undefined) this.#advance(watcher, reached, throughRevision);
-      else this.#cancelAt(watcher, corrupt, reached);
+      if (corrupt === undefined) this.#advance(watcher, sentBelow, throughRevision);
+      else this.#cancelAt(watcher, corrupt, sentBelow);
     }
   }
 
   /** Cancels the watcher at the corrupt change if it has received everything below `sentBelow`. */
-  #cancelAt(watcher: Watcher, corrupt: Change, reached: number): void {
-    const isNext = watcher.isUnsynced && watcher.nextRevision >= reached;
+  #cancelAt(watcher: Watcher, corrupt: Change, sentBelow: number): void {
+    const isNext = watcher.isUnsynced && watcher.nextRevision >= sentBelow;
     // A watcher whose stream is full will reach the corrupt change again later.
     if (isNext && !watcher.stream.isPaused) {
       watcher.stream.sendCorrupt(watcher, corrupt.corruptionFor(watcher.withPrevious)!);
@@ -251,8 +251,8 @@ export class WatchSync {
    * Sends one response, unless the watcher missed an earlier one. Earlier responses cover the revisions below
    * `sentBelow`.
    */
-  #send(watcher: Watcher, changes: readonly Change[], reached: number): void {
-    if (!watcher.isUnsynced || watcher.nextRevision < reached) return;
+  #send(watcher: Watcher, changes: readonly Change[], sentBelow: number): void {
+    if (!watcher.isUnsynced || watcher.nextRevision < sentBelow) return;
     if (watcher.stream.isPaused) {
       watcher.advanceTo(changes[0]!.main);
       this.#block(watcher);
@@ -263,30 +263,30 @@ export class WatchSync {
   }
 
   /** Advances the watcher past `throughRevision` if it has received everything below `sentBelow`. */
-  #advance(watcher: Watcher, reached: number, throughRevision: number): void {
-    if (!watcher.isUnsynced || watcher.nextRevision < reached) return;
+  #advance(watcher: Watcher, sentBelow: number, throughRevision: number): void {
+    if (!watcher.isUnsynced || watcher.nextRevision < sentBelow) return;
     watcher.advanceTo(throughRevision + 1);
-    if (watcher.nextRevision > this.#options.store.currentRevision) this.#finish(watcher);
+    if (watcher.nextRevision > this.#options.store.currentRevision) this.#markSynced(watcher);
   }
 
   #block(watcher: Watcher): void {
     this.#unsynced.delete(watcher);
-    watcher.moveTo("blocked");
+    watcher.setState("blocked");
     watcher.stream.blocked.push(watcher);
   }
 
-  #finish(watcher: Watcher): void {
+  #markSynced(watcher: Watcher): void {
     this.#unsynced.delete(watcher);
     this.#options.onSynced(watcher);
   }
 }
 
-function firstOf(main: number, changes: readonly Change[]): number {
+function indexOfRevision(main: number, changes: readonly Change[]): number {
   return changes.findIndex((change) => change.main === main);
 }
 
 /** Returns the end of the response that starts at `start`. A response has one or more whole revisions. */
-function responseEnd(changes: readonly Change[], start: number, withPrevious: boolean): number {
+function findResponseEnd(changes: readonly Change[], start: number, withPrevious: boolean): number {
   let revisions = 0;
   let bytes = 0;
   let end = start;

@@ -10,7 +10,7 @@ async function open(responseMs: number): Promise<{ w: TestWatch; clock: ManualCl
   return { w: await TestWatch.open({ clock, responseMs }), clock };
 }
 
-function sizes(client: TestClient): number[] {
+function eventCounts(client: TestClient): number[] {
   return client.responses.map(({ events }) => events.length);
 }
 
@@ -30,19 +30,19 @@ test("an isolated change is delivered immediately to any number of watchers", as
 test("rapid changes are batched into one response once the debt is paid off", async () => {
   const { w, clock } = await open(4);
   const client = w.client();
-  const one = client.watch("a");
-  const all = client.watch("a", "z");
+  const keyWatchId = client.watch("a");
+  const rangeWatchId = client.watch("a", "z");
   w.t.put("a", "1");
   w.t.put("a", "2");
   w.t.put("b", "3");
   clock.advance(7.9);
   await w.settle();
-  assert.deepEqual(sizes(client), [1, 1]);
+  assert.deepEqual(eventCounts(client), [1, 1]);
   clock.advance(0.1);
   await w.settle();
-  assert.deepEqual(sizes(client), [1, 1, 1, 2]);
-  assert.deepEqual(client.described(one), ["PUT a=1@2", "PUT a=2@3"]);
-  assert.deepEqual(client.described(all), ["PUT a=1@2", "PUT a=2@3", "PUT b=3@4"]);
+  assert.deepEqual(eventCounts(client), [1, 1, 1, 2]);
+  assert.deepEqual(client.formatEvents(keyWatchId), ["PUT a=1@2", "PUT a=2@3"]);
+  assert.deepEqual(client.formatEvents(rangeWatchId), ["PUT a=1@2", "PUT a=2@3", "PUT b=3@4"]);
   assert.deepEqual(
     client.responses.map(({ header }) => header?.revision),
     [2, 2, 4, 4],
@@ -65,13 +65,13 @@ test("throttling never lasts longer than 100 ms", async () => {
 test("an idle stream is not throttled because of other streams", async () => {
   const { w } = await open(50);
   const busy = w.client();
-  const quiet = w.client();
+  const idle = w.client();
   busy.watch("a");
-  quiet.watch("b");
+  idle.watch("b");
   w.t.put("a", "1");
   w.t.put("a", "2");
   w.t.put("b", "3");
-  assert.deepEqual([sizes(busy), sizes(quiet)], [[1], [1]]);
+  assert.deepEqual([eventCounts(busy), eventCounts(idle)], [[1], [1]]);
 });
 
 test("a progress notification follows the changes delayed by throttling", async () => {
@@ -111,13 +111,13 @@ test("continuous writes do not starve the progress notification of a stream with
       clock.defer(resolve);
     });
   }
-  const at = client.responses.findIndex(({ watchId }) => watchId === -1);
-  assert.ok(at > 0);
-  const { revision } = client.responses[at]!.header!;
-  const before = client.responses.slice(0, at).flatMap(({ events }) => events);
-  const lagging = client.responses.slice(at).flatMap(({ events }) => events);
+  const progressIndex = client.responses.findIndex(({ watchId }) => watchId === -1);
+  assert.ok(progressIndex > 0);
+  const { revision } = client.responses[progressIndex]!.header!;
+  const before = client.responses.slice(0, progressIndex).flatMap(({ events }) => events);
+  const after = client.responses.slice(progressIndex).flatMap(({ events }) => events);
   assert.equal(before.filter(({ kv }) => kv!.modRevision === revision).length, 600);
-  assert.ok(lagging.every(({ kv }) => kv!.modRevision > revision));
+  assert.ok(after.every(({ kv }) => kv!.modRevision > revision));
 });
 
 test("a stream that is full when throttling ends resumes only once it has capacity", async () => {
@@ -131,16 +131,16 @@ test("a stream that is full when throttling ends resumes only once it has capaci
   assert.equal(client.responses.length, 1);
   client.drain();
   await w.settle();
-  assert.deepEqual(client.described(), ["PUT a=1@2", "PUT a=2@3"]);
+  assert.deepEqual(client.formatEvents(), ["PUT a=1@2", "PUT a=2@3"]);
 });
 
 test("throttled watchers share encoded events across streams", async () => {
   const { w, clock } = await open(1);
-  const seen: (Uint8Array | undefined)[] = [];
+  const encodings: (Uint8Array | undefined)[] = [];
   for (let i = 0; i < 3; i++) {
     const stream = w.watchable.openStream({
       send: (_response, encoded) => {
-        seen.push(encoded);
+        encodings.push(encoded);
         return true;
       },
     });
@@ -151,8 +151,8 @@ test("throttled watchers share encoded events across streams", async () => {
   }
   clock.advance(3);
   await w.settle();
-  assert.equal(seen.length, 6);
-  assert.ok(seen[3] !== undefined && seen.slice(3).every((bytes) => bytes === seen[3]));
+  assert.equal(encodings.length, 6);
+  assert.ok(encodings[3] !== undefined && encodings.slice(3).every((bytes) => bytes === encodings[3]));
 });
 
 const watchA = {
@@ -177,7 +177,7 @@ test("a revision is delivered to thousands of watchers exactly once, in time sli
   const received = (): number => clients.reduce((sum, { responses }) => sum + responses.length, 0);
   w.t.put("a", "1");
   assert.equal(received(), 0);
-  await nextTurn();
+  await nextIteration();
   assert.ok(received() < 2700);
   w.t.put("b", "2");
   await w.settle();
@@ -199,7 +199,7 @@ test("the watchers of a closed stream are removed in slices and receive nothing 
   client.watch("a", "", { startRevision: 1 });
   other.watch("a0");
   client.stream.close();
-  await nextTurn();
+  await nextIteration();
   const { watchers } = w.watchable.counts;
   assert.ok(watchers > 1 && watchers < 502, `${watchers} watchers remain`);
   w.t.put("a0", "1");
@@ -210,7 +210,7 @@ test("the watchers of a closed stream are removed in slices and receive nothing 
   assert.deepEqual([client.responses.length, other.responses.length], [0, 1]);
 });
 
-async function nextTurn(): Promise<void> {
+async function nextIteration(): Promise<void> {
   await new Promise<void>((resolve) => {
     nodeClock.defer(resolve);
   });

@@ -50,8 +50,8 @@ export class WatchThrottle {
     this.#debtMs = Math.min(this.#debtMs + this.#responseMs, DEBT_MS_MAX);
   }
 
-  shouldThrottle(servedAtMs: number): boolean {
-    return this.#debtMs > DEBT_MS_MIN && this.#nowMs - servedAtMs < DEBT_MS_MAX;
+  shouldThrottle(lastSentMs: number): boolean {
+    return this.#debtMs > DEBT_MS_MIN && this.#nowMs - lastSentMs < DEBT_MS_MAX;
   }
 
   /**

@@ -9,15 +9,15 @@ test("a watcher from the current revision receives each put and delete in its ra
   const w = await TestWatch.open();
   w.t.put("a", "0");
   const client = w.client();
-  const one = client.watch("a");
-  const all = client.watch("a", "c");
+  const keyWatchId = client.watch("a");
+  const rangeWatchId = client.watch("a", "c");
   w.t.put("a", "1");
   w.t.put("b", "2");
   w.t.put("c", "3");
   w.t.delete("a");
-  assert.deepEqual(client.described(one), ["PUT a=1@3", "DELETE a@6"]);
-  assert.deepEqual(client.described(all), ["PUT a=1@3", "PUT b=2@4", "DELETE a@6"]);
-  assert.equal(client.events(one)[1]?.kv?.createRevision, 0);
+  assert.deepEqual(client.formatEvents(keyWatchId), ["PUT a=1@3", "DELETE a@6"]);
+  assert.deepEqual(client.formatEvents(rangeWatchId), ["PUT a=1@3", "PUT b=2@4", "DELETE a@6"]);
+  assert.equal(client.events(keyWatchId)[1]?.kv?.createRevision, 0);
   assert.deepEqual(client.responses[0]?.header, {
     clusterId: 0xcdf818194e3a8c32n,
     memberId: 0x8e9e05c52164694dn,
@@ -49,7 +49,7 @@ test("invalid ranges are rejected with etcd's messages", async () => {
   });
   client.watch("", "\0");
   w.t.put("x", "1");
-  assert.deepEqual(client.described(), ["PUT x=1@2"]);
+  assert.deepEqual(client.formatEvents(), ["PUT x=1@2"]);
 });
 
 test("a watcher receives its ID before any event", async () => {
@@ -72,7 +72,7 @@ test("a watcher receives its ID before any event", async () => {
   );
   await w.settle();
   assert.deepEqual(order, ["created 0 after 0"]);
-  assert.deepEqual(client.described(), ["PUT a=1@2"]);
+  assert.deepEqual(client.formatEvents(), ["PUT a=1@2"]);
 });
 
 for (const windowBytesMax of [0, 1000, 1_000_000]) {
@@ -83,11 +83,11 @@ for (const windowBytesMax of [0, 1000, 1_000_000]) {
     }
     w.t.delete("k0", "k2");
     const client = w.client();
-    const one = client.watch("k1", "", { startRevision: 20 });
+    const keyWatchId = client.watch("k1", "", { startRevision: 20 });
     const range = client.watch("k0", "k2", { startRevision: 28, prevKv: true });
     await w.settle();
     w.t.put("k1", "live");
-    assert.deepEqual(client.described(one), [
+    assert.deepEqual(client.formatEvents(keyWatchId), [
       "PUT k1=19@21",
       "PUT k1=22@24",
       "PUT k1=25@27",
@@ -95,7 +95,7 @@ for (const windowBytesMax of [0, 1000, 1_000_000]) {
       "DELETE k1@32",
       "PUT k1=live@33",
     ]);
-    assert.deepEqual(client.described(range), [
+    assert.deepEqual(client.formatEvents(range), [
       "PUT k0=27@29<-24",
       "PUT k1=28@30<-25",
       "DELETE k0@32<-27",
@@ -113,7 +113,7 @@ test("a watcher from a future revision receives no earlier events", async () => 
   w.t.put("a", "1");
   w.t.put("a", "2");
   w.t.put("a", "3");
-  assert.deepEqual(client.described(), ["PUT a=3@4"]);
+  assert.deepEqual(client.formatEvents(), ["PUT a=3@4"]);
 });
 
 test("a watch ID that does not fit in a double is rejected rather than rounded", async () => {
@@ -134,13 +134,13 @@ test("events include the previous version, except for creations", async () => {
   w.t.put("a", "2");
   w.t.delete("a");
   w.t.put("a", "3");
-  assert.deepEqual(client.described(0), [
+  assert.deepEqual(client.formatEvents(0), [
     "PUT a=1@2",
     "PUT a=2@3<-1",
     "DELETE a@4<-2",
     "PUT a=3@5",
   ]);
-  assert.deepEqual(client.described(plain), ["PUT a=1@2", "PUT a=2@3", "DELETE a@4", "PUT a=3@5"]);
+  assert.deepEqual(client.formatEvents(plain), ["PUT a=1@2", "PUT a=2@3", "DELETE a@4", "PUT a=3@5"]);
 });
 
 test("a compacted previous version is omitted even if another watcher received it earlier", async () => {
@@ -153,8 +153,8 @@ test("a compacted previous version is omitted even if another watcher received i
   await w.t.store.compact(3);
   const late = client.watch("a", "", { prevKv: true, startRevision: 3 });
   await w.settle();
-  assert.deepEqual(client.described(0), ["PUT a=1@2", "PUT a=2@3<-1", "PUT a=3@4<-2"]);
-  assert.deepEqual(client.described(late), ["PUT a=2@3", "PUT a=3@4<-2"]);
+  assert.deepEqual(client.formatEvents(0), ["PUT a=1@2", "PUT a=2@3<-1", "PUT a=3@4<-2"]);
+  assert.deepEqual(client.formatEvents(late), ["PUT a=2@3", "PUT a=3@4<-2"]);
 });
 
 test("filters drop events, and empty responses are not sent", async () => {
@@ -165,9 +165,9 @@ test("filters drop events, and empty responses are not sent", async () => {
   const neither = client.watch("a", "", { filters: [0, 1] });
   w.t.put("a", "1");
   w.t.delete("a");
-  assert.deepEqual(client.described(noPut), ["DELETE a@3"]);
-  assert.deepEqual(client.described(noDelete), ["PUT a=1@2"]);
-  assert.deepEqual(client.described(neither), []);
+  assert.deepEqual(client.formatEvents(noPut), ["DELETE a@3"]);
+  assert.deepEqual(client.formatEvents(noDelete), ["PUT a=1@2"]);
+  assert.deepEqual(client.formatEvents(neither), []);
   assert.equal(client.responses.length, 2);
 });
 
@@ -223,7 +223,7 @@ test("a full stream receives no events until it resumes, and then all that it mi
     client.drain();
     await w.settle();
     w.t.put("a", "end");
-    assert.deepEqual(client.described(), other.described());
+    assert.deepEqual(client.formatEvents(), other.formatEvents());
   }
 });
 
@@ -269,14 +269,14 @@ test("a watch may start at the compact revision and sees a delete there, but not
       await w.t.checkpoint();
       await w.t.restart();
     }
-    const fresh = restarted ? TestWatch.wrap(w.t) : w;
-    const client = fresh.client();
-    const below = client.watch("a", "z", { startRevision: 2 });
-    const at = client.watch("a", "z", { startRevision: 3 });
-    await fresh.settle();
-    assert.deepEqual(client.described(at), ["DELETE a@3", "PUT b=1@4"]);
-    assert.deepEqual(client.described(below), []);
-    assert.equal(client.responses.find(({ watchId }) => watchId === below)?.compactRevision, 3);
+    const current = restarted ? TestWatch.wrap(w.t) : w;
+    const client = current.client();
+    const belowCompaction = client.watch("a", "z", { startRevision: 2 });
+    const atCompaction = client.watch("a", "z", { startRevision: 3 });
+    await current.settle();
+    assert.deepEqual(client.formatEvents(atCompaction), ["DELETE a@3", "PUT b=1@4"]);
+    assert.deepEqual(client.formatEvents(belowCompaction), []);
+    assert.equal(client.responses.find(({ watchId }) => watchId === belowCompaction)?.compactRevision, 3);
   }
 });
 
@@ -422,7 +422,7 @@ test("a restore never rewinds a synced, future or blocked watcher", async () => 
   await w.settle();
   assert.equal(w.t.store.currentRevision, 11);
   w.t.put("a", "live");
-  assert.deepEqual(client.described(synced), [
+  assert.deepEqual(client.formatEvents(synced), [
     "PUT a=5@7",
     "PUT a=6@8",
     "PUT a=7@9",
@@ -430,7 +430,7 @@ test("a restore never rewinds a synced, future or blocked watcher", async () => 
     "PUT a=9@11",
     "PUT a=live@12",
   ]);
-  assert.deepEqual(client.described(future), [
+  assert.deepEqual(client.formatEvents(future), [
     "PUT a=7@9",
     "PUT a=8@10",
     "PUT a=9@11",
@@ -439,7 +439,7 @@ test("a restore never rewinds a synced, future or blocked watcher", async () => 
   assert.ok(client.responses.every(({ watchId }) => watchId !== idle));
   slow.drain();
   await w.settle();
-  assert.deepEqual(slow.described(), [
+  assert.deepEqual(slow.formatEvents(), [
     "PUT a=5@7",
     "PUT a=6@8",
     "PUT a=7@9",
@@ -484,11 +484,11 @@ test("a closed stream receives nothing more and leaks no watchers", async () => 
 
 test("watchers with the same ID on different streams share the encoded response", async () => {
   const w = await TestWatch.open();
-  const seen: (Uint8Array | undefined)[] = [];
+  const encodings: (Uint8Array | undefined)[] = [];
   for (let i = 0; i < 3; i++) {
     const stream = w.watchable.openStream({
       send: (_response, encoded) => {
-        seen.push(encoded);
+        encodings.push(encoded);
         return true;
       },
     });
@@ -505,8 +505,8 @@ test("watchers with the same ID on different streams share the encoded response"
     stream.create(request, () => {});
   }
   w.t.put("a", "1");
-  assert.equal(seen.length, 3);
-  assert.ok(seen[0] !== undefined && seen.every((bytes) => bytes === seen[0]));
+  assert.equal(encodings.length, 3);
+  assert.ok(encodings[0] !== undefined && encodings.every((bytes) => bytes === encodings[0]));
 });
 
 test("a slow client that pauses mid-batch receives the complete history", async () => {

@@ -68,7 +68,7 @@ export class WatchableStore {
   readonly #streams = new Set<WatchStream>();
   /** Streams, ordered by when their next periodic progress notifications are due. */
   readonly #progress = new DueQueue<WatchStream>();
-  #watchers = 0;
+  #watcherCount = 0;
   #prevKvWatchers = 0;
   /** Synced watchers have been sent all events up to this revision. */
   #notifiedRevision: number;
@@ -99,7 +99,7 @@ export class WatchableStore {
       this.#notify(revision, changes);
     });
     this.#store.setRestoreListener(() => {
-      this.#restored();
+      this.#onRestore();
     });
   }
 
@@ -110,8 +110,8 @@ export class WatchableStore {
   get counts(): WatchCounts {
     return {
       streams: this.#streams.size,
-      watchers: this.#watchers,
-      slowWatchers: this.#watchers - this.#synced.size,
+      watchers: this.#watcherCount,
+      slowWatchers: this.#watcherCount - this.#synced.size,
     };
   }
 
@@ -134,8 +134,8 @@ export class WatchableStore {
   }
 
   addWatcher(watcher: Watcher): void {
-    this.#watchers++;
-    this.#countPrevious(watcher, 1);
+    this.#watcherCount++;
+    this.#countPrevKvWatcher(watcher, 1);
     const { startRevision } = watcher;
     if (startRevision === 0 || startRevision > this.currentRevision) {
       watcher.advanceTo(this.currentRevision + 1);
@@ -146,8 +146,8 @@ export class WatchableStore {
   }
 
   removeWatcher(watcher: Watcher): void {
-    this.#watchers--;
-    this.#countPrevious(watcher, -1);
+    this.#watcherCount--;
+    this.#countPrevKvWatcher(watcher, -1);
     switch (watcher.state) {
       case "synced":
         this.#synced.delete(watcher);
@@ -161,7 +161,7 @@ export class WatchableStore {
       case "closed":
         assert(false, `watcher ${watcher.id} is removed twice`);
     }
-    watcher.moveTo("closed");
+    watcher.setState("closed");
   }
 
   /** Called by streams to run a callback in a later event-loop iteration. */
@@ -239,7 +239,7 @@ export class WatchableStore {
     if (watcher.state !== "synced" || stream.isClosed) return;
     if (!stream.canSendLive(revision)) {
       this.#leaveSynced(watcher, revision);
-      watcher.moveTo("blocked");
+      watcher.setState("blocked");
       stream.blocked.push(watcher);
     } else if (changes === undefined) {
       this.#leaveSynced(watcher, revision);
@@ -264,7 +264,7 @@ export class WatchableStore {
   }
 
   #enterSynced(watcher: Watcher): void {
-    watcher.moveTo("synced");
+    watcher.setState("synced");
     this.#synced.add(watcher);
     watcher.stream.trySendProgress();
   }
@@ -273,7 +273,7 @@ export class WatchableStore {
    * Every watcher keeps its position across a restore. Synced watchers become unsynced, because the new store may be
    * ahead of the old one.
    */
-  #restored(): void {
+  #onRestore(): void {
     for (const { watchers } of this.#streams) {
       for (const watcher of watchers) {
         if (watcher.state === "synced") {
@@ -286,7 +286,7 @@ export class WatchableStore {
     this.#window.clear(this.currentRevision);
   }
 
-  #countPrevious(watcher: Watcher, delta: number): void {
+  #countPrevKvWatcher(watcher: Watcher, delta: number): void {
     if (watcher.withPrevious) {
       this.#prevKvWatchers += delta;
       this.#store.capturesPrevious = this.#prevKvWatchers > 0;
@@ -296,7 +296,7 @@ export class WatchableStore {
   #scheduleProgress(stream: WatchStream): void {
     const { clock, random, progressIntervalMs = PROGRESS_INTERVAL_MS } = this.#options;
     const jitterMs = random.nextInt(Math.max(1, Math.floor(progressIntervalMs / 10)));
-    const atMs = clock.monotonicMs() + progressIntervalMs + jitterMs;
-    stream.progressDue = this.#progress.add(stream, atMs);
+    const dueMs = clock.monotonicMs() + progressIntervalMs + jitterMs;
+    stream.progressDue = this.#progress.add(stream, dueMs);
   }
 }

@@ -20,7 +20,7 @@ export class WatcherGroup {
     if (watchers instanceof FifoQueue) {
       watchers.push(watcher);
     } else {
-      this.#ranges.set(watcher, watchers === undefined ? watcher : queueOf(watchers, watcher));
+      this.#ranges.set(watcher, watchers === undefined ? watcher : createQueue(watchers, watcher));
     }
   }
 
@@ -47,7 +47,7 @@ export class WatcherGroup {
   }
 }
 
-function queueOf(first: Watcher, second: Watcher): FifoQueue<Watcher> {
+function createQueue(first: Watcher, second: Watcher): FifoQueue<Watcher> {
   const queue = new FifoQueue<Watcher>();
   queue.push(first);
   queue.push(second);

@@ -68,7 +68,7 @@ export class Watcher implements WatchedRange, QueueItem {
    * Changes the state and the stream's unsynced count. The caller moves the watcher between the corresponding
    * collections.
    */
-  moveTo(state: WatcherState): void {
+  setState(state: WatcherState): void {
     this.stream.unsyncedCount += Number(isLagging(state)) - Number(isLagging(this.#state));
     this.#state = state;
   }

@@ -22,9 +22,9 @@ export async function findSurvivors(
   const survivors: Survivor[] = [];
   const corrupt: CorruptDirectory[] = [];
   for (const location of locations) {
-    const found = await readSurvivor(deps, location);
-    if ("reason" in found) corrupt.push(found);
-    else survivors.push(found);
+    const result = await readSurvivor(deps, location);
+    if ("reason" in result) corrupt.push(result);
+    else survivors.push(result);
   }
   const [first, ...others] = survivors;
   if (first === undefined) {

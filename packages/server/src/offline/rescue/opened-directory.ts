@@ -20,20 +20,20 @@ export interface OpenedDirectory {
 }
 
 /**
- * Runs `work` with the directory locked against other processes. `store.accept` is never called, so the
+ * Runs `fn` with the directory locked against other processes. `store.accept` is never called, so the
  * store's files stay unchanged. Rejects with the errors of `requireStore`, `openStoreDir`,
- * `StateMachine.load` and `work`.
+ * `StateMachine.load` and `fn`.
  */
 export async function withDirectory<T>(
   { env, engines }: RescueDeps,
   { dataDir }: DataLocation,
-  work: (opened: OpenedDirectory) => Promise<T>,
+  fn: (opened: OpenedDirectory) => Promise<T>,
 ): Promise<T> {
   await requireStore(env.fs, dataDir);
   const store = await openStoreDir({ env, dataDir, engines });
   let result: T;
   try {
-    result = await work({ store, state: await loadState(env, store) });
+    result = await fn({ store, state: await loadState(env, store) });
   } catch (error) {
     throw await store.reject(error);
   }

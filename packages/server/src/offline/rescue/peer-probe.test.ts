@@ -15,8 +15,8 @@ test("a probe detects a member that requires a certificate, and gets its cluster
 
 test("a closed port or a plaintext server at a TLS URL is not a member", async () => {
   const peer = await startPeer({ id: 2n });
-  const ask = createPeerProbe(() => ({}));
-  assert.equal(await ask("https://127.0.0.1:1"), undefined);
-  assert.equal(await ask(peer.url.replace("http:", "https:")), undefined);
-  assert.notEqual(await ask(peer.url), undefined);
+  const probe = createPeerProbe(() => ({}));
+  assert.equal(await probe("https://127.0.0.1:1"), undefined);
+  assert.equal(await probe(peer.url.replace("http:", "https:")), undefined);
+  assert.notEqual(await probe(peer.url), undefined);
 });

@@ -4,7 +4,7 @@ import type { Member } from "../../membership/member.ts";
 import { rankSurvivors } from "./rank-survivors.ts";
 import type { Survivor } from "./survivor.ts";
 
-function memberOf(id: number): Member {
+function makeMember(id: number): Member {
   return { id: BigInt(id), name: `m${id}`, peerURLs: [], clientURLs: [], isLearner: false };
 }
 
@@ -13,28 +13,28 @@ function survivor(id: number, size: number, [term, index]: [number, number]): Su
   return {
     dataDir: `/m${id}`,
     walDir: `/m${id}/member/wal`,
-    own: memberOf(id),
+    self: makeMember(id),
     clusterId: 7n,
     originId: 1n,
-    members: Array.from({ length: size }, (_, i) => memberOf(i + 1)),
+    members: Array.from({ length: size }, (_, i) => makeMember(i + 1)),
     hasRemoved: () => false,
-    last: { term, index },
+    lastEntry: { term, index },
     appliedIndex: index,
     revision: index,
     writtenMs: undefined,
-    leftBehind: undefined,
+    fenceReason: undefined,
   };
 }
 
 test("survivors are ranked by last term, then by log length", () => {
-  const found = [
+  const candidates = [
     survivor(1, 5, [3, 90]),
     survivor(2, 5, [4, 10]),
     survivor(3, 5, [4, 11]),
   ] as const;
-  const { survivors } = rankSurvivors(found);
+  const { survivors } = rankSurvivors(candidates);
   assert.deepEqual(
-    survivors.map(({ own }) => own.name),
+    survivors.map(({ self }) => self.name),
     ["m3", "m2", "m1"],
   );
 });
@@ -43,7 +43,7 @@ test("a member that removed another one ranks higher, regardless of the other's 
   const left = survivor(2, 3, [7, 60]);
   const rescued = { ...survivor(1, 1, [5, 900]), hasRemoved: (id: bigint) => id === 2n };
   const { survivors, lost } = rankSurvivors([left, rescued]);
-  assert.deepEqual([survivors[0].own.name, lost], ["m1", []]);
+  assert.deepEqual([survivors[0].self.name, lost], ["m1", []]);
 });
 
 test("writes may be missing if the lost members form a quorum", () => {
@@ -58,15 +58,15 @@ test("writes may be missing if the lost members form a quorum", () => {
   ];
   for (const [size, left, ...expected] of cases) {
     const [first, ...others] = left.map((id) => survivor(id, size, [1, 5]));
-    const { lost, mayLackWrites, isQuorum } = rankSurvivors([first!, ...others]);
+    const { lost, mayLackWrites, hasQuorum } = rankSurvivors([first!, ...others]);
     assert.equal(lost.length, size - left.length);
-    assert.deepEqual([mayLackWrites, isQuorum], expected, `${left.length} of ${size} survive`);
+    assert.deepEqual([mayLackWrites, hasQuorum], expected, `${left.length} of ${size} survive`);
   }
 });
 
 test("a lost learner is not counted as a lost voter", () => {
   const one = survivor(1, 2, [1, 5]);
-  const members = [memberOf(1), { ...memberOf(2), isLearner: true }];
+  const members = [makeMember(1), { ...makeMember(2), isLearner: true }];
   assert.deepEqual(rankSurvivors([{ ...one, members }]).lost, []);
 });
 

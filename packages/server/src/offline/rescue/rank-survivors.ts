@@ -1,5 +1,5 @@
 /** Decides which surviving member to recover from, and whether it may be missing writes. */
-import { quorumOf } from "@kvorum/proto";
+import { quorumSize } from "@kvorum/proto";
 import { ValueError } from "../../lib/value-error.ts";
 import type { LogPosition } from "../../member/log/stable-log.ts";
 import type { Member } from "../../membership/member.ts";
@@ -13,26 +13,26 @@ export interface SurvivorRanking {
   /** True if the lost members form a quorum, and so could have committed a write that no survivor has. */
   readonly mayLackWrites: boolean;
   /** True if the survivors form a quorum and could resume without a rescue. */
-  readonly isQuorum: boolean;
+  readonly hasQuorum: boolean;
 }
 
 /** Throws `ValueError` unless the directories belong to distinct members of one cluster. */
-export function rankSurvivors(found: readonly [Survivor, ...Survivor[]]): SurvivorRanking {
-  requireDistinctMembersOfOneCluster(found);
-  const survivors = [...found].sort(
+export function rankSurvivors(candidates: readonly [Survivor, ...Survivor[]]): SurvivorRanking {
+  requireDistinctMembersOfOneCluster(candidates);
+  const survivors = [...candidates].sort(
     (a, b) =>
-      Number(isSuperseded(a, found)) - Number(isSuperseded(b, found)) ||
-      newestFirst(a.last, b.last),
+      Number(isSuperseded(a, candidates)) - Number(isSuperseded(b, candidates)) ||
+      newestFirst(a.lastEntry, b.lastEntry),
   );
   const newest = survivors[0]!;
   const voters = newest.members.filter(({ isLearner }) => !isLearner);
-  const lost = voters.filter(({ id }) => !found.some(({ own }) => own.id === id));
-  const quorum = quorumOf(voters.length);
+  const lost = voters.filter(({ id }) => !candidates.some(({ self }) => self.id === id));
+  const quorum = quorumSize(voters.length);
   return {
     survivors: [newest, ...survivors.slice(1)],
     lost,
     mayLackWrites: lost.length >= quorum,
-    isQuorum: voters.length - lost.length >= quorum,
+    hasQuorum: voters.length - lost.length >= quorum,
   };
 }
 
@@ -40,8 +40,8 @@ export function rankSurvivors(found: readonly [Survivor, ...Survivor[]]): Surviv
  * True if another survivor has removed this member and continued without it, for example in an earlier rescue. The
  * removed member's log may still end in a later term, so comparing logs is not enough.
  */
-function isSuperseded({ own, hasRemoved }: Survivor, survivors: readonly Survivor[]): boolean {
-  return survivors.some((other) => other.hasRemoved(own.id) && !hasRemoved(other.own.id));
+function isSuperseded({ self, hasRemoved }: Survivor, survivors: readonly Survivor[]): boolean {
+  return survivors.some((other) => other.hasRemoved(self.id) && !hasRemoved(other.self.id));
 }
 
 /** Raft's up-to-date rule: the higher term of the last entry wins, then the longer log. */
@@ -57,7 +57,7 @@ function requireDistinctMembersOfOneCluster(survivors: readonly Survivor[]): voi
         `${first.dataDir} and ${survivor.dataDir} belong to different clusters: pass the directories of one cluster only`,
       );
     }
-    const duplicate = survivors.slice(0, position).find(({ own }) => own.id === survivor.own.id);
+    const duplicate = survivors.slice(0, position).find(({ self }) => self.id === survivor.self.id);
     if (duplicate !== undefined) {
       throw new ValueError(
         `${duplicate.dataDir} and ${survivor.dataDir} belong to the same member: pass only the one that it used last`,

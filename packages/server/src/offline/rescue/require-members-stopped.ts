@@ -1,5 +1,5 @@
 /** Detects members of a cluster that are still running. A recovery while they run would cause a split brain. */
-import { quorumOf } from "@kvorum/proto";
+import { quorumSize } from "@kvorum/proto";
 import { ValueError } from "../../lib/value-error.ts";
 import type { Member } from "../../membership/member.ts";
 import type { Survivor } from "./survivor.ts";
@@ -22,24 +22,24 @@ export async function requireMembersStopped(
   const results = await Promise.all(
     [...members.values()].map(async (member) => {
       const urls = await Promise.all(
-        member.peerURLs.map(async (url) => ({ url, is: await probe(url) })),
+        member.peerURLs.map(async (url) => ({ url, result: await probe(url) })),
       );
-      const isOurs = ({ is }: { is: ProbeResult }): boolean =>
-        is === "unknown" || is?.clusterId === clusterId;
-      const match = urls.find(isOurs);
+      const mayBeOurs = ({ result }: { result: ProbeResult }): boolean =>
+        result === "unknown" || result?.clusterId === clusterId;
+      const match = urls.find(mayBeOurs);
       return match === undefined ? [] : [{ member, ...match }];
     }),
   );
   const running = results.flat();
   const [first] = running;
   if (first === undefined) return;
-  const unidentified = running.find(({ is }) => is === "unknown");
+  const unidentified = running.find(({ result }) => result === "unknown");
   if (unidentified !== undefined) throw new ValueError(unidentifiedPeerMessage(unidentified));
   const names = running.map(({ member, url }) => `${member.name || "a member"} at ${url}`);
   const voters = survivors[0]!.members.filter(({ isLearner }) => !isLearner);
   const votes = running.filter(({ member }) => !member.isLearner).length;
   throw new ValueError(
-    votes >= quorumOf(voters.length)
+    votes >= quorumSize(voters.length)
       ? `the cluster still has its quorum (${names.join(", ")}): start the other members as before`
       : `members are still running (${names.join(", ")}): stop them and pass their data directories too`,
   );

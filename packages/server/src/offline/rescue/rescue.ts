@@ -6,7 +6,7 @@
  */
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { ValueError } from "../../lib/value-error.ts";
-import { type ContinuedLog, continueLog, logAfter } from "../../member/continue-log.ts";
+import { type ContinuedLog, continueLog, reconcileLog } from "../../member/continue-log.ts";
 import { removeOthers } from "../../member/bootstrap/force-new-cluster.ts";
 import { fenceMember, unfenceMember } from "../../member/bootstrap/rescue-fence.ts";
 import { formatId } from "../../membership/member.ts";
@@ -26,7 +26,7 @@ export async function rescueNewest(
   // Check again, because time has passed since the operator confirmed.
   await requireMembersStopped(survivors, probe);
   await withDirectory(deps, newest, (opened) => forceSingleMember(deps, newest, others, opened));
-  if (newest.leftBehind !== undefined) await unfenceMember(deps.env.fs, newest.dataDir);
+  if (newest.fenceReason !== undefined) await unfenceMember(deps.env.fs, newest.dataDir);
 }
 
 async function forceSingleMember(
@@ -36,8 +36,8 @@ async function forceSingleMember(
   { state }: OpenedDirectory,
 ): Promise<void> {
   const beforeWriting = async (content: WalContent): Promise<void> => {
-    await requireUnchanged(survivor, logAfter(content, state.applied));
-    await markOthersExcluded(env, survivor, others);
+    await requireUnchanged(survivor, reconcileLog(content, state.applied));
+    await fenceOthers(env, survivor, others);
   };
   const { wal, ...content } = await openWal(env, survivor.walDir, { beforeWriting });
   try {
@@ -49,24 +49,24 @@ async function forceSingleMember(
   }
 }
 
-async function markOthersExcluded(
+async function fenceOthers(
   { clock, fs }: RescueDeps["env"],
-  { own: { id, name } }: Survivor,
+  { self: { id, name } }: Survivor,
   others: readonly Survivor[],
 ): Promise<void> {
   const time = formatTimestamp(clock.wallMs()).replace(/\.\d+/, "");
-  const rescued = `${name || "member"} (${formatId(id)}) went on alone at ${time}`;
-  for (const { dataDir, leftBehind } of others) {
-    if (leftBehind === undefined) await fenceMember(fs, dataDir, rescued);
+  const reason = `${name || "member"} (${formatId(id)}) went on alone at ${time}`;
+  for (const { dataDir, fenceReason } of others) {
+    if (fenceReason === undefined) await fenceMember(fs, dataDir, reason);
   }
 }
 
 /** Rejects if the log has changed since it was shown to the operator for confirmation. */
 async function requireUnchanged(
-  { dataDir, last }: Survivor,
+  { dataDir, lastEntry }: Survivor,
   { stableLog }: ContinuedLog,
 ): Promise<void> {
   const index = stableLog.lastIndex();
-  if (index === last.index && stableLog.term(index) === last.term) return;
+  if (index === lastEntry.index && stableLog.term(index) === lastEntry.term) return;
   throw new ValueError(`${dataDir} has changed since it was inspected: run the command again`);
 }

@@ -3,7 +3,7 @@ import { InvariantError } from "../../lib/assert.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { toError } from "../../lib/error-code.ts";
 import { ValueError } from "../../lib/value-error.ts";
-import { logAfter, checkStoreNotStale } from "../../member/continue-log.ts";
+import { reconcileLog, checkStoreNotStale } from "../../member/continue-log.ts";
 import { membersAfter } from "../../member/bootstrap/force-new-cluster.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import { readFence } from "../../member/bootstrap/rescue-fence.ts";
@@ -21,7 +21,7 @@ import {
 } from "./opened-directory.ts";
 
 export interface Survivor extends DataLocation {
-  readonly own: Member;
+  readonly self: Member;
   readonly clusterId: bigint;
   /** Distinguishes clusters that were bootstrapped one after another from the same members. */
   readonly originId: bigint | undefined;
@@ -33,14 +33,14 @@ export interface Survivor extends DataLocation {
   /** Reports whether, according to this survivor's data, the cluster has removed the given member. */
   readonly hasRemoved: (id: bigint) => boolean;
   /** The last entry of its log. */
-  readonly last: LogPosition;
+  readonly lastEntry: LogPosition;
   /** The index of the last applied entry, which `revision` corresponds to. */
   readonly appliedIndex: number;
   readonly revision: number;
   /** The time of that revision, in ms since the Unix epoch. Release 0.1.0 did not record it. */
   readonly writtenMs: number | undefined;
   /** Set if an earlier rescue excluded this member. Describes which member was rescued, and when. */
-  readonly leftBehind: string | undefined;
+  readonly fenceReason: string | undefined;
 }
 
 /** A corrupt directory that no member can start from. */
@@ -59,7 +59,7 @@ export async function readSurvivor(
   location: DataLocation,
 ): Promise<Survivor | CorruptDirectory> {
   try {
-    return await withDirectory(deps, location, (opened) => survivorOf(deps, location, opened));
+    return await withDirectory(deps, location, (opened) => buildSurvivor(deps, location, opened));
   } catch (error) {
     if (isLocked(error)) throw new ValueError(`${error.message}: stop its member first`);
     if (!isCorruption(error)) throw error;
@@ -67,7 +67,7 @@ export async function readSurvivor(
   }
 }
 
-async function survivorOf(
+async function buildSurvivor(
   { env }: RescueDeps,
   location: DataLocation,
   { store, state }: OpenedDirectory,
@@ -80,29 +80,29 @@ async function survivorOf(
   const { content } = await readWal(env.fs, location.walDir);
   const { applied, cluster, revisionMeta } = state;
   checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
-  const { stableLog } = logAfter(content, applied);
+  const { stableLog } = reconcileLog(content, applied);
   const latest = membersAfter(state, stableLog);
   const committed = membersAfter(state, stableLog, stableLog.initialState().hardState.commit);
   const { nodeId, clusterId } = content.metadata;
-  const own = latest.get(nodeId);
+  const self = latest.get(nodeId);
   const index = stableLog.lastIndex();
-  if (own === undefined) {
-    const why = index === 0 ? "has received no data yet" : "was removed from its cluster";
-    throw new StartError(`member ${formatId(nodeId)} ${why}`);
+  if (self === undefined) {
+    const problem = index === 0 ? "has received no data yet" : "was removed from its cluster";
+    throw new StartError(`member ${formatId(nodeId)} ${problem}`);
   }
   return {
     ...location,
-    own,
+    self,
     clusterId,
     originId: cluster.originId,
     members: [...new Map([...committed, ...latest]).values()],
     hasRemoved: (id) =>
       cluster.isRemoved(id) || (cluster.member(id) !== undefined && !committed.has(id)),
-    last: { index, term: stableLog.term(index) },
+    lastEntry: { index, term: stableLog.term(index) },
     appliedIndex: applied.index,
     revision: state.store.currentRevision,
     writtenMs: revisionMeta.lastWriteMs,
-    leftBehind: await readFence(env.fs, location.dataDir),
+    fenceReason: await readFence(env.fs, location.dataDir),
   };
 }
 

@@ -22,7 +22,7 @@ import { type RestoreOptions, restoreInto, type RestoreDeps } from "../restore.t
 import { StoreImport } from "../store-import.ts";
 
 /** A simulated host that holds one snapshot file. */
-export class Machine {
+export class RestoreHost {
   readonly env: Env & { readonly fs: MemoryFileSystem } = {
     ...createNodeEnv({ logLevel: "error" }),
     fs: new MemoryFileSystem({ clock: nodeClock }),
@@ -30,17 +30,17 @@ export class Machine {
   readonly engines: MemoryEngines = new MemoryEngines(this.env.fs);
   readonly logged: string[] = [];
 
-  static async with(snapshot: Uint8Array): Promise<Machine> {
-    const machine = new Machine();
-    const file = await machine.env.fs.open("/file.db", { access: "read-write", create: "must" });
+  static async withSnapshot(snapshot: Uint8Array): Promise<RestoreHost> {
+    const host = new RestoreHost();
+    const file = await host.env.fs.open("/file.db", { access: "read-write", create: "exclusive" });
     await writeFully(file, snapshot, 0);
     await file.close();
-    return machine;
+    return host;
   }
 
   restore(
     options: Partial<RestoreOptions> = {},
-    deps: RestoreDeps = restoreDepsOf(this.env, this.engines),
+    deps: RestoreDeps = createRestoreDeps(this.env, this.engines),
   ): Promise<void> {
     return restoreInto(deps, {
       snapshotPath: "/file.db",
@@ -58,7 +58,7 @@ export class Machine {
     });
   }
 
-  async load(walDir = "/data/member/wal"): Promise<Restored> {
+  async load(walDir = "/data/member/wal"): Promise<RestoredMember> {
     const { env, engines } = this;
     const { backend } = await openStoreDir({ env, dataDir: "/data", engines });
     const { wal, ...log } = await openWal(env, walDir);
@@ -81,7 +81,7 @@ export class Machine {
   }
 }
 
-export function restoreDepsOf(env: Env, engines: MemoryEngines): RestoreDeps {
+export function createRestoreDeps(env: Env, engines: MemoryEngines): RestoreDeps {
   const startImport = (directory: string) =>
     new StoreImport(new WriteThroughLoader(engines.open, directory));
   const held = new Set<string>();
@@ -98,7 +98,7 @@ export function restoreDepsOf(env: Env, engines: MemoryEngines): RestoreDeps {
 }
 
 /** The state that a member would load from the restored directory. */
-export interface Restored {
+export interface RestoredMember {
   readonly applied: SnapshotMetadata;
   readonly backend: Backend;
   readonly lessor: Lessor;

@@ -6,7 +6,7 @@ import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { FIRST_VERSION } from "../../lib/version.ts";
-import type { PeerHost } from "../../member/ports.ts";
+import type { PeerHandler } from "../../member/ports.ts";
 import type { Message } from "../../raft/messages.ts";
 import { Dialer } from "../dialer.ts";
 import type { PeerIdentity } from "../identity.ts";
@@ -15,30 +15,30 @@ import { PeerServer } from "../server.ts";
 import { PeerTransport } from "../transport.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 
-export const CLUSTER = 0xc1n;
+export const CLUSTER_ID = 0xc1n;
 
 /** Each value is returned once, in order. */
 export class AsyncQueue<T> {
   readonly #values: T[] = [];
-  #waiting: ((value: T) => void) | undefined;
+  #waiter: ((value: T) => void) | undefined;
 
   add(value: T): void {
-    const waiting = this.#waiting;
-    this.#waiting = undefined;
-    if (waiting === undefined) this.#values.push(value);
-    else waiting(value);
+    const waiter = this.#waiter;
+    this.#waiter = undefined;
+    if (waiter === undefined) this.#values.push(value);
+    else waiter(value);
   }
 
   next(): Promise<T> {
     const value = this.#values.shift();
     if (value !== undefined) return Promise.resolve(value);
     const { promise, resolve } = createDeferred<T>();
-    this.#waiting = resolve;
+    this.#waiter = resolve;
     return promise;
   }
 }
 
-export class RecordingHost implements PeerHost {
+export class RecordingHost implements PeerHandler {
   readonly clusterVersion = "3.7.0";
   originId: bigint | undefined;
   neededRelease = FIRST_VERSION;
@@ -52,7 +52,7 @@ export class RecordingHost implements PeerHost {
   readonly removed = new Set<bigint>();
   isSpaceAvailable = true;
 
-  members(): ReturnType<PeerHost["members"]> {
+  members(): ReturnType<PeerHandler["members"]> {
     return [];
   }
 
@@ -60,8 +60,8 @@ export class RecordingHost implements PeerHost {
     return this.removed.has(id);
   }
 
-  removedFromCluster(by: bigint): void {
-    this.removals.add(by);
+  removedFromCluster(reporter: bigint): void {
+    this.removals.add(reporter);
   }
 
   reportClusterMismatch(id: bigint, clusterId: bigint): void {
@@ -144,11 +144,11 @@ export interface PeerFixtureOptions {
 
 /** Starts a peer that is closed automatically when the test ends. */
 export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixture> {
-  const { id, clusterId = CLUSTER, clock = nodeClock, idleTimeoutMs, tls } = options;
+  const { id, clusterId = CLUSTER_ID, clock = nodeClock, idleTimeoutMs, tls } = options;
   const { streamIdleTimeoutMs = 5_000 } = options;
   const server = new PeerServer({ clock, ...(idleTimeoutMs !== undefined && { idleTimeoutMs }) });
-  const served = { ...tls, requestCert: true, ALPNProtocols: ["http/1.1"] };
-  const secure = tls && { clock: nodeClock, options: () => served };
+  const serverTls = { ...tls, requestCert: true, ALPNProtocols: ["http/1.1"] };
+  const secure = tls && { clock: nodeClock, options: () => serverTls };
   const address = { url: "test", hostname: "127.0.0.1", port: 0, socketPath: "", secure };
   const { port } = await server.listen(address);
   const url = `${tls === undefined ? "http" : "https"}://127.0.0.1:${port}`;
@@ -158,12 +158,12 @@ export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixtur
     dialer: new Dialer(() => tls ?? {}),
     env: { clock, log: silentLog },
     identity,
-    ownUrls: [url],
+    localUrls: [url],
     // Some tests send hundreds of requests at once, which is slow on a busy machine.
     requestTimeoutMs: 30_000,
     streamIdleTimeoutMs,
     receiver: host,
-    onRemoved: (by) => host.removedFromCluster(by),
+    onRemoved: (reporter) => host.removedFromCluster(reporter),
     onClusterMismatch: (peer, mismatches) => host.reportClusterMismatch(peer, mismatches),
   });
   server.serve({ identity, host, transport, log: silentLog, streamIdleTimeoutMs });
@@ -187,7 +187,7 @@ export function streamRequest(...fields: string[]): string {
     `GET ${PATHS.stream} HTTP/1.1`,
     "connection: Upgrade",
     `upgrade: ${STREAM_PROTOCOL}`,
-    `${HEADERS.clusterId}: ${CLUSTER.toString(16)}`,
+    `${HEADERS.clusterId}: ${CLUSTER_ID.toString(16)}`,
     `${HEADERS.from}: 2`,
     "host: test",
     ...fields,

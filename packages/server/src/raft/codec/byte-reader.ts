@@ -8,7 +8,7 @@ import { CodecError } from "./codec-error.ts";
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
@@ -16,12 +16,12 @@ export class ByteReader {
   }
 
   get remaining(): number {
-    return this.#bytes.length - this.#at;
+    return this.#bytes.length - this.#offset;
   }
 
   u8(): number {
-    this.#need(1);
-    return this.#bytes[this.#at++]!;
+    this.#require(1);
+    return this.#bytes[this.#offset++]!;
   }
 
   /** Reads a byte that must be exactly zero or one. */
@@ -39,9 +39,9 @@ export class ByteReader {
   }
 
   varint(): number {
-    const value = readVarint(this.#bytes, this.#at);
-    this.#at = varintEnd();
-    if (value >= 0) return this.#safe(value);
+    const value = readVarint(this.#bytes, this.#offset);
+    this.#offset = varintEnd();
+    if (value >= 0) return this.#checkSafeInteger(value);
     if (this.remaining < 0) throw new CodecError("1 bytes needed, 0 remain");
     throw new CodecError(`varint is longer than ${VARINT_BYTES_MAX} bytes`);
   }
@@ -59,17 +59,17 @@ export class ByteReader {
   }
 
   u64(): bigint {
-    this.#need(8);
-    const value = this.#view.getBigUint64(this.#at, true);
-    this.#at += 8;
+    this.#require(8);
+    const value = this.#view.getBigUint64(this.#offset, true);
+    this.#offset += 8;
     return value;
   }
 
   /** Reads a length-prefixed byte string, and returns it as a view. */
   lengthPrefixed(): Uint8Array {
     const length = this.count(1);
-    const bytes = this.#bytes.subarray(this.#at, this.#at + length);
-    this.#at += length;
+    const bytes = this.#bytes.subarray(this.#offset, this.#offset + length);
+    this.#offset += length;
     return bytes;
   }
 
@@ -78,13 +78,13 @@ export class ByteReader {
     if (this.remaining !== 0) throw new CodecError(`${this.remaining} bytes left over`);
   }
 
-  #need(bytes: number): void {
+  #require(bytes: number): void {
     if (this.remaining < bytes) {
       throw new CodecError(`${bytes} bytes needed, ${this.remaining} remain`);
     }
   }
 
-  #safe(value: number): number {
+  #checkSafeInteger(value: number): number {
     if (value > Number.MAX_SAFE_INTEGER) throw new CodecError(`varint ${value} exceeds 53 bits`);
     return value;
   }

@@ -46,7 +46,7 @@ export function readConfChangeV2(reader: ByteReader): ConfChangeV2 {
   }
   const transition = reader.choice(CONF_CHANGE_TRANSITIONS);
   const changes: ConfChangeSingle[] = [];
-  for (let left = reader.count(CHANGE_BYTES); left > 0; left--) {
+  for (let remaining = reader.count(CHANGE_BYTES); remaining > 0; remaining--) {
     const type = reader.choice(CONF_CHANGE_TYPES);
     changes.push({ type, nodeId: reader.u64() });
   }

@@ -41,7 +41,7 @@ const TYPE_CODES: ReadonlyMap<MessageType, number> = new Map(
 export function writeMessage(writer: ByteWriter, message: Message): void {
   assert(isEncodable(message), `${message.type} to ${message.to} must not leave the member`);
   writer.u8(TYPE_CODES.get(message.type)!);
-  writer.u8(flagsOf(message));
+  writer.u8(computeFlags(message));
   writer.u64(message.to);
   writer.u64(message.from);
   writer.varint(message.term);
@@ -67,7 +67,7 @@ function writeOptionalParts(writer: ByteWriter, message: Message): void {
   }
 }
 
-function flagsOf(message: Message): number {
+function computeFlags(message: Message): number {
   return (
     (message.reject ? FLAG_REJECT : 0) |
     (message.context.length > 0 ? FLAG_CONTEXT : 0) |
@@ -107,7 +107,7 @@ function readOptionalParts(reader: ByteReader, message: Message, flags: number):
   message.rejectHint = message.reject ? reader.varint() : 0;
   message.context = (flags & FLAG_CONTEXT) !== 0 ? reader.lengthPrefixed() : EMPTY_BYTES;
   if ((flags & FLAG_ENTRIES) !== 0) {
-    for (let left = reader.count(ENTRY_BYTES_MIN); left > 0; left--) {
+    for (let remaining = reader.count(ENTRY_BYTES_MIN); remaining > 0; remaining--) {
       message.entries.push(readEntry(reader));
     }
   }

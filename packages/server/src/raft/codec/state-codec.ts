@@ -89,7 +89,7 @@ function writeIds(writer: ByteWriter, ids: readonly NodeId[]): void {
 
 function readIds(reader: ByteReader): NodeId[] {
   const ids: NodeId[] = [];
-  for (let left = reader.count(8); left > 0; left--) {
+  for (let remaining = reader.count(8); remaining > 0; remaining--) {
     ids.push(reader.u64());
   }
   return ids;

@@ -31,16 +31,16 @@ export function admitConfChange(raft: Raft, entry: Entry, index: number): boolea
 }
 
 function rejectionReason(raft: Raft, change: ConfChangeV2): string | undefined {
-  const joint = isJoint(raft.tracker.config);
-  const leaves = change.changes.length === 0;
+  const inJoint = isJoint(raft.tracker.config);
+  const wantsLeaveJoint = change.changes.length === 0;
   if (raft.pendingConfIndex > raft.log.applied) {
     return (
       `possible unapplied conf change at index ${raft.pendingConfIndex} ` +
       `(applied to ${raft.log.applied})`
     );
   }
-  if (joint && !leaves) return "must transition out of joint config first";
-  if (!joint && leaves) return "not in joint state; refusing empty conf change";
+  if (inJoint && !wantsLeaveJoint) return "must transition out of joint config first";
+  if (!inJoint && wantsLeaveJoint) return "not in joint state; refusing empty conf change";
   return dryRun(raft, change);
 }
 

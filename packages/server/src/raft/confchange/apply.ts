@@ -19,12 +19,12 @@ import { restoreConfState, sameConfState } from "./restore.ts";
  */
 export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
   const tracker = raft.supersededTracker ?? raft.tracker;
-  const { config, progress } = orFail(raft, () => changed(raft, tracker, change));
+  const { config, progress } = failOnConfChangeError(raft, () => computeChange(raft, tracker, change));
   tracker.install(config, progress);
-  return tracker === raft.tracker ? configSwitched(raft) : toConfState(config);
+  return tracker === raft.tracker ? onConfigSwitched(raft) : toConfState(config);
 }
 
-function changed(raft: Raft, tracker: ProgressTracker, change: ConfChangeV2): ConfChangeResult {
+function computeChange(raft: Raft, tracker: ProgressTracker, change: ConfChangeV2): ConfChangeResult {
   return changeConfig(new Changer(tracker, raft.log.lastIndex()), change);
 }
 
@@ -41,14 +41,14 @@ export function changeConfig(changer: Changer, change: ConfChangeV2): ConfChange
 
 /** Installs a stored or received configuration. The tracker must be empty. */
 export function restoreConfig(raft: Raft, state: ConfState): void {
-  orFail(raft, () => restoreConfState(raft.tracker, state, raft.log.lastIndex()));
-  const restored = configSwitched(raft);
+  failOnConfChangeError(raft, () => restoreConfState(raft.tracker, state, raft.log.lastIndex()));
+  const restored = onConfigSwitched(raft);
   assert(sameConfState(state, restored), `configuration does not restore to itself [${raft.id}]`);
 }
 
-function orFail<T>(raft: Raft, work: () => T): T {
+function failOnConfChangeError<T>(raft: Raft, fn: () => T): T {
   try {
-    return work();
+    return fn();
   } catch (error) {
     if (error instanceof ConfChangeError) {
       fail(`${error.message} [${hex(raft.id)}: ${formatTrackerConfig(raft.tracker.config)}]`);
@@ -57,15 +57,15 @@ function orFail<T>(raft: Raft, work: () => T): T {
   }
 }
 
-function configSwitched(raft: Raft): ConfState {
+function onConfigSwitched(raft: Raft): ConfState {
   const { config } = raft.tracker;
   raft.config.logger.info(
     `${hex(raft.id)} switched to configuration ${formatTrackerConfig(config)}`,
   );
-  const own = raft.tracker.get(raft.id);
-  raft.isLearner = own?.isLearner ?? false;
+  const selfProgress = raft.tracker.get(raft.id);
+  raft.isLearner = selfProgress?.isLearner ?? false;
   if (raft.state === "StateLeader") {
-    if (own === undefined || own.isLearner) {
+    if (selfProgress === undefined || selfProgress.isLearner) {
       stepDownIfConfigured(raft);
     } else {
       updateLeaderForConfig(raft);

@@ -37,6 +37,6 @@ function checkLearner(config: TrackerConfig, progress: ProgressMap, id: NodeId):
     true, `${id} is in Learners, but is not marked as learner`);
 }
 
-function require(condition: boolean, text: string): void {
-  if (!condition) throw new ConfChangeError(text);
+function require(condition: boolean, message: string): void {
+  if (!condition) throw new ConfChangeError(message);
 }

@@ -16,7 +16,7 @@ import {
 } from "../messages.ts";
 import { parseConfChanges } from "../testing/conf-changes.ts";
 import { exchange, messageFrom } from "../testing/direct.ts";
-import { leadOf, restartMember, startMember, TestCluster } from "../testing/test-cluster.ts";
+import { getLeaderId, restartMember, startMember, TestCluster } from "../testing/test-cluster.ts";
 import { ProgressTracker } from "../tracker/progress-tracker.ts";
 import { formatTrackerConfig, toConfState } from "../tracker/tracker-config.ts";
 import { Changer } from "./changer.ts";
@@ -31,7 +31,7 @@ function change(
   return { transition, changes: parseConfChanges(text), context: EMPTY_BYTES };
 }
 
-function configOf(cluster: TestCluster, id: number): string {
+function formatConfig(cluster: TestCluster, id: number): string {
   return formatTrackerConfig(cluster.get(id).raw.status().config);
 }
 
@@ -48,7 +48,7 @@ test("a member is added as a learner, catches up without a vote, and is promoted
     cluster.tick(1, 1);
     cluster.settle();
   }
-  assert.equal(configOf(cluster, 1), "voters=(1) learners=(2)");
+  assert.equal(formatConfig(cluster, 1), "voters=(1) learners=(2)");
   assert.equal(cluster.get(2).storage.snapshot().metadata.index, 4);
   assert.deepEqual(cluster.get(2).applied, ["after"]);
 
@@ -61,7 +61,7 @@ test("a member is added as a learner, catches up without a vote, and is promoted
   leader.raw.proposeConfChange(change("v2"));
   cluster.tick(1, 1);
   cluster.settle();
-  assert.equal(configOf(cluster, 2), "voters=(1 2)");
+  assert.equal(formatConfig(cluster, 2), "voters=(1 2)");
   cluster.isolate(2);
   cluster.propose(1, "c");
   cluster.settle();
@@ -74,10 +74,10 @@ test("a second change is rejected until the first is applied", () => {
   raw.proposeConfChange(change("l4"));
   raw.proposeConfChange(change("l5"));
   cluster.settle();
-  assert.equal(configOf(cluster, 1), "voters=(1 2 3) learners=(4)");
+  assert.equal(formatConfig(cluster, 1), "voters=(1 2 3) learners=(4)");
   raw.proposeConfChange(change("l5"));
   cluster.settle();
-  assert.equal(configOf(cluster, 1), "voters=(1 2 3) learners=(4 5)");
+  assert.equal(formatConfig(cluster, 1), "voters=(1 2 3) learners=(4 5)");
 });
 
 test("a new leader treats its whole tail as an unapplied change", () => {
@@ -90,8 +90,8 @@ test("a new leader treats its whole tail as an unapplied change", () => {
   next.raw.campaign();
   cluster.settle();
   assert.deepEqual(cluster.leaders(), [2]);
-  const at = next.raw.raft.log.lastIndex();
-  assert.equal(next.raw.raft.pendingConfIndex, at - 1);
+  const index = next.raw.raft.log.lastIndex();
+  assert.equal(next.raw.raft.pendingConfIndex, index - 1);
   next.raw.propose([Buffer.from("b")]);
   assert.ok(next.raw.raft.log.applied >= next.raw.raft.pendingConfIndex);
 });
@@ -135,8 +135,8 @@ test("a leader that removes itself steps down only with stepDownOnRemoval", () =
     cluster.settle();
     assert.deepEqual(cluster.leaders(), stepDownOnRemoval ? [] : [1]);
     assert.throws(() => raw.propose([Buffer.from("x")]), /proposal dropped/);
-    assert.equal(configOf(cluster, 2), "voters=(2 3)");
-    assert.equal(leadOf(cluster.elect(2)), 2);
+    assert.equal(formatConfig(cluster, 2), "voters=(2 3)");
+    assert.equal(getLeaderId(cluster.elect(2)), 2);
   }
 });
 
@@ -144,11 +144,11 @@ test("multiple changes go through a joint configuration that is left automatical
   const cluster = new TestCluster(4);
   cluster.elect(1);
   cluster.get(1).raw.proposeConfChange(change("r3 r4"));
-  cluster.work();
-  assert.deepEqual(configOf(cluster, 1), "voters=(1 2 3 4)");
+  cluster.processReadies();
+  assert.deepEqual(formatConfig(cluster, 1), "voters=(1 2 3 4)");
   cluster.settle();
   for (const id of [1, 2]) {
-    assert.equal(configOf(cluster, id), "voters=(1 2)");
+    assert.equal(formatConfig(cluster, id), "voters=(1 2)");
   }
 });
 
@@ -157,7 +157,7 @@ test("a joint configuration needs both majorities", () => {
   const { raw } = cluster.elect(1);
   raw.proposeConfChange(change("r2 r3", "ConfChangeTransitionJointExplicit"));
   cluster.settle();
-  assert.equal(configOf(cluster, 1), "voters=(1)&&(1 2 3)");
+  assert.equal(formatConfig(cluster, 1), "voters=(1)&&(1 2 3)");
   cluster.isolate(2, 3);
   cluster.propose(1, "x");
   cluster.settle();
@@ -167,7 +167,7 @@ test("a joint configuration needs both majorities", () => {
   cluster.settle();
   raw.proposeConfChange(change(""));
   cluster.settle();
-  assert.equal(configOf(cluster, 1), "voters=(1)");
+  assert.equal(formatConfig(cluster, 1), "voters=(1)");
   cluster.isolate(2, 3);
   cluster.propose(1, "y");
   cluster.settle();
@@ -182,11 +182,11 @@ test("a leader transfer delays leaving a joint configuration until the transfer 
   raw.transferLeader(2n);
   cluster.settle();
   const joint = "voters=(1 2)&&(1 2 3) learners_next=(3) autoleave";
-  assert.equal(configOf(cluster, 1), joint);
+  assert.equal(formatConfig(cluster, 1), joint);
   cluster.tick(1, 10);
   cluster.propose(1, "x");
   cluster.settle();
-  assert.equal(configOf(cluster, 2), "voters=(1 2) learners=(3)");
+  assert.equal(formatConfig(cluster, 2), "voters=(1 2) learners=(3)");
 });
 
 test("an undecodable membership change is replaced with an empty entry", () => {
@@ -207,7 +207,7 @@ test("a change that would fail when applied does not enter the log", () => {
   for (const impossible of [change("r1 r2 r3"), change("l1 l2 l3")]) {
     raw.proposeConfChange(impossible);
     cluster.settle();
-    assert.equal(configOf(cluster, 1), "voters=(1 2 3)");
+    assert.equal(formatConfig(cluster, 1), "voters=(1 2 3)");
   }
 });
 
@@ -237,22 +237,22 @@ test("a change whose ids are all zero does nothing", () => {
   assert.deepEqual(state.voters, [1n, 2n]);
 });
 
-const singles: fc.Arbitrary<ConfChangeSingle> = fc.record({
+const singleChangeArb: fc.Arbitrary<ConfChangeSingle> = fc.record({
   type: fc.constantFrom(...CONF_CHANGE_TYPES),
   nodeId: fc.bigInt({ min: 1n, max: 6n }),
 });
 
 /** Applies random changes, skipping the rejected ones. */
-function changedTracker(steps: readonly ConfChangeSingle[][]): ProgressTracker {
+function buildTracker(steps: readonly ConfChangeSingle[][]): ProgressTracker {
   const tracker = new ProgressTracker(8, NO_LIMIT);
   restoreConfState(tracker, { ...createConfState(), voters: [1n] }, 1);
-  for (const [at, changes] of steps.entries()) {
+  for (const [index, changes] of steps.entries()) {
     const changer = new Changer(tracker, 1);
     try {
       const joint = tracker.config.voters.outgoing.size > 0;
       const { config, progress } = joint
         ? changer.leaveJoint()
-        : changer.enterJoint(at % 2 === 0, changes);
+        : changer.enterJoint(index % 2 === 0, changes);
       tracker.install(config, progress);
     } catch (error) {
       assert.ok(error instanceof ConfChangeError, String(error));
@@ -263,8 +263,8 @@ function changedTracker(steps: readonly ConfChangeSingle[][]): ProgressTracker {
 
 test("every reachable configuration can be stored and restored", () => {
   fc.assert(
-    fc.property(fc.array(fc.array(singles, { maxLength: 5 }), { maxLength: 6 }), (steps) => {
-      const tracker = changedTracker(steps);
+    fc.property(fc.array(fc.array(singleChangeArb, { maxLength: 5 }), { maxLength: 6 }), (steps) => {
+      const tracker = buildTracker(steps);
       const state = toConfState(tracker.config);
       const restored = new ProgressTracker(8, NO_LIMIT);
       restoreConfState(restored, state, 1);
@@ -283,7 +283,7 @@ test("one joint change equals the same changes made one by one", () => {
     !changes.some(({ type, nodeId }) => type === "ConfChangeRemoveNode" && nodeId === 1n) &&
     !changes.some(({ type, nodeId }) => type === "ConfChangeAddLearnerNode" && nodeId === 1n);
   fc.assert(
-    fc.property(fc.array(singles, { maxLength: 8 }).filter(allowed), (changes) => {
+    fc.property(fc.array(singleChangeArb, { maxLength: 8 }).filter(allowed), (changes) => {
       const start = { ...createConfState(), voters: [1n] };
       const single = new ProgressTracker(8, NO_LIMIT);
       restoreConfState(single, start, 1);

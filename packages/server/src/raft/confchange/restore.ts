@@ -18,16 +18,16 @@ export function restoreConfState(
   lastIndex: number,
 ): void {
   const incoming: ConfChangeSingle[] = [
-    ...changesOf("ConfChangeRemoveNode", state.votersOutgoing),
-    ...changesOf("ConfChangeAddNode", state.voters),
-    ...changesOf("ConfChangeAddLearnerNode", state.learners),
-    ...changesOf("ConfChangeAddLearnerNode", state.learnersNext),
+    ...toChanges("ConfChangeRemoveNode", state.votersOutgoing),
+    ...toChanges("ConfChangeAddNode", state.voters),
+    ...toChanges("ConfChangeAddLearnerNode", state.learners),
+    ...toChanges("ConfChangeAddLearnerNode", state.learnersNext),
   ];
   if (state.votersOutgoing.length === 0) {
     applyOneByOne(tracker, incoming, lastIndex);
     return;
   }
-  applyOneByOne(tracker, changesOf("ConfChangeAddNode", state.votersOutgoing), lastIndex);
+  applyOneByOne(tracker, toChanges("ConfChangeAddNode", state.votersOutgoing), lastIndex);
   const joint = new Changer(tracker, lastIndex).enterJoint(state.autoLeave, incoming);
   tracker.install(joint.config, joint.progress);
 }
@@ -43,7 +43,7 @@ function applyOneByOne(
   }
 }
 
-function changesOf(type: ConfChangeType, ids: readonly NodeId[]): ConfChangeSingle[] {
+function toChanges(type: ConfChangeType, ids: readonly NodeId[]): ConfChangeSingle[] {
   return ids.map((nodeId) => ({ type, nodeId }));
 }
 
@@ -61,5 +61,5 @@ export function sameConfState(a: ConfState, b: ConfState): boolean {
 function sameIds(a: readonly NodeId[], b: readonly NodeId[]): boolean {
   const left = [...a].sort(compareIds);
   const right = [...b].sort(compareIds);
-  return left.length === right.length && left.every((id, at) => id === right[at]);
+  return left.length === right.length && left.every((id, i) => id === right[i]);
 }

@@ -93,6 +93,6 @@ export function inLease(raft: Raft): boolean {
 export function isTransferCampaign(context: Uint8Array): boolean {
   return (
     context.length === CAMPAIGN_TRANSFER.length &&
-    context.every((byte, at) => byte === CAMPAIGN_TRANSFER[at])
+    context.every((byte, i) => byte === CAMPAIGN_TRANSFER[i])
   );
 }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isRaftError } from "../errors.ts";
 import { exchange, messageFrom } from "../testing/direct.ts";
-import { leadOf, TestCluster } from "../testing/test-cluster.ts";
+import { getLeaderId, TestCluster } from "../testing/test-cluster.ts";
 
 const isDropped = (error: unknown): boolean => isRaftError(error, "ErrProposalDropped");
 
@@ -32,7 +32,7 @@ test("with pre-vote, a member that returns from isolation has not raised its ter
   cluster.tick(1, 1);
   cluster.settle();
   assert.deepEqual(cluster.leaders(), [1]);
-  assert.equal(leadOf(cluster.get(3)), 1);
+  assert.equal(getLeaderId(cluster.get(3)), 1);
 });
 
 test("a pre-vote never changes the recipient's term or vote", () => {
@@ -118,7 +118,7 @@ test("a member stuck at a higher term makes the leader step down and then rejoin
     assert.equal(cluster.get(1).raw.basicStatus().term, 5);
     cluster.elect(3);
     assert.deepEqual(cluster.leaders(), [3]);
-    assert.equal(leadOf(cluster.get(2)), 3);
+    assert.equal(getLeaderId(cluster.get(2)), 3);
   }
 });
 

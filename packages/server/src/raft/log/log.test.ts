@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { isRaftError } from "../errors.ts";
 import { MemoryStorage } from "../memory-storage.ts";
 import { createConfState, NO_LIMIT } from "../messages.ts";
-import { entriesOf } from "../testing/direct.ts";
+import { makeEntries } from "../testing/direct.ts";
 import { entriesSize, entrySize } from "./entry-size.ts";
 import { RaftLog } from "./log.ts";
 
@@ -15,9 +15,9 @@ function createLog(): RaftLog {
   const storage = new MemoryStorage();
   const metadata = { index: 10, term: 1, confState: createConfState() };
   storage.applySnapshot({ metadata, data: new Uint8Array(0) });
-  storage.append(entriesOf(11, new Array<number>(10).fill(1)));
+  storage.append(makeEntries(11, new Array<number>(10).fill(1)));
   const log = new RaftLog(storage, logger, NO_LIMIT);
-  log.append(entriesOf(21, new Array<number>(10).fill(2)));
+  log.append(makeEntries(21, new Array<number>(10).fill(2)));
   return log;
 }
 
@@ -37,7 +37,7 @@ test("a slice holds the longest run of entries within its limit, but at least on
       const entries = log.slice(lo, hi, maxBytes);
       assert.deepEqual(
         entries.map(({ index }) => index),
-        Array.from({ length: entries.length }, (_, at) => lo + at),
+        Array.from({ length: entries.length }, (_, i) => lo + i),
       );
       assert.ok(entries.length === 1 || entriesSize(entries) <= maxBytes);
       const next = lo + entries.length;

@@ -72,8 +72,8 @@ export class RaftLog {
 
   /** Reports whether a log ending in (index, term) is at least as up to date as this one (paper §5.4.1). */
   isUpToDate(index: number, term: number): boolean {
-    const ours = this.lastTerm();
-    return term > ours || (term === ours && index >= this.lastIndex());
+    const localTerm = this.lastTerm();
+    return term > localTerm || (term === localTerm && index >= this.lastIndex());
   }
 
   /**
@@ -136,10 +136,10 @@ export class RaftLog {
    * ends the search and is returned with term zero.
    */
   findConflictByTerm(index: number, term: number): { index: number; term: number } {
-    for (let at = index; at > 0; at--) {
-      const ours = this.maybeTerm(at);
-      if (ours === undefined) return { index: at, term: 0 };
-      if (ours <= term) return { index: at, term: ours };
+    for (let i = index; i > 0; i--) {
+      const localTerm = this.maybeTerm(i);
+      if (localTerm === undefined) return { index: i, term: 0 };
+      if (localTerm <= term) return { index: i, term: localTerm };
     }
     return { index: 0, term: 0 };
   }

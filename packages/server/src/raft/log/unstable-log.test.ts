@@ -3,14 +3,14 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { InvariantError } from "../../lib/assert.ts";
 import { createConfState, type Entry, NO_LIMIT, type Snapshot } from "../messages.ts";
-import { entriesOf } from "../testing/direct.ts";
+import { makeEntries } from "../testing/direct.ts";
 import { UnstableLog } from "./unstable-log.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-function unstable(offset: number, terms: number[], inProgress = false): UnstableLog {
+function createUnstable(offset: number, terms: number[], inProgress = false): UnstableLog {
   const log = new UnstableLog(offset, logger);
-  if (terms.length > 0) log.truncateAndAppend(entriesOf(offset, terms));
+  if (terms.length > 0) log.truncateAndAppend(makeEntries(offset, terms));
   if (inProgress) log.acceptInProgress();
   return log;
 }
@@ -19,7 +19,7 @@ function snapshotAt(index: number, term: number): Snapshot {
   return { metadata: { index, term, confState: createConfState() }, data: new Uint8Array(0) };
 }
 
-function termsOf(log: UnstableLog): number[] {
+function getTerms(log: UnstableLog): number[] {
   return log.slice(log.offset, log.offset + log.length, NO_LIMIT).map(({ term }) => term);
 }
 
@@ -31,9 +31,9 @@ test("an append extends, truncates or replaces the tail, and replaced entries ar
     { at: 4, terms: [2, 2], expected: [2, 2], offset: 4, next: [2, 2] },
   ];
   for (const { at, terms, expected, offset, next } of cases) {
-    const log = unstable(5, [1, 1, 1], true);
-    log.truncateAndAppend(entriesOf(at, terms));
-    assert.deepEqual([termsOf(log), log.offset], [expected, offset]);
+    const log = createUnstable(5, [1, 1, 1], true);
+    log.truncateAndAppend(makeEntries(at, terms));
+    assert.deepEqual([getTerms(log), log.offset], [expected, offset]);
     assert.deepEqual(
       log.nextEntries().map(({ term }) => term),
       next,
@@ -42,7 +42,7 @@ test("an append extends, truncates or replaces the tail, and replaced entries ar
 });
 
 test("an append must not leave a gap", () => {
-  assert.throws(() => unstable(5, [1]).truncateAndAppend(entriesOf(7, [1])), InvariantError);
+  assert.throws(() => createUnstable(5, [1]).truncateAndAppend(makeEntries(7, [1])), InvariantError);
 });
 
 test("an acknowledgment drops entries only if their term matches", () => {
@@ -54,23 +54,23 @@ test("an acknowledgment drops entries only if their term matches", () => {
     { index: 4, term: 1, left: [1, 1, 2] },
   ];
   for (const { index, term, left } of cases) {
-    const log = unstable(5, [1, 1, 2], true);
+    const log = createUnstable(5, [1, 1, 2], true);
     log.stableTo(index, term);
-    assert.deepEqual(termsOf(log), left, `${index}/${term}`);
+    assert.deepEqual(getTerms(log), left, `${index}/${term}`);
     assert.deepEqual(log.nextEntries(), []);
   }
 });
 
 test("an acknowledgment at the snapshot index does not affect the entries", () => {
-  const log = unstable(5, []);
+  const log = createUnstable(5, []);
   log.restore(snapshotAt(9, 2));
-  log.truncateAndAppend(entriesOf(10, [2]));
+  log.truncateAndAppend(makeEntries(10, [2]));
   log.stableTo(9, 2);
-  assert.deepEqual(termsOf(log), [2]);
+  assert.deepEqual(getTerms(log), [2]);
 });
 
 test("a snapshot is returned once, and dropped only by its own acknowledgment", () => {
-  const log = unstable(5, [1]);
+  const log = createUnstable(5, [1]);
   log.restore(snapshotAt(9, 2));
   assert.deepEqual([log.maybeFirstIndex(), log.maybeLastIndex(), log.maybeTerm(9)], [10, 9, 2]);
   assert.equal(log.nextSnapshot()?.metadata.index, 9);
@@ -84,7 +84,7 @@ test("a snapshot is returned once, and dropped only by its own acknowledgment", 
 });
 
 test("a slice outside the tail is an invariant violation", () => {
-  const log = unstable(5, [1, 1]);
+  const log = createUnstable(5, [1, 1]);
   for (const [lo, hi] of [
     [4, 6],
     [5, 8],
@@ -102,7 +102,7 @@ test("any sequence of appends and acknowledgments matches an array model", () =>
       let model: Entry[] = [];
       for (const [at, { back, count }] of steps.entries()) {
         const first = Math.max(log.offset, model.length + 1 - back);
-        const entries = entriesOf(first, new Array<number>(count).fill(at + 1));
+        const entries = makeEntries(first, new Array<number>(count).fill(at + 1));
         log.truncateAndAppend(entries);
         model = [...model.slice(0, first - 1), ...entries];
         if (at % 3 === 0) {
@@ -110,8 +110,8 @@ test("any sequence of appends and acknowledgments matches an array model", () =>
           log.acceptInProgress();
           log.stableTo(last?.index ?? 0, last?.term ?? 0);
         }
-        const held = log.slice(log.offset, log.offset + log.length, NO_LIMIT);
-        assert.deepEqual(held, model.slice(log.offset - 1));
+        const unstableEntries = log.slice(log.offset, log.offset + log.length, NO_LIMIT);
+        assert.deepEqual(unstableEntries, model.slice(log.offset - 1));
       }
     }),
   );

@@ -74,14 +74,14 @@ export class UnstableLog {
    * entries have since been replaced.
    */
   stableTo(index: number, term: number): void {
-    const ours = this.maybeTerm(index);
-    if (ours === undefined || index < this.offset) {
+    const localTerm = this.maybeTerm(index);
+    if (localTerm === undefined || index < this.offset) {
       this.#logger.debug(`unstable log has no entry at index ${index}; ignoring its write`);
       return;
     }
-    if (ours !== term) {
+    if (localTerm !== term) {
       this.#logger.info(
-        `unstable entry at index ${index} has term ${ours}, written was term ${term}; ignoring`,
+        `unstable entry at index ${index} has term ${localTerm}, written was term ${term}; ignoring`,
       );
       return;
     }

@@ -25,13 +25,13 @@ export function majorityCommittedIndex(voters: MajorityConfig, acked: AckedIndex
 }
 
 function insertDescending(sorted: number[], value: number): void {
-  let at = sorted.length;
+  let i = sorted.length;
   sorted.push(value);
-  while (at > 0 && sorted[at - 1]! < value) {
-    sorted[at] = sorted[at - 1]!;
-    at--;
+  while (i > 0 && sorted[i - 1]! < value) {
+    sorted[i] = sorted[i - 1]!;
+    i--;
   }
-  sorted[at] = value;
+  sorted[i] = value;
 }
 
 /** Returns the state of an election. An empty configuration wins by convention. */

@@ -20,7 +20,7 @@ function handle(command: ScriptCommand): string {
   }
 }
 
-function configOf(command: ScriptCommand): JointConfig {
+function parseConfig(command: ScriptCommand): JointConfig {
   const ids = (key: string): Set<NodeId> =>
     new Set(
       values(command, key)
@@ -35,18 +35,18 @@ function isJoint(command: ScriptCommand): boolean {
 }
 
 /** Values are listed in the order in which the voters first appear. An underscore means no value. */
-function byVoter<T>(
+function parseByVoter<T>(
   command: ScriptCommand,
   key: string,
   parse: (text: string) => T,
 ): Map<NodeId, T> {
-  const config = configOf(command);
+  const config = parseConfig(command);
   const order = new Set([...config.incoming, ...config.outgoing]);
   const texts = values(command, key);
   assert.equal(texts.length, order.size, `${command.position}: a value for each voter`);
   const result = new Map<NodeId, T>();
-  [...order].forEach((id, at) => {
-    if (texts[at] !== "_") result.set(id, parse(texts[at]!));
+  [...order].forEach((id, i) => {
+    if (texts[i] !== "_") result.set(id, parse(texts[i]!));
   });
   return result;
 }
@@ -56,16 +56,16 @@ function indexer(acked: ReadonlyMap<NodeId, number>): AckedIndexer {
 }
 
 function committed(command: ScriptCommand): string {
-  const { incoming, outgoing } = configOf(command);
-  const acked = byVoter(command, "idx", Number);
+  const { incoming, outgoing } = parseConfig(command);
+  const acked = parseByVoter(command, "idx", Number);
   const index = isJoint(command)
     ? jointCommittedIndex({ incoming, outgoing }, indexer(acked))
     : majorityCommittedIndex(incoming, indexer(acked));
   const swapped = { incoming: outgoing, outgoing: incoming };
   assert.equal(jointCommittedIndex(swapped, indexer(acked)), index, "halves are symmetric");
   if (!isJoint(command)) {
-    const twice = { incoming, outgoing: incoming };
-    assert.equal(jointCommittedIndex(twice, indexer(acked)), index, "joint with itself");
+    const selfJoint = { incoming, outgoing: incoming };
+    assert.equal(jointCommittedIndex(selfJoint, indexer(acked)), index, "joint with itself");
     assertLaggardsDoNotMatter(incoming, acked, index);
   }
   const voters = new Set(jointIds({ incoming, outgoing }));
@@ -78,9 +78,9 @@ function assertLaggardsDoNotMatter(
   acked: ReadonlyMap<NodeId, number>,
   index: number,
 ): void {
-  for (const [id, known] of acked) {
-    if (known < index) {
-      for (const lower of [known - 1, 0]) {
+  for (const [id, ackedIndex] of acked) {
+    if (ackedIndex < index) {
+      for (const lower of [ackedIndex - 1, 0]) {
         const changed = new Map(acked).set(id, lower);
         assert.equal(majorityCommittedIndex(voters, indexer(changed)), index);
       }
@@ -89,8 +89,8 @@ function assertLaggardsDoNotMatter(
 }
 
 function vote(command: ScriptCommand): string {
-  const { incoming, outgoing } = configOf(command);
-  const votes = byVoter(command, "votes", (text) => text === "y");
+  const { incoming, outgoing } = parseConfig(command);
+  const votes = parseByVoter(command, "votes", (text) => text === "y");
   const result = isJoint(command)
     ? jointVoteResult({ incoming, outgoing }, votes)
     : majorityVoteResult(incoming, votes);

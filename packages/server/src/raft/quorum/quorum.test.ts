@@ -18,7 +18,7 @@ const voteMap = fc
   .map((list) => new Map<NodeId, boolean>(list));
 
 /** Keeps only the values of voters, because the naive implementation considers every value that it is given. */
-function ofVoters<T>(map: ReadonlyMap<NodeId, T>, voters: ReadonlySet<NodeId>): Map<NodeId, T> {
+function filterVoters<T>(map: ReadonlyMap<NodeId, T>, voters: ReadonlySet<NodeId>): Map<NodeId, T> {
   return new Map([...map].filter(([id]) => voters.has(id)));
 }
 
@@ -26,7 +26,7 @@ test("a majority's committed index is the highest that more than half have reach
   fc.assert(
     fc.property(voterSet, ackedMap, (voters, acked) => {
       const index = majorityCommittedIndex(voters, { ackedIndex: (id) => acked.get(id) });
-      assert.equal(index, naiveCommittedIndex(voters, ofVoters(acked, voters)));
+      assert.equal(index, naiveCommittedIndex(voters, filterVoters(acked, voters)));
     }),
     RUNS,
   );
@@ -40,7 +40,7 @@ test("a joint configuration commits the index that both majorities have reached"
         { ackedIndex: (id) => acked.get(id) },
       );
       const halves = [incoming, outgoing].map((half) =>
-        naiveCommittedIndex(half, ofVoters(acked, half)),
+        naiveCommittedIndex(half, filterVoters(acked, half)),
       );
       assert.equal(index, Math.min(...halves));
     }),

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { isRaftError } from "../errors.ts";
 import { RaftError } from "../errors.ts";
 import { createConfState, type Message, type Snapshot } from "../messages.ts";
-import { drain, entriesOf, exchange, logTerms, messageFrom } from "../testing/direct.ts";
+import { drain, makeEntries, exchange, logTerms, messageFrom } from "../testing/direct.ts";
 import { type Member, type Overrides, startMember, TestCluster } from "../testing/test-cluster.ts";
 
 const isDropped = (error: unknown): boolean => isRaftError(error, "ErrProposalDropped");
@@ -21,10 +21,10 @@ function startLeader(overrides: Overrides = {}): Member {
 
 function propose(member: Member, ...payloads: (string | Uint8Array)[]): Message[] {
   member.raw.propose(payloads.map((payload) => Buffer.from(payload)));
-  return appendsTo2(drain(member));
+  return appendsToFollower(drain(member));
 }
 
-function appendsTo2(messages: readonly Message[]): Message[] {
+function appendsToFollower(messages: readonly Message[]): Message[] {
   return messages.filter(({ type, to }) => type === "MsgApp" && to === 2n);
 }
 
@@ -37,9 +37,9 @@ function snapshotAt(index: number, term: number, voters: bigint[]): Snapshot {
 
 test("appends are pipelined until the in-flight window is full", () => {
   const leader = startLeader({ maxInflightMsgs: 3 });
-  const sizes = Array.from({ length: 5 }, (_, at) => propose(leader, String(at)).length);
+  const sizes = Array.from({ length: 5 }, (_, i) => propose(leader, String(i)).length);
   assert.deepEqual(sizes, [1, 1, 1, 0, 0]);
-  const freed = appendsTo2(exchange(leader, messageFrom(2, "MsgAppResp", 1, { index: 3 })));
+  const freed = appendsToFollower(exchange(leader, messageFrom(2, "MsgAppResp", 1, { index: 3 })));
   assert.deepEqual(
     freed.flatMap(({ entries }) => entries.map(({ index }) => index)),
     [6, 7],
@@ -56,7 +56,7 @@ test("a heartbeat response triggers an empty append when the window is full", ()
   const leader = startLeader({ maxInflightMsgs: 1 });
   propose(leader, "a");
   assert.deepEqual(propose(leader, "b"), []);
-  const [probe, ...rest] = appendsTo2(exchange(leader, messageFrom(2, "MsgHeartbeatResp", 1)));
+  const [probe, ...rest] = appendsToFollower(exchange(leader, messageFrom(2, "MsgHeartbeatResp", 1)));
   assert.deepEqual([probe?.entries.length, rest.length], [0, 0]);
 });
 
@@ -66,7 +66,7 @@ test("an append carries no more bytes than its limit, but at least one entry", (
   const small = Buffer.alloc(20);
   const [first] = propose(leader, big, small, small, small);
   assert.deepEqual(first?.entries.length, 1);
-  const rest = appendsTo2(exchange(leader, messageFrom(2, "MsgAppResp", 1, { index: 3 })));
+  const rest = appendsToFollower(exchange(leader, messageFrom(2, "MsgAppResp", 1, { index: 3 })));
   assert.deepEqual(
     rest.map(({ entries }) => entries.length),
     [2, 1],
@@ -78,10 +78,10 @@ test("a probed follower gets one append per response", () => {
   leader.raw.reportUnreachable(2n);
   assert.equal(propose(leader, "a").length, 1);
   assert.equal(propose(leader, "b").length, 0);
-  assert.equal(appendsTo2(exchange(leader, messageFrom(2, "MsgHeartbeatResp", 1))).length, 1);
+  assert.equal(appendsToFollower(exchange(leader, messageFrom(2, "MsgHeartbeatResp", 1))).length, 1);
   const resumed = exchange(leader, messageFrom(2, "MsgAppResp", 1, { index: 4 }));
   assert.equal(leader.raw.status().progress.get(2n)?.state, "StateReplicate");
-  assert.equal(appendsTo2(resumed).length, 1, "an append carries the new commit index");
+  assert.equal(appendsToFollower(resumed).length, 1, "an append carries the new commit index");
 });
 
 test("proposals beyond the uncommitted limit are dropped until some are applied", () => {
@@ -205,7 +205,7 @@ test("a follower ignores snapshots that are stale or whose configuration exclude
 
 test("a snapshot of entries already in the log only advances the commit index", () => {
   const follower = startMember(1n, { ...createConfState(), voters: [1n, 2n] });
-  const entries = entriesOf(2, [1, 1]);
+  const entries = makeEntries(2, [1, 1]);
   exchange(follower, messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
   const snapshot = snapshotAt(3, 1, [1n, 2n]);
   const [response] = exchange(follower, messageFrom(2, "MsgSnap", 1, { snapshot }));
@@ -216,7 +216,7 @@ test("a snapshot of entries already in the log only advances the commit index", 
 
 test("a snapshot replaces a non-matching log and its configuration", () => {
   const follower = startMember(1n, { ...createConfState(), voters: [1n, 2n] });
-  const entries = entriesOf(2, [1, 1]);
+  const entries = makeEntries(2, [1, 1]);
   exchange(follower, messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
   const snapshot = snapshotAt(3, 2, [1n, 2n, 3n]);
   const [response] = exchange(follower, messageFrom(2, "MsgSnap", 2, { snapshot }));

@@ -18,7 +18,7 @@ export function handleAppend(raft: Raft, message: Message): void {
   const { index, logTerm, entries, commit } = message;
   const last = raft.log.maybeAppend(index, logTerm, entries, commit);
   if (last === undefined) {
-    reject(raft, message, response);
+    setRejection(raft, message, response);
   } else {
     response.index = last;
   }
@@ -29,7 +29,7 @@ export function handleAppend(raft: Raft, message: Message): void {
  * Sets the hint for the next probe: the highest local entry, at or below the requested index, whose term is at most the
  * request's `logTerm`. One probe thus skips a whole tail of later terms.
  */
-function reject(raft: Raft, message: Message, response: Message): void {
+function setRejection(raft: Raft, message: Message, response: Message): void {
   const { log } = raft;
   raft.config.logger.debug(
     `${hex(raft.id)} [logterm: ${log.termOrZero(message.index)}, index: ${message.index}] ` +

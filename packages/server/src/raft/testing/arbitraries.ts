@@ -75,14 +75,14 @@ export const confChanges: fc.Arbitrary<AnyConfChange> = fc.oneof(
 );
 
 /** Any message that a peer can send. */
-export const peerMessages: fc.Arbitrary<Message> = messagesOf(
+export const peerMessages: fc.Arbitrary<Message> = messageArb(
   MESSAGE_TYPES.filter((type) => !isLocalMessage(type)),
   numbers,
   ids,
 );
 
 /** A message of one of `types` whose fields are in the given ranges. */
-export function messagesOf(
+export function messageArb(
   types: readonly MessageType[],
   range: fc.Arbitrary<number>,
   members: fc.Arbitrary<NodeId>,

@@ -75,20 +75,20 @@ function withNewline(output: string): string {
 export function parseScript(text: string, path: string): ScriptCommand[] {
   const lines = text.split("\n");
   const commands: ScriptCommand[] = [];
-  let at = 0;
-  while (at < lines.length) {
-    const line = lines[at]!.trim();
+  let pos = 0;
+  while (pos < lines.length) {
+    const line = lines[pos]!.trim();
     if (line === "" || line.startsWith("#")) {
-      at++;
+      pos++;
       continue;
     }
-    const position = `${path}:${at + 1}`;
-    const separator = lines.indexOf("----", at);
+    const position = `${path}:${pos + 1}`;
+    const separator = lines.indexOf("----", pos);
     assert.ok(separator > 0, `${position}: no ---- follows`);
     const { expected, next } = readExpected(lines, separator + 1);
-    const input = lines.slice(at + 1, separator).join("\n");
+    const input = lines.slice(pos + 1, separator).join("\n");
     commands.push({ position, ...parseCommand(line), input, expected });
-    at = next;
+    pos = next;
   }
   return commands;
 }
@@ -96,16 +96,16 @@ export function parseScript(text: string, path: string): ScriptCommand[] {
 function readExpected(lines: string[], from: number): { expected: string; next: number } {
   if (lines[from] === "----") {
     const end = lines.findIndex(
-      (line, at) => at > from && line === "----" && lines[at + 1] === "----",
+      (line, pos) => pos > from && line === "----" && lines[pos + 1] === "----",
     );
-    return { expected: joined(lines.slice(from + 1, end)), next: end + 2 };
+    return { expected: joinLines(lines.slice(from + 1, end)), next: end + 2 };
   }
   const blank = lines.indexOf("", from);
   const end = blank < 0 ? lines.length : blank;
-  return { expected: joined(lines.slice(from, end)), next: end };
+  return { expected: joinLines(lines.slice(from, end)), next: end };
 }
 
-function joined(lines: string[]): string {
+function joinLines(lines: string[]): string {
   return lines.map((line) => `${line}\n`).join("");
 }
 

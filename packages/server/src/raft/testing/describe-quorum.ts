@@ -16,14 +16,14 @@ export function describeAcked(
 ): string {
   if (voters.size === 0) return "<empty majority quorum>";
   const width = voters.size;
-  const lines = rowsOf(voters, acked).map(({ id, index, known, bar }) => {
+  const lines = buildRows(voters, acked).map(({ id, index, known, bar }) => {
     const drawn = known ? `${"x".repeat(bar)}>${" ".repeat(width - bar)}` : `?${" ".repeat(width)}`;
     return `${drawn} ${String(index).padStart(5)}    (id=${id.toString(16)})\n`;
   });
   return `${" ".repeat(width)}    idx\n${lines.join("")}`;
 }
 
-function rowsOf(voters: ReadonlySet<NodeId>, acked: ReadonlyMap<NodeId, number>): Row[] {
+function buildRows(voters: ReadonlySet<NodeId>, acked: ReadonlyMap<NodeId, number>): Row[] {
   const rows = [...voters].map((id) => ({
     id,
     index: acked.get(id) ?? 0,

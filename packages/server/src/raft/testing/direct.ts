@@ -30,12 +30,12 @@ export function drain(member: Member): Message[] {
 }
 
 /** Returns consecutive entries with the given terms, starting at index `first`. */
-export function entriesOf(first: number, terms: readonly number[]): Entry[] {
-  return terms.map((term, at) => ({
+export function makeEntries(first: number, terms: readonly number[]): Entry[] {
+  return terms.map((term, i) => ({
     term,
-    index: first + at,
+    index: first + i,
     type: "EntryNormal",
-    data: Buffer.from(`${term}/${first + at}`),
+    data: Buffer.from(`${term}/${first + i}`),
   }));
 }
 

@@ -49,10 +49,10 @@ export class InteractionEnv {
     return output;
   }
 
-  /** Indents the output of `work` by two spaces, and ends it with a newline. */
-  indented(work: () => void): void {
+  /** Indents the output of `fn` by two spaces, and ends it with a newline. */
+  indented(fn: () => void): void {
     const before = this.takeOutput();
-    work();
+    fn();
     const lines = this.takeOutput().split("\n");
     if (lines.at(-1) === "") lines.pop();
     this.#output = before + lines.map((line) => `  ${line}\n`).join("");

@@ -56,7 +56,7 @@ export function startInteraction(): (command: ScriptCommand) => string {
     if (handler === undefined) {
       throw new Error(`${command.position}: unknown command ${command.name}`);
     }
-    const error = errorMessageOf(() => handler(env, command));
+    const error = catchRejection(() => handler(env, command));
     const output = env.takeOutput() + error;
     return output === "" ? "ok" : output;
   };
@@ -66,9 +66,9 @@ export function startInteraction(): (command: ScriptCommand) => string {
  * Returns the message of an expected rejection, which is part of the script's output. Any other error fails
  * the test.
  */
-function errorMessageOf(work: () => void): string {
+function catchRejection(fn: () => void): string {
   try {
-    work();
+    fn();
     return "";
   } catch (error) {
     if (error instanceof RaftError || error instanceof ConfChangeError) return error.message;

@@ -24,7 +24,7 @@ import {
 } from "../messages.ts";
 import { formatTrackerConfig } from "../tracker/tracker-config.ts";
 import { createPrng } from "./prng.ts";
-import { applyEntry, type Member, restartMember, stepQuietly } from "./test-cluster.ts";
+import { applyEntry, type Member, restartMember, stepIgnoringErrors } from "./test-cluster.ts";
 
 interface RandomMember extends Member {
   appendWork: Message[];
@@ -77,7 +77,7 @@ export class RandomCluster {
     for (let i = 0; i < steps; i++) {
       this.#step++;
       try {
-        this.#act();
+        this.#runRandomAction();
         this.#check();
       } catch (error) {
         throw new Error(`seed ${this.#seed}, step ${this.#step}: ${String(error)}`, {
@@ -173,24 +173,24 @@ export class RandomCluster {
     return { ...member, appendWork: [], applyWork: [], appliedIndex, snapshotIndex: 0 };
   }
 
-  #act(): void {
+  #runRandomAction(): void {
     const member = this.#members[this.#random.nextInt(MEMBERS)]!;
-    const dice = this.#random.nextInt(100);
-    if (dice < 30) {
+    const roll = this.#random.nextInt(100);
+    if (roll < 30) {
       this.#deliverOne();
-    } else if (dice < 55) {
+    } else if (roll < 55) {
       this.#takeReady(member);
-    } else if (dice < 70) {
+    } else if (roll < 70) {
       this.#processStorageWork(member);
-    } else if (dice < 82) {
+    } else if (roll < 82) {
       member.raw.tick();
-    } else if (dice < 90) {
+    } else if (roll < 90) {
       this.#ignoreRejection(() => this.#request(member));
-    } else if (dice < 92) {
+    } else if (roll < 92) {
       this.#crash(member);
-    } else if (dice < 94) {
+    } else if (roll < 94) {
       this.#compact(member);
-    } else if (dice < 96) {
+    } else if (roll < 96) {
       this.#injectEvent(member);
     } else {
       this.#settleMember(member);
@@ -198,12 +198,12 @@ export class RandomCluster {
   }
 
   #request(member: RandomMember): void {
-    const dice = this.#random.nextInt(10);
-    if (dice < 6) {
+    const roll = this.#random.nextInt(10);
+    if (roll < 6) {
       const count = 1 + this.#random.nextInt(3);
       const payloads = Array.from({ length: count }, () => Buffer.from(`p${this.#counter++}`));
       member.raw.propose(payloads);
-    } else if (dice < 8) {
+    } else if (roll < 8) {
       const context = `r${this.#counter++}`;
       this.#reads.set(context, { committed: Math.max(1, ...this.#history.keys()) });
       member.raw.readIndex(Buffer.from(context));
@@ -275,16 +275,16 @@ export class RandomCluster {
     // A local snapshot may be ahead of the commit index being written.
     const commit = Math.max(message.commit, member.storage.snapshot().metadata.index);
     // A crash may lose a commit index. Only the term, the vote and entries are always persisted.
-    const known = member.storage.initialState().hardState;
-    const isForced = term !== known.term || vote !== known.vote || this.#chance(50);
+    const recorded = member.storage.initialState().hardState;
+    const isForced = term !== recorded.term || vote !== recorded.vote || this.#chance(50);
     if (term !== 0 && isForced) member.storage.setHardState({ term, vote, commit });
     if (snapshot !== undefined) {
       member.storage.applySnapshot(snapshot);
       member.appliedIndex = snapshot.metadata.index;
       member.confState = snapshot.metadata.confState;
       const { hardState } = member.storage.initialState();
-      const atLeast = Math.max(hardState.commit, snapshot.metadata.index);
-      member.storage.setHardState({ ...hardState, commit: atLeast });
+      const minCommit = Math.max(hardState.commit, snapshot.metadata.index);
+      member.storage.setHardState({ ...hardState, commit: minCommit });
     }
     member.storage.append(message.entries);
     this.#respond(member, message.responses);
@@ -302,8 +302,8 @@ export class RandomCluster {
   #apply(member: RandomMember, entry: Entry): void {
     assert.equal(entry.index, member.appliedIndex + 1, "entries must be applied without a gap");
     const text = `${entry.term} ${entry.type} ${Buffer.from(entry.data).toString("hex")}`;
-    const known = this.#history.get(entry.index);
-    assert.ok(known === undefined || known === text, `index ${entry.index}: ${known} | ${text}`);
+    const recorded = this.#history.get(entry.index);
+    assert.ok(recorded === undefined || recorded === text, `index ${entry.index}: ${recorded} | ${text}`);
     this.#history.set(entry.index, text);
     member.appliedIndex = entry.index;
     applyEntry(member, entry);
@@ -312,7 +312,7 @@ export class RandomCluster {
   #respond(member: RandomMember, responses: readonly Message[]): void {
     for (const response of responses) {
       if (response.to === member.id) {
-        stepQuietly(member.raw, response);
+        stepIgnoringErrors(member.raw, response);
       } else {
         this.#transmit(response);
       }
@@ -332,11 +332,11 @@ export class RandomCluster {
 
   #deliverOne(): void {
     // Deliver mostly in order, and occasionally pick a random message.
-    const at = this.#chance(80) ? 0 : this.#random.nextInt(this.#inFlight.length + 1);
-    const [bytes] = this.#inFlight.splice(at, 1);
+    const index = this.#chance(80) ? 0 : this.#random.nextInt(this.#inFlight.length + 1);
+    const [bytes] = this.#inFlight.splice(index, 1);
     if (bytes !== undefined) {
       const message = decodeMessage(bytes);
-      stepQuietly(this.#member(message.to).raw, message);
+      stepIgnoringErrors(this.#member(message.to).raw, message);
     }
   }
 
@@ -347,7 +347,7 @@ export class RandomCluster {
       for (const bytes of batch) {
         const message = decodeMessage(bytes);
         const member = this.#member(message.to);
-        stepQuietly(member.raw, message);
+        stepIgnoringErrors(member.raw, message);
         this.#settleMember(member);
       }
     }
@@ -387,8 +387,8 @@ export class RandomCluster {
     for (const { id, raw } of this.#members) {
       const { term, raftState } = raw.basicStatus();
       if (raftState === "StateLeader") {
-        const known = this.#leaderOfTerm.get(term);
-        assert.ok(known === undefined || known === id, `term ${term} has more than one leader`);
+        const recorded = this.#leaderOfTerm.get(term);
+        assert.ok(recorded === undefined || recorded === id, `term ${term} has more than one leader`);
         this.#leaderOfTerm.set(term, id);
       }
     }
@@ -398,9 +398,9 @@ export class RandomCluster {
     return this.#members[Number(id) - 1]!;
   }
 
-  #ignoreRejection(work: () => void): void {
+  #ignoreRejection(fn: () => void): void {
     try {
-      work();
+      fn();
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
     }

@@ -31,7 +31,7 @@ export class TestCluster {
   #inFlight: Message[] = [];
 
   constructor(voters: number, overrides: Overrides = {}, learners = 0) {
-    const ids = Array.from({ length: voters + learners }, (_, at) => BigInt(at + 1));
+    const ids = Array.from({ length: voters + learners }, (_, index) => BigInt(index + 1));
     const confState: ConfState = {
       voters: ids.slice(0, voters),
       learners: ids.slice(voters),
@@ -59,11 +59,11 @@ export class TestCluster {
 
   /** Runs all members until the cluster is quiescent. */
   settle(): void {
-    while (this.work() || this.deliver()) {}
+    while (this.processReadies() || this.deliver()) {}
   }
 
   /** Processes every member's Readies. Returns true if there were any. */
-  work(): boolean {
+  processReadies(): boolean {
     let worked = false;
     for (const member of this.members) {
       while (member.raw.hasReady()) {
@@ -82,7 +82,7 @@ export class TestCluster {
       this.traffic.push(message);
       const target = this.members[Number(message.to) - 1];
       if (target !== undefined && !this.drop(message)) {
-        stepQuietly(target.raw, decodeMessage(encodeMessage(message)));
+        stepIgnoringErrors(target.raw, decodeMessage(encodeMessage(message)));
       }
     }
     return messages.length > 0;
@@ -164,7 +164,7 @@ export function applyEntry(member: Member, entry: Entry): void {
 }
 
 /** Steps a message and ignores a rejection, which is normal for messages from the network. */
-export function stepQuietly(raw: RawNode, message: Message): void {
+export function stepIgnoringErrors(raw: RawNode, message: Message): void {
   try {
     raw.step(message);
   } catch (error) {
@@ -172,7 +172,7 @@ export function stepQuietly(raw: RawNode, message: Message): void {
   }
 }
 
-export function leadOf(member: Member): number | undefined {
+export function getLeaderId(member: Member): number | undefined {
   const { lead } = member.raw.basicStatus();
   return lead === NONE ? undefined : Number(lead);
 }

@@ -41,9 +41,9 @@ export class Inflights {
       fail(`cannot add into a full inflights [count(${this.#count}), bytes(${this.#bytes})]`);
     }
     if (this.#count === this.#indexes.length) this.#grow();
-    const at = (this.#start + this.#count) % this.#indexes.length;
-    this.#indexes[at] = index;
-    this.#sizes[at] = bytes;
+    const slot = (this.#start + this.#count) % this.#indexes.length;
+    this.#indexes[slot] = index;
+    this.#sizes[slot] = bytes;
     this.#count++;
     this.#bytes += bytes;
   }
@@ -66,12 +66,12 @@ export class Inflights {
 
   #grow(): void {
     const capacity = Math.min(Math.max(1, this.#indexes.length * 2), this.#countMax);
-    this.#indexes = this.#unrolled(this.#indexes, capacity);
-    this.#sizes = this.#unrolled(this.#sizes, capacity);
+    this.#indexes = this.#copyInOrder(this.#indexes, capacity);
+    this.#sizes = this.#copyInOrder(this.#sizes, capacity);
     this.#start = 0;
   }
 
-  #unrolled(ring: readonly number[], capacity: number): number[] {
+  #copyInOrder(ring: readonly number[], capacity: number): number[] {
     const unrolled = new Array<number>(capacity).fill(0);
     for (let i = 0; i < this.#count; i++) {
       unrolled[i] = ring[(this.#start + i) % ring.length]!;

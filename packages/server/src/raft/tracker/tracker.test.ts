@@ -6,7 +6,7 @@ import { NO_LIMIT } from "../messages.ts";
 import { Inflights } from "./inflights.ts";
 import { formatProgress, Progress } from "./progress.ts";
 
-function progressAt(match: number, next: number): Progress {
+function createProgress(match: number, next: number): Progress {
   const progress = new Progress(2n, next, new Inflights(4, NO_LIMIT), false);
   progress.match = match;
   return progress;
@@ -45,7 +45,7 @@ test("Inflights matches a list model", () => {
 });
 
 test("replication pipelines appends and pauses when the window is full", () => {
-  const progress = progressAt(5, 6);
+  const progress = createProgress(5, 6);
   progress.becomeReplicate();
   for (let i = 0; i < 4; i++) {
     assert.equal(progress.isPaused(), false);
@@ -58,7 +58,7 @@ test("replication pipelines appends and pauses when the window is full", () => {
 });
 
 test("a probe pauses after one append with entries", () => {
-  const progress = progressAt(5, 6);
+  const progress = createProgress(5, 6);
   progress.sentEntries(0, 0);
   assert.equal(progress.isPaused(), false);
   progress.sentEntries(3, 10);
@@ -66,7 +66,7 @@ test("a probe pauses after one append with entries", () => {
 });
 
 test("an acknowledgment only increases match and next", () => {
-  const progress = progressAt(5, 8);
+  const progress = createProgress(5, 8);
   assert.deepEqual([progress.maybeUpdate(5), progress.match, progress.next], [false, 5, 8]);
   assert.deepEqual([progress.maybeUpdate(6), progress.match, progress.next], [true, 6, 8]);
   assert.deepEqual([progress.maybeUpdate(9), progress.match, progress.next], [true, 9, 10]);
@@ -82,7 +82,7 @@ test("a rejection decreases next but keeps it above match, unless the rejection 
     { state: "Probe", match: 6, next: 10, rejected: 9, hint: 1, moved: true, to: 7 },
   ];
   for (const { state, match, next, rejected, hint, moved, to } of cases) {
-    const progress = progressAt(match, next);
+    const progress = createProgress(match, next);
     if (state === "Replicate") {
       progress.becomeReplicate();
       progress.sentEntries(next - match - 1, 1);
@@ -92,12 +92,12 @@ test("a rejection decreases next but keeps it above match, unless the rejection 
 });
 
 test("probing resumes after a delivered snapshot, or at the previous position after a failed one", () => {
-  const delivered = progressAt(1, 2);
+  const delivered = createProgress(1, 2);
   delivered.becomeSnapshot(10);
   assert.deepEqual([delivered.isPaused(), delivered.next], [true, 11]);
   delivered.becomeProbe();
   assert.deepEqual([delivered.next, delivered.pendingSnapshot], [11, 0]);
-  const failed = progressAt(1, 2);
+  const failed = createProgress(1, 2);
   failed.becomeSnapshot(10);
   failed.pendingSnapshot = 0;
   failed.becomeProbe();
@@ -105,7 +105,7 @@ test("probing resumes after a delivered snapshot, or at the previous position af
 });
 
 test("a commit index is sent only if it can advance the follower's", () => {
-  const progress = progressAt(5, 6);
+  const progress = createProgress(5, 6);
   progress.becomeReplicate();
   progress.sentEntries(4, 1);
   progress.sentCommit(6);
@@ -122,13 +122,13 @@ test("a commit index is sent only if it can advance the follower's", () => {
 });
 
 test("nothing is sent to a member that is waiting for a snapshot", () => {
-  const progress = progressAt(1, 2);
+  const progress = createProgress(1, 2);
   progress.becomeSnapshot(10);
   assert.throws(() => progress.sentEntries(1, 1), InvariantError);
 });
 
 test("formatProgress prints one line", () => {
-  const progress = progressAt(1, 2);
+  const progress = createProgress(1, 2);
   assert.equal(formatProgress(progress), "StateProbe match=1 next=2 inactive");
   progress.recentActive = true;
   progress.isLearner = true;

@@ -29,16 +29,16 @@ export class AbuseGuard {
   }
 
   /** Called when a stream is reset, either by the client or because of a client error. */
-  reset(): void {
+  recordReset(): void {
     if (!this.#resets.take(this.#clock.monotonicMs())) throw enhanceYourCalm("too many resets");
   }
 
-  settings(): void {
+  recordSettings(): void {
     if (!this.#settings.take(this.#clock.monotonicMs())) throw enhanceYourCalm("too many settings");
   }
 
   /** Called for a valid frame that has no effect. */
-  glitch(): void {
+  recordGlitch(): void {
     if (!this.#glitches.take(this.#clock.monotonicMs())) {
       throw enhanceYourCalm("too many useless frames");
     }
@@ -48,7 +48,7 @@ export class AbuseGuard {
    * Called for each WINDOW_UPDATE. `streams` and `dataFrames` are the totals opened and sent on this
    * connection.
    */
-  windowUpdate(streams: number, dataFrames: number): void {
+  recordWindowUpdate(streams: number, dataFrames: number): void {
     this.#windowUpdates += 1;
     const allowed =
       WINDOW_UPDATES_FREE +

@@ -27,7 +27,7 @@ export class ConnectionLoad {
   #streamBytes = 0;
   readonly #reservedBytes: () => number;
   /** Reservations of closed streams whose buffers the socket may still be sending. */
-  #finished: Reservation[] = [];
+  #closedReservations: Reservation[] = [];
   /** Size of all requests whose handlers are running, including those whose stream has closed. */
   #runningBytes = 0;
   #abandonedHandlers = 0;
@@ -50,7 +50,7 @@ export class ConnectionLoad {
   }
 
   /** Accounts for additional memory that a stream retains until it closes. */
-  streamGrew(stream: Http2Stream, bytes: number): void {
+  addStreamBytes(stream: Http2Stream, bytes: number): void {
     stream.headBytes += bytes;
     this.#streamBytes += bytes;
   }
@@ -58,7 +58,7 @@ export class ConnectionLoad {
   streamClosed(stream: Http2Stream): void {
     this.#streamBytes -= STREAM_BYTES + stream.headBytes;
     if (stream.reservation === undefined) return;
-    this.#finished.push(stream.reservation);
+    this.#closedReservations.push(stream.reservation);
     this.#parts.writer.requestFlush();
   }
 
@@ -71,18 +71,18 @@ export class ConnectionLoad {
     if (!isOpenEnded) this.#parts.flow.addRunning(bytes);
   }
 
-  /** Called when the handler settles. `isLate` is true if its stream had already closed. */
-  handlerSettled(bytes: number, isOpenEnded: boolean, isLate: boolean): void {
+  /** Called when the handler settles. `isStreamClosed` is true if its stream had already closed. */
+  handlerSettled(bytes: number, isOpenEnded: boolean, isStreamClosed: boolean): void {
     this.#runningBytes -= bytes;
     if (!isOpenEnded) this.#parts.flow.addRunning(-bytes);
-    if (isLate) this.recount();
+    if (isStreamClosed) this.updateMemoryUsage();
   }
 
   /**
    * Adjusts the number of handlers still running after a rapid reset of their stream. `handlers` is negative
    * when they settle.
    */
-  abandoned(handlers: number): void {
+  addAbandonedHandlers(handlers: number): void {
     this.#abandonedHandlers += handlers;
   }
 
@@ -92,7 +92,7 @@ export class ConnectionLoad {
     );
   }
 
-  get isOverdrawn(): boolean {
+  get isOverBudget(): boolean {
     return this.#account.isOverBudget;
   }
 
@@ -110,13 +110,13 @@ export class ConnectionLoad {
   }
 
   /** Reports the memory in use to the server's budget. */
-  recount(): void {
+  updateMemoryUsage(): void {
     const { flow, sender, writer } = this.#parts;
     let bytes = this.#streamBytes + this.#runningBytes + flow.heldBytes;
     let responseBytes = 0;
-    if (this.#finished.length > 0 && (this.#isClosed || writer.output.borrowedBytes === 0)) {
-      for (const reservation of this.#finished) reservation.release();
-      this.#finished = [];
+    if (this.#closedReservations.length > 0 && (this.#isClosed || writer.output.borrowedBytes === 0)) {
+      for (const reservation of this.#closedReservations) reservation.release();
+      this.#closedReservations = [];
     }
     if (!this.#isClosed) {
       bytes += writer.unsentBytes;
@@ -133,10 +133,10 @@ export class ConnectionLoad {
   }
 
   /** Called when the socket closes. Running handlers continue, and their requests are still accounted for. */
-  closed(): void {
+  onClosed(): void {
     this.#isClosed = true;
     this.#account.drop();
-    this.recount();
+    this.updateMemoryUsage();
   }
 
   get #unsentBytes(): number {

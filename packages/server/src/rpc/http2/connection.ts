@@ -14,7 +14,7 @@ import type { Clock, Timer } from "../../env/env.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { Client } from "../client.ts";
-import { type ConnectionUsage, usageOf } from "../connection-limit.ts";
+import { type ConnectionUsage, getConnectionUsage } from "../connection-limit.ts";
 import type { Delivery, ReadAdmission } from "../read-admission.ts";
 import type { OnRejection } from "../rejections.ts";
 import { AbuseGuard } from "./abuse-guard.ts";
@@ -44,7 +44,7 @@ import type { RequestHead } from "./request-head.ts";
 import { Sender } from "./sender.ts";
 import { initialPeerSettings, Setting } from "./settings.ts";
 import { SocketWriter } from "./socket-writer.ts";
-import { cancelUnread, deliveryOf } from "./stream-delivery.ts";
+import { cancelUnread, createDelivery } from "./stream-delivery.ts";
 import { Http2Stream, type StreamHost, type StreamOwner } from "./stream.ts";
 import { StreamTable } from "./stream-table.ts";
 
@@ -95,7 +95,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #timer: Timer | undefined;
   #stallTimer: Timer | undefined;
   readonly #usage: ConnectionUsage;
-  #ended: EndedRequest[] = [];
+  #endedRequests: EndedRequest[] = [];
   readonly client: Client;
   readonly load: ConnectionLoad;
 
@@ -103,7 +103,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   constructor(socket: Socket, server: ConnectionServer) {
     this.#socket = socket;
     this.client = new Client(socket);
-    this.#usage = usageOf(socket);
+    this.#usage = getConnectionUsage(socket);
     this.#server = server;
     const { clock, options } = server;
     const peer = initialPeerSettings();
@@ -111,7 +111,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
       atIterationEnd: () => server.requestFlush(this),
       soon: () => server.requestFlushSoon(this),
     });
-    const sender = new Sender(writer, peer, clock, (stream) => this.#responded(stream));
+    const sender = new Sender(writer, peer, clock, (stream) => this.#onResponseSent(stream));
     this.#parts = {
       clock,
       writer,
@@ -127,7 +127,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
           intervalMs: options.keepaliveIntervalMs,
           timeoutMs: options.keepaliveTimeoutMs,
         },
-        () => writer.control(encodePing(KEEPALIVE_PING, false)),
+        () => writer.sendControl(encodePing(KEEPALIVE_PING, false)),
         () => this.destroy(),
       ),
     };
@@ -160,7 +160,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
       [Setting.MAX_CONCURRENT_STREAMS, options.concurrentStreamsMax],
       [Setting.MAX_HEADER_LIST_SIZE, HEADER_LIST_BYTES_MAX],
     ];
-    this.#parts.writer.control(encodeSettings(settings));
+    this.#parts.writer.sendControl(encodeSettings(settings));
     this.#parts.flow.open();
     if (bytes.length > 0) this.#onData(bytes);
   }
@@ -175,8 +175,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#parts.flow.hold(bytes);
   }
 
-  deliveryOf(stream: Http2Stream): Delivery {
-    return deliveryOf(stream, this.#parts.sender);
+  createDelivery(stream: Http2Stream): Delivery {
+    return createDelivery(stream, this.#parts.sender);
   }
 
   /**
@@ -184,12 +184,12 @@ export class Http2Connection implements StreamHost, FrameEvents {
    * right after ending it, in the same chunk, which would make a response wasted work.
    */
   afterChunk(request: EndedRequest): void {
-    this.#ended.push(request);
+    this.#endedRequests.push(request);
   }
 
   flush(): void {
     this.#parts.writer.flush();
-    this.#flushed();
+    this.#afterFlush();
   }
 
   /** Writes pending output in the middle of an event-loop iteration. `flush` still runs at its end. */
@@ -200,15 +200,15 @@ export class Http2Connection implements StreamHost, FrameEvents {
   /** Like `flush`, for the non-urgent output scheduled by `requestFlushSoon`. */
   flushLate(): void {
     this.#parts.writer.flushLate();
-    this.#flushed();
+    this.#afterFlush();
   }
 
-  #flushed(): void {
+  #afterFlush(): void {
     const { sender, writer } = this.#parts;
-    if (!writer.isBlocked) sender.flushed();
+    if (!writer.isBlocked) sender.onFlushed();
     sender.onIterationEnd();
     if (this.#isStuck) this.#watchStall();
-    this.load.recount();
+    this.load.updateMemoryUsage();
   }
 
   /**
@@ -222,8 +222,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
       return;
     }
     const { writer } = this.#parts;
-    writer.control(encodeGoaway(STREAM_ID_MAX, Http2Code.NO_ERROR, "graceful_stop"));
-    writer.control(encodePing(DRAIN_PING, false));
+    writer.sendControl(encodeGoaway(STREAM_ID_MAX, Http2Code.NO_ERROR, "graceful_stop"));
+    writer.sendControl(encodePing(DRAIN_PING, false));
     this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => this.#finishDrain());
   }
 
@@ -249,7 +249,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   reset(stream: Http2Stream, code: number): void {
     if (stream.isClosed) return;
-    this.#parts.writer.control(encodeRstStream(stream.id, code));
+    this.#parts.writer.sendControl(encodeRstStream(stream.id, code));
     this.#close(stream, "server");
   }
 
@@ -270,7 +270,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     const { clock, peer, table, writer } = this.#parts;
     const { concurrentStreamsMax } = this.#server.options;
     const isFull = table.open.size >= concurrentStreamsMax || !this.load.canOpenStream;
-    if (this.#state !== "open" || isFull || this.load.isOverdrawn) {
+    if (this.#state !== "open" || isFull || this.load.isOverBudget) {
       const reason = isFull ? "streams" : "request_memory";
       if (this.#state === "open") this.#server.onRejection?.(reason, this.client.address);
       table.close(id, "server");
@@ -300,7 +300,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   onStreamError(id: number, stream: Http2Stream | undefined, code: number): void {
     const { guard, table, writer } = this.#parts;
-    guard.reset();
+    guard.recordReset();
     writer.reply(encodeRstStream(id, code));
     if (stream === undefined) table.close(id, "server");
     else {
@@ -321,7 +321,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
       this.#server.onRejection?.("connection_limits", this.client.address, error.message);
     }
     this.#cancelStreams();
-    writer.control(encodeGoaway(table.lastId, error.code, error.message));
+    writer.sendControl(encodeGoaway(table.lastId, error.code, error.message));
     this.#end();
   }
 
@@ -338,24 +338,24 @@ export class Http2Connection implements StreamHost, FrameEvents {
     }
     // The client is not reading our replies to its control frames, which are not flow-controlled.
     if (this.load.isBlocked) this.#socket.pause();
-    this.load.recount();
+    this.load.updateMemoryUsage();
   }
 
   #endRequests(): void {
-    if (this.#ended.length === 0) return;
-    const ended = this.#ended;
-    this.#ended = [];
+    if (this.#endedRequests.length === 0) return;
+    const ended = this.#endedRequests;
+    this.#endedRequests = [];
     for (const request of ended) request.afterChunk();
   }
 
   #onDrain(): void {
     const { sender, writer } = this.#parts;
-    writer.drained();
+    writer.onDrained();
     // Release finished reads before further reads hand their buffers to the socket.
-    this.load.recount();
-    sender.flushed();
+    this.load.updateMemoryUsage();
+    sender.onFlushed();
     sender.pump();
-    this.load.recount();
+    this.load.updateMemoryUsage();
   }
 
   #onClose(): void {
@@ -367,7 +367,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#dispatcher.stop();
     this.#reader.stop();
     this.#cancelStreams();
-    this.load.closed();
+    this.load.onClosed();
     this.#server.onClose(this);
   }
 
@@ -383,14 +383,14 @@ export class Http2Connection implements StreamHost, FrameEvents {
         (a, b) =>
           Number(a.sendWindow > 0) - Number(b.sendWindow > 0) || b.retainedBytes - a.retainedBytes,
       );
-    let left = bytes;
+    let remaining = bytes;
     for (const stream of streams) {
-      if (left <= 0) break;
-      left -= stream.retainedBytes;
+      if (remaining <= 0) break;
+      remaining -= stream.retainedBytes;
       this.#server.onRejection?.("unread_response", this.client.address);
       cancelUnread(stream);
     }
-    this.load.recount();
+    this.load.updateMemoryUsage();
   }
 
   #watchStall(): void {
@@ -415,17 +415,17 @@ export class Http2Connection implements StreamHost, FrameEvents {
     return sender.dataFrames + this.#socket.bytesWritten - this.#socket.writableLength;
   }
 
-  #responded(stream: Http2Stream): void {
+  #onResponseSent(stream: Http2Stream): void {
     const isEarly = !stream.isRemoteClosed;
-    if (isEarly) this.#parts.writer.control(encodeRstStream(stream.id, Http2Code.NO_ERROR));
+    if (isEarly) this.#parts.writer.sendControl(encodeRstStream(stream.id, Http2Code.NO_ERROR));
     this.#close(stream, isEarly ? "server" : "client");
   }
 
-  #close(stream: Http2Stream, by: "server" | "client"): void {
+  #close(stream: Http2Stream, closedBy: "server" | "client"): void {
     const { flow, sender, table } = this.#parts;
     stream.isClosed = true;
     this.load.streamClosed(stream);
-    table.close(stream.id, by);
+    table.close(stream.id, closedBy);
     this.#usage.openRequests -= 1;
     flow.release(stream);
     sender.drop(stream);
@@ -434,7 +434,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   #cancelStreams(): void {
     const { flow, sender, table } = this.#parts;
-    this.#ended = [];
+    this.#endedRequests = [];
     for (const stream of table.open.all()) {
       stream.isClosed = true;
       this.load.streamClosed(stream);
@@ -450,7 +450,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     const { table, writer } = this.#parts;
     this.#cancelTimer();
     this.#state = "draining";
-    writer.control(encodeGoaway(table.lastId, Http2Code.NO_ERROR, ""));
+    writer.sendControl(encodeGoaway(table.lastId, Http2Code.NO_ERROR, ""));
     if (table.open.size === 0) this.#end();
   }
 
@@ -463,7 +463,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#parts.writer.flush();
     this.#socket.end();
     this.#socket.resume();
-    this.load.recount();
+    this.load.updateMemoryUsage();
     this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => this.destroy());
   }
 

@@ -77,34 +77,34 @@ export class FrameDispatcher implements FrameHandler {
 
   onFrame(info: FrameInfo, bytes: Buffer, start: number, end: number): void {
     if (this.#blockStreamId !== 0) this.#checkContinuation(info);
-    if (!this.#hasSettings) this.#checkFirst(info);
+    if (!this.#hasSettings) this.#checkFirstFrame(info);
     switch (info.type) {
       case FrameType.DATA:
-        return this.#data(info, bytes, start, end);
+        return this.#handleData(info, bytes, start, end);
       case FrameType.HEADERS:
-        return this.#headersFrame(info, bytes, start, end);
+        return this.#handleHeaders(info, bytes, start, end);
       case FrameType.CONTINUATION:
-        return this.#continuation(info, bytes, start, end);
+        return this.#handleContinuation(info, bytes, start, end);
       case FrameType.RST_STREAM:
-        return this.#rstStream(info.streamId, end - start);
+        return this.#handleRstStream(info.streamId, end - start);
       case FrameType.WINDOW_UPDATE:
-        return this.#windowUpdate(info.streamId, bytes, start, end);
+        return this.#handleWindowUpdate(info.streamId, bytes, start, end);
       case FrameType.SETTINGS:
-        return this.#settings(info, bytes.subarray(start, end));
+        return this.#handleSettings(info, bytes.subarray(start, end));
       case FrameType.PING:
-        return this.#ping(info, bytes.subarray(start, end));
+        return this.#handlePing(info, bytes.subarray(start, end));
       case FrameType.PRIORITY:
-        return this.#priority(info.streamId, bytes, start, end);
+        return this.#handlePriority(info.streamId, bytes, start, end);
       case FrameType.GOAWAY:
-        return this.#goaway(info.streamId, end - start);
+        return this.#handleGoaway(info.streamId, end - start);
       case FrameType.PUSH_PROMISE:
         throw protocolError("PUSH_PROMISE from a client");
       default:
-        return this.#parts.guard.glitch();
+        return this.#parts.guard.recordGlitch();
     }
   }
 
-  #checkFirst(info: FrameInfo): void {
+  #checkFirstFrame(info: FrameInfo): void {
     if (info.type !== FrameType.SETTINGS || (info.flags & Flag.ACK) !== 0) {
       throw protocolError("the first frame is not SETTINGS");
     }
@@ -129,14 +129,14 @@ export class FrameDispatcher implements FrameHandler {
     if (this.#end < this.#start) throw protocolError("padding is longer than the frame");
   }
 
-  #headersFrame(info: FrameInfo, bytes: Buffer, start: number, end: number): void {
+  #handleHeaders(info: FrameInfo, bytes: Buffer, start: number, end: number): void {
     const { flags, streamId } = info;
     if (streamId === 0) throw protocolError("HEADERS on stream 0");
     this.#unpad(flags, bytes, start, end);
     if ((flags & Flag.PRIORITY) !== 0) this.#skipPriority(streamId, bytes);
     const isLast = (flags & Flag.END_STREAM) !== 0;
     if ((flags & Flag.END_HEADERS) !== 0) {
-      this.#block(streamId, isLast, { bytes, start: this.#start, end: this.#end });
+      this.#handleHeaderBlock(streamId, isLast, { bytes, start: this.#start, end: this.#end });
       return;
     }
     this.#blockStreamId = streamId;
@@ -155,7 +155,7 @@ export class FrameDispatcher implements FrameHandler {
     this.#start += 5;
   }
 
-  #continuation(info: FrameInfo, bytes: Buffer, start: number, end: number): void {
+  #handleContinuation(info: FrameInfo, bytes: Buffer, start: number, end: number): void {
     const id = this.#blockStreamId;
     if (id === 0) throw protocolError("CONTINUATION without HEADERS");
     this.#headers.addFragment(bytes, start, end);
@@ -163,18 +163,18 @@ export class FrameDispatcher implements FrameHandler {
     this.#blockTimer?.cancel();
     this.#blockStreamId = 0;
     const block = this.#headers.takeFragments();
-    this.#block(id, this.#blockIsLast, { bytes: block, start: 0, end: block.length });
+    this.#handleHeaderBlock(id, this.#blockIsLast, { bytes: block, start: 0, end: block.length });
   }
 
-  #block(id: number, isLast: boolean, { bytes, start, end }: Block): void {
+  #handleHeaderBlock(id: number, isLast: boolean, { bytes, start, end }: HeaderBlock): void {
     const { table } = this.#parts;
     const stream = table.open.get(id);
     if (stream !== undefined) {
-      this.#trailers(stream, isLast, this.#headers.readTrailers(bytes, start, end));
+      this.#handleTrailers(stream, isLast, this.#headers.readTrailers(bytes, start, end));
       return;
     }
     if (id <= table.lastId) {
-      this.#lateBlock(id, { bytes, start, end });
+      this.#handleHeadersOnClosedStream(id, { bytes, start, end });
       return;
     }
     table.useId(id);
@@ -187,17 +187,17 @@ export class FrameDispatcher implements FrameHandler {
    * Handles a header block on a closed stream. Trailers that raced with our RST_STREAM are decoded, to keep
    * the HPACK table in sync, and then dropped. Anything else is an error.
    */
-  #lateBlock(id: number, { bytes, start, end }: Block): void {
-    const by = this.#parts.table.closedBy(id);
-    if (by === undefined) throw protocolError(`HEADERS on stream ${id}, which was skipped`);
-    if (by === "client") {
+  #handleHeadersOnClosedStream(id: number, { bytes, start, end }: HeaderBlock): void {
+    const closedBy = this.#parts.table.closedBy(id);
+    if (closedBy === undefined) throw protocolError(`HEADERS on stream ${id}, which was skipped`);
+    if (closedBy === "client") {
       throw new ConnectionError(Http2Code.STREAM_CLOSED, `HEADERS on stream ${id}`);
     }
     this.#headers.readTrailers(bytes, start, end);
-    this.#parts.guard.glitch();
+    this.#parts.guard.recordGlitch();
   }
 
-  #trailers(stream: Http2Stream, isLast: boolean, isValid: boolean): void {
+  #handleTrailers(stream: Http2Stream, isLast: boolean, isValid: boolean): void {
     if (stream.isRemoteClosed) this.#fail(stream, Http2Code.STREAM_CLOSED);
     else if (!isValid || !isLast || stream.bytesLeft > 0) {
       this.#fail(stream, Http2Code.PROTOCOL_ERROR);
@@ -212,33 +212,33 @@ export class FrameDispatcher implements FrameHandler {
     this.#events.onStreamError(stream.id, stream, code);
   }
 
-  #data(info: FrameInfo, bytes: Buffer, start: number, end: number): void {
+  #handleData(info: FrameInfo, bytes: Buffer, start: number, end: number): void {
     const { flow, table } = this.#parts;
     const { flags, streamId } = info;
     if (streamId === 0) throw protocolError("DATA on stream 0");
     flow.receive(end - start);
     this.#unpad(flags, bytes, start, end);
     const stream = table.open.get(streamId);
-    if (stream === undefined) this.#lateData(streamId);
+    if (stream === undefined) this.#handleDataOnClosedStream(streamId);
     else if (stream.isRemoteClosed) this.#fail(stream, Http2Code.STREAM_CLOSED);
     else if (!flow.receiveOnStream(stream, end - start)) {
       this.#fail(stream, Http2Code.FLOW_CONTROL_ERROR);
     } else {
       const padding = end - start - (this.#end - this.#start);
       if (padding > 0) flow.consume(stream, padding);
-      this.#body(stream, bytes, (flags & Flag.END_STREAM) !== 0);
+      this.#handleBody(stream, bytes, (flags & Flag.END_STREAM) !== 0);
     }
   }
 
-  #lateData(id: number): void {
+  #handleDataOnClosedStream(id: number): void {
     const { guard, table } = this.#parts;
     if (table.isIdle(id)) throw protocolError(`DATA on idle stream ${id}`);
-    if (table.closedBy(id) === "server") guard.glitch();
+    if (table.closedBy(id) === "server") guard.recordGlitch();
     else this.#events.onStreamError(id, undefined, Http2Code.STREAM_CLOSED);
   }
 
   /** Handles the body data between `#start` and `#end`. */
-  #body(stream: Http2Stream, bytes: Buffer, isLast: boolean): void {
+  #handleBody(stream: Http2Stream, bytes: Buffer, isLast: boolean): void {
     const start = this.#start;
     const end = this.#end;
     if (stream.bytesLeft >= 0) {
@@ -260,21 +260,21 @@ export class FrameDispatcher implements FrameHandler {
     }
   }
 
-  #rstStream(id: number, length: number): void {
+  #handleRstStream(id: number, length: number): void {
     const { clock, guard, table } = this.#parts;
     if (length !== 4) throw frameSizeError(`RST_STREAM of ${length} bytes`);
     if (id === 0 || table.isIdle(id)) throw protocolError(`RST_STREAM on stream ${id}`);
     const stream = table.open.get(id);
-    if (stream === undefined) return guard.glitch();
+    if (stream === undefined) return guard.recordGlitch();
     const isRapid = clock.monotonicMs() - stream.openedMs < RAPID_RESET_MS;
-    if (isRapid && !hasReceivedResponse(stream)) guard.reset();
+    if (isRapid && !hasReceivedResponse(stream)) guard.recordReset();
     this.#events.onReset(stream);
   }
 
-  #windowUpdate(id: number, bytes: Buffer, start: number, end: number): void {
+  #handleWindowUpdate(id: number, bytes: Buffer, start: number, end: number): void {
     const { guard, sender, table } = this.#parts;
     if (end - start !== 4) throw frameSizeError(`WINDOW_UPDATE of ${end - start} bytes`);
-    guard.windowUpdate(table.opened, sender.dataFrames);
+    guard.recordWindowUpdate(table.openedCount, sender.dataFrames);
     const increment = readUint31(bytes, start);
     if (id === 0) {
       if (increment === 0) throw protocolError("WINDOW_UPDATE of 0");
@@ -291,14 +291,14 @@ export class FrameDispatcher implements FrameHandler {
     }
   }
 
-  #settings(info: FrameInfo, payload: Buffer): void {
+  #handleSettings(info: FrameInfo, payload: Buffer): void {
     const { guard, peer, sender, writer } = this.#parts;
     if (info.streamId !== 0) throw protocolError("SETTINGS on a stream");
     if ((info.flags & Flag.ACK) !== 0) {
       if (payload.length > 0) throw frameSizeError("SETTINGS ACK with a payload");
-      return guard.glitch();
+      return guard.recordGlitch();
     }
-    guard.settings();
+    guard.recordSettings();
     const before = peer.initialWindowSize;
     applySettings(peer, payload, (bytes) => sender.encoder.setTableBytesMax(bytes));
     writer.reply(SETTINGS_ACK);
@@ -314,7 +314,7 @@ export class FrameDispatcher implements FrameHandler {
     }
   }
 
-  #ping(info: FrameInfo, payload: Buffer): void {
+  #handlePing(info: FrameInfo, payload: Buffer): void {
     const { keepalive, sender, table, writer } = this.#parts;
     if (info.streamId !== 0) throw protocolError("PING on a stream");
     if (payload.length !== 8) throw frameSizeError(`PING of ${payload.length} bytes`);
@@ -325,22 +325,22 @@ export class FrameDispatcher implements FrameHandler {
     keepalive.onPing(table.open.size > 0, sender.dataFrames + sender.headerBlocks);
   }
 
-  #priority(id: number, bytes: Buffer, start: number, end: number): void {
+  #handlePriority(id: number, bytes: Buffer, start: number, end: number): void {
     if (id === 0) throw protocolError("PRIORITY on stream 0");
     if (end - start !== 5) throw frameSizeError(`PRIORITY of ${end - start} bytes`);
     if (readUint31(bytes, start) === id) throw protocolError("stream depends on itself");
-    this.#parts.guard.glitch();
+    this.#parts.guard.recordGlitch();
   }
 
   /** The client will open no more streams. Open streams continue. */
-  #goaway(id: number, length: number): void {
+  #handleGoaway(id: number, length: number): void {
     if (id !== 0) throw protocolError("GOAWAY on a stream");
     if (length < 8) throw frameSizeError(`GOAWAY of ${length} bytes`);
-    this.#parts.guard.glitch();
+    this.#parts.guard.recordGlitch();
   }
 }
 
-interface Block {
+interface HeaderBlock {
   readonly bytes: Buffer;
   readonly start: number;
   readonly end: number;

@@ -28,7 +28,7 @@ const frame = fc
   .tuple(fc.nat(255), fc.nat(255), fc.nat(0x7fff_ffff), fc.uint8Array({ maxLength: 100 }))
   .map(([type, flags, id, payload]) => encodeFrame(type, flags, id, payload));
 
-function cut(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
+function splitAt(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
   const ends = [...new Set(offsets.map((offset) => offset % (bytes.length + 1)))].sort(
     (a, b) => a - b,
   );
@@ -40,11 +40,11 @@ test("frames are parsed identically regardless of chunk boundaries", () => {
     fc.property(
       fc.array(frame, { maxLength: 6 }),
       fc.array(fc.nat(), { maxLength: 20 }),
-      (all, at) => {
-        const bytes = Buffer.concat(all);
-        const whole = read([bytes]);
-        assert.equal(whole.length, all.length);
-        assert.deepEqual(read(cut(bytes, at)), whole);
+      (frames, split) => {
+        const bytes = Buffer.concat(frames);
+        const expected = read([bytes]);
+        assert.equal(expected.length, frames.length);
+        assert.deepEqual(read(splitAt(bytes, split)), expected);
       },
     ),
     { numRuns: 300 },
@@ -54,10 +54,10 @@ test("frames are parsed identically regardless of chunk boundaries", () => {
     encodeFrame(4, 0, 0, Buffer.alloc(0)),
     encodeFrame(0, 0, 3, Buffer.from("defgh")),
   ]);
-  const whole = read([three]);
-  assert.deepEqual(read([...three].map((byte) => Uint8Array.of(byte))), whole);
-  for (let at = 0; at <= three.length; at++) {
-    assert.deepEqual(read([three.subarray(0, at), three.subarray(at)]), whole);
+  const expected = read([three]);
+  assert.deepEqual(read([...three].map((byte) => Uint8Array.of(byte))), expected);
+  for (let split = 0; split <= three.length; split++) {
+    assert.deepEqual(read([three.subarray(0, split), three.subarray(split)]), expected);
   }
 });
 
@@ -66,8 +66,8 @@ test("random bytes are parsed identically up to the error, regardless of chunk b
     fc.property(
       fc.uint8Array({ maxLength: 300 }),
       fc.array(fc.nat(), { maxLength: 8 }),
-      (bytes, at) => {
-        assert.deepEqual(read(cut(bytes, at)), read([bytes]));
+      (bytes, split) => {
+        assert.deepEqual(read(splitAt(bytes, split)), read([bytes]));
       },
     ),
     { numRuns: 300 },

@@ -44,54 +44,54 @@ export class FrameReader {
 
   /** Throws `ConnectionError` for an oversized frame. Errors from the handler propagate. */
   push(chunk: Buffer): void {
-    let at = this.#partial === undefined ? 0 : this.#complete(chunk);
-    while (!this.#isStopped && chunk.length - at >= FRAME_HEADER_BYTES) {
-      const end = at + FRAME_HEADER_BYTES + this.#payloadLength(chunk, at);
+    let offset = this.#partial === undefined ? 0 : this.#continuePartial(chunk);
+    while (!this.#isStopped && chunk.length - offset >= FRAME_HEADER_BYTES) {
+      const end = offset + FRAME_HEADER_BYTES + this.#payloadLength(chunk, offset);
       if (end > chunk.length) break;
-      this.#emit(chunk, at, end);
-      at = end;
+      this.#emit(chunk, offset, end);
+      offset = end;
     }
-    if (at < chunk.length && !this.#isStopped) this.#bufferPartial(chunk, at);
+    if (offset < chunk.length && !this.#isStopped) this.#bufferPartial(chunk, offset);
   }
 
-  #payloadLength(bytes: Buffer, at: number): number {
-    const length = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!;
+  #payloadLength(bytes: Buffer, offset: number): number {
+    const length = (bytes[offset]! << 16) | (bytes[offset + 1]! << 8) | bytes[offset + 2]!;
     if (length > this.#frameBytesMax) throw frameSizeError(`frame of ${length} bytes`);
     return length;
   }
 
-  #emit(bytes: Buffer, at: number, end: number): void {
+  #emit(bytes: Buffer, offset: number, end: number): void {
     const info = this.#info;
-    info.type = bytes[at + 3]!;
-    info.flags = bytes[at + 4]!;
-    info.streamId = readUint31(bytes, at + 5);
-    this.#handler.onFrame(info, bytes, at + FRAME_HEADER_BYTES, end);
+    info.type = bytes[offset + 3]!;
+    info.flags = bytes[offset + 4]!;
+    info.streamId = readUint31(bytes, offset + 5);
+    this.#handler.onFrame(info, bytes, offset + FRAME_HEADER_BYTES, end);
   }
 
-  #bufferPartial(chunk: Buffer, at: number): void {
-    const remaining = chunk.length - at;
+  #bufferPartial(chunk: Buffer, offset: number): void {
+    const remaining = chunk.length - offset;
     const isHeaderKnown = remaining >= FRAME_HEADER_BYTES;
-    const bytes = FRAME_HEADER_BYTES + (isHeaderKnown ? this.#payloadLength(chunk, at) : 0);
+    const bytes = FRAME_HEADER_BYTES + (isHeaderKnown ? this.#payloadLength(chunk, offset) : 0);
     this.#partial = Buffer.allocUnsafe(bytes);
     this.#partialBytes = 0;
-    this.#append(chunk, at);
+    this.#append(chunk, offset);
   }
 
   /** Appends as much of the chunk as fits in the partial frame. Returns the offset of the remainder. */
-  #append(chunk: Buffer, at: number): number {
+  #append(chunk: Buffer, offset: number): number {
     const partial = this.#partial!;
-    const count = Math.min(partial.length - this.#partialBytes, chunk.length - at);
-    chunk.copy(partial, this.#partialBytes, at, at + count);
+    const count = Math.min(partial.length - this.#partialBytes, chunk.length - offset);
+    chunk.copy(partial, this.#partialBytes, offset, offset + count);
     this.#partialBytes += count;
-    return at + count;
+    return offset + count;
   }
 
   /** Continues the partial frame. Returns the number of bytes consumed from the chunk. */
-  #complete(chunk: Buffer): number {
-    let at = 0;
+  #continuePartial(chunk: Buffer): number {
+    let offset = 0;
     if (this.#partialBytes < FRAME_HEADER_BYTES) {
-      at = this.#append(chunk, 0);
-      if (this.#partialBytes < FRAME_HEADER_BYTES) return at;
+      offset = this.#append(chunk, 0);
+      if (this.#partialBytes < FRAME_HEADER_BYTES) return offset;
       const header = this.#partial!;
       if (header.length === FRAME_HEADER_BYTES) {
         const bytes = FRAME_HEADER_BYTES + this.#payloadLength(header, 0);
@@ -99,12 +99,12 @@ export class FrameReader {
         header.copy(this.#partial);
       }
     }
-    at = this.#append(chunk, at);
+    offset = this.#append(chunk, offset);
     const frame = this.#partial!;
     if (this.#partialBytes === frame.length) {
       this.#partial = undefined;
       this.#emit(frame, 0, frame.length);
     }
-    return at;
+    return offset;
   }
 }

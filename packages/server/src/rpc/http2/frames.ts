@@ -27,21 +27,21 @@ export const STREAM_ID_MAX = 0x7fff_ffff;
 
 export const PREFACE: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 
-export function readUint31(bytes: Uint8Array, at: number): number {
+export function readUint31(bytes: Uint8Array, offset: number): number {
   return (
-    ((bytes[at]! & 0x7f) << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!
+    ((bytes[offset]! & 0x7f) << 24) | (bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!
   );
 }
 
-export function readUint32(bytes: Uint8Array, at: number): number {
-  return (bytes[at]! & 0x80) === 0 ? readUint31(bytes, at) : readUint31(bytes, at) + 0x8000_0000;
+export function readUint32(bytes: Uint8Array, offset: number): number {
+  return (bytes[offset]! & 0x80) === 0 ? readUint31(bytes, offset) : readUint31(bytes, offset) + 0x8000_0000;
 }
 
-function writeUint32(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value >>> 24;
-  bytes[at + 1] = value >>> 16;
-  bytes[at + 2] = value >>> 8;
-  bytes[at + 3] = value;
+function writeUint32(bytes: Uint8Array, offset: number, value: number): void {
+  bytes[offset] = value >>> 24;
+  bytes[offset + 1] = value >>> 16;
+  bytes[offset + 2] = value >>> 8;
+  bytes[offset + 3] = value;
 }
 
 /**
@@ -50,19 +50,19 @@ function writeUint32(bytes: Uint8Array, at: number, value: number): void {
  */
 export function putFrameHeader(
   bytes: Uint8Array,
-  at: number,
+  offset: number,
   length: number,
   type: number,
   flags: number,
   streamId: number,
 ): number {
-  bytes[at] = length >>> 16;
-  bytes[at + 1] = length >>> 8;
-  bytes[at + 2] = length;
-  bytes[at + 3] = type;
-  bytes[at + 4] = flags;
-  writeUint32(bytes, at + 5, streamId);
-  return at + FRAME_HEADER_BYTES;
+  bytes[offset] = length >>> 16;
+  bytes[offset + 1] = length >>> 8;
+  bytes[offset + 2] = length;
+  bytes[offset + 3] = type;
+  bytes[offset + 4] = flags;
+  writeUint32(bytes, offset + 5, streamId);
+  return offset + FRAME_HEADER_BYTES;
 }
 
 export function encodeFrame(

@@ -11,13 +11,13 @@ import { PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./limits.ts";
 
 test("an unresponsive client times out after ten seconds, both before and after the preface", () =>
   attack(async ({ toy, clock }) => {
-    const mute = connect(toy.port, "127.0.0.1");
-    await once(mute, "connect");
-    const half = connect(toy.port, "127.0.0.1");
-    half.write(PREFACE);
-    const client = new RawClient(half);
+    const silent = connect(toy.port, "127.0.0.1");
+    await once(silent, "connect");
+    const prefaceOnly = connect(toy.port, "127.0.0.1");
+    prefaceOnly.write(PREFACE);
+    const client = new RawClient(prefaceOnly);
     await client.waitForFrame(({ type }) => type === FrameType.SETTINGS);
-    const closed = Promise.all([once(mute.resume(), "close"), client.goaway()]);
+    const closed = Promise.all([once(silent.resume(), "close"), client.waitForGoaway()]);
     clock.advance(PREFACE_TIMEOUT_MS);
     const [, goaway] = await closed;
     assert.equal(goaway.code, Http2Code.SETTINGS_TIMEOUT);
@@ -25,20 +25,20 @@ test("an unresponsive client times out after ten seconds, both before and after 
 
 test("with too many connections awaiting a preface, a new client evicts the oldest", () =>
   attack(async ({ toy, checkBystander }) => {
-    const mute: Socket[] = [];
+    const silent: Socket[] = [];
     // Connect in batches: the accept backlog holds only a few hundred connections, and the rest are dropped
     // or reordered.
-    while (mute.length < PENDING_CONNECTIONS_MAX) {
+    while (silent.length < PENDING_CONNECTIONS_MAX) {
       const socket = connect(toy.port, "127.0.0.1");
-      mute.push(socket);
-      if (mute.length % 100 === 0) await once(socket, "connect");
+      silent.push(socket);
+      if (silent.length % 100 === 0) await once(socket, "connect");
     }
-    const last = mute.filter((socket) => socket.connecting);
-    await Promise.all(last.map((socket) => once(socket, "connect")));
-    const oldestClosed = once(mute[0]!.resume(), "close");
+    const connecting = silent.filter((socket) => socket.connecting);
+    await Promise.all(connecting.map((socket) => once(socket, "connect")));
+    const oldestClosed = once(silent[0]!.resume(), "close");
     const late = await RawClient.open(toy.port);
     late.call(1, "x");
-    assert.equal((await late.trailers(1))["grpc-status"], "0");
+    assert.equal((await late.waitForTrailers(1))["grpc-status"], "0");
     await Promise.all([oldestClosed, late.close(), checkBystander()]);
-    for (const socket of mute) socket.destroy();
+    for (const socket of silent) socket.destroy();
   }));

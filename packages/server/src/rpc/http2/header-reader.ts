@@ -19,7 +19,7 @@ interface CacheEntry {
   readonly head: RequestHead;
 }
 
-function isSame(block: Buffer, bytes: Buffer, start: number, end: number): boolean {
+function equalsRange(block: Buffer, bytes: Buffer, start: number, end: number): boolean {
   if (block.length !== end - start) return false;
   for (let index = 0; index < block.length; index++) {
     if (block[index] !== bytes[start + index]) return false;
@@ -30,8 +30,8 @@ function isSame(block: Buffer, bytes: Buffer, start: number, end: number): boole
 export class HeaderReader {
   readonly #decoder = new HpackDecoder(HEADER_TABLE_BYTES_MAX);
   #cache: CacheEntry[] = [];
-  #version = 0;
-  #next = 0;
+  #tableVersion = 0;
+  #nextCacheSlot = 0;
   #fragments: Buffer[] = [];
   #fragmentBytes = 0;
 
@@ -79,26 +79,26 @@ export class HeaderReader {
   }
 
   #lookUp(bytes: Buffer, start: number, end: number): RequestHead | undefined {
-    if (this.#version !== this.#decoder.version) return undefined;
+    if (this.#tableVersion !== this.#decoder.version) return undefined;
     for (let index = 0; index < this.#cache.length; index++) {
       const { block, head } = this.#cache[index]!;
-      if (isSame(block, bytes, start, end)) return head;
+      if (equalsRange(block, bytes, start, end)) return head;
     }
     return undefined;
   }
 
   #addToCache(bytes: Buffer, start: number, end: number, head: RequestHead): void {
     const { version } = this.#decoder;
-    if (version !== this.#version) {
+    if (version !== this.#tableVersion) {
       // This block may itself have changed the table, so the same bytes may decode differently next
       // time.
-      this.#version = version;
+      this.#tableVersion = version;
       if (this.#cache.length > 0) this.#cache = [];
-      this.#next = 0;
+      this.#nextCacheSlot = 0;
       return;
     }
     if (end - start > CACHED_BLOCK_BYTES_MAX) return;
-    this.#cache[this.#next] = { block: Buffer.from(bytes.subarray(start, end)), head };
-    this.#next = (this.#next + 1) % CACHE_ENTRIES_MAX;
+    this.#cache[this.#nextCacheSlot] = { block: Buffer.from(bytes.subarray(start, end)), head };
+    this.#nextCacheSlot = (this.#nextCacheSlot + 1) % CACHE_ENTRIES_MAX;
   }
 }

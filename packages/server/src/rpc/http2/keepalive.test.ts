@@ -16,22 +16,22 @@ function setUp(timeoutMs: number) {
     for (let count = 0; count < seconds; count++) clock.advance(SECOND);
     return events.splice(0);
   };
-  return { keepalive, pass: advance };
+  return { keepalive, advance };
 }
 
 test("keepalive: a ping is sent within one interval of the client's last activity", () => {
-  for (const at of [1, 39, 41, 69]) {
-    const { keepalive, pass: advance } = setUp(20 * SECOND);
-    assert.deepEqual(advance(at), []);
+  for (const activitySeconds of [1, 39, 41, 69]) {
+    const { keepalive, advance } = setUp(20 * SECOND);
+    assert.deepEqual(advance(activitySeconds), []);
     keepalive.recordActivity();
-    assert.deepEqual(advance(69), [], `last activity at ${at} s`);
-    assert.deepEqual(advance(11), ["ping"], `last activity at ${at} s`);
+    assert.deepEqual(advance(69), [], `last activity at ${activitySeconds} s`);
+    assert.deepEqual(advance(11), ["ping"], `last activity at ${activitySeconds} s`);
     keepalive.stop();
   }
 });
 
 test("keepalive: a client that acks pings stays connected, and one that does not is declared dead", () => {
-  const { keepalive, pass: advance } = setUp(20 * SECOND);
+  const { keepalive, advance } = setUp(20 * SECOND);
   for (let round = 0; round < 3; round++) {
     assert.deepEqual(advance(80), ["ping"]);
     keepalive.recordActivity();
@@ -43,7 +43,7 @@ test("keepalive: a client that acks pings stays connected, and one that does not
 });
 
 test("keepalive: without a timeout, pings continue", () => {
-  const { keepalive, pass: advance } = setUp(0);
+  const { keepalive, advance } = setUp(0);
   assert.deepEqual(advance(240), ["ping", "ping", "ping"]);
   keepalive.stop();
 });

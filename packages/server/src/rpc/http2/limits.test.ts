@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { bidi, type Call, unary } from "../service.ts";
 import { assertEnhanceYourCalm, attack, flood } from "../testing/attack.ts";
 import { GRPC_HEADERS, grpcMessage, type ReceivedFrame, RawClient } from "../testing/raw-client.ts";
-import { startToy, Toy } from "../testing/toy-service.ts";
+import { startToyServer, Toy } from "../testing/toy-service.ts";
 import { Http2Code } from "./error-codes.ts";
 import {
   encodeFrame,
@@ -26,7 +26,7 @@ const hang = new Promise<void>(() => undefined);
 test("rapid reset: abandoned handlers are bounded, and further streams are refused", () => {
   const canceled: Call[] = [];
   let running = 0;
-  const never = unary(Toy.echo, (_request, call) => {
+  const hangingHandler = unary(Toy.echo, (_request, call) => {
     running += 1;
     call.onCancel(() => canceled.push(call));
     return new Promise<string>(() => undefined);
@@ -34,22 +34,22 @@ test("rapid reset: abandoned handlers are bounded, and further streams are refus
   return attack(
     async ({ attacker }) => {
       const block = attacker.block(GRPC_HEADERS);
-      await flood(attacker, (round) => {
-        const id = 2 * round + 1;
+      await flood(attacker, (iteration) => {
+        const id = 2 * iteration + 1;
         return Buffer.concat([
           encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
           encodeFrame(FrameType.DATA, Flag.END_STREAM, id, grpcMessage("x")),
           encodeRstStream(id, Http2Code.CANCEL),
         ]);
       });
-      await attacker.settled();
+      await attacker.roundTrip();
       assert.equal(running, limits.ABANDONED_HANDLERS_MAX);
       assert.equal(canceled.length, running);
       const refused = attacker.frames.filter(({ type }) => type === FrameType.RST_STREAM);
       assert.equal(refused.length, 2000 - running);
       assert.ok(refused.every(({ payload }) => payload[3] === Http2Code.REFUSED_STREAM));
     },
-    [never],
+    [hangingHandler],
     { hungBytes: limits.ABANDONED_HANDLERS_MAX },
   );
 });
@@ -57,8 +57,8 @@ test("rapid reset: abandoned handlers are bounded, and further streams are refus
 test("resetting streams before sending their request closes the connection", () =>
   attack(async ({ attacker }) => {
     const block = attacker.block(GRPC_HEADERS);
-    await flood(attacker, (round) => {
-      const id = 2 * round + 1;
+    await flood(attacker, (iteration) => {
+      const id = 2 * iteration + 1;
       return Buffer.concat([
         encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
         encodeRstStream(id, Http2Code.CANCEL),
@@ -71,8 +71,8 @@ test("resetting calls whose response is blocked on flow control closes the conne
   attack(async ({ attacker }) => {
     attacker.write(encodeSettings([[Setting.INITIAL_WINDOW_SIZE, 0]]));
     const block = attacker.block(GRPC_HEADERS);
-    await flood(attacker, (round) => {
-      const id = 2 * round + 1;
+    await flood(attacker, (iteration) => {
+      const id = 2 * iteration + 1;
       return Buffer.concat([
         encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
         encodeFrame(FrameType.DATA, Flag.END_STREAM, id, grpcMessage("x")),
@@ -93,8 +93,8 @@ test("resetting streams without waiting for their response closes the connection
   attack(
     async ({ attacker }) => {
       const block = attacker.block(CHAT_HEADERS);
-      await flood(attacker, (round) => {
-        const id = 2 * round + 1;
+      await flood(attacker, (iteration) => {
+        const id = 2 * iteration + 1;
         return Buffer.concat([
           encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
           encodeFrame(FrameType.DATA, 0, id, grpcMessage("x")),
@@ -147,20 +147,20 @@ for (const [what, ending] of STREAM_ENDINGS) {
 
 test("rapid reset: clients may cancel calls that took too long", () => {
   const count = limits.RESETS_BURST * 2;
-  const never = unary(Toy.echo, () => new Promise<string>(() => undefined));
+  const hangingHandler = unary(Toy.echo, () => new Promise<string>(() => undefined));
   return attack(
     async ({ attacker, clock, checkBystander }) => {
-      const ids = Array.from({ length: count }, (_none, round) => 2 * round + 1);
+      const ids = Array.from({ length: count }, (_none, iteration) => 2 * iteration + 1);
       for (const id of ids) attacker.call(id, "x");
-      await attacker.settled();
+      await attacker.roundTrip();
       clock.advance(limits.RAPID_RESET_MS);
       for (const id of ids) attacker.write(encodeRstStream(id, Http2Code.CANCEL));
-      await attacker.settled();
+      await attacker.roundTrip();
       attacker.call(2 * count + 1, "x", { ...GRPC_HEADERS, ":path": "/toy.Toy/Nope" });
-      assert.equal((await attacker.trailers(2 * count + 1))["grpc-status"], "12");
+      assert.equal((await attacker.waitForTrailers(2 * count + 1))["grpc-status"], "12");
       await checkBystander();
     },
-    [never],
+    [hangingHandler],
     { hungBytes: count },
   );
 });
@@ -169,7 +169,7 @@ test("rapid reset: clients may cancel calls that took too long", () => {
  * Client errors that make the server reset an open stream. `body` says whether the request has ended before the frame
  * is sent.
  */
-const PRIMITIVES: [what: string, body: "open" | "ended", frame: (id: number) => Buffer][] = [
+const RESET_TRIGGERS: [what: string, body: "open" | "ended", frame: (id: number) => Buffer][] = [
   ["a window update of nothing", "open", (id) => encodeWindowUpdate(id, 0)],
   ["a window that overflows", "open", (id) => encodeWindowUpdate(id, 0x7fff_ffff)],
   [
@@ -195,7 +195,7 @@ const PRIMITIVES: [what: string, body: "open" | "ended", frame: (id: number) => 
   ],
 ];
 
-for (const [what, body, frame] of PRIMITIVES) {
+for (const [what, body, frame] of RESET_TRIGGERS) {
   test(`MadeYouReset: repeating ${what} closes the connection`, () =>
     attack(async ({ attacker }) => {
       const isEnded = body === "ended";
@@ -203,8 +203,8 @@ for (const [what, body, frame] of PRIMITIVES) {
         ...GRPC_HEADERS,
         ...(isEnded ? {} : { "content-length": "1" }),
       });
-      await flood(attacker, (round) => {
-        const id = 2 * round + 1;
+      await flood(attacker, (iteration) => {
+        const id = 2 * iteration + 1;
         const flags = Flag.END_HEADERS | (isEnded ? Flag.END_STREAM : 0);
         return Buffer.concat([encodeFrame(FrameType.HEADERS, flags, id, block), frame(id)]);
       });
@@ -214,24 +214,24 @@ for (const [what, body, frame] of PRIMITIVES) {
 
 test("MadeYouReset: running handlers are counted regardless of which side reset their stream", () => {
   let running = 0;
-  const never = unary(Toy.echo, () => {
+  const hangingHandler = unary(Toy.echo, () => {
     running += 1;
     return new Promise<string>(() => undefined);
   });
   return attack(
     async ({ attacker }) => {
       const block = attacker.block(GRPC_HEADERS);
-      for (let round = 0; round < 500; round++) {
-        const id = 2 * round + 1;
+      for (let iteration = 0; iteration < 500; iteration++) {
+        const id = 2 * iteration + 1;
         attacker.send(FrameType.HEADERS, Flag.END_HEADERS, id, block);
         attacker.data(id, grpcMessage("x"));
         attacker.write(encodeWindowUpdate(id, 0));
       }
-      await attacker.settled();
+      await attacker.roundTrip();
       assert.equal(running, limits.ABANDONED_HANDLERS_MAX);
-      assert.equal(await attacker.resetCode(999), Http2Code.REFUSED_STREAM);
+      assert.equal(await attacker.waitForReset(999), Http2Code.REFUSED_STREAM);
     },
-    [never],
+    [hangingHandler],
     { hungBytes: limits.ABANDONED_HANDLERS_MAX },
   );
 });
@@ -266,7 +266,7 @@ test("metadata over the limit is rejected without closing the connection", () =>
   attack(
     async ({ attacker }) => {
       attacker.call(1, "long", { ...GRPC_HEADERS, "x-long": "v".repeat(60_000) });
-      assert.equal((await attacker.trailers(1))["grpc-status"], "0");
+      assert.equal((await attacker.waitForTrailers(1))["grpc-status"], "0");
       const tooLong = { "x-long": "v".repeat(limits.HEADER_LIST_BYTES_MAX) };
       const many = Array.from({ length: limits.HEADER_FIELDS_MAX }, (_, index) => [
         `x-${index}`,
@@ -275,19 +275,19 @@ test("metadata over the limit is rejected without closing the connection", () =>
       attacker.headers(3, { ...GRPC_HEADERS, ...tooLong }, Flag.END_STREAM);
       attacker.headers(5, { ...GRPC_HEADERS, ...Object.fromEntries(many) }, Flag.END_STREAM);
       for (const id of [3, 5]) {
-        const fields = await attacker.trailers(id);
+        const fields = await attacker.waitForTrailers(id);
         assert.deepEqual([fields[":status"], fields["grpc-status"]], ["200", "8"]);
         assert.match(fields["grpc-message"] ?? "", /^received metadata larger than max/);
       }
       attacker.headers(7, { ":method": "GET", ":scheme": "http", ":path": "/", ...tooLong });
-      assert.equal((await attacker.trailers(7))[":status"], "431");
+      assert.equal((await attacker.waitForTrailers(7))[":status"], "431");
     },
     [echo],
   ));
 
 test("large metadata: fields beyond the limit still enter the dynamic table", () => {
   let seen: string | undefined;
-  const look = unary(Toy.echo, (request, call) => {
+  const inspectingHandler = unary(Toy.echo, (request, call) => {
     seen = call.get("x-after");
     return request;
   });
@@ -299,11 +299,11 @@ test("large metadata: fields beyond the limit still enter the dynamic table", ()
       attacker.sendBlock(1, Buffer.concat([attacker.block(long), indexed]), Flag.END_STREAM);
       attacker.sendBlock(3, Buffer.concat([attacker.block(GRPC_HEADERS), newest]));
       attacker.data(3, grpcMessage("x"));
-      assert.equal((await attacker.trailers(1))["grpc-status"], "8");
-      assert.equal((await attacker.trailers(3))["grpc-status"], "0");
+      assert.equal((await attacker.waitForTrailers(1))["grpc-status"], "8");
+      assert.equal((await attacker.waitForTrailers(3))["grpc-status"], "0");
       assert.equal(seen, "kept");
     },
-    [look],
+    [inspectingHandler],
   );
 });
 
@@ -323,7 +323,7 @@ test("an HPACK bomb of many references to a small entry closes the connection", 
   }));
 
 test("streams over the concurrency limit are refused, and accepted again once others close", async () => {
-  const toy = await startToy(
+  const toy = await startToyServer(
     [
       bidi(Toy.chat, (call) => {
         call.sendInitialMetadata();
@@ -336,10 +336,10 @@ test("streams over the concurrency limit are refused, and accepted again once ot
   const client = await RawClient.open(toy.port);
   const chat = { ...GRPC_HEADERS, ":path": Toy.chat.path };
   for (const id of [1, 3, 5]) client.headers(id, chat);
-  assert.equal(await client.resetCode(5), Http2Code.REFUSED_STREAM);
+  assert.equal(await client.waitForReset(5), Http2Code.REFUSED_STREAM);
   client.write(encodeRstStream(1, Http2Code.CANCEL));
   client.call(7, "accepted");
-  assert.equal((await client.trailers(7))["grpc-status"], "0");
+  assert.equal((await client.waitForTrailers(7))["grpc-status"], "0");
 });
 
 test("a SETTINGS flood closes the connection", () =>
@@ -358,10 +358,10 @@ test("a SETTINGS frame with too many entries closes the connection", () =>
 
 test("a PRIORITY flood closes the connection", () =>
   attack(async ({ attacker }) => {
-    const some = Buffer.concat(
+    const batch = Buffer.concat(
       Array.from({ length: 100 }, () => encodeFrame(FrameType.PRIORITY, 0, 1, Buffer.alloc(5))),
     );
-    await flood(attacker, () => some);
+    await flood(attacker, () => batch);
     await assertEnhanceYourCalm(attacker, /useless/);
   }));
 
@@ -375,11 +375,11 @@ test("pings at the permitted rate with a stream open are not a flood", () =>
   attack(
     async ({ attacker, clock }) => {
       attacker.headers(1, { ...GRPC_HEADERS, ":path": Toy.chat.path });
-      for (let round = 0; round < 10; round++) {
+      for (let iteration = 0; iteration < 10; iteration++) {
         clock.advance(5_000);
-        await attacker.settled();
+        await attacker.roundTrip();
       }
-      for (let round = 0; round < 2; round++) await attacker.settled();
+      for (let iteration = 0; iteration < 2; iteration++) await attacker.roundTrip();
       attacker.send(FrameType.PING, 0, 0, Buffer.alloc(8));
       await assertEnhanceYourCalm(attacker, /^too_many_pings$/);
     },
@@ -416,20 +416,20 @@ test("a body that exceeds the stream's window resets the stream", () =>
       for (let sent = 0; sent <= limits.STREAM_WINDOW_BYTES; sent += message.length) {
         attacker.data(1, message, false);
       }
-      assert.equal(await attacker.resetCode(1), Http2Code.FLOW_CONTROL_ERROR);
+      assert.equal(await attacker.waitForReset(1), Http2Code.FLOW_CONTROL_ERROR);
     },
     [bidi(Toy.chat, () => ({ onMessage: () => hang, onEnd: () => undefined }))],
     { hungBytes: 16_000 },
   ));
 
 test("the peer's small window and header table are respected", async () => {
-  const toy = await startToy([unary(Toy.echo, () => "y".repeat(100))]);
+  const toy = await startToyServer([unary(Toy.echo, () => "y".repeat(100))]);
   const client = await RawClient.open(toy.port, [
     [Setting.INITIAL_WINDOW_SIZE, 10],
     [Setting.HEADER_TABLE_SIZE, 0],
   ]);
   client.call(1, "x");
-  await client.settled();
+  await client.roundTrip();
   const data = client.frames.filter(({ type }) => type === FrameType.DATA);
   assert.deepEqual(
     data.map(({ payload }) => payload.length),
@@ -437,7 +437,7 @@ test("the peer's small window and header table are respected", async () => {
   );
   client.send(FrameType.SETTINGS, 0, 0, Buffer.from([0, Setting.INITIAL_WINDOW_SIZE, 0, 0, 0, 20]));
   client.write(encodeWindowUpdate(1, 1000));
-  assert.equal((await client.trailers(1))["grpc-status"], "0");
+  assert.equal((await client.waitForTrailers(1))["grpc-status"], "0");
   const total = client.frames.filter(({ type }) => type === FrameType.DATA);
   assert.equal(Buffer.concat(total.map(({ payload }) => payload)).length, 105);
 });

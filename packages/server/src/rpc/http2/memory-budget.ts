@@ -143,10 +143,10 @@ export class MemoryBudget {
 
   #largestAccount(): MemoryAccount | undefined {
     let largest: MemoryAccount | undefined;
-    let most = EXEMPT_BYTES;
+    let largestBytes = EXEMPT_BYTES;
     for (const account of this.#accounts) {
-      if (account.bytes <= most) continue;
-      most = account.bytes;
+      if (account.bytes <= largestBytes) continue;
+      largestBytes = account.bytes;
       largest = account;
     }
     return largest;

@@ -10,7 +10,7 @@ import {
   assertEnhanceYourCalm,
   attack,
   flood,
-  openHeld,
+  openNonReadingClient,
   nextIteration,
 } from "../testing/attack.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "../testing/raw-client.ts";
@@ -18,7 +18,7 @@ import {
   callUnary,
   EXTRA_RETAINED_BYTES,
   LONG_ECHO,
-  startToy,
+  startToyServer,
   Toy,
 } from "../testing/toy-service.ts";
 import { Http2Code } from "./error-codes.ts";
@@ -27,12 +27,12 @@ import * as limits from "./limits.ts";
 import { Setting } from "./settings.ts";
 
 const KIB = 1024;
-const CHAT = { ...GRPC_HEADERS, ":path": Toy.chat.path };
+const CHAT_HEADERS = { ...GRPC_HEADERS, ":path": Toy.chat.path };
 /** Headers of a call to an unknown method. The rejection is large because it quotes the method name. */
-const NOPE = { ...GRPC_HEADERS, ":path": `/toy.Toy/${"Nope".repeat(500)}` };
+const UNKNOWN_METHOD_HEADERS = { ...GRPC_HEADERS, ":path": `/toy.Toy/${"Nope".repeat(500)}` };
 
 /** A stream whose handler is busy with the first request until the call is canceled. */
-const busy = bidi(
+const busyHandler = bidi(
   Toy.chat,
   (call): RequestReceiver<string> => ({
     onMessage: () => new Promise<void>((resolve) => call.onCancel(resolve)),
@@ -42,10 +42,10 @@ const busy = bidi(
 
 test("slow read: unread rejections make the server stop reading, then close the connection", () =>
   attack(async ({ toy, clock, checkBystander }) => {
-    const [attacker, wire] = openHeld(toy);
-    const block = attacker.block(NOPE);
+    const [attacker, serverSocket] = openNonReadingClient(toy);
+    const block = attacker.block(UNKNOWN_METHOD_HEADERS);
     const before = toy.server.retainedBytes;
-    for (let id = 1; !wire.isPaused() && id < 200_000; ) {
+    for (let id = 1; !serverSocket.isPaused() && id < 200_000; ) {
       const frames: Buffer[] = [];
       for (let count = 0; count < 10; count++, id += 2) {
         const flags = Flag.END_HEADERS | Flag.END_STREAM;
@@ -54,28 +54,28 @@ test("slow read: unread rejections make the server stop reading, then close the 
       attacker.write(Buffer.concat(frames));
       await nextIteration();
     }
-    assert.ok(wire.isPaused(), "the server did not stop reading");
+    assert.ok(serverSocket.isPaused(), "the server did not stop reading");
     assert.ok(toy.server.retainedBytes - before <= limits.BLOCKED_BYTES_MAX + 64 * KIB);
     await checkBystander();
     clock.advance(limits.STALLED_WRITE_TIMEOUT_MS);
-    wire.release();
+    serverSocket.release();
     await assertEnhanceYourCalm(attacker, /responses are not being read/);
   }));
 
 test("slow read: the server resumes once the client reads, and sends every response", () =>
   attack(async ({ toy }) => {
-    const [client, wire] = openHeld(toy);
+    const [client, serverSocket] = openNonReadingClient(toy);
     let id = 1;
-    for (; !wire.isPaused(); id += 2) {
-      client.headers(id, NOPE, Flag.END_STREAM);
+    for (; !serverSocket.isPaused(); id += 2) {
+      client.headers(id, UNKNOWN_METHOD_HEADERS, Flag.END_STREAM);
       if (id % 20 === 1) await nextIteration();
     }
-    wire.release();
-    client.headers(id, NOPE, Flag.END_STREAM);
-    assert.equal((await client.trailers(id))["grpc-status"], "12");
+    serverSocket.release();
+    client.headers(id, UNKNOWN_METHOD_HEADERS, Flag.END_STREAM);
+    assert.equal((await client.waitForTrailers(id))["grpc-status"], "12");
     const responses = client.frames.filter(({ type }) => type === FrameType.HEADERS);
     assert.equal(responses.length, (id + 1) / 2);
-    assert.ok(!wire.isPaused());
+    assert.ok(!serverSocket.isPaused());
     await client.close();
   }));
 
@@ -83,8 +83,8 @@ for (const timing of ["at once", "one by one"] as const) {
   test(`slow read: unread resets, sent ${timing}, close the connection`, () =>
     attack(
       async ({ toy }) => {
-        const [attacker, wire] = openHeld(toy);
-        const block = attacker.block(CHAT);
+        const [attacker, serverSocket] = openNonReadingClient(toy);
+        const block = attacker.block(CHAT_HEADERS);
         const frames = Array.from({ length: 1 + limits.UNSENT_REPLIES_MAX }, (_, index) =>
           encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, 2 * index + 1, block),
         );
@@ -93,10 +93,10 @@ for (const timing of ["at once", "one by one"] as const) {
           attacker.write(chunk);
           await nextIteration();
         }
-        wire.release();
+        serverSocket.release();
         await assertEnhanceYourCalm(attacker, /too many unread control frames/);
       },
-      [busy],
+      [busyHandler],
       { concurrentStreamsMax: 1 },
     ));
 }
@@ -104,11 +104,11 @@ for (const timing of ["at once", "one by one"] as const) {
 test("slow read: an unread response closes the connection, no matter how small it is", () =>
   attack(
     async ({ toy, clock }) => {
-      const [client, wire] = openHeld(toy);
+      const [client, serverSocket] = openNonReadingClient(toy);
       client.write(encodeWindowUpdate(0, 2 ** 20));
       client.write(encodeSettings([[Setting.INITIAL_WINDOW_SIZE, 2 ** 20]]));
       client.call(1, "more");
-      while (!wire.writableNeedDrain) await nextIteration();
+      while (!serverSocket.writableNeedDrain) await nextIteration();
       await nextIteration();
       clock.advance(limits.STALLED_WRITE_TIMEOUT_MS);
       clock.advance(limits.CLOSE_TIMEOUT_MS);
@@ -118,7 +118,7 @@ test("slow read: an unread response closes the connection, no matter how small i
   ));
 
 /** Responds with the number of KiB given in the request. */
-const sized = unary(Toy.echo, (request) => "x".repeat(Number(request) * KIB));
+const sizedHandler = unary(Toy.echo, (request) => "x".repeat(Number(request) * KIB));
 
 test("slow read: unread streams neither block nor close their connection", () =>
   attack(
@@ -126,12 +126,12 @@ test("slow read: unread streams neither block nor close their connection", () =>
       client.write(encodeWindowUpdate(0, 2 ** 30));
       for (let id = 1; id < 40; id += 2) client.call(id, "1024");
       client.call(41, "1");
-      assert.equal((await client.trailers(41))["grpc-status"], "0");
+      assert.equal((await client.waitForTrailers(41))["grpc-status"], "0");
       clock.advance(3 * limits.STALLED_WRITE_TIMEOUT_MS);
       client.write(encodeWindowUpdate(1, 2 ** 30));
-      assert.equal((await client.trailers(1))["grpc-status"], "0");
+      assert.equal((await client.waitForTrailers(1))["grpc-status"], "0");
     },
-    [sized],
+    [sizedHandler],
   ));
 
 test("slow read: when memory runs out, unread streams are reset and their connection continues", () => {
@@ -141,16 +141,16 @@ test("slow read: when memory runs out, unread streams are reset and their connec
     async ({ attacker: client, toy }) => {
       client.write(encodeWindowUpdate(0, 2 ** 30));
       client.call(1, "7000");
-      await client.settled();
+      await client.roundTrip();
       client.call(3, "2000");
-      assert.equal(await client.resetCode(1), Http2Code.ENHANCE_YOUR_CALM);
+      assert.equal(await client.waitForReset(1), Http2Code.ENHANCE_YOUR_CALM);
       client.call(5, "1");
       client.write(encodeWindowUpdate(3, 2 ** 30));
-      for (const id of [3, 5]) assert.equal((await client.trailers(id))["grpc-status"], "0");
+      for (const id of [3, 5]) assert.equal((await client.waitForTrailers(id))["grpc-status"], "0");
       assert.ok(toy.server.retainedBytes < memoryBytesMax);
       assert.deepEqual([...reasons], ["unread_response"]);
     },
-    [sized],
+    [sizedHandler],
     { memoryBytesMax, onRejection: (reason) => void reasons.add(reason) },
   );
 });
@@ -161,23 +161,23 @@ test("slow read: a message counts in full until its last byte is sent", () =>
       attacker.call(1, "more");
       attacker.write(encodeWindowUpdate(0, 2 ** 30));
       attacker.write(encodeWindowUpdate(1, 1000 * KIB - 65_535));
-      await attacker.settled();
-      const whole = 1024 * KIB + EXTRA_RETAINED_BYTES;
-      assert.ok(toy.server.retainedBytes > whole, `${toy.server.retainedBytes} bytes`);
+      await attacker.roundTrip();
+      const messageBytes = 1024 * KIB + EXTRA_RETAINED_BYTES;
+      assert.ok(toy.server.retainedBytes > messageBytes, `${toy.server.retainedBytes} bytes`);
       attacker.call(3, "more");
       attacker.call(5, "more");
       attacker.write(encodeWindowUpdate(3, 10 * KIB));
-      await attacker.settled();
-      assert.ok(toy.server.retainedBytes > 3 * whole);
+      await attacker.roundTrip();
+      assert.ok(toy.server.retainedBytes > 3 * messageBytes);
       for (const id of [3, 5]) attacker.send(FrameType.RST_STREAM, 0, id, Buffer.alloc(4));
-      await attacker.settled();
+      await attacker.roundTrip();
       const { retainedBytes } = toy.server;
       assert.ok(
-        retainedBytes > whole && retainedBytes < whole + 64 * KIB,
+        retainedBytes > messageBytes && retainedBytes < messageBytes + 64 * KIB,
         `${retainedBytes} bytes`,
       );
       attacker.write(encodeWindowUpdate(1, 100 * KIB));
-      assert.equal((await attacker.trailers(1))["grpc-status"], "0");
+      assert.equal((await attacker.waitForTrailers(1))["grpc-status"], "0");
     },
     [unary(LONG_ECHO, () => "x".repeat(1024 * KIB))],
   ));
@@ -187,7 +187,7 @@ test("slow read: the per-stream buffer limit drops when the connection is conges
   const MESSAGE_BYTES = 16 * KIB;
   const message = "m".repeat(MESSAGE_BYTES);
   let drained = 0;
-  const talk = bidi(Toy.chat, (_call, sink) => ({
+  const floodingHandler = bidi(Toy.chat, (_call, sink) => ({
     onMessage: () => {
       while (sink.write(message));
       sink.onDrain(() => {
@@ -201,10 +201,10 @@ test("slow read: the per-stream buffer limit drops when the connection is conges
     async ({ toy, checkBystander }) => {
       const client = await RawClient.open(toy.port, [[Setting.INITIAL_WINDOW_SIZE, 0]]);
       for (let index = 0; index < STREAMS; index++) {
-        client.headers(2 * index + 1, CHAT);
+        client.headers(2 * index + 1, CHAT_HEADERS);
         client.data(2 * index + 1, grpcMessage("go"));
       }
-      await client.settled();
+      await client.roundTrip();
       assert.ok(toy.server.retainedBytes > limits.CONGESTED_BYTES);
       assert.ok(
         toy.server.retainedBytes < 24 * 1024 * KIB,
@@ -220,11 +220,11 @@ test("slow read: the per-stream buffer limit drops when the connection is conges
         0,
         Buffer.from([0, Setting.INITIAL_WINDOW_SIZE, 64, 0, 0, 0]),
       );
-      for (let index = 0; index < STREAMS; index++) await client.trailers(2 * index + 1);
+      for (let index = 0; index < STREAMS; index++) await client.waitForTrailers(2 * index + 1);
       assert.equal(drained, STREAMS);
       await client.close();
     },
-    [talk],
+    [floodingHandler],
   );
 });
 
@@ -233,26 +233,26 @@ test("header list memory is bounded across open streams", () =>
     async ({ attacker, toy }) => {
       const entry = Buffer.from(`\x40\x01a\x7f\xa1\x1d${"a".repeat(3872)}`, "latin1");
       const references = Buffer.alloc(15, 0x80 | 62);
-      attacker.sendBlock(1, Buffer.concat([attacker.block(CHAT), entry]));
-      const block = Buffer.concat([attacker.block(CHAT), references]);
+      attacker.sendBlock(1, Buffer.concat([attacker.block(CHAT_HEADERS), entry]));
+      const block = Buffer.concat([attacker.block(CHAT_HEADERS), references]);
       for (let id = 3; id < 2001; id += 2) {
         attacker.send(FrameType.HEADERS, Flag.END_HEADERS, id, block);
       }
-      await attacker.settled();
-      assert.equal(await attacker.resetCode(1999), Http2Code.REFUSED_STREAM);
+      await attacker.roundTrip();
+      assert.equal(await attacker.waitForReset(1999), Http2Code.REFUSED_STREAM);
       assert.ok(toy.server.retainedBytes < limits.OPEN_STREAMS_BYTES_MAX + 128 * KIB);
       assert.ok(toy.server.openCalls < 600);
     },
-    [busy],
+    [busyHandler],
   ));
 
 test("too much buffered request data closes the connection", () => {
   return attack(
     async ({ attacker, toy }) => {
       const part = grpcMessage(Buffer.alloc(16_000));
-      const block = attacker.block(CHAT);
-      await flood(attacker, (round) => {
-        const id = 2 * round + 1;
+      const block = attacker.block(CHAT_HEADERS);
+      await flood(attacker, (iteration) => {
+        const id = 2 * iteration + 1;
         return Buffer.concat([
           encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
           ...Array.from({ length: 4 }, () => encodeFrame(FrameType.DATA, 0, id, part)),
@@ -261,35 +261,35 @@ test("too much buffered request data closes the connection", () => {
       await assertEnhanceYourCalm(attacker, /too much request data/);
       assert.equal(toy.server.openCalls, 0);
     },
-    [busy],
+    [busyHandler],
   );
 });
 
 test("small DATA: queued empty messages are charged their overhead", () =>
   attack(
     async ({ attacker }) => {
-      const block = attacker.block(CHAT);
+      const block = attacker.block(CHAT_HEADERS);
       const emptyMessages = Buffer.alloc(5 * 3000);
-      await flood(attacker, (round) => {
-        const id = 2 * round + 1;
+      await flood(attacker, (iteration) => {
+        const id = 2 * iteration + 1;
         const data = encodeFrame(FrameType.DATA, 0, id, emptyMessages);
         const headers = encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block);
         return Buffer.concat([headers, data, data, data, data]);
       });
       await assertEnhanceYourCalm(attacker, /too much request data/);
     },
-    [busy],
+    [busyHandler],
   ));
 
 test("concurrent large messages get extra window one after another, and all complete", async () => {
   const size = 4 * 1024 * 1024;
-  const toy = await startToy([unary(Toy.echo, (request) => String(request.length))], {
+  const toy = await startToyServer([unary(Toy.echo, (request) => String(request.length))], {
     receiveBytesMax: size,
   });
-  const texts = Array.from({ length: 8 }, () =>
+  const replies = Array.from({ length: 8 }, () =>
     callUnary(toy.client, Toy.echo.path, Buffer.alloc(size, 97)),
   );
-  for (const reply of await Promise.all(texts)) assert.equal(reply.response, String(size));
+  for (const reply of await Promise.all(replies)) assert.equal(reply.response, String(size));
 });
 
 test("large requests whose handlers wait for each other do not count as incomplete", async () => {
@@ -303,7 +303,7 @@ test("large requests whose handlers wait for each other do not count as incomple
     if (running === CALLS) all.resolve("together");
     return all.promise;
   });
-  const toy = await startToy([openEnded(slow)], { receiveBytesMax: size });
+  const toy = await startToyServer([openEnded(slow)], { receiveBytesMax: size });
   const request = Buffer.alloc(size, 97);
   const responses = Array.from({ length: CALLS }, () =>
     callUnary(toy.client, Toy.echo.path, request),
@@ -314,7 +314,7 @@ test("large requests whose handlers wait for each other do not count as incomple
 });
 
 /** Fills each open stream with 60 KiB that its handler does not consume. */
-function fill(client: RawClient, from: number, to: number): void {
+function fillStreams(client: RawClient, from: number, to: number): void {
   const part = grpcMessage(Buffer.alloc(15 * KIB));
   for (let index = from; index < to; index++) {
     const id = 2 * index + 1;
@@ -328,28 +328,28 @@ test("under memory pressure, large connections get no new streams and the larges
       const MIB = 1024 * KIB;
       const greedy = await RawClient.open(toy.port);
       for (let index = 0; index < 120; index++) {
-        modest.headers(2 * index + 1, CHAT);
-        greedy.headers(2 * index + 1, CHAT);
+        modest.headers(2 * index + 1, CHAT_HEADERS);
+        greedy.headers(2 * index + 1, CHAT_HEADERS);
       }
-      fill(modest, 0, 50);
-      fill(greedy, 0, 60);
-      await Promise.all([modest.settled(), greedy.settled()]);
+      fillStreams(modest, 0, 50);
+      fillStreams(greedy, 0, 60);
+      await Promise.all([modest.roundTrip(), greedy.roundTrip()]);
       assert.ok(toy.server.retainedBytes > 6 * MIB);
-      modest.headers(1001, CHAT);
-      greedy.headers(1001, CHAT);
-      assert.equal(await modest.resetCode(1001), Http2Code.REFUSED_STREAM);
-      assert.equal(await greedy.resetCode(1001), Http2Code.REFUSED_STREAM);
+      modest.headers(1001, CHAT_HEADERS);
+      greedy.headers(1001, CHAT_HEADERS);
+      assert.equal(await modest.waitForReset(1001), Http2Code.REFUSED_STREAM);
+      assert.equal(await greedy.waitForReset(1001), Http2Code.REFUSED_STREAM);
       await checkBystander();
-      fill(greedy, 60, 100);
+      fillStreams(greedy, 60, 100);
       await assertEnhanceYourCalm(greedy, /out of memory/);
-      await modest.settled();
+      await modest.roundTrip();
       assert.ok(toy.server.retainedBytes < 6 * MIB);
       // The memory of the closed connection is available to the other.
-      modest.headers(1003, CHAT);
-      modest.headers(1005, NOPE);
-      assert.equal((await modest.trailers(1005))["grpc-status"], "12");
+      modest.headers(1003, CHAT_HEADERS);
+      modest.headers(1005, UNKNOWN_METHOD_HEADERS);
+      assert.equal((await modest.waitForTrailers(1005))["grpc-status"], "12");
     },
-    [busy],
+    [busyHandler],
     { memoryBytesMax: 8 * 1024 * KIB },
   ));
 
@@ -360,10 +360,10 @@ test("requests count until their handlers return, even after their connection ha
     started += 1;
     return release.promise;
   });
-  const toy = await startToy([slow]);
+  const toy = await startToyServer([slow]);
   const client = await RawClient.open(toy.port);
   for (let id = 1; id < 20; id += 2) client.call(id, "x".repeat(10_000));
-  await client.settled();
+  await client.roundTrip();
   assert.equal(started, 10);
   await client.close();
   while (toy.server.openCalls > 0) await nextIteration();

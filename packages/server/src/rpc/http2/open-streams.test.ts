@@ -5,9 +5,9 @@ import { OpenStreams } from "./open-streams.ts";
 import { Http2Stream, type StreamHost } from "./stream.ts";
 
 const host = {} as StreamHost;
-const streamOf = (id: number): Http2Stream => new Http2Stream(id, host, 0, -1);
+const createStream = (id: number): Http2Stream => new Http2Stream(id, host, 0, -1);
 
-const idsOf = (streams: Iterable<Http2Stream>): number[] =>
+const sortedIds = (streams: Iterable<Http2Stream>): number[] =>
   [...streams].map(({ id }) => id).toSorted((a, b) => a - b);
 
 test("lookup by id matches a Map, for any id gaps and any set of open streams", () => {
@@ -17,14 +17,14 @@ test("lookup by id matches a Map, for any id gaps and any set of open streams", 
   );
   const steps = fc.array(step, { maxLength: 3000, size: "max" });
   fc.assert(
-    fc.property(steps, (taken) => {
+    fc.property(steps, (operations) => {
       const open = new OpenStreams();
       const model = new Map<number, Http2Stream>();
       let id = 1;
-      for (const one of taken) {
+      for (const one of operations) {
         if ("skip" in one) {
           id += 2 * one.skip;
-          const stream = streamOf(id);
+          const stream = createStream(id);
           open.add(stream);
           model.set(id, stream);
           id += 2;
@@ -36,8 +36,8 @@ test("lookup by id matches a Map, for any id gaps and any set of open streams", 
         }
         assert.equal(open.size, model.size);
       }
-      for (const [known, stream] of model) assert.equal(open.get(known), stream);
-      assert.deepEqual(idsOf(open.all()), idsOf(model.values()));
+      for (const [openId, stream] of model) assert.equal(open.get(openId), stream);
+      assert.deepEqual(sortedIds(open.all()), sortedIds(model.values()));
       assert.equal(open.get(id), undefined);
     }),
     { numRuns: 40 },
@@ -46,7 +46,7 @@ test("lookup by id matches a Map, for any id gaps and any set of open streams", 
 
 test("deleting an unknown id does not delete the stream in the same slot", () => {
   const open = new OpenStreams();
-  open.add(streamOf(1));
+  open.add(createStream(1));
   open.delete(33);
   assert.equal(open.get(1)?.id, 1);
   assert.equal(open.size, 1);

@@ -23,14 +23,14 @@ export class OpenStreams {
   }
 
   get(id: number): Http2Stream | undefined {
-    const stream = this.#slots[this.#slotOf(id)];
+    const stream = this.#slots[this.#slotIndex(id)];
     if (stream !== undefined && stream.id === id) return stream;
     return this.#overflow.size === 0 ? undefined : this.#overflow.get(id);
   }
 
   /** The id must not be in use. */
   add(stream: Http2Stream): void {
-    const slot = this.#slotOf(stream.id);
+    const slot = this.#slotIndex(stream.id);
     const occupant = this.#slots[slot];
     if (occupant !== undefined && this.#grow()) {
       this.add(stream);
@@ -42,7 +42,7 @@ export class OpenStreams {
   }
 
   delete(id: number): void {
-    const slot = this.#slotOf(id);
+    const slot = this.#slotIndex(id);
     if (this.#slots[slot]?.id === id) {
       this.#slots[slot] = undefined;
       this.#usedSlots -= 1;
@@ -58,7 +58,7 @@ export class OpenStreams {
     return streams;
   }
 
-  #slotOf(id: number): number {
+  #slotIndex(id: number): number {
     return (id >>> 1) & (this.#slots.length - 1);
   }
 
@@ -72,7 +72,7 @@ export class OpenStreams {
     const streams = this.#slots;
     this.#slots = emptySlots(length * 2);
     for (const stream of streams) {
-      if (stream !== undefined) this.#slots[this.#slotOf(stream.id)] = stream;
+      if (stream !== undefined) this.#slots[this.#slotIndex(stream.id)] = stream;
     }
     return true;
   }

@@ -13,7 +13,7 @@ const NO_BYTES = Buffer.alloc(0);
 const COPY_BYTES_MAX = 4096;
 
 /** Creates the pool that all connections of a server share. */
-export function outputSlabs(): SlabPool {
+export function createOutputSlabPool(): SlabPool {
   return new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX);
 }
 
@@ -66,18 +66,18 @@ export class Output {
 
   /** Writes the next `count` bytes of a message. */
   appendFrom(message: LongMessage, count: number): void {
-    for (let left = count; left > 0; ) {
-      const borrowed = left > COPY_BYTES_MAX ? message.borrow?.(left) : undefined;
+    for (let remaining = count; remaining > 0; ) {
+      const borrowed = remaining > COPY_BYTES_MAX ? message.borrow?.(remaining) : undefined;
       if (borrowed !== undefined) {
         this.#seal();
         this.#push(borrowed);
-        left -= borrowed.length;
+        remaining -= borrowed.length;
         continue;
       }
       this.reserve(1);
-      const end = Math.min(this.used + left, this.slab.length);
+      const end = Math.min(this.used + remaining, this.slab.length);
       message.take(this.slab, this.used, end);
-      left -= end - this.used;
+      remaining -= end - this.used;
       this.used = end;
     }
   }

@@ -59,7 +59,7 @@ export class ReceiveFlow {
 
   /** Opens the connection's window to its full size. */
   open(): void {
-    this.#writer.control(encodeWindowUpdate(0, CONNECTION_WINDOW_BYTES - INITIAL_WINDOW_BYTES));
+    this.#writer.sendControl(encodeWindowUpdate(0, CONNECTION_WINDOW_BYTES - INITIAL_WINDOW_BYTES));
   }
 
   /**
@@ -69,7 +69,7 @@ export class ReceiveFlow {
   receive(bytes: number): void {
     this.#unacknowledged += bytes;
     if (this.#unacknowledged < CONNECTION_UPDATE_BYTES) return;
-    this.#writer.control(encodeWindowUpdate(0, this.#unacknowledged));
+    this.#writer.sendControl(encodeWindowUpdate(0, this.#unacknowledged));
     this.#unacknowledged = 0;
   }
 
@@ -128,13 +128,13 @@ export class ReceiveFlow {
       stream.extraWindow += bytes;
       this.#extraWindow += bytes;
       stream.receiveWindow += bytes;
-      this.#writer.control(encodeWindowUpdate(stream.id, bytes));
+      this.#writer.sendControl(encodeWindowUpdate(stream.id, bytes));
     }
   }
 
   #grant(stream: Http2Stream, bytes: number): void {
     stream.unacknowledged = 0;
     stream.receiveWindow += bytes;
-    this.#writer.control(encodeWindowUpdate(stream.id, bytes));
+    this.#writer.sendControl(encodeWindowUpdate(stream.id, bytes));
   }
 }

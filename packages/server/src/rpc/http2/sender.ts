@@ -32,7 +32,7 @@ function messagePrefix(length: number): Buffer {
   return prefix;
 }
 
-function retainedBytesOf(message: Uint8Array | LongMessage): number {
+function getRetainedBytes(message: Uint8Array | LongMessage): number {
   return message instanceof Uint8Array ? message.length : message.retainedBytes;
 }
 
@@ -76,19 +76,19 @@ export class Sender {
     const { encoder } = this;
     const { output } = this.#writer;
     this.headerBlocks += 1;
-    const bound = encoder.bound(fields);
+    const bound = encoder.maxEncodedBytes(fields);
     if (bound > this.#peer.maxFrameSize) {
-      this.#longHeaders(stream, fields, isLast);
+      this.#sendLongHeaders(stream, fields, isLast);
       return;
     }
     output.reserve(FRAME_HEADER_BYTES + bound);
-    const at = output.used;
-    const payload = at + FRAME_HEADER_BYTES;
+    const offset = output.used;
+    const payload = offset + FRAME_HEADER_BYTES;
     const end = encoder.write(output.slab, payload, fields);
     const flags = Flag.END_HEADERS | (isLast ? Flag.END_STREAM : 0);
-    putFrameHeader(output.slab, at, end - payload, FrameType.HEADERS, flags, stream.id);
+    putFrameHeader(output.slab, offset, end - payload, FrameType.HEADERS, flags, stream.id);
     output.used = end;
-    this.#writer.written();
+    this.#writer.afterWrite();
   }
 
   /** Sends a message with its prefix. Its bytes must not change until they are sent. */
@@ -106,16 +106,16 @@ export class Sender {
   #sendNow(stream: Http2Stream, bytes: Uint8Array): void {
     const total = PREFIX_BYTES + bytes.length;
     const { output } = this.#writer;
-    const at = this.#startData(stream, total, PREFIX_BYTES);
+    const offset = this.#startData(stream, total, PREFIX_BYTES);
     const { slab } = output;
-    slab[at] = 0;
-    slab[at + 1] = bytes.length >>> 24;
-    slab[at + 2] = bytes.length >>> 16;
-    slab[at + 3] = bytes.length >>> 8;
-    slab[at + 4] = bytes.length;
-    output.used = at + PREFIX_BYTES;
+    slab[offset] = 0;
+    slab[offset + 1] = bytes.length >>> 24;
+    slab[offset + 2] = bytes.length >>> 16;
+    slab[offset + 3] = bytes.length >>> 8;
+    slab[offset + 4] = bytes.length;
+    output.used = offset + PREFIX_BYTES;
     output.append(bytes);
-    this.#writer.written();
+    this.#writer.afterWrite();
     if (stream.isTracked) this.#track(stream, total);
   }
 
@@ -197,7 +197,7 @@ export class Sender {
   }
 
   /** Called when the socket has accepted everything. Notifies the streams whose data was pending. */
-  flushed(): void {
+  onFlushed(): void {
     if (this.#unflushed.length === 0) return;
     const streams = this.#unflushed;
     this.#unflushed = [];
@@ -243,10 +243,10 @@ export class Sender {
     (stream.queue ??= []).push(bytes);
     stream.queuedBytes += bytes.length;
     this.queuedBytes += bytes.length;
-    this.#addRetained(stream, retainedBytesOf(bytes));
+    this.#addRetained(stream, getRetainedBytes(bytes));
     this.#makeReady(stream);
     // Request a flush even if nothing can be sent, because the flush updates the memory accounting.
-    this.#writer.written();
+    this.#writer.afterWrite();
   }
 
   #sendQueued(stream: Http2Stream): void {
@@ -265,25 +265,25 @@ export class Sender {
     } else {
       // A TLS socket accepts one write per event-loop iteration, so that write must grow with the iteration's
       // limit.
-      this.#writer.written(this.#iterationBytesMax / 2);
+      this.#writer.afterWrite(this.#iterationBytesMax / 2);
     }
     if (stream.isTracked) this.#track(stream, length);
   }
 
   #moveQueued(stream: Http2Stream, length: number): void {
     const queue = stream.queue!;
-    let left = length;
+    let remaining = length;
     let sent = 0;
-    while (left > 0) {
+    while (remaining > 0) {
       const bytes = queue[sent]!;
-      const count = Math.min(left, bytes.length - stream.queueOffset);
-      this.#move(bytes, stream.queueOffset, count);
-      left -= count;
+      const count = Math.min(remaining, bytes.length - stream.queueOffset);
+      this.#writeToOutput(bytes, stream.queueOffset, count);
+      remaining -= count;
       stream.queueOffset += count;
       if (stream.queueOffset < bytes.length) break;
       stream.queueOffset = 0;
-      this.#addRetained(stream, -retainedBytesOf(bytes));
-      if (!(bytes instanceof Uint8Array)) this.#finish(bytes);
+      this.#addRetained(stream, -getRetainedBytes(bytes));
+      if (!(bytes instanceof Uint8Array)) this.#releaseWhenSent(bytes);
       sent += 1;
     }
     queue.splice(0, sent);
@@ -298,31 +298,31 @@ export class Sender {
     this.retainedBytes += bytes;
   }
 
-  #finish({ borrowedMemory }: LongMessage): void {
+  #releaseWhenSent({ borrowedMemory }: LongMessage): void {
     if (borrowedMemory !== undefined) this.#writer.output.borrow(borrowedMemory);
   }
 
-  #move(bytes: Uint8Array | LongMessage, start: number, count: number): void {
+  #writeToOutput(bytes: Uint8Array | LongMessage, start: number, count: number): void {
     const { output } = this.#writer;
     if (bytes instanceof Uint8Array) output.append(bytes.subarray(start, start + count));
     else output.appendFrom(bytes, count);
   }
 
   /** Sends a header block that may not fit in one frame. */
-  #longHeaders(stream: Http2Stream, fields: readonly OutgoingField[], isLast: boolean): void {
-    const buffer = Buffer.allocUnsafe(this.encoder.bound(fields));
+  #sendLongHeaders(stream: Http2Stream, fields: readonly OutgoingField[], isLast: boolean): void {
+    const buffer = Buffer.allocUnsafe(this.encoder.maxEncodedBytes(fields));
     const block = buffer.subarray(0, this.encoder.write(buffer, 0, fields));
     const { output } = this.#writer;
-    for (let at = 0; at < block.length || at === 0; at += FRAME_BYTES_MAX) {
-      const part = block.subarray(at, at + FRAME_BYTES_MAX);
-      const isFinal = at + part.length >= block.length;
-      const type = at === 0 ? FrameType.HEADERS : FrameType.CONTINUATION;
-      const first = at === 0 && isLast ? Flag.END_STREAM : 0;
-      const flags = first | (isFinal ? Flag.END_HEADERS : 0);
+    for (let offset = 0; offset < block.length || offset === 0; offset += FRAME_BYTES_MAX) {
+      const part = block.subarray(offset, offset + FRAME_BYTES_MAX);
+      const isFinal = offset + part.length >= block.length;
+      const type = offset === 0 ? FrameType.HEADERS : FrameType.CONTINUATION;
+      const endStreamFlag = offset === 0 && isLast ? Flag.END_STREAM : 0;
+      const flags = endStreamFlag | (isFinal ? Flag.END_HEADERS : 0);
       output.reserve(FRAME_HEADER_BYTES);
       output.used = putFrameHeader(output.slab, output.used, part.length, type, flags, stream.id);
       output.append(part);
     }
-    this.#writer.written();
+    this.#writer.afterWrite();
   }
 }

@@ -33,7 +33,7 @@ export function initialPeerSettings(): PeerSettings {
   return { headerTableSize: 4096, initialWindowSize: 65_535, maxFrameSize: FRAME_SIZE_MIN };
 }
 
-function apply(settings: PeerSettings, id: number, value: number): void {
+function applySetting(settings: PeerSettings, id: number, value: number): void {
   switch (id) {
     case Setting.HEADER_TABLE_SIZE:
       settings.headerTableSize = value;
@@ -74,10 +74,10 @@ export function applySettings(
   if (payload.length > ENTRY_BYTES * SETTINGS_ENTRIES_MAX) {
     throw enhanceYourCalm("too many settings");
   }
-  for (let at = 0; at < payload.length; at += ENTRY_BYTES) {
-    const id = (payload[at]! << 8) | payload[at + 1]!;
-    const value = readUint32(payload, at + 2);
-    apply(settings, id, value);
+  for (let offset = 0; offset < payload.length; offset += ENTRY_BYTES) {
+    const id = (payload[offset]! << 8) | payload[offset + 1]!;
+    const value = readUint32(payload, offset + 2);
+    applySetting(settings, id, value);
     if (id === Setting.HEADER_TABLE_SIZE) onHeaderTable(value);
   }
 }

@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { heldSocketPair } from "../testing/held-socket.ts";
-import { outputSlabs } from "./output.ts";
+import { createOutputSlabPool } from "./output.ts";
 import { UNSENT_REPLIES_MAX } from "./limits.ts";
 import { SocketWriter } from "./socket-writer.ts";
 
-const NO_REQUESTS = { atIterationEnd: () => undefined, soon: () => undefined };
+const NOOP_SCHEDULER = { atIterationEnd: () => undefined, soon: () => undefined };
 
 // Simulates a small TLS write, which the socket completes later without emitting `drain`.
 test("replies that the socket has accepted are not counted, even if no event signals it", () => {
   const [socket] = heldSocketPair();
-  const writer = new SocketWriter(socket.asSocket(), outputSlabs(), NO_REQUESTS);
+  const writer = new SocketWriter(socket.asSocket(), createOutputSlabPool(), NOOP_SCHEDULER);
   for (let count = 0; count < 2 * UNSENT_REPLIES_MAX; count++) {
     socket.isHeld = true;
     writer.reply(Buffer.from("answer"));
@@ -23,18 +23,18 @@ test("replies that the socket has accepted are not counted, even if no event sig
 });
 
 test("slabs are not retained when no drain event will follow", () => {
-  const pool = outputSlabs();
+  const pool = createOutputSlabPool();
   const [socket] = heldSocketPair();
-  const writer = new SocketWriter(socket.asSocket(), pool, NO_REQUESTS);
+  const writer = new SocketWriter(socket.asSocket(), pool, NOOP_SCHEDULER);
   const slabs = new Set<Buffer>();
   for (let count = 0; count < 20; count++) {
     socket.isHeld = true;
-    writer.control(Buffer.from("frame"));
+    writer.sendControl(Buffer.from("frame"));
     slabs.add(writer.output.slab);
     writer.flush();
     socket.release();
   }
-  writer.drained();
+  writer.onDrained();
   const retained = Array.from({ length: 20 }, () => pool.acquire()).filter((slab) =>
     slabs.has(slab),
   );
@@ -43,11 +43,11 @@ test("slabs are not retained when no drain event will follow", () => {
 });
 
 test("slabs are reused after the socket has drained", async () => {
-  const pool = outputSlabs();
+  const pool = createOutputSlabPool();
   const [socket] = heldSocketPair();
-  const writer = new SocketWriter(socket.asSocket(), pool, NO_REQUESTS);
+  const writer = new SocketWriter(socket.asSocket(), pool, NOOP_SCHEDULER);
   socket.isHeld = true;
-  for (let count = 0; count < 20; count++) writer.control(Buffer.alloc(1000));
+  for (let count = 0; count < 20; count++) writer.sendControl(Buffer.alloc(1000));
   const { slab } = writer.output;
   writer.flush();
   assert.ok(writer.isBlocked);
@@ -55,28 +55,28 @@ test("slabs are reused after the socket has drained", async () => {
   const drained = once(socket, "drain");
   socket.release();
   await drained;
-  writer.drained();
+  writer.onDrained();
   assert.equal(pool.acquire(), slab);
   socket.destroy();
 });
 
 test("a message's memory is released once the socket has sent all of it", async () => {
   const [socket] = heldSocketPair();
-  const writer = new SocketWriter(socket.asSocket(), outputSlabs(), NO_REQUESTS);
+  const writer = new SocketWriter(socket.asSocket(), createOutputSlabPool(), NOOP_SCHEDULER);
   let released = 0;
   const borrow = (): void =>
     writer.output.borrow({ retainedBytes: 1000, release: () => (released += 1) });
   socket.isHeld = true;
-  writer.control(Buffer.alloc(20_000));
+  writer.sendControl(Buffer.alloc(20_000));
   borrow();
   writer.flush();
-  writer.control(Buffer.alloc(20_000));
+  writer.sendControl(Buffer.alloc(20_000));
   borrow();
   const drained = once(socket, "drain");
   socket.release();
   await drained;
   assert.deepEqual([released, writer.output.borrowedBytes], [0, 2000]);
-  writer.drained();
+  writer.onDrained();
   assert.deepEqual(
     [released, writer.output.borrowedBytes],
     [1, 1000],
@@ -89,31 +89,31 @@ test("a message's memory is released once the socket has sent all of it", async 
 
 test("delayed frames are sent with the next flush, or alone after the full delay", () => {
   const [socket] = heldSocketPair();
-  let periods = 0;
-  const writer = new SocketWriter(socket.asSocket(), outputSlabs(), {
+  let lateFlushes = 0;
+  const writer = new SocketWriter(socket.asSocket(), createOutputSlabPool(), {
     atIterationEnd: () => undefined,
-    soon: () => (periods += 1),
+    soon: () => (lateFlushes += 1),
   });
   writer.replySoon(Buffer.from("ab"));
-  assert.deepEqual([periods, socket.bytesWritten], [1, 0]);
-  writer.control(Buffer.from("c"));
+  assert.deepEqual([lateFlushes, socket.bytesWritten], [1, 0]);
+  writer.sendControl(Buffer.from("c"));
   writer.flush();
   assert.equal(socket.bytesWritten, 3);
   writer.replySoon(Buffer.from("d"));
-  assert.equal(periods, 1, "only one late flush is scheduled at a time");
+  assert.equal(lateFlushes, 1, "only one late flush is scheduled at a time");
   writer.flushLate();
   assert.deepEqual(
-    [periods, socket.bytesWritten],
+    [lateFlushes, socket.bytesWritten],
     [2, 3],
     "the delay restarts for the newer frame",
   );
   writer.flushLate();
-  assert.deepEqual([periods, socket.bytesWritten], [2, 4]);
+  assert.deepEqual([lateFlushes, socket.bytesWritten], [2, 4]);
   writer.replySoon(Buffer.from("e"));
   writer.flush();
   writer.flushLate();
-  assert.equal(periods, 3, "no late flush is scheduled when nothing is pending");
+  assert.equal(lateFlushes, 3, "no late flush is scheduled when nothing is pending");
   writer.replySoon(Buffer.from("f"));
-  assert.equal(periods, 4);
+  assert.equal(lateFlushes, 4);
   socket.destroy();
 });

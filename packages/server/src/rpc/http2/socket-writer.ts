@@ -9,7 +9,7 @@ import { Output } from "./output.ts";
 const FLUSH_BYTES = 64 * 1024;
 
 /** Schedules `flush` for the end of the event-loop iteration, or `flushLate` after a short delay. */
-export interface FlushRequests {
+export interface FlushScheduler {
   atIterationEnd(): void;
   soon(): void;
 }
@@ -17,7 +17,7 @@ export interface FlushRequests {
 export class SocketWriter {
   readonly output: Output;
   readonly #socket: Socket;
-  readonly #flushes: FlushRequests;
+  readonly #scheduler: FlushScheduler;
   #isFlushRequested = false;
   #isFlushSoonRequested = false;
   /** True if a flush happened after the late flush was scheduled, so the frames now pending are more recent. */
@@ -30,10 +30,10 @@ export class SocketWriter {
   /** True if the socket's buffer is full. Only urgent frames should be written. */
   isBlocked = false;
 
-  constructor(socket: Socket, pool: SlabPool, flushes: FlushRequests) {
+  constructor(socket: Socket, pool: SlabPool, scheduler: FlushScheduler) {
     this.#socket = socket;
     this.output = new Output(pool);
-    this.#flushes = flushes;
+    this.#scheduler = scheduler;
   }
 
   /** Bytes that the operating system has not accepted yet. */
@@ -42,7 +42,7 @@ export class SocketWriter {
   }
 
   /** Must be called after each write to `output`. */
-  written(flushBytes: number = FLUSH_BYTES): void {
+  afterWrite(flushBytes: number = FLUSH_BYTES): void {
     if (this.output.size >= flushBytes) this.flush();
     else this.requestFlush();
   }
@@ -50,18 +50,18 @@ export class SocketWriter {
   requestFlush(): void {
     if (this.#isFlushRequested) return;
     this.#isFlushRequested = true;
-    this.#flushes.atIterationEnd();
+    this.#scheduler.atIterationEnd();
   }
 
   /** Sends a frame that is not subject to flow control. */
-  control(frame: Uint8Array): void {
+  sendControl(frame: Uint8Array): void {
     this.output.append(frame);
-    this.written();
+    this.afterWrite();
   }
 
   /** Sends a control frame in reply to the peer. Such replies pile up if the peer does not read. */
   reply(frame: Uint8Array): void {
-    this.control(frame);
+    this.sendControl(frame);
     this.#countReply();
   }
 
@@ -71,7 +71,7 @@ export class SocketWriter {
     if (!this.#isFlushSoonRequested) {
       this.#isFlushSoonRequested = true;
       this.#hasFlushed = false;
-      this.#flushes.soon();
+      this.#scheduler.soon();
     }
     this.#countReply();
   }
@@ -88,7 +88,7 @@ export class SocketWriter {
   }
 
   /** Called when the socket has accepted everything. */
-  drained(): void {
+  onDrained(): void {
     this.isBlocked = false;
     this.#replies = this.#bufferedReplies;
     this.output.releaseInFlight();
@@ -101,7 +101,7 @@ export class SocketWriter {
   flushLate(): void {
     if (this.#hasFlushed && this.output.size > 0) {
       this.#hasFlushed = false;
-      this.#flushes.soon();
+      this.#scheduler.soon();
       return;
     }
     this.#isFlushSoonRequested = false;

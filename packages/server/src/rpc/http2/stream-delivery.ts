@@ -13,7 +13,7 @@ export function cancelUnread(stream: Http2Stream): void {
 }
 
 /** Lets read admission observe and cancel the response of a stream. */
-export function deliveryOf(stream: Http2Stream, sender: Sender): Delivery {
+export function createDelivery(stream: Http2Stream, sender: Sender): Delivery {
   let streamBytes = stream.dequeuedBytes;
   let connectionBytes = sender.dequeuedBytes;
   return {

@@ -14,7 +14,7 @@ export class StreamTable {
   #closedCount = 0;
   /** The highest stream id that the client has used; 0 before the first. */
   lastId = 0;
-  opened = 0;
+  openedCount = 0;
 
   /** Registers the id of a new stream. Throws `ConnectionError` if the id is not allowed. */
   useId(id: number): void {
@@ -23,7 +23,7 @@ export class StreamTable {
       throw protocolError(`stream id ${id} is not greater than ${this.lastId}`);
     }
     this.lastId = id;
-    this.opened += 1;
+    this.openedCount += 1;
   }
 
   /**
@@ -38,9 +38,9 @@ export class StreamTable {
     this.open.add(stream);
   }
 
-  close(id: number, by: ClosedBy): void {
+  close(id: number, closedBy: ClosedBy): void {
     this.open.delete(id);
-    this.#closed[this.#closedCount % RECENTLY_CLOSED_MAX] = by === "server" ? -id : id;
+    this.#closed[this.#closedCount % RECENTLY_CLOSED_MAX] = closedBy === "server" ? -id : id;
     this.#closedCount += 1;
   }
 

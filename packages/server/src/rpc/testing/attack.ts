@@ -9,7 +9,7 @@ import { type MethodRegistration, unary } from "../service.ts";
 import { type HeldSocket, heldSocketPair } from "./held-socket.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { GRPC_HEADERS, RawClient } from "./raw-client.ts";
-import { startToy, Toy, type ToyServer } from "./toy-service.ts";
+import { startToyServer, Toy, type ToyServer } from "./toy-service.ts";
 
 export interface Attack {
   readonly toy: ToyServer;
@@ -28,7 +28,7 @@ async function startBystander(toy: ToyServer): Promise<[RawClient, () => Promise
     const id = nextId;
     nextId += 2;
     client.call(id, "still here", { ...GRPC_HEADERS, ":path": "/toy.Toy/Nope" });
-    assert.equal((await client.trailers(id))["grpc-status"], "12");
+    assert.equal((await client.waitForTrailers(id))["grpc-status"], "12");
   };
   await check();
   return [client, check];
@@ -54,7 +54,7 @@ export async function attack(
   options: Partial<RpcServerOptions> & { readonly hungBytes?: number } = {},
 ): Promise<void> {
   const clock = new ManualClock();
-  const toy = await startToy(methods, { clock, concurrentStreamsMax: 100_000, ...options });
+  const toy = await startToyServer(methods, { clock, concurrentStreamsMax: 100_000, ...options });
   const [bystander, checkBystander] = await startBystander(toy);
   const attacker = await RawClient.open(toy.port);
   await attacker.waitForFrame(
@@ -81,11 +81,11 @@ export async function attack(
  * Simulates a client that does not read: writes on the server's end of the connection block. Returns both
  * ends.
  */
-export function openHeld(toy: ToyServer): [RawClient, HeldSocket] {
-  const [ours, theirs] = heldSocketPair();
-  theirs.isHeld = true;
-  toy.server.accept(theirs.asSocket());
-  return [RawClient.handshake(ours.asSocket()), theirs];
+export function openNonReadingClient(toy: ToyServer): [RawClient, HeldSocket] {
+  const [clientSocket, serverSocket] = heldSocketPair();
+  serverSocket.isHeld = true;
+  toy.server.accept(serverSocket.asSocket());
+  return [RawClient.handshake(clientSocket.asSocket()), serverSocket];
 }
 
 export const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -93,20 +93,20 @@ export const nextIteration = (): Promise<void> => new Promise((resolve) => setIm
 /** Sends chunks until the server closes the connection. */
 export async function flood(
   attacker: RawClient,
-  chunk: (round: number) => Uint8Array,
+  chunk: (iteration: number) => Uint8Array,
 ): Promise<void> {
   let isClosed = false;
   void attacker.closed.then(() => {
     isClosed = true;
   });
-  for (let round = 0; round < 2000 && !isClosed; round += 20) {
-    attacker.write(Buffer.concat(Array.from({ length: 20 }, (_, index) => chunk(round + index))));
+  for (let iteration = 0; iteration < 2000 && !isClosed; iteration += 20) {
+    attacker.write(Buffer.concat(Array.from({ length: 20 }, (_, index) => chunk(iteration + index))));
     await nextIteration();
   }
 }
 
 export async function assertEnhanceYourCalm(attacker: RawClient, text: RegExp): Promise<void> {
-  const goaway = await attacker.goaway();
+  const goaway = await attacker.waitForGoaway();
   assert.equal(goaway.code, Http2Code.ENHANCE_YOUR_CALM);
   assert.match(goaway.text, text);
 }

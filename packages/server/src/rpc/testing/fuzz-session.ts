@@ -64,7 +64,7 @@ class FakeSocket extends Duplex {
   }
 }
 
-class Script {
+class FrameGenerator {
   readonly #random: Prng;
   readonly #encoder = new HpackEncoder();
   #nextId = 1;
@@ -77,11 +77,11 @@ class Script {
     return items[this.#random.nextInt(items.length)]!;
   }
 
-  #someId(): number {
+  #randomStreamId(): number {
     return Math.max(0, this.#nextId - this.#random.nextInt(9));
   }
 
-  #noise(lengthMax: number): Buffer {
+  #randomBytes(lengthMax: number): Buffer {
     return Buffer.from(this.#random.bytes(this.#random.nextInt(lengthMax + 1)));
   }
 
@@ -91,7 +91,7 @@ class Script {
     if (this.#random.nextInt(4) === 0) fields.push(new OutgoingField("grpc-timeout", "5S"));
     if (this.#random.nextInt(8) === 0) fields.push(new OutgoingField("grpc-encoding", "gzip"));
     if (this.#random.nextInt(16) === 0) fields.push(this.#longField());
-    const block = Buffer.alloc(this.#encoder.bound(fields));
+    const block = Buffer.alloc(this.#encoder.maxEncodedBytes(fields));
     return block.subarray(0, this.#encoder.write(block, 0, fields));
   }
 
@@ -104,12 +104,12 @@ class Script {
   #headers(id: number): Buffer[] {
     const block = this.#block();
     const frames: Buffer[] = [];
-    for (let at = 0; at === 0 || at < block.length; ) {
+    for (let pos = 0; pos === 0 || pos < block.length; ) {
       const length = this.#random.nextInt(4) === 0 ? this.#random.nextInt(16_384) : 16_384;
-      const type = at === 0 ? FrameType.HEADERS : FrameType.CONTINUATION;
-      const part = block.subarray(at, at + Math.max(1, length));
-      at += part.length;
-      frames.push(encodeFrame(type, at >= block.length ? Flag.END_HEADERS : 0, id, part));
+      const type = pos === 0 ? FrameType.HEADERS : FrameType.CONTINUATION;
+      const part = block.subarray(pos, pos + Math.max(1, length));
+      pos += part.length;
+      frames.push(encodeFrame(type, pos >= block.length ? Flag.END_HEADERS : 0, id, part));
     }
     return frames;
   }
@@ -117,7 +117,7 @@ class Script {
   /** Returns one or two messages. Each is randomly gzipped and, independently, randomly flagged as compressed. */
   #body(): Buffer {
     const message = (): Buffer => {
-      const noise = this.#noise(300);
+      const noise = this.#randomBytes(300);
       const isGzipped = this.#random.nextInt(3) === 0;
       const flags = this.#random.nextInt(6) === 0 ? 1 : 0;
       return grpcMessage(isGzipped ? gzipSync(noise) : noise, flags);
@@ -144,14 +144,14 @@ class Script {
       case 0:
         return [encodeFrame(FrameType.PING, this.#random.nextInt(2), 0, Buffer.alloc(8))];
       case 1:
-        return [encodeFrame(FrameType.RST_STREAM, 0, this.#someId(), Buffer.from([0, 0, 0, 8]))];
+        return [encodeFrame(FrameType.RST_STREAM, 0, this.#randomStreamId(), Buffer.from([0, 0, 0, 8]))];
       case 2:
-        return [encodeFrame(FrameType.WINDOW_UPDATE, 0, this.#someId(), Buffer.from([0, 0, 1, 0]))];
+        return [encodeFrame(FrameType.WINDOW_UPDATE, 0, this.#randomStreamId(), Buffer.from([0, 0, 1, 0]))];
       case 3:
         return [encodeSettings([[1 + this.#random.nextInt(7), this.#random.nextInt(2 ** 17)]])];
       case 4: {
         const type = this.#random.nextInt(12);
-        return [encodeFrame(type, this.#random.nextInt(256), this.#someId(), this.#noise(40))];
+        return [encodeFrame(type, this.#random.nextInt(256), this.#randomStreamId(), this.#randomBytes(40))];
       }
       default:
         return this.#call();
@@ -168,22 +168,22 @@ class Script {
   }
 
   #mutate(frames: Buffer[]): void {
-    const at = this.#random.nextInt(frames.length);
-    const frame = frames[at]!;
+    const pos = this.#random.nextInt(frames.length);
+    const frame = frames[pos]!;
     switch (this.#random.nextInt(5)) {
       case 0:
-        frames.splice(at, 1, frame, frame);
+        frames.splice(pos, 1, frame, frame);
         break;
       case 1:
-        if (frames.length > 1) frames.splice(at, 1);
+        if (frames.length > 1) frames.splice(pos, 1);
         break;
       case 2:
-        frames[at] = frame.subarray(0, this.#random.nextInt(frame.length + 1));
+        frames[pos] = frame.subarray(0, this.#random.nextInt(frame.length + 1));
         break;
       default: {
         const flipped = Buffer.from(frame);
         flipped[this.#random.nextInt(flipped.length)]! ^= 1 << this.#random.nextInt(8);
-        frames[at] = flipped;
+        frames[pos] = flipped;
       }
     }
   }
@@ -213,11 +213,11 @@ export async function runFuzzSession(seed: number): Promise<void> {
     });
   });
   server.accept(socket as unknown as Socket);
-  const bytes = Buffer.concat([PREFACE, encodeSettings([]), ...new Script(random).frames()]);
-  for (let at = 0; at < bytes.length; ) {
+  const bytes = Buffer.concat([PREFACE, encodeSettings([]), ...new FrameGenerator(random).frames()]);
+  for (let pos = 0; pos < bytes.length; ) {
     const length = 1 + random.nextInt(random.nextInt(3) === 0 ? 20 : 4000);
-    if (!socket.destroyed) socket.push(bytes.subarray(at, at + length));
-    at += length;
+    if (!socket.destroyed) socket.push(bytes.subarray(pos, pos + length));
+    pos += length;
     if (random.nextInt(4) === 0) await nextIteration();
   }
   await nextIteration();

@@ -62,8 +62,8 @@ export class HeldSocket extends Duplex {
 }
 
 export function heldSocketPair(): [HeldSocket, HeldSocket] {
-  const [one, other] = [new HeldSocket(), new HeldSocket()];
-  one.peer = other;
-  other.peer = one;
-  return [one, other];
+  const [first, second] = [new HeldSocket(), new HeldSocket()];
+  first.peer = second;
+  second.peer = first;
+  return [first, second];
 }

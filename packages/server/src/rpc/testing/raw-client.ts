@@ -93,7 +93,7 @@ export class RawClient {
 
   block(headers: Readonly<Record<string, string>>): Buffer {
     const fields = Object.entries(headers).map(([name, value]) => new OutgoingField(name, value));
-    const block = Buffer.alloc(this.#encoder.bound(fields));
+    const block = Buffer.alloc(this.#encoder.maxEncodedBytes(fields));
     return block.subarray(0, this.#encoder.write(block, 0, fields));
   }
 
@@ -104,11 +104,11 @@ export class RawClient {
 
   sendBlock(streamId: number, block: Buffer, flags = 0): void {
     const frames: Buffer[] = [];
-    for (let at = 0; at === 0 || at < block.length; at += FRAME_BYTES) {
-      const type = at === 0 ? FrameType.HEADERS : FrameType.CONTINUATION;
-      const last = at + FRAME_BYTES >= block.length ? Flag.END_HEADERS : 0;
-      const part = block.subarray(at, at + FRAME_BYTES);
-      frames.push(encodeFrame(type, (at === 0 ? flags : 0) | last, streamId, part));
+    for (let offset = 0; offset === 0 || offset < block.length; offset += FRAME_BYTES) {
+      const type = offset === 0 ? FrameType.HEADERS : FrameType.CONTINUATION;
+      const endHeadersFlag = offset + FRAME_BYTES >= block.length ? Flag.END_HEADERS : 0;
+      const part = block.subarray(offset, offset + FRAME_BYTES);
+      frames.push(encodeFrame(type, (offset === 0 ? flags : 0) | endHeadersFlag, streamId, part));
     }
     this.write(Buffer.concat(frames));
   }
@@ -142,7 +142,7 @@ export class RawClient {
   }
 
   /** Resolves to the fields of a stream's final HEADERS frame. */
-  async trailers(streamId: number): Promise<Readonly<Record<string, string>>> {
+  async waitForTrailers(streamId: number): Promise<Readonly<Record<string, string>>> {
     const frame = await this.waitForFrame(
       (one) =>
         one.streamId === streamId &&
@@ -153,7 +153,7 @@ export class RawClient {
   }
 
   /** Resolves to the error code of a stream's RST_STREAM. */
-  async resetCode(streamId: number): Promise<number> {
+  async waitForReset(streamId: number): Promise<number> {
     const frame = await this.waitForFrame(
       (one) => one.type === FrameType.RST_STREAM && one.streamId === streamId,
     );
@@ -161,14 +161,14 @@ export class RawClient {
   }
 
   /** Resolves to the code and debug data of the GOAWAY, once the connection is closed. */
-  async goaway(): Promise<{ code: number; text: string }> {
+  async waitForGoaway(): Promise<{ code: number; text: string }> {
     await this.closed;
     const { payload } = await this.waitForFrame((one) => one.type === FrameType.GOAWAY);
     return { code: readUint32(payload, 4), text: payload.toString("utf8", 8) };
   }
 
   /** Resolves when the server has processed everything sent so far, as shown by a PING ack. */
-  async settled(): Promise<void> {
+  async roundTrip(): Promise<void> {
     const token = Buffer.alloc(8);
     token.writeUInt32BE(this.frames.length + 1, 4);
     this.send(FrameType.PING, 0, 0, token);

@@ -8,7 +8,7 @@ import type { MethodRegistration, RpcMethod, UnaryMethod } from "../service.ts";
 import { RpcError, StatusCode } from "../status.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 
-const text = {
+const textCodec = {
   decode(bytes: Uint8Array): string {
     if (bytes[0] === 0xff) throw new Error("cannot parse invalid wire-format data");
     return Buffer.from(bytes).toString("utf8");
@@ -22,7 +22,7 @@ function method(
   responseStream: boolean,
 ): RpcMethod<string, string> {
   const path = `/toy.Toy/${name}`;
-  return { path, requestType: text, responseType: text, requestStream, responseStream };
+  return { path, requestType: textCodec, responseType: textCodec, requestStream, responseStream };
 }
 
 export const Toy = {
@@ -53,12 +53,12 @@ class LongText implements LongMessage {
   }
 
   take(target: Buffer, start: number, end: number): void {
-    const till = this.#taken + end - start;
-    if (end <= start || till > this.length) {
+    const sourceEnd = this.#taken + end - start;
+    if (end <= start || sourceEnd > this.length) {
       throw new Error(`cannot take ${end - start} bytes: out of range`);
     }
-    this.#bytes.copy(target, start, this.#taken, till);
-    this.#taken = till;
+    this.#bytes.copy(target, start, this.#taken, sourceEnd);
+    this.#taken = sourceEnd;
   }
 }
 
@@ -70,9 +70,9 @@ export interface ToyServer {
 }
 
 /** Starts a server that is closed automatically when the test ends. */
-export async function startToy(
+export async function startToyServer(
   methods: readonly MethodRegistration[],
-  more: Partial<RpcServerOptions> & { interceptors?: readonly Interceptor[] } = {},
+  overrides: Partial<RpcServerOptions> & { interceptors?: readonly Interceptor[] } = {},
 ): Promise<ToyServer> {
   const server = new RpcServer({
     clock: nodeClock,
@@ -83,7 +83,7 @@ export async function startToy(
     keepaliveIntervalMs: 0,
     keepaliveTimeoutMs: 0,
     stopStatus: new RpcError(StatusCode.Unavailable, "server stopped"),
-    ...more,
+    ...overrides,
   });
   const address = { url: "http://127.0.0.1:0", hostname: "127.0.0.1", port: 0, socketPath: "" };
   const { port } = await server.listen(address);

@@ -52,18 +52,18 @@ export class AppendedBlocks implements EngineBatch {
   add(key: Uint8Array, value: Uint8Array): boolean {
     const records = this.#starts.length;
     assert(records === 0 || this.#compare(records - 1, key) < 0, "appended keys must increase");
-    const beginsBlock = this.#reserve(key.length + value.length);
+    const startsBlock = this.#reserve(key.length + value.length);
     this.#used = writeRecord(this.#slabs.at(-1)!, this.#used, key, value);
-    return beginsBlock;
+    return startsBlock;
   }
 
   has(key: Uint8Array): boolean {
-    return this.#recordOf(key) !== undefined;
+    return this.#findRecord(key) !== undefined;
   }
 
   /** Returns a copy of the value of `key`, or undefined if it is absent. */
   find(key: Uint8Array): Uint8Array | undefined {
-    const record = this.#recordOf(key);
+    const record = this.#findRecord(key);
     return record === undefined ? undefined : recordValue(this.#slab(record), this.#offset(record));
   }
 
@@ -90,7 +90,7 @@ export class AppendedBlocks implements EngineBatch {
   }
 
   /** Returns the index of the record with this key. */
-  #recordOf(key: Uint8Array): number | undefined {
+  #findRecord(key: Uint8Array): number | undefined {
     let low = 0;
     let high = this.#starts.length;
     if (high === 0 || this.#compare(0, key) > 0) {
@@ -113,13 +113,13 @@ export class AppendedBlocks implements EngineBatch {
   /** Reserves space for a record. Returns true if it starts a new block. */
   #reserve(contentBytes: number): boolean {
     const bytes = RECORD_OVERHEAD_BYTES + contentBytes;
-    const beginsBlock = this.size === 0 || this.#used + bytes - this.#blockStart > BLOCK_BYTES;
-    if (beginsBlock) this.#beginBlock(bytes);
+    const startsBlock = this.size === 0 || this.#used + bytes - this.#blockStart > BLOCK_BYTES;
+    if (startsBlock) this.#startBlock(bytes);
     this.#starts.push((this.#slabs.length - 1) * SLAB_BYTES + this.#used);
-    return beginsBlock;
+    return startsBlock;
   }
 
-  #beginBlock(firstBytes: number): void {
+  #startBlock(firstBytes: number): void {
     const slab = this.#slabs.at(-1);
     // A block never spans slabs.
     if (slab === undefined || this.#used + Math.max(firstBytes, BLOCK_BYTES) > slab.length) {

@@ -37,21 +37,21 @@ export class BlockDirectory {
   load(key: Uint8Array, bytes: Uint8Array): void {
     const page = asBuffer(bytes);
     const blocks: string[] = [];
-    for (let at = 0; at < bytes.length; ) {
-      const end = at + 1 + bytes[at]!;
-      if (end === at + 1 || end > bytes.length) {
+    for (let pos = 0; pos < bytes.length; ) {
+      const end = pos + 1 + bytes[pos]!;
+      if (end === pos + 1 || end > bytes.length) {
         throw new CorruptionError("bucket keyValueBlocks", bytesToKey(key), "invalid key");
       }
-      blocks.push(page.toString("latin1", at + 1, end));
-      at = end;
+      blocks.push(page.toString("latin1", pos + 1, end));
+      pos = end;
     }
     this.#pages.push({ key: bytesToKey(key), blocks });
   }
 
   /** Appends a block with a key above all others, to a new page or to the last one. */
-  add(key: Uint8Array, beginsPage: boolean): void {
+  add(key: Uint8Array, startsPage: boolean): void {
     const block = bytesToKey(key);
-    if (beginsPage) {
+    if (startsPage) {
       this.#pages.push({ key: block, blocks: [block] });
     } else {
       this.#pages.at(-1)!.blocks.push(block);
@@ -64,25 +64,25 @@ export class BlockDirectory {
   }
 
   /** Returns the key of the only block that can contain `key`, if any. */
-  blockOf(key: Uint8Array): string | undefined {
-    return this.blockOfText(bytesToKey(key));
+  findBlock(key: Uint8Array): string | undefined {
+    return this.findBlockByString(bytesToKey(key));
   }
 
-  /** Like `blockOf`, for a latin1 string key. */
-  blockOfText(target: string): string | undefined {
+  /** Like `findBlock`, for a latin1 string key. */
+  findBlockByString(target: string): string | undefined {
     const last = this.#lastFound;
     const found = last.blocks[last.at];
     const next = last.blocks[last.at + 1];
     if (found !== undefined && next !== undefined && found <= target && target < next) return found;
-    const blocks = this.#pageOf(target)?.blocks ?? [];
-    const at = countUpTo(blocks.length, (index) => blocks[index]! <= target) - 1;
-    this.#lastFound = { blocks, at };
-    return blocks[at];
+    const blocks = this.#findPage(target)?.blocks ?? [];
+    const pos = partitionPoint(blocks.length, (index) => blocks[index]! <= target) - 1;
+    this.#lastFound = { blocks, at: pos };
+    return blocks[pos];
   }
 
   /** Removes blocks. A page that shrinks is merged into its predecessor if it fits. */
   remove(removed: ReadonlySet<string>): PageChange[] {
-    const shrunk = new Set([...removed].map((block) => this.#pageOf(block)));
+    const shrunk = new Set([...removed].map((block) => this.#findPage(block)));
     const changes: PageChange[] = [];
     const pages: Page[] = [];
     for (const page of this.#pages) {
@@ -91,13 +91,13 @@ export class BlockDirectory {
         continue;
       }
       const blocks = page.blocks.filter((block) => !removed.has(block));
-      const before = pages.at(-1);
-      if (before !== undefined && before.blocks.length + blocks.length <= PAGE_BLOCKS_MAX) {
-        before.blocks.push(...blocks);
-        changes.push(change(page.key, []), change(before.key, before.blocks));
+      const previous = pages.at(-1);
+      if (previous !== undefined && previous.blocks.length + blocks.length <= PAGE_BLOCKS_MAX) {
+        previous.blocks.push(...blocks);
+        changes.push(pageChange(page.key, []), pageChange(previous.key, previous.blocks));
       } else {
         pages.push({ key: page.key, blocks });
-        changes.push(change(page.key, blocks));
+        changes.push(pageChange(page.key, blocks));
       }
     }
     this.#pages = pages.filter(({ blocks }) => blocks.length > 0);
@@ -105,19 +105,19 @@ export class BlockDirectory {
     return changes;
   }
 
-  #pageOf(key: string): Page | undefined {
+  #findPage(key: string): Page | undefined {
     const pages = this.#pages;
-    return pages[countUpTo(pages.length, (at) => pages[at]!.key <= key) - 1];
+    return pages[partitionPoint(pages.length, (pos) => pages[pos]!.key <= key) - 1];
   }
 }
 
-function change(key: string, blocks: readonly string[]): PageChange {
+function pageChange(key: string, blocks: readonly string[]): PageChange {
   const entries = blocks.map((block) => directoryEntry(keyToBytes(block)));
   return [keyToBytes(key), entries.length === 0 ? undefined : Buffer.concat(entries)];
 }
 
 /** Returns the number of leading items that satisfy `isWithin`, by binary search. */
-function countUpTo(length: number, isWithin: (at: number) => boolean): number {
+function partitionPoint(length: number, isWithin: (pos: number) => boolean): number {
   let low = 0;
   let high = length;
   while (low < high) {

@@ -47,7 +47,7 @@ function checkpoint(backend: Backend): Promise<void> {
   return backend.checkpoint(() => ({ index: 1, term: 1, confState: new Uint8Array(0) }));
 }
 
-async function keysOf(engine: Engine, bucket: number): Promise<Uint8Array[]> {
+async function listEngineKeys(engine: Engine, bucket: number): Promise<Uint8Array[]> {
   const range = { gte: Uint8Array.of(bucket), lt: Uint8Array.of(bucket + 1) };
   const keys: Uint8Array[] = [];
   for await (const entries of entryBatches(engine.iterate(range))) {
@@ -56,7 +56,7 @@ async function keysOf(engine: Engine, bucket: number): Promise<Uint8Array[]> {
   return keys;
 }
 
-async function numbersIn(backend: Backend): Promise<number[]> {
+async function scanRecordNumbers(backend: Backend): Promise<number[]> {
   const numbers: number[] = [];
   for await (const entries of entryBatches(backend.iterate(keyValue))) {
     for (const [key, value] of entries) {
@@ -75,19 +75,19 @@ test("many records share one engine entry, and each can be read before and after
   append(backend, 300, 20_000);
   await checkpoint(backend);
   await backend.close();
-  const again = await open(memory);
-  const blocks = await keysOf(again.engine, keyValue);
+  const reopened = await open(memory);
+  const blocks = await listEngineKeys(reopened.engine, keyValue);
   assert.ok(blocks.length < 20_000 / 13, `${blocks.length} blocks`);
-  assert.ok((await keysOf(again.engine, keyValueBlocks)).length < 10);
-  const wanted = [0, 1, 299, 300, 301, 9_999, 19_999, 20_000];
-  const found = await again.backend.getMany(keyValue, wanted.map(keyAt));
-  for (const [at, number] of wanted.entries()) {
+  assert.ok((await listEngineKeys(reopened.engine, keyValueBlocks)).length < 10);
+  const requested = [0, 1, 299, 300, 301, 9_999, 19_999, 20_000];
+  const found = await reopened.backend.getMany(keyValue, requested.map(keyAt));
+  for (const [pos, number] of requested.entries()) {
     const expected = number < 20_000 ? valueAt(number) : undefined;
-    assert.deepEqual(found[at], expected);
-    assert.deepEqual(again.backend.get(keyValue, keyAt(number)), expected);
+    assert.deepEqual(found[pos], expected);
+    assert.deepEqual(reopened.backend.get(keyValue, keyAt(number)), expected);
   }
-  assert.equal((await numbersIn(again.backend)).length, 20_000);
-  await again.backend.close();
+  assert.equal((await scanRecordNumbers(reopened.backend)).length, 20_000);
+  await reopened.backend.close();
 });
 
 test("a delete preserves the other records of a block and removes an empty block", async () => {
@@ -101,20 +101,20 @@ test("a delete preserves the other records of a block and removes an empty block
   assert.equal(backend.get(keyValue, keyAt(8)), undefined);
   await checkpoint(backend);
   const kept = Array.from({ length: 20_000 }, (_none, number) => number).filter(isKept);
-  assert.ok((await keysOf(engine, keyValue)).length < 20 + 80);
-  assert.ok((await keysOf(engine, keyValueBlocks)).length <= 2);
+  assert.ok((await listEngineKeys(engine, keyValue)).length < 20 + 80);
+  assert.ok((await listEngineKeys(engine, keyValueBlocks)).length <= 2);
   append(backend, 20_000, 20_100);
   await checkpoint(backend);
   await backend.close();
-  const again = await open(memory);
-  assert.deepEqual((await numbersIn(again.backend)).slice(0, kept.length), kept);
+  const reopened = await open(memory);
+  assert.deepEqual((await scanRecordNumbers(reopened.backend)).slice(0, kept.length), kept);
   for (const number of [7, 5007, 19_999, 20_099]) {
-    assert.deepEqual(again.backend.get(keyValue, keyAt(number)), valueAt(number));
+    assert.deepEqual(reopened.backend.get(keyValue, keyAt(number)), valueAt(number));
   }
   for (const number of [0, 8, 5006, 18_999]) {
-    assert.equal(again.backend.get(keyValue, keyAt(number)), undefined);
+    assert.equal(reopened.backend.get(keyValue, keyAt(number)), undefined);
   }
-  await again.backend.close();
+  await reopened.backend.close();
 });
 
 test("pending bytes of scattered deletes include the blocks that a checkpoint will rewrite", async () => {
@@ -122,11 +122,11 @@ test("pending bytes of scattered deletes include the blocks that a checkpoint wi
   append(backend, 0, 2000);
   await checkpoint(backend);
   for (let number = 0; number < 1000; number++) backend.delete(keyValue, keyAt(number));
-  const together = backend.pendingBytes;
+  const contiguous = backend.pendingBytes;
   await checkpoint(backend);
   for (let number = 1000; number < 2000; number += 50) backend.delete(keyValue, keyAt(number));
   const scattered = backend.pendingBytes;
-  assert.ok(together > 60 * BLOCK_BYTES && together < 150 * BLOCK_BYTES, `${together} bytes`);
+  assert.ok(contiguous > 60 * BLOCK_BYTES && contiguous < 150 * BLOCK_BYTES, `${contiguous} bytes`);
   assert.ok(scattered > 20 * BLOCK_BYTES && scattered < 25 * BLOCK_BYTES, `${scattered} bytes`);
   await backend.close();
 });
@@ -138,7 +138,7 @@ test("a record deleted before its checkpoint never reaches the engine", async ()
   assert.equal(backend.get(keyValue, keyAt(3)), undefined);
   await checkpoint(backend);
   assert.equal(backend.get(keyValue, keyAt(3)), undefined);
-  assert.deepEqual(await numbersIn(backend), [25, 26, 27, 28, 29]);
+  assert.deepEqual(await scanRecordNumbers(backend), [25, 26, 27, 28, 29]);
   await backend.close();
 });
 
@@ -155,17 +155,17 @@ test("a block emptied before its checkpoint is not in the directory", async () =
   const blocks: Uint8Array[] = [];
   for await (const pages of entryBatches(backend.iterate(keyValueBlocks))) {
     for (const [, page] of pages) {
-      for (let at = 0; at < page.length; at += 1 + page[at]!) {
-        blocks.push(page.subarray(at + 1, at + 1 + page[at]!));
+      for (let pos = 0; pos < page.length; pos += 1 + page[pos]!) {
+        blocks.push(page.subarray(pos + 1, pos + 1 + page[pos]!));
       }
     }
   }
-  const stored = (await keysOf(engine, keyValue)).map((key) => key.subarray(1));
+  const stored = (await listEngineKeys(engine, keyValue)).map((key) => key.subarray(1));
   assert.deepEqual(
     blocks.map((key) => Buffer.from(key)),
     stored.map((key) => Buffer.from(key)),
   );
-  assert.equal((await numbersIn(backend)).length, 1000 + 10 + 100);
+  assert.equal((await scanRecordNumbers(backend)).length, 1000 + 10 + 100);
   await backend.close();
 });
 
@@ -188,10 +188,10 @@ test("a bounded scan can end in the middle of a block", async () => {
 });
 
 /** Flips a bit in the only block. */
-async function corrupt(engine: Engine, at: number): Promise<void> {
-  const [key] = await keysOf(engine, keyValue);
+async function flipBit(engine: Engine, pos: number): Promise<void> {
+  const [key] = await listEngineKeys(engine, keyValue);
   const block = Uint8Array.from(engine.get(key!)!);
-  block[at]! ^= 1 << (at % 8);
+  block[pos]! ^= 1 << (pos % 8);
   const batch = new ListBatch();
   batch.put(key!, block);
   await engine.write(batch);
@@ -201,21 +201,21 @@ test("a bit flip anywhere in a block corrupts only the record that contains it",
   const { engine, backend } = await setUp();
   append(backend, 0, 5);
   await checkpoint(backend);
-  const [key] = await keysOf(engine, keyValue);
+  const [key] = await listEngineKeys(engine, keyValue);
   const length = engine.get(key!)!.length;
   const numbers = [0, 1, 2, 3, 4];
-  for (let at = 0; at < length; at += 3) {
-    await corrupt(engine, at);
-    const lost = Math.floor((at * 5) / length);
-    const left = numbers.filter((number) => number !== lost);
-    assert.deepEqual(await numbersIn(backend), left, `byte ${at}`);
+  for (let pos = 0; pos < length; pos += 3) {
+    await flipBit(engine, pos);
+    const lost = Math.floor((pos * 5) / length);
+    const survivors = numbers.filter((number) => number !== lost);
+    assert.deepEqual(await scanRecordNumbers(backend), survivors, `byte ${pos}`);
     for (const number of numbers) {
       const expected = number === lost ? undefined : valueAt(number);
-      assert.deepEqual(backend.get(keyValue, keyAt(number)), expected, `byte ${at}`);
+      assert.deepEqual(backend.get(keyValue, keyAt(number)), expected, `byte ${pos}`);
     }
-    await corrupt(engine, at);
+    await flipBit(engine, pos);
   }
-  assert.deepEqual(await numbersIn(backend), numbers);
+  assert.deepEqual(await scanRecordNumbers(backend), numbers);
   await backend.close();
 });
 
@@ -226,19 +226,19 @@ test("rewriting a block leaves a corrupt record corrupt and the others intact", 
     const { engine, backend } = await setUp();
     append(backend, 0, 5);
     await checkpoint(backend);
-    await corrupt(engine, 2 * recordBytes + offset);
+    await flipBit(engine, 2 * recordBytes + offset);
     backend.delete(keyValue, keyAt(1));
     await checkpoint(backend);
-    assert.deepEqual(await numbersIn(backend), [0, 3, 4], `byte ${offset}`);
+    assert.deepEqual(await scanRecordNumbers(backend), [0, 3, 4], `byte ${offset}`);
     assert.equal(backend.get(keyValue, keyAt(2)), undefined);
     backend.delete(keyValue, keyAt(2));
     await checkpoint(backend);
-    assert.deepEqual(await numbersIn(backend), [0, 3, 4], `byte ${offset}`);
+    assert.deepEqual(await scanRecordNumbers(backend), [0, 3, 4], `byte ${offset}`);
     for (const number of [0, 3, 4]) backend.delete(keyValue, keyAt(number));
     await checkpoint(backend);
     // A record with a corrupt key cannot be matched by a delete.
     const isKeyIntact = offset !== 0 && offset !== 8;
-    assert.equal((await keysOf(engine, keyValue)).length, isKeyIntact ? 0 : 1, `byte ${offset}`);
+    assert.equal((await listEngineKeys(engine, keyValue)).length, isKeyIntact ? 0 : 1, `byte ${offset}`);
     await backend.close();
   }
 });

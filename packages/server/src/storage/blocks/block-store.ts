@@ -43,7 +43,7 @@ export class BlockStore {
   readonly #engine: Engine;
   readonly #directory = new BlockDirectory();
   /** The key of the highest durable block. */
-  #durable = "";
+  #lastDurable = "";
   #view: BlockView | undefined = undefined;
   /** Checkpoints since the view was taken. */
   #viewCheckpoints = 0;
@@ -60,7 +60,7 @@ export class BlockStore {
       for (;;) {
         const pages = await iterator.next(PAGES_PER_READ);
         if (pages.length === 0) {
-          store.#durable = store.#directory.last;
+          store.#lastDurable = store.#directory.last;
           return store;
         }
         if (pages.some(([, page]) => page.length === 0)) {
@@ -77,8 +77,8 @@ export class BlockStore {
   }
 
   /** Registers a new highest block, which the next checkpoint will write. */
-  addBlock(key: Uint8Array, beginsPage: boolean): void {
-    this.#directory.add(key, beginsPage);
+  addBlock(key: Uint8Array, startsPage: boolean): void {
+    this.#directory.add(key, startsPage);
   }
 
   /** The key of the highest block, whether durable or not. */
@@ -88,7 +88,7 @@ export class BlockStore {
 
   /** Call this when a checkpoint that includes all blocks up to `last` is durable. */
   async markDurable(last: string): Promise<void> {
-    this.#durable = last;
+    this.#lastDurable = last;
     if (this.#view !== undefined && ++this.#viewCheckpoints === VIEW_CHECKPOINTS_MAX) {
       await this.retireView();
     }
@@ -102,15 +102,15 @@ export class BlockStore {
   }
 
   /** Returns the key of the only block that can contain the latin1 string `key`, if any. */
-  blockOfText(key: string): string | undefined {
-    return this.#directory.blockOfText(key);
+  findBlockByString(key: string): string | undefined {
+    return this.#directory.findBlockByString(key);
   }
 
   /** Synchronously returns a copy of a record's value, or undefined if it is missing or corrupt. */
   get(key: Uint8Array): Uint8Array | undefined {
-    const blockKey = this.#directory.blockOf(key);
+    const blockKey = this.#directory.findBlock(key);
     if (blockKey === undefined) return undefined;
-    const block = readBlock(this.#engine, blockKeyOf(blockKey));
+    const block = readBlock(this.#engine, blockEngineKey(blockKey));
     const value = block === undefined ? undefined : findInBlock(block, key);
     return value === undefined ? undefined : copyBytes(value);
   }
@@ -125,31 +125,31 @@ export class BlockStore {
   ): Promise<(Uint8Array | undefined)[]> {
     const blockIndexes = new Map<string, number>();
     const blockIndexByKey = keys.map((key) => {
-      const blockKey = this.#directory.blockOf(key);
+      const blockKey = this.#directory.findBlock(key);
       if (blockKey === undefined) return -1;
       const index = blockIndexes.get(blockKey) ?? blockIndexes.size;
       blockIndexes.set(blockKey, index);
       return index;
     });
-    const names = [...blockIndexes.keys()];
+    const blockKeys = [...blockIndexes.keys()];
     const values = keys.map((): Uint8Array | undefined => undefined);
     const find = (blocks: readonly (Uint8Array | undefined)[]): void =>
-      keys.forEach((key, at) => {
-        const block = blocks[blockIndexByKey[at]!];
-        if (block !== undefined) values[at] ??= findInBlock(block, key);
+      keys.forEach((key, i) => {
+        const block = blocks[blockIndexByKey[i]!];
+        if (block !== undefined) values[i] ??= findInBlock(block, key);
       });
     if (memory !== undefined && this.#engine.getManyStale !== undefined) {
       // Records are immutable, so a stale version of the block is sufficient. Records that are corrupt or
       // missing there are read from the current state.
-      find(await this.#engine.getManyStale(names.map(blockKeyOf), memory));
+      find(await this.#engine.getManyStale(blockKeys.map(blockEngineKey), memory));
     }
     const missing = new Set(
-      blockIndexByKey.filter((index, at) => index >= 0 && values[at] === undefined),
+      blockIndexByKey.filter((index, i) => index >= 0 && values[i] === undefined),
     );
     const rest = [...missing];
-    const blocks = await this.#readShared(rest.map((index) => names[index]!));
+    const blocks = await this.#readShared(rest.map((index) => blockKeys[index]!));
     const current: (Uint8Array | undefined)[] = [];
-    for (const [at, index] of rest.entries()) current[index] = blocks[at];
+    for (const [i, index] of rest.entries()) current[index] = blocks[i];
     find(current);
     return values;
   }
@@ -190,7 +190,7 @@ export class BlockStore {
     let found: string[] = [];
     let count = 0;
     for (const key of keys) {
-      const blockKey = this.#directory.blockOfText(key);
+      const blockKey = this.#directory.findBlockByString(key);
       if (blockKey !== undefined && !seen.has(blockKey)) {
         seen.add(blockKey);
         found.push(blockKey);
@@ -212,9 +212,9 @@ export class BlockStore {
   ): Promise<void> {
     for (let start = 0; start < blockKeys.length; start += BLOCKS_PER_READ) {
       const chunk = blockKeys.slice(start, start + BLOCKS_PER_READ);
-      const blocks = await readBlocks(this.#engine, chunk.map(blockKeyOf), snapshot);
-      for (const [at, blockKey] of chunk.entries()) {
-        const rest = withoutRecords(blocks[at] ?? NO_BLOCK, dropped, arena);
+      const blocks = await readBlocks(this.#engine, chunk.map(blockEngineKey), snapshot);
+      for (const [i, blockKey] of chunk.entries()) {
+        const rest = withoutRecords(blocks[i] ?? NO_BLOCK, dropped, arena);
         const stored = engineKey(keyValue, keyToBytes(blockKey));
         if (rest.length > 0) {
           batch.put(stored, rest);
@@ -230,15 +230,15 @@ export class BlockStore {
     const highest = blocks.reduce((one, other) => (one > other ? one : other), "");
     if (highest === "") return [];
     const previous = this.#view;
-    if (previous?.has(highest) === true) return previous.read(blocks.map(blockKeyOf));
-    const view = new BlockView(this.#engine, this.#durable);
+    if (previous?.has(highest) === true) return previous.read(blocks.map(blockEngineKey));
+    const view = new BlockView(this.#engine, this.#lastDurable);
     this.#view = view;
     this.#viewCheckpoints = 0;
-    const [values] = await Promise.all([view.read(blocks.map(blockKeyOf)), previous?.retire()]);
+    const [values] = await Promise.all([view.read(blocks.map(blockEngineKey)), previous?.retire()]);
     return values;
   }
 }
 
-function blockKeyOf(block: string): Uint8Array {
+function blockEngineKey(block: string): Uint8Array {
   return engineKey(keyValue, keyToBytes(block));
 }

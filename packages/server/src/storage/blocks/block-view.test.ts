@@ -13,17 +13,17 @@ const { keyValue } = buckets;
 
 interface Fixture {
   readonly backend: Backend;
-  taken: number;
+  snapshotsTaken: number;
   /** The open snapshots, mapped to the underlying engine snapshots. */
   readonly open: Map<EngineSnapshot, EngineSnapshot>;
-  viewless: number;
+  readsWithoutSnapshot: number;
 }
 
 async function setUp(): Promise<Fixture> {
   const memory = new MemoryFileSystem({ clock: nodeClock });
   await memory.mkdir("store", 0o700);
   const engine = await new MemoryEngines(memory).open("store");
-  const fixture = { taken: 0, open: new Map<EngineSnapshot, EngineSnapshot>(), viewless: 0 };
+  const fixture = { snapshotsTaken: 0, open: new Map<EngineSnapshot, EngineSnapshot>(), readsWithoutSnapshot: 0 };
   const snapshot = engine.snapshot.bind(engine);
   const getMany = engine.getMany.bind(engine);
   const counted: Engine = Object.assign(engine, {
@@ -34,13 +34,13 @@ async function setUp(): Promise<Fixture> {
           return Promise.resolve();
         },
       };
-      fixture.taken += 1;
+      fixture.snapshotsTaken += 1;
       fixture.open.set(view, snapshot());
       return view;
     },
     getMany: (keys: readonly Uint8Array[], view?: EngineSnapshot) => {
       if (view === undefined) {
-        fixture.viewless += 1;
+        fixture.readsWithoutSnapshot += 1;
         return getMany(keys);
       }
       const underlying = fixture.open.get(view);
@@ -70,50 +70,50 @@ function checkpoint(backend: Backend): Promise<void> {
 
 async function assertPresent(backend: Backend, numbers: readonly number[]): Promise<void> {
   const found = await backend.getMany(keyValue, numbers.map(keyAt));
-  for (const [at, number] of numbers.entries()) {
-    assert.deepEqual(Buffer.from(found[at]!), valueAt(number), `record ${number}`);
+  for (const [index, number] of numbers.entries()) {
+    assert.deepEqual(Buffer.from(found[index]!), valueAt(number), `record ${number}`);
   }
 }
 
 test("reads share a view across checkpoints as long as it contains the requested blocks", async () => {
-  const t = await setUp();
-  await append(t.backend, 0, 100);
+  const fixture = await setUp();
+  await append(fixture.backend, 0, 100);
   for (let round = 1; round <= 10; round++) {
-    await append(t.backend, round * 100, round * 100 + 100);
-    await Promise.all([assertPresent(t.backend, [0, 99]), assertPresent(t.backend, [50])]);
+    await append(fixture.backend, round * 100, round * 100 + 100);
+    await Promise.all([assertPresent(fixture.backend, [0, 99]), assertPresent(fixture.backend, [50])]);
   }
-  assert.deepEqual([t.taken, t.open.size, t.viewless], [1, 1, 0]);
-  await assertPresent(t.backend, [3, 1099]);
-  assert.deepEqual([t.taken, t.open.size, t.viewless], [2, 1, 0]);
-  await t.backend.close();
+  assert.deepEqual([fixture.snapshotsTaken, fixture.open.size, fixture.readsWithoutSnapshot], [1, 1, 0]);
+  await assertPresent(fixture.backend, [3, 1099]);
+  assert.deepEqual([fixture.snapshotsTaken, fixture.open.size, fixture.readsWithoutSnapshot], [2, 1, 0]);
+  await fixture.backend.close();
 });
 
 test("a view is closed after several checkpoints, but not during a read", async () => {
-  const t = await setUp();
-  await append(t.backend, 0, 100);
-  await assertPresent(t.backend, [7]);
-  for (let round = 1; round < 16; round++) await append(t.backend, round * 100, round * 100 + 1);
-  assert.equal(t.open.size, 1);
-  const reading = assertPresent(t.backend, [8, 42]);
-  await Promise.all([append(t.backend, 1600, 1601), reading]);
-  assert.deepEqual([t.taken, t.open.size], [1, 0]);
-  await assertPresent(t.backend, [1600, 0]);
-  assert.deepEqual([t.taken, t.open.size, t.viewless], [2, 1, 0]);
-  await t.backend.close();
+  const fixture = await setUp();
+  await append(fixture.backend, 0, 100);
+  await assertPresent(fixture.backend, [7]);
+  for (let round = 1; round < 16; round++) await append(fixture.backend, round * 100, round * 100 + 1);
+  assert.equal(fixture.open.size, 1);
+  const reading = assertPresent(fixture.backend, [8, 42]);
+  await Promise.all([append(fixture.backend, 1600, 1601), reading]);
+  assert.deepEqual([fixture.snapshotsTaken, fixture.open.size], [1, 0]);
+  await assertPresent(fixture.backend, [1600, 0]);
+  assert.deepEqual([fixture.snapshotsTaken, fixture.open.size, fixture.readsWithoutSnapshot], [2, 1, 0]);
+  await fixture.backend.close();
 });
 
 test("records deleted by one checkpoint do not reappear when the next rewrites their block", async () => {
-  const t = await setUp();
-  await append(t.backend, 0, 100);
-  await assertPresent(t.backend, [0, 1, 2]);
+  const fixture = await setUp();
+  await append(fixture.backend, 0, 100);
+  await assertPresent(fixture.backend, [0, 1, 2]);
   for (const deleted of [0, 2, 1]) {
-    t.backend.delete(keyValue, keyAt(deleted));
-    await checkpoint(t.backend);
-    await assertPresent(t.backend, [3, 4]);
+    fixture.backend.delete(keyValue, keyAt(deleted));
+    await checkpoint(fixture.backend);
+    await assertPresent(fixture.backend, [3, 4]);
   }
   let records = 0;
-  for await (const entries of entryBatches(t.backend.iterate(keyValue))) records += entries.length;
+  for await (const entries of entryBatches(fixture.backend.iterate(keyValue))) records += entries.length;
   assert.equal(records, 97);
-  assert.equal(t.viewless, 0);
-  await t.backend.close();
+  assert.equal(fixture.readsWithoutSnapshot, 0);
+  await fixture.backend.close();
 });

@@ -17,7 +17,7 @@ import { BLOCK_BYTES, RECORD_OVERHEAD_BYTES, sealRecord, writeHeader } from "./r
 
 const SLAB_BYTES = 512 * 1024;
 /** The source buffer is usually a page of a snapshot file. */
-const STAGED_BYTES = 16 * 1024;
+const STAGING_BYTES = 16 * 1024;
 /** Enough for the blocks of 2 MiB of records. */
 const POOLED_SLABS_MAX = 5;
 
@@ -49,9 +49,9 @@ export class BulkBlocks implements EngineBatch {
     const bytes = RECORD_OVERHEAD_BYTES + record.end - record.start;
     const last = this.#last;
     const fits = last !== undefined && last.end + bytes - last.start <= BLOCK_BYTES;
-    const block = fits ? last : this.#beginBlock(record, bytes);
-    const contentAt = writeHeader(block.slab, block.end, record.keyLength, record.valueLength);
-    this.#copy(record, block.slab, contentAt);
+    const block = fits ? last : this.#startBlock(record, bytes);
+    const contentOffset = writeHeader(block.slab, block.end, record.keyLength, record.valueLength);
+    this.#copy(record, block.slab, contentOffset);
     block.end = sealRecord(block.slab, block.end);
     return !fits;
   }
@@ -73,12 +73,12 @@ export class BulkBlocks implements EngineBatch {
   }
 
   /** Starts a new block. A block never spans slabs. */
-  #beginBlock({ key }: EntrySlice, firstBytes: number): Block {
+  #startBlock({ key }: EntrySlice, firstBytes: number): Block {
     const bytes = Math.max(firstBytes, BLOCK_BYTES);
     const last = this.#last;
     const fits = last !== undefined && last.end + bytes <= last.slab.length;
     const slab = fits ? last.slab : this.#addSlab(bytes);
-    const start = fits ? last.end : STAGED_BYTES;
+    const start = fits ? last.end : STAGING_BYTES;
     const block = { key: engineKey(buckets.keyValue, key), slab, start, end: start };
     this.#blocks.push(block);
     this.#last = block;
@@ -86,21 +86,21 @@ export class BulkBlocks implements EngineBatch {
   }
 
   #addSlab(blockBytes: number): Buffer {
-    const slab = this.#pool.acquire(STAGED_BYTES + blockBytes);
+    const slab = this.#pool.acquire(STAGING_BYTES + blockBytes);
     this.#slabs.push(slab);
     this.#staged = undefined;
     return slab;
   }
 
-  #copy({ bytes, start, end }: EntrySlice, slab: Buffer, at: number): void {
-    if (bytes.length > STAGED_BYTES) {
-      slab.set(bytes.subarray(start, end), at);
+  #copy({ bytes, start, end }: EntrySlice, slab: Buffer, offset: number): void {
+    if (bytes.length > STAGING_BYTES) {
+      slab.set(bytes.subarray(start, end), offset);
       return;
     }
     if (this.#staged !== bytes) {
       slab.set(bytes);
       this.#staged = bytes;
     }
-    slab.copyWithin(at, start, end);
+    slab.copyWithin(offset, start, end);
   }
 }

@@ -39,9 +39,9 @@ export class PackedPages implements EngineBatch {
   /** Appends an entry to the last record. If it does not fit, starts a new record under `key` and returns true. */
   pack(key: Uint8Array, entry: Uint8Array): boolean {
     if (this.tryExtend(entry)) return false;
-    assert(this.#isNext(key), "packed entries must come in order");
-    const at = this.#begin(key, entry.length);
-    this.#slabs.at(-1)!.set(entry, at);
+    assert(this.#isAfterLast(key), "packed entries must come in order");
+    const offset = this.#startRecord(key, entry.length);
+    this.#slabs.at(-1)!.set(entry, offset);
     return true;
   }
 
@@ -65,7 +65,7 @@ export class PackedPages implements EngineBatch {
     while (low < high) {
       const middle = (low + high) >>> 1;
       const order = this.#compare(middle, key);
-      if (order === 0) return this.#copyOfValue(middle);
+      if (order === 0) return this.#copyValue(middle);
       if (order < 0) {
         low = middle + 1;
       } else {
@@ -97,7 +97,7 @@ export class PackedPages implements EngineBatch {
   }
 
   /** Reserves space for a record and writes its key. Returns the value's offset in the last slab. */
-  #begin(key: Uint8Array, valueBytes: number): number {
+  #startRecord(key: Uint8Array, valueBytes: number): number {
     const bytes = BUCKET_BYTES + key.length + valueBytes + CHECKSUM_BYTES;
     let slab = this.#slabs.at(-1);
     if (slab === undefined || this.#used + bytes > slab.length) {
@@ -115,7 +115,7 @@ export class PackedPages implements EngineBatch {
     return start + BUCKET_BYTES + key.length;
   }
 
-  #isNext(key: Uint8Array): boolean {
+  #isAfterLast(key: Uint8Array): boolean {
     const { size } = this;
     return size === 0 || this.#compare(size - 1, key) < 0;
   }
@@ -125,7 +125,7 @@ export class PackedPages implements EngineBatch {
     return this.#slab(record).compare(key, 0, key.length, start, start + this.#keyLengths[record]!);
   }
 
-  #copyOfValue(record: number): Uint8Array {
+  #copyValue(record: number): Uint8Array {
     const start = this.#offset(record) + BUCKET_BYTES + this.#keyLengths[record]!;
     return Buffer.from(this.#slab(record).subarray(start, start + this.#valueLengths[record]!));
   }

@@ -31,10 +31,10 @@ export class PendingBlocks {
     return this.#appended.add(key, value);
   }
 
-  /** `text` is the key as a latin1 string. */
-  delete(key: Uint8Array, text: string): void {
+  /** `keyString` is the key as a latin1 string. */
+  delete(key: Uint8Array, keyString: string): void {
     const isPending = this.#appended.has(key);
-    (isPending ? this.#deletedPending : this.#deleted).add(text);
+    (isPending ? this.#deletedPending : this.#deleted).add(keyString);
   }
 
   /** Returns the pending change to `key`, if any. */
@@ -45,13 +45,13 @@ export class PendingBlocks {
   }
 
   /** Returns the new blocks. No records may be added afterward. */
-  batch(): EngineBatch {
+  buildBatch(): EngineBatch {
     const appended = this.#appended;
     if (this.#deletedPending.size === 0) return appended;
     const rewritten = new ListBatch();
-    for (let at = 0; at < appended.size; at++) {
-      const rest = withoutRecords(appended.valueAt(at), this.#deletedPending, this.#arena);
-      const key = appended.keyAt(at);
+    for (let index = 0; index < appended.size; index++) {
+      const rest = withoutRecords(appended.valueAt(index), this.#deletedPending, this.#arena);
+      const key = appended.keyAt(index);
       if (rest.length > 0) {
         rewritten.put(key, rest);
       } else {
@@ -66,7 +66,7 @@ export class PendingBlocks {
     return this.#deleted;
   }
 
-  /** Keys of the new blocks that have become empty. Complete only after `batch` has been called. */
+  /** Keys of the new blocks that have become empty. Complete only after `buildBatch` has been called. */
   get emptied(): ReadonlySet<string> {
     return this.#emptied;
   }
@@ -79,7 +79,7 @@ export class PendingBlocks {
 
   #isDeleted(key: Uint8Array): boolean {
     if (this.#deleted.size + this.#deletedPending.size === 0) return false;
-    const text = bytesToKey(key);
-    return this.#deleted.has(text) || this.#deletedPending.has(text);
+    const keyString = bytesToKey(key);
+    return this.#deleted.has(keyString) || this.#deletedPending.has(keyString);
   }
 }

@@ -10,11 +10,11 @@ export async function readBlocks(
   keys: readonly Uint8Array[],
   snapshot: EngineSnapshot,
 ): Promise<(Uint8Array | undefined)[]> {
-  const blocks = await unlessCorrupt(engine.getMany(keys, snapshot));
+  const blocks = await ignoreCorruption(engine.getMany(keys, snapshot));
   if (blocks !== undefined && !blocks.includes(undefined)) return blocks;
   const found: (Uint8Array | undefined)[] = [];
-  for (const [at, key] of keys.entries()) {
-    found.push(blocks?.[at] ?? (await unlessCorrupt(readWithIterator(engine, key, snapshot))));
+  for (const [index, key] of keys.entries()) {
+    found.push(blocks?.[index] ?? (await ignoreCorruption(readWithIterator(engine, key, snapshot))));
   }
   return found;
 }
@@ -44,7 +44,7 @@ async function readWithIterator(
   }
 }
 
-async function unlessCorrupt<T>(read: Promise<T>): Promise<T | undefined> {
+async function ignoreCorruption<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read;
   } catch (error) {

@@ -26,42 +26,42 @@ const SEED = crc32c(Uint8Array.of(buckets.keyValue));
 
 /** Writes a record without its checksum and returns the end offset. */
 export function writeRecord(
-  into: Uint8Array,
+  target: Uint8Array,
   start: number,
   key: Uint8Array,
   value: Uint8Array,
 ): number {
-  const keyAt = writeHeader(into, start, key.length, value.length);
-  into.set(key, keyAt);
-  into.set(value, keyAt + key.length);
+  const keyOffset = writeHeader(target, start, key.length, value.length);
+  target.set(key, keyOffset);
+  target.set(value, keyOffset + key.length);
   return start + RECORD_OVERHEAD_BYTES + key.length + value.length;
 }
 
 /** Writes a record's header and returns the offset of its key. */
 export function writeHeader(
-  into: Uint8Array,
+  target: Uint8Array,
   start: number,
   keyBytes: number,
   valueBytes: number,
 ): number {
-  into[start] = keyBytes >>> 8;
-  into[start + 1] = keyBytes;
-  putUint32(into, start + 2, valueBytes);
+  target[start] = keyBytes >>> 8;
+  target[start + 1] = keyBytes;
+  putUint32(target, start + 2, valueBytes);
   return start + HEADER_BYTES;
 }
 
 /** Writes the checksums of the records in [start, end). */
 export function sealRecords(bytes: Uint8Array, start: number, end: number): void {
-  for (let at = start; at < end; ) {
-    at = sealRecord(bytes, at);
+  for (let pos = start; pos < end; ) {
+    pos = sealRecord(bytes, pos);
   }
 }
 
 /** Writes the checksum of the record at `start` and returns the record's end offset. */
 export function sealRecord(bytes: Uint8Array, start: number): number {
   const end = recordEnd(bytes, start);
-  const checksumAt = end - CHECKSUM_BYTES;
-  putUint32(bytes, checksumAt, crc32c(bytes, SEED, start, checksumAt));
+  const checksumOffset = end - CHECKSUM_BYTES;
+  putUint32(bytes, checksumOffset, crc32c(bytes, SEED, start, checksumOffset));
   return end;
 }
 
@@ -75,8 +75,8 @@ export function compareRecord(bytes: Uint8Array, start: number, key: Uint8Array)
   const keyStart = start + HEADER_BYTES;
   const keyLength = keyLengthAt(bytes, start);
   const common = Math.min(keyLength, key.length);
-  for (let at = 0; at < common; at++) {
-    const difference = bytes[keyStart + at]! - key[at]!;
+  for (let pos = 0; pos < common; pos++) {
+    const difference = bytes[keyStart + pos]! - key[pos]!;
     if (difference !== 0) return difference;
   }
   return keyLength - key.length;
@@ -99,10 +99,10 @@ export function recordValue(bytes: Uint8Array, start: number): Uint8Array {
  * only that record's checksum is verified.
  */
 export function findInBlock(block: Uint8Array, key: Uint8Array): Uint8Array | undefined {
-  for (let at = 0; at + RECORD_OVERHEAD_BYTES <= block.length; at = recordEnd(block, at)) {
-    if (isKey(block, at, key) && intactEnd(block, at) > 0) {
-      const valueStart = at + HEADER_BYTES + keyLengthAt(block, at);
-      return block.subarray(valueStart, recordEnd(block, at) - CHECKSUM_BYTES);
+  for (let pos = 0; pos + RECORD_OVERHEAD_BYTES <= block.length; pos = recordEnd(block, pos)) {
+    if (hasKey(block, pos, key) && intactRecordEnd(block, pos) > 0) {
+      const valueStart = pos + HEADER_BYTES + keyLengthAt(block, pos);
+      return block.subarray(valueStart, recordEnd(block, pos) - CHECKSUM_BYTES);
     }
   }
   // A corrupt length in an earlier record may have made the search skip this one.
@@ -114,9 +114,9 @@ export function findInBlock(block: Uint8Array, key: Uint8Array): Uint8Array | un
 }
 
 export function isIntactBlock(block: Uint8Array): boolean {
-  let at = 0;
-  for (let end = intactEnd(block, at); end > 0; end = intactEnd(block, at)) at = end;
-  return at === block.length;
+  let pos = 0;
+  for (let end = intactRecordEnd(block, pos); end > 0; end = intactRecordEnd(block, pos)) pos = end;
+  return pos === block.length;
 }
 
 /** Iterates over the intact records of a block. */
@@ -124,7 +124,7 @@ export class BlockReader {
   /** True if any corrupt record has been skipped. */
   hasCorrupt = false;
   readonly #bytes: Buffer;
-  #at = 0;
+  #pos = 0;
 
   constructor(block: Uint8Array) {
     this.#bytes = asBuffer(block);
@@ -133,15 +133,15 @@ export class BlockReader {
   /** Returns the next intact record as a view into the block, or undefined at the end. */
   next(): EntrySlice | undefined {
     const bytes = this.#bytes;
-    let start = this.#at;
-    let end = intactEnd(bytes, start);
+    let start = this.#pos;
+    let end = intactRecordEnd(bytes, start);
     while (end === 0) {
       if (start === bytes.length) return undefined;
       this.hasCorrupt = true;
-      start = corruptEnd(bytes, start);
-      end = intactEnd(bytes, start);
+      start = corruptRecordEnd(bytes, start);
+      end = intactRecordEnd(bytes, start);
     }
-    this.#at = end;
+    this.#pos = end;
     const keyStart = start + HEADER_BYTES;
     const valueStart = keyStart + keyLengthAt(bytes, start);
     return new EntrySlice(bytes, keyStart, valueStart, end - CHECKSUM_BYTES);
@@ -159,24 +159,24 @@ export function withoutRecords(
 ): Uint8Array {
   const bytes = asBuffer(block);
   /** Start and end offsets of each run of surviving records. */
-  const kept: number[] = [];
+  const keptRuns: number[] = [];
   let keptBytes = 0;
-  for (let at = 0; at < bytes.length; ) {
-    const end = intactEnd(bytes, at) || corruptEnd(bytes, at);
-    const keyStart = at + HEADER_BYTES;
-    if (!dropped.has(bytes.toString("latin1", keyStart, keyStart + keyLengthAt(bytes, at)))) {
-      if (kept.at(-1) === at) {
-        kept[kept.length - 1] = end;
+  for (let pos = 0; pos < bytes.length; ) {
+    const end = intactRecordEnd(bytes, pos) || corruptRecordEnd(bytes, pos);
+    const keyStart = pos + HEADER_BYTES;
+    if (!dropped.has(bytes.toString("latin1", keyStart, keyStart + keyLengthAt(bytes, pos)))) {
+      if (keptRuns.at(-1) === pos) {
+        keptRuns[keptRuns.length - 1] = end;
       } else {
-        kept.push(at, end);
+        keptRuns.push(pos, end);
       }
-      keptBytes += end - at;
+      keptBytes += end - pos;
     }
-    at = end;
+    pos = end;
   }
   const rewritten = arena.allocate(keptBytes);
-  for (let run = 0, at = 0; run < kept.length; run += 2) {
-    at += bytes.copy(rewritten, at, kept[run], kept[run + 1]);
+  for (let run = 0, pos = 0; run < keptRuns.length; run += 2) {
+    pos += bytes.copy(rewritten, pos, keptRuns[run], keptRuns[run + 1]);
   }
   return rewritten;
 }
@@ -186,35 +186,35 @@ function keyLengthAt(bytes: Uint8Array, start: number): number {
 }
 
 /** Returns the end offset of the record at `start`, or 0 if it is corrupt or absent. */
-function intactEnd(block: Uint8Array, start: number): number {
+function intactRecordEnd(block: Uint8Array, start: number): number {
   if (start + RECORD_OVERHEAD_BYTES > block.length) return 0;
   const end = recordEnd(block, start);
   if (end > block.length) return 0;
-  const checksumAt = end - CHECKSUM_BYTES;
-  return crc32c(block, SEED, start, checksumAt) === getUint32(block, checksumAt) ? end : 0;
+  const checksumOffset = end - CHECKSUM_BYTES;
+  return crc32c(block, SEED, start, checksumOffset) === getUint32(block, checksumOffset) ? end : 0;
 }
 
 /** Returns the end of a corrupt record: the start of the next intact one, or the end of the block. */
-function corruptEnd(block: Uint8Array, start: number): number {
+function corruptRecordEnd(block: Uint8Array, start: number): number {
   // A block this large has only one record.
   if (block.length > BLOCK_BYTES) return block.length;
   // The lengths in a corrupt record are usually still correct.
   const end = start + RECORD_OVERHEAD_BYTES > block.length ? 0 : recordEnd(block, start);
-  if (end > 0 && (end === block.length || intactEnd(block, end) > 0)) return end;
-  let at = start + 1;
-  while (at < block.length && (keyLengthAt(block, at) === 0 || intactEnd(block, at) === 0)) {
-    at++;
+  if (end > 0 && (end === block.length || intactRecordEnd(block, end) > 0)) return end;
+  let pos = start + 1;
+  while (pos < block.length && (keyLengthAt(block, pos) === 0 || intactRecordEnd(block, pos) === 0)) {
+    pos++;
   }
-  return at;
+  return pos;
 }
 
 /** Compares backward, because the revisions in a block differ in their last bytes. */
-function isKey(block: Uint8Array, start: number, key: Uint8Array): boolean {
-  let at = keyLengthAt(block, start) - 1;
-  if (at !== key.length - 1) return false;
+function hasKey(block: Uint8Array, start: number, key: Uint8Array): boolean {
+  let pos = keyLengthAt(block, start) - 1;
+  if (pos !== key.length - 1) return false;
   const keyStart = start + HEADER_BYTES;
-  while (at >= 0 && block[keyStart + at] === key[at]) {
-    at--;
+  while (pos >= 0 && block[keyStart + pos] === key[pos]) {
+    pos--;
   }
-  return at < 0;
+  return pos < 0;
 }

@@ -12,7 +12,7 @@ export class EngineRecordScanner implements RecordScanner {
   readonly #inner: EngineIterator;
   #blocks: readonly EngineEntry[] = [];
   #hasCorrupt = false;
-  #next = 0;
+  #nextBlockIndex = 0;
   #records = new BlockReader(new Uint8Array(0));
   #prefetch: Promise<readonly EngineEntry[]> | undefined = undefined;
 
@@ -26,7 +26,7 @@ export class EngineRecordScanner implements RecordScanner {
 
   async read(): Promise<boolean> {
     this.#blocks = await (this.#prefetch ?? this.#inner.next(BLOCKS_PER_READ));
-    this.#next = 0;
+    this.#nextBlockIndex = 0;
     this.#prefetch = undefined;
     if (this.#blocks.length === 0) return false;
     this.#prefetch = this.#inner.next(BLOCKS_PER_READ);
@@ -38,9 +38,9 @@ export class EngineRecordScanner implements RecordScanner {
   take(): EntrySlice | undefined {
     for (;;) {
       const record = this.#records.next();
-      const block = this.#blocks[this.#next];
+      const block = this.#blocks[this.#nextBlockIndex];
       if (record !== undefined || block === undefined) return record;
-      this.#next++;
+      this.#nextBlockIndex++;
       this.#hasCorrupt = this.hasCorrupt;
       this.#records = new BlockReader(block[1]);
     }

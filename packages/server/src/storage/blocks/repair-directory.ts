@@ -16,18 +16,18 @@ export async function repairDirectory(engine: Engine): Promise<void> {
     pages.push(...entries.map(([key, page]) => ({ key, isCorrupt: page.length === 0 })));
   }
   const batch = new ListBatch();
-  for (const [at, { key, isCorrupt }] of pages.entries()) {
+  for (const [index, { key, isCorrupt }] of pages.entries()) {
     if (!isCorrupt) continue;
-    const next = pages[at + 1]?.key;
+    const next = pages[index + 1]?.key;
     const stored = engineKey(keyValueBlocks, key);
-    const entries = await entriesOf(engine, key, next);
+    const entries = await readDirectoryEntries(engine, key, next);
     if (entries.length === 0) batch.delete(stored);
     else batch.put(stored, sealValue(stored, Buffer.concat(entries)));
   }
   await engine.write(batch);
 }
 
-async function entriesOf(
+async function readDirectoryEntries(
   engine: Engine,
   from: Uint8Array,
   below: Uint8Array | undefined,

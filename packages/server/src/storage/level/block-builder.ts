@@ -39,18 +39,18 @@ export function internalKey(key: Uint8Array): Buffer {
 /** Builds a block in a buffer, which must be large enough. */
 export class BlockBuilder {
   readonly start: number;
-  readonly #into: Buffer;
+  readonly #buffer: Buffer;
   readonly #restarts: number[] = [];
   #end: number;
 
-  constructor(into: Buffer, start: number) {
-    this.#into = into;
+  constructor(buffer: Buffer, start: number) {
+    this.#buffer = buffer;
     this.start = start;
     this.#end = start;
   }
 
   /** Returns an upper bound on the size of a block with `entries` entries. */
-  static bytesFor(entries: number, contentBytes: number): number {
+  static maxBytes(entries: number, contentBytes: number): number {
     return contentBytes + entries * ENTRY_OVERHEAD_BYTES + BLOCK_OVERHEAD_BYTES;
   }
 
@@ -60,41 +60,41 @@ export class BlockBuilder {
   }
 
   /** Returns an upper bound on the block's end offset after adding this entry. */
-  endWith(key: Uint8Array, value: Uint8Array): number {
+  maxEndAfter(key: Uint8Array, value: Uint8Array): number {
     const restartBytes = this.#restarts.length * RESTART_BYTES;
-    return this.#end + restartBytes + BlockBuilder.bytesFor(1, key.length + value.length);
+    return this.#end + restartBytes + BlockBuilder.maxBytes(1, key.length + value.length);
   }
 
   /** Copies an entry whose key must be greater than all others. */
   add(key: Uint8Array, value: Uint8Array): void {
-    const into = this.#into;
+    const buffer = this.#buffer;
     this.#restarts.push(this.bytes);
-    let at = this.#end;
-    into[at++] = 0;
-    at = writeVarint(into, at, key.length + KEY_TRAILER.length);
-    at = writeVarint(into, at, value.length);
-    into.set(key, at);
-    into.set(KEY_TRAILER, at + key.length);
-    at += key.length + KEY_TRAILER.length;
-    into.set(value, at);
-    this.#end = at + value.length;
+    let offset = this.#end;
+    buffer[offset++] = 0;
+    offset = writeVarint(buffer, offset, key.length + KEY_TRAILER.length);
+    offset = writeVarint(buffer, offset, value.length);
+    buffer.set(key, offset);
+    buffer.set(KEY_TRAILER, offset + key.length);
+    offset += key.length + KEY_TRAILER.length;
+    buffer.set(value, offset);
+    this.#end = offset + value.length;
   }
 
   /** Finishes the block and returns the offset of its trailer. */
   finish(): number {
-    const into = this.#into;
-    let at = this.#end;
+    const buffer = this.#buffer;
+    let offset = this.#end;
     for (const restart of this.#restarts) {
-      at = into.writeUInt32LE(restart, at);
+      offset = buffer.writeUInt32LE(restart, offset);
     }
-    at = into.writeUInt32LE(this.#restarts.length, at);
-    into[at] = 0;
-    into.writeUInt32LE(maskedCrc32c(into, this.start, at + 1), at + 1);
-    return at;
+    offset = buffer.writeUInt32LE(this.#restarts.length, offset);
+    buffer[offset] = 0;
+    buffer.writeUInt32LE(maskedCrc32c(buffer, this.start, offset + 1), offset + 1);
+    return offset;
   }
 
   /** Returns the end offset of a block, given the offset of its trailer. */
-  static endOf(trailer: number): number {
+  static blockEnd(trailer: number): number {
     return trailer + TRAILER_BYTES;
   }
 }

@@ -20,7 +20,7 @@ async function emptyDirectory(t: TestContext): Promise<string> {
   return directory;
 }
 
-function batchOf(entries: readonly EngineEntry[]): ListBatch {
+function createBatch(entries: readonly EngineEntry[]): ListBatch {
   const batch = new ListBatch();
   for (const [key, value] of entries) batch.put(key, value);
   return batch;
@@ -31,13 +31,13 @@ async function bulkLoad(
   batches: readonly (readonly EngineEntry[])[],
 ): Promise<Engine> {
   const loader = new LevelBulkLoader(disk, directory);
-  for (const entries of batches) await loader.write(batchOf(entries));
+  for (const entries of batches) await loader.write(createBatch(entries));
   await loader.finish();
   await loader.close();
   return openEngine(directory);
 }
 
-async function contentOf(engine: Engine): Promise<EngineEntry[]> {
+async function readAllEntries(engine: Engine): Promise<EngineEntry[]> {
   const iterator = engine.iterate();
   const found: EngineEntry[] = [];
   for (;;) {
@@ -51,29 +51,29 @@ async function contentOf(engine: Engine): Promise<EngineEntry[]> {
 
 /** Returns entries of all sizes for one bucket, some larger than a table. */
 function randomEntries(prng: Prng, bucket: number, count: number): EngineEntry[] {
-  return Array.from({ length: count }, (_none, at) => {
-    const name = `${String(at).padStart(6, "0")}${"x".repeat(prng.nextInt(40))}`;
+  return Array.from({ length: count }, (_none, index) => {
+    const name = `${String(index).padStart(6, "0")}${"x".repeat(prng.nextInt(40))}`;
     const bytes = prng.chance(1 / 500) ? 3_000_000 : prng.nextInt(prng.chance(0.5) ? 60 : 9000);
-    return [Buffer.from([bucket, ...Buffer.from(name)]), Buffer.alloc(bytes, at)];
+    return [Buffer.from([bucket, ...Buffer.from(name)]), Buffer.alloc(bytes, index)];
   });
 }
 
 test("LevelDB finds every entry, both after opening and after a full compaction", async (t) => {
   const prng = new Prng(7);
   const parts = [13, 2, 200].map((bucket) => randomEntries(prng, bucket, 1500));
-  const rounds = [0, 500, 1000].map((start) =>
+  const batches = [0, 500, 1000].map((start) =>
     parts.flatMap((entries) => entries.slice(start, start + 500)),
   );
-  const engine = await bulkLoad(await emptyDirectory(t), rounds);
+  const engine = await bulkLoad(await emptyDirectory(t), batches);
   const expected = parts.flat().sort(([one], [other]) => Buffer.compare(one, other));
-  assert.deepEqual(await contentOf(engine), expected);
+  assert.deepEqual(await readAllEntries(engine), expected);
   for (const [key, value] of expected.slice(0, 2000)) {
     assert.deepEqual(engine.get(key), value);
   }
   assert.equal(engine.get(Buffer.from([13])), undefined);
   assert.equal(engine.get(Buffer.from([13, 255])), undefined);
   await engine.compact();
-  assert.deepEqual(await contentOf(engine), expected);
+  assert.deepEqual(await readAllEntries(engine), expected);
   await engine.close();
 });
 
@@ -87,33 +87,33 @@ test("later writes and deletes take effect and survive a reopen", async (t) => {
       [c, c],
     ],
   ]);
-  const batch = batchOf([[b, a]]);
+  const batch = createBatch([[b, a]]);
   batch.delete(a);
   await engine.write(batch);
   await engine.close();
-  const again = await openEngine(directory);
-  assert.deepEqual(await contentOf(again), [
+  const reopened = await openEngine(directory);
+  assert.deepEqual(await readAllEntries(reopened), [
     [b, a],
     [c, c],
   ]);
-  await again.close();
+  await reopened.close();
 });
 
 test("a table is identical to one written by LevelDB, except for the filter", async (t) => {
   const entry: EngineEntry = [Buffer.from("key"), Buffer.alloc(3000, "value")];
-  const [ours, theirs] = [await emptyDirectory(t), await emptyDirectory(t)];
-  await (await bulkLoad(ours, [[entry]])).close();
-  const engine = await openEngine(theirs);
-  await engine.write(batchOf([entry]));
+  const [bulkDir, levelDir] = [await emptyDirectory(t), await emptyDirectory(t)];
+  await (await bulkLoad(bulkDir, [[entry]])).close();
+  const engine = await openEngine(levelDir);
+  await engine.write(createBatch([entry]));
   await engine.compact();
   await engine.close();
-  const [table, expected] = await Promise.all([ours, theirs].map(tableIn));
+  const [table, expected] = await Promise.all([bulkDir, levelDir].map(readTable));
   const blockBytes = 3000 + 3 + 8 + 4 + 8 + 5;
   assert.deepEqual(table!.subarray(0, blockBytes), expected!.subarray(0, blockBytes));
   assert.deepEqual(table!.subarray(-8), expected!.subarray(-8));
 });
 
-async function tableIn(directory: string): Promise<Buffer> {
+async function readTable(directory: string): Promise<Buffer> {
   const [name = ""] = (await readdir(directory)).filter((file) => file.endsWith(".ldb"));
   return readFile(join(directory, name));
 }
@@ -125,13 +125,13 @@ test("a manifest may span several of LevelDB's log blocks", async (t) => {
     return [key, Buffer.from([first])];
   });
   const engine = await bulkLoad(await emptyDirectory(t), [entries]);
-  assert.deepEqual(await contentOf(engine), entries);
+  assert.deepEqual(await readAllEntries(engine), entries);
   await engine.close();
 });
 
 test("an empty bulk load produces an empty engine", async (t) => {
   const engine = await bulkLoad(await emptyDirectory(t), []);
-  assert.deepEqual(await contentOf(engine), []);
+  assert.deepEqual(await readAllEntries(engine), []);
   await engine.close();
 });
 
@@ -140,14 +140,14 @@ test("all files are synced before CURRENT is created", async (t) => {
   const operations: Operation[] = [];
   const fs = new FaultFileSystem(disk, (operation) => void operations.push(operation));
   const loader = new LevelBulkLoader(fs, directory);
-  await loader.write(batchOf(randomEntries(new Prng(1), 13, 2000)));
+  await loader.write(createBatch(randomEntries(new Prng(1), 13, 2000)));
   await loader.finish();
-  const until = operations.findIndex(({ kind }) => kind === "rename");
-  const pathsOf = (wanted: string) =>
-    operations.slice(0, until).flatMap(({ kind, path }) => (kind === wanted ? [path] : []));
-  const written = new Set(pathsOf("write"));
+  const renameIndex = operations.findIndex(({ kind }) => kind === "rename");
+  const pathsByKind = (operationKind: string) =>
+    operations.slice(0, renameIndex).flatMap(({ kind, path }) => (kind === operationKind ? [path] : []));
+  const written = new Set(pathsByKind("write"));
   assert.ok(written.size > 4);
-  assert.deepEqual(new Set(pathsOf("sync")), written);
+  assert.deepEqual(new Set(pathsByKind("sync")), written);
   assert.deepEqual(operations.at(-1), { kind: "syncDirectory", path: directory });
 });
 
@@ -158,7 +158,7 @@ test("a failed table write fails the bulk load and leaves no database", async (t
   );
   const loader = new LevelBulkLoader(fs, directory);
   const loading = async (): Promise<void> => {
-    await loader.write(batchOf(randomEntries(new Prng(1), 13, 2000)));
+    await loader.write(createBatch(randomEntries(new Prng(1), 13, 2000)));
     await loader.finish();
   };
   await assert.rejects(loading(), { code: "EIO" });
@@ -171,7 +171,7 @@ test("out-of-order keys fail an assertion", async (t) => {
   const one = Buffer.from("a1");
   await assert.rejects(
     loader.write(
-      batchOf([
+      createBatch([
         [one, one],
         [one, one],
       ]),

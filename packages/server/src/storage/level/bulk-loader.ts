@@ -42,12 +42,12 @@ export class LevelBulkLoader implements EngineBulkLoader {
   }
 
   async write(batch: EngineBatch): Promise<void> {
-    for (let at = 0; at < batch.size; at++) {
-      const key = batch.keyAt(at);
-      const value = batch.valueAt(at);
+    for (let pos = 0; pos < batch.size; pos++) {
+      const key = batch.keyAt(pos);
+      const value = batch.valueAt(pos);
       assert(value !== undefined, "a bulk load cannot contain deletes");
       if (this.#open.get(key[0]!)?.table.tryAdd(key, value) !== true) {
-        await this.#addToNext(key, value);
+        await this.#addToNewTable(key, value);
       }
     }
   }
@@ -69,10 +69,10 @@ export class LevelBulkLoader implements EngineBulkLoader {
   }
 
   /** Finishes the full table, if any, and adds the entry to a new one. */
-  async #addToNext(key: Uint8Array, value: Uint8Array): Promise<void> {
+  async #addToNewTable(key: Uint8Array, value: Uint8Array): Promise<void> {
     const full = this.#open.get(key[0]!);
     if (full !== undefined) await this.#startWrite(full);
-    const memory = this.#pool.acquire(TableBuilder.bytesFor(key, value));
+    const memory = this.#pool.acquire(TableBuilder.maxBytes(key, value));
     const table = new TableBuilder(memory);
     assert(table.tryAdd(key, value), "an entry does not fit in a table sized for it");
     this.#open.set(key[0]!, { memory, table });
@@ -97,13 +97,13 @@ export class LevelBulkLoader implements EngineBulkLoader {
   }
 
   async #writeFile(name: string, parts: readonly Buffer[]): Promise<void> {
-    const options = { access: "read-write", create: "must" } as const;
+    const options = { access: "read-write", create: "exclusive" } as const;
     const file = await this.#fs.open(`${this.#directory}/${name}`, options);
     try {
-      let at = 0;
+      let pos = 0;
       for (const part of parts) {
-        await writeFully(file, part, at);
-        at += part.length;
+        await writeFully(file, part, pos);
+        pos += part.length;
       }
       await file.sync();
     } finally {

@@ -23,7 +23,7 @@ import { openBackend } from "../open-backend.ts";
 import { classicLevelOpener } from "./classic-level.ts";
 import { checkLevelFiles } from "./check.ts";
 import { encodeRecords } from "./log-format.ts";
-import { classicLevels } from "./clone.ts";
+import { createLevelEngines } from "./clone.ts";
 
 const fs = new NodeFileSystem();
 const root = await mkdtemp(join(tmpdir(), "kvorum-check-"));
@@ -48,11 +48,11 @@ async function createStore(): Promise<string> {
 
 const intact = await createStore();
 const names = await readdir(intact);
-const nameOf = (suffix: RegExp): string => names.find((name) => suffix.test(name))!;
+const findFile = (suffix: RegExp): string => names.find((name) => suffix.test(name))!;
 let copies = 0;
 
 /** Corrupts a copy of the store and returns the result of the check. */
-async function check(corrupt: (directory: string) => Promise<unknown>): Promise<string> {
+async function checkCorruptCopy(corrupt: (directory: string) => Promise<unknown>): Promise<string> {
   const directory = join(root, `copy${copies++}`);
   await cp(intact, directory, { recursive: true });
   await corrupt(directory);
@@ -68,7 +68,7 @@ async function check(corrupt: (directory: string) => Promise<unknown>): Promise<
   }
 }
 
-function change(name: string, edit: (bytes: Buffer) => Buffer | undefined) {
+function editFile(name: string, edit: (bytes: Buffer) => Buffer | undefined) {
   return async (directory: string): Promise<void> => {
     const bytes = await readFile(join(directory, name));
     await writeFile(join(directory, name), edit(bytes) ?? bytes);
@@ -76,32 +76,32 @@ function change(name: string, edit: (bytes: Buffer) => Buffer | undefined) {
 }
 
 test("a complete store passes, and any missing file is reported by name", async () => {
-  const [manifest, log, table] = [nameOf(/^MANIFEST/), nameOf(/log$/), nameOf(/ldb$/)];
-  assert.match(await check(async () => undefined), /^[4-9] files$/);
+  const [manifest, log, table] = [findFile(/^MANIFEST/), findFile(/log$/), findFile(/ldb$/)];
+  assert.match(await checkCorruptCopy(async () => undefined), /^[4-9] files$/);
   for (const name of [log, table]) {
     const result = `${name}: the file is missing, but ${manifest} references it`;
-    assert.equal(await check((at) => unlink(join(at, name))), result);
+    assert.equal(await checkCorruptCopy((at) => unlink(join(at, name))), result);
   }
   assert.equal(
-    await check((at) => unlink(join(at, manifest))),
+    await checkCorruptCopy((at) => unlink(join(at, manifest))),
     `CURRENT: it points to ${manifest}, which is missing`,
   );
   assert.equal(
-    await check((at) => unlink(join(at, "CURRENT"))),
+    await checkCorruptCopy((at) => unlink(join(at, "CURRENT"))),
     `CURRENT: the file is missing; if everything else is intact, write the line ${manifest} to it`,
   );
   assert.match(
-    await check((at) => truncate(join(at, table), 5000)),
+    await checkCorruptCopy((at) => truncate(join(at, table), 5000)),
     /^\d+\.ldb: the file has 5000 /,
   );
 });
 
 test("a bit flip is detected everywhere except in key-value records", async () => {
   const prng = new Prng(5);
-  for (const name of [nameOf(/^MANIFEST/), nameOf(/log$/), "CURRENT"]) {
+  for (const name of [findFile(/^MANIFEST/), findFile(/log$/), "CURRENT"]) {
     for (let round = 0; round < 25; round++) {
-      const result = await check(
-        change(name, (bytes) => {
+      const result = await checkCorruptCopy(
+        editFile(name, (bytes) => {
           // Skip the last record: a flip that makes its length exceed the file looks like a torn write.
           const offset = prng.nextInt(Math.ceil(bytes.length * 0.9));
           bytes[offset]! ^= 1 << prng.nextInt(8);
@@ -111,33 +111,33 @@ test("a bit flip is detected everywhere except in key-value records", async () =
       assert.match(result, /^(MANIFEST-\d+|\d+\.log|CURRENT): repaired$/);
     }
   }
-  const table = nameOf(/ldb$/);
+  const table = findFile(/ldb$/);
   const size = (await readFile(join(intact, table))).length;
   // The table ends with its filters, index and footer, and starts with the metadata and leases.
   for (const offset of [size - 1, size - 40, size - 60, size - 300, size - 900, 10, 5000]) {
-    const result = await check(change(table, (bytes) => void (bytes[offset]! ^= 4)));
+    const result = await checkCorruptCopy(editFile(table, (bytes) => void (bytes[offset]! ^= 4)));
     assert.match(result, /^\d+\.ldb: repaired$/, `at ${offset} of ${size}`);
   }
 });
 
 test("a torn last write is not corruption, but a hole before another write is", async () => {
-  const log = nameOf(/log$/);
+  const log = findFile(/log$/);
   const size = (await readFile(join(intact, log))).length;
-  const lost = (start: number, end: number) =>
-    change(log, (bytes) => void bytes.fill(0, start, end));
-  assert.match(await check((at) => truncate(join(at, log), size - 700)), / files$/);
-  assert.match(await check(lost(size - 3000, size)), / files$/);
-  assert.match(await check(lost(size - 3000, size - 1000)), / files$/);
-  assert.match(await check(lost(size - 60_000, size - 56_000)), /^\d+\.log: /);
+  const zeroRange = (start: number, end: number) =>
+    editFile(log, (bytes) => void bytes.fill(0, start, end));
+  assert.match(await checkCorruptCopy((at) => truncate(join(at, log), size - 700)), / files$/);
+  assert.match(await checkCorruptCopy(zeroRange(size - 3000, size)), / files$/);
+  assert.match(await checkCorruptCopy(zeroRange(size - 3000, size - 1000)), / files$/);
+  assert.match(await checkCorruptCopy(zeroRange(size - 60_000, size - 56_000)), /^\d+\.log: /);
   // No record follows the last write, but all of its bytes were written, so it is not torn.
-  assert.match(await check(change(log, (bytes) => void (bytes[size - 2500]! ^= 1))), /^\d+\.log: /);
+  assert.match(await checkCorruptCopy(editFile(log, (bytes) => void (bytes[size - 2500]! ^= 1))), /^\d+\.log: /);
 });
 
 test("a whole record missing from the log is detected", async () => {
-  const log = nameOf(/log$/);
+  const log = findFile(/log$/);
   // Keep the log well-formed but remove its second record.
-  const result = await check(
-    change(log, (bytes) => {
+  const result = await checkCorruptCopy(
+    editFile(log, (bytes) => {
       const second = 7 + bytes.readUInt16LE(4);
       const third = second + 7 + bytes.readUInt16LE(second + 4);
       assert.ok(third < 32 * 1024);
@@ -164,8 +164,8 @@ for (const [what, tail] of Object.entries(tornTails)) {
     const [directory, clone] = [join(root, `copy${copies++}`), join(root, `copy${copies++}`)];
     await cp(intact, directory, { recursive: true });
     await mkdir(clone);
-    for (const name of [/^MANIFEST/, /log$/]) await appendFile(join(directory, nameOf(name)), tail);
-    const engines = classicLevels({ clock: nodeClock, fs });
+    for (const name of [/^MANIFEST/, /log$/]) await appendFile(join(directory, findFile(name)), tail);
+    const engines = createLevelEngines({ clock: nodeClock, fs });
     for (const open of [() => engines.openClone(directory, clone), () => engines.open(directory)]) {
       const backend = await openBackend((await open())!);
       const applied = backend.loadApplied();
@@ -176,10 +176,10 @@ for (const [what, tail] of Object.entries(tornTails)) {
 }
 
 test("corruption in an applied manifest record is rejected", async () => {
-  const manifest = nameOf(/^MANIFEST/);
+  const manifest = findFile(/^MANIFEST/);
   const size = (await readFile(join(intact, manifest))).length;
   const overwrite = (at: number) =>
-    check(change(manifest, (bytes) => bytes.fill(0x55, at, at + 8)));
+    checkCorruptCopy(editFile(manifest, (bytes) => bytes.fill(0x55, at, at + 8)));
   assert.match(await overwrite(10), /does not match its checksum/);
   assert.match(await overwrite(size - 10), /the file is missing/);
 });

@@ -8,11 +8,11 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { buckets } from "../buckets.ts";
-import { entriesOfBatch, hasOnlyCorruptRecords } from "./entries.ts";
+import { decodeBatchEntries, hasOnlyCorruptRecords } from "./entries.ts";
 import { decodeManifest, type Manifest, type TableFile } from "./manifest.ts";
 import { readRecords } from "./log-format.ts";
 import type { Patch } from "./repair.ts";
-import { checkTable, type NeedsCheck } from "./table-check.ts";
+import { checkTable, type BlockFilter } from "./table-check.ts";
 
 /** A file that belongs to the database. */
 export interface LiveFile {
@@ -75,17 +75,17 @@ async function requireNoData(
   names: readonly string[],
 ): Promise<void> {
   for (const name of names) {
-    const isContent =
+    const hasData =
       TABLE.test(name) || (LOG.test(name) && (await fs.stat(`${directory}/${name}`)).size > 0);
-    if (!isContent) continue;
-    throw new CorruptionError(`${directory}/${CURRENT}`, 0, `the file is missing${remedy(names)}`);
+    if (!hasData) continue;
+    throw new CorruptionError(`${directory}/${CURRENT}`, 0, `the file is missing${formatRemedy(names)}`);
   }
 }
 
 /**
  * Suggests how to recreate `CURRENT`. A sole manifest must be the current one, because LevelDB deletes old manifests.
  */
-function remedy(names: readonly string[]): string {
+function formatRemedy(names: readonly string[]): string {
   const [manifest, ...others] = names.filter((name) => MANIFEST.test(name));
   if (manifest === undefined || others.length > 0) return "";
   return `; if everything else is intact, write the line ${manifest} to it`;
@@ -107,17 +107,17 @@ async function readCurrent(
   const line = bytes.toString("latin1");
   const name = line.slice(0, -1);
   if (!line.endsWith("\n") || !MANIFEST.test(name)) {
-    throw new CorruptionError(path, 0, `it does not contain a manifest name${remedy(names)}`);
+    throw new CorruptionError(path, 0, `it does not contain a manifest name${formatRemedy(names)}`);
   }
   if (!names.includes(name)) {
-    throw new CorruptionError(path, 0, `it points to ${name}, which is missing${remedy(names)}`);
+    throw new CorruptionError(path, 0, `it points to ${name}, which is missing${formatRemedy(names)}`);
   }
   return { name: CURRENT, manifestName: name };
 }
 
 function differByOneBit(a: Buffer, b: Buffer): boolean {
   if (a.length !== b.length) return false;
-  const differences = a.map((byte, at) => byte ^ b[at]!).filter((byte) => byte !== 0);
+  const differences = a.map((byte, index) => byte ^ b[index]!).filter((byte) => byte !== 0);
   return differences.length === 1 && (differences[0]! & (differences[0]! - 1)) === 0;
 }
 
@@ -128,8 +128,8 @@ function differByOneBit(a: Buffer, b: Buffer): boolean {
  * If the directory has a table that the manifest does not list, all blocks are verified: a compaction did not finish,
  * possibly because LevelDB could not read a block.
  */
-function needsCheck(names: readonly string[], { tables }: Manifest): NeedsCheck {
-  const wasCompacting = numbered(names, TABLE).size > tables.size;
+function createBlockFilter(names: readonly string[], { tables }: Manifest): BlockFilter {
+  const wasCompacting = filesByNumber(names, TABLE).size > tables.size;
   return (first, last) => wasCompacting || first !== buckets.keyValue || last !== buckets.keyValue;
 }
 
@@ -154,8 +154,8 @@ async function checkTables(
 ): Promise<LiveFile[]> {
   const { fs, directory } = database;
   const { tables } = manifest;
-  const needs = needsCheck(database.names, manifest);
-  const present = numbered(database.names, TABLE);
+  const shouldCheck = createBlockFilter(database.names, manifest);
+  const present = filesByNumber(database.names, TABLE);
   const pending = [...tables.values()];
   if (pending.reduce((sum, { bytes }) => sum + bytes, 0) > NATIVE_CHECKSUM_BYTES) {
     useNativeChecksums();
@@ -163,14 +163,14 @@ async function checkTables(
   const files: LiveFile[] = [];
   const check = async (): Promise<void> => {
     for (let table = pending.pop(); table !== undefined; table = pending.pop()) {
-      const name = nameOf(table, present);
-      files.push(liveFile(name, await checkTable(fs, `${directory}/${name}`, table, needs)));
+      const name = tableFileName(table, present);
+      files.push(liveFile(name, await checkTable(fs, `${directory}/${name}`, table, shouldCheck)));
     }
   };
   for (const table of pending) {
-    if (!present.has(table.number)) throw missingFileError(database, nameOf(table, present));
+    if (!present.has(table.number)) throw missingFileError(database, tableFileName(table, present));
   }
-  if (isOpen) return pending.map((table) => ({ name: nameOf(table, present) }));
+  if (isOpen) return pending.map((table) => ({ name: tableFileName(table, present) }));
   await Promise.all(Array.from({ length: CHECK_CONCURRENCY }, check));
   return files;
 }
@@ -179,12 +179,12 @@ function liveFile(name: string, patches: readonly Patch[], tornAt?: number): Liv
   return { name, ...(patches.length > 0 && { patches }), ...(tornAt !== undefined && { tornAt }) };
 }
 
-function nameOf({ number }: TableFile, present: ReadonlyMap<number, string>): string {
+function tableFileName({ number }: TableFile, present: ReadonlyMap<number, string>): string {
   return present.get(number) ?? `${String(number).padStart(6, "0")}.ldb`;
 }
 
 /** Returns the matching names, keyed and sorted by file number. */
-function numbered(names: readonly string[], pattern: RegExp): ReadonlyMap<number, string> {
+function filesByNumber(names: readonly string[], pattern: RegExp): ReadonlyMap<number, string> {
   const matches = names.map((name) => pattern.exec(name)).filter((match) => match !== null);
   const entries = matches.map((match): [number, string] => [Number(match[1]), match[0]]);
   return new Map(entries.sort(([a], [b]) => a - b));
@@ -196,14 +196,14 @@ async function checkLogs(
   { logNumber, lastSequence }: Manifest,
 ): Promise<LiveFile[]> {
   const { fs, directory } = database;
-  const logs = [...numbered(database.names, LOG)].filter(([number]) => number >= logNumber);
+  const logs = [...filesByNumber(database.names, LOG)].filter(([number]) => number >= logNumber);
   if (logNumber > 0 && logs[0]?.[0] !== logNumber) {
     throw missingFileError(database, `${String(logNumber).padStart(6, "0")}.log`);
   }
   const files: LiveFile[] = [];
   /** End offset of the last log. */
   let end = 0;
-  let next: number | undefined;
+  let nextSequence: number | undefined;
   let tornAt: number | undefined;
   for (const [, name] of logs) {
     const path = `${directory}/${name}`;
@@ -211,46 +211,46 @@ async function checkLogs(
     if (tornAt !== undefined && bytes.length > 0) {
       throw new CorruptionError(`${directory}/${files.at(-1)!.name}`, tornAt, "it is truncated");
     }
-    const expected = next ?? lastSequence + 1;
+    const expected = nextSequence ?? lastSequence + 1;
     const mayFollow = (start: Buffer): boolean => {
-      const first = sequenceOf(start);
-      return first !== undefined && first > (next ?? 0) && first <= expected + bytes.length;
+      const first = firstSequence(start);
+      return first !== undefined && first > (nextSequence ?? 0) && first <= expected + bytes.length;
     };
     const patches: Patch[] = [];
-    const isHarmless = (record: Buffer): boolean => hasOnlyCorruptRecords(entriesOfBatch(record));
+    const isHarmless = (record: Buffer): boolean => hasOnlyCorruptRecords(decodeBatchEntries(record));
     // A tail that starts with the expected sequence number and ends in a nonzero byte was fully written, so it is
     // corrupt rather than torn. Dropping any other tail is safe: either the WAL replays the batch or startup fails.
     const isComplete = (tail: Buffer): boolean =>
-      sequenceOf(tail) === (next ?? expected) && tail.at(-1) !== 0;
+      firstSequence(tail) === (nextSequence ?? expected) && tail.at(-1) !== 0;
     const file = { path, bytes, mayFollow, isHarmless, isComplete };
     end = readRecords(file, patches, (record, offset) => {
-      const first = sequenceOf(record);
-      if (first === undefined || (next === undefined ? first > expected : first !== next)) {
+      const first = firstSequence(record);
+      if (first === undefined || (nextSequence === undefined ? first > expected : first !== nextSequence)) {
         throw new CorruptionError(path, offset, "a preceding write is missing");
       }
-      next = first + record.readUInt32LE(8);
+      nextSequence = first + record.readUInt32LE(8);
     });
     const isTorn = end < bytes.length;
     if (isTorn) tornAt = end;
     files.push(liveFile(name, patches, isTorn ? end : undefined));
   }
-  const lacksLast = next !== undefined && next <= lastSequence;
-  if (lacksLast && !database.names.includes(ENOSPC_MARKER)) {
+  const isMissingLastWrite = nextSequence !== undefined && nextSequence <= lastSequence;
+  if (isMissingLastWrite && !database.names.includes(ENOSPC_MARKER)) {
     throw new CorruptionError(`${directory}/${files.at(-1)!.name}`, end, "it is truncated");
   }
   return files;
 }
 
 /** Returns a batch's first sequence number, or undefined if the bytes are not a batch. */
-function sequenceOf(record: Buffer): number | undefined {
+function firstSequence(record: Buffer): number | undefined {
   if (record.length < BATCH_HEADER_BYTES || record.readUInt16LE(6) !== 0) return undefined;
   return record.readUIntLE(0, 6);
 }
 
-const OWN_NAMES: ReadonlySet<string> = new Set([CURRENT, "LOCK", "LOG", "LOG.old"]);
+const FIXED_NAMES: ReadonlySet<string> = new Set([CURRENT, "LOCK", "LOG", "LOG.old"]);
 const TEMPORARY = /^\d+\.dbtmp$/;
 
 /** True if LevelDB creates files with such a name. */
 export function isLevelFileName(name: string): boolean {
-  return OWN_NAMES.has(name) || [TABLE, LOG, MANIFEST, TEMPORARY].some((each) => each.test(name));
+  return FIXED_NAMES.has(name) || [TABLE, LOG, MANIFEST, TEMPORARY].some((each) => each.test(name));
 }

@@ -14,25 +14,25 @@ import { type Engine, ListBatch } from "../engine.ts";
 import { entryBatches } from "../entry-batches.ts";
 import { openStoreDir } from "../store-dir.ts";
 import { SECONDARY_HANDLE } from "./classic-level.ts";
-import { classicLevels } from "./clone.ts";
+import { createLevelEngines } from "./clone.ts";
 import { isTombstone, ManifestFollower, userKey } from "./manifest-follower.ts";
 
 const root = await mkdtemp(join(tmpdir(), "kvorum-compaction-"));
 after(() => rm(root, { recursive: true }));
 const env = { clock: nodeClock, fs: new NodeFileSystem(), log: silentLog, random: nodeRandom };
-const engines = classicLevels({ ...env, sharing: SECONDARY_HANDLE });
-const keyOf = (at: number): Buffer => Buffer.from(`k${String(at).padStart(8, "0")}`);
+const engines = createLevelEngines({ ...env, sharing: SECONDARY_HANDLE });
+const keyAt = (index: number): Buffer => Buffer.from(`k${String(index).padStart(8, "0")}`);
 
 /** Puts the keys below `count`, or deletes them if `valueBytes` is undefined. */
 function writeAll(
   engine: Engine,
   count: number,
-  valueBytes?: (at: number) => number,
+  valueBytes?: (index: number) => number,
 ): Promise<void> {
   const batch = new ListBatch();
-  for (let at = 0; at < count; at++) {
-    if (valueBytes) batch.put(keyOf(at), Buffer.alloc(valueBytes(at)));
-    else batch.delete(keyOf(at));
+  for (let index = 0; index < count; index++) {
+    if (valueBytes) batch.put(keyAt(index), Buffer.alloc(valueBytes(index)));
+    else batch.delete(keyAt(index));
   }
   return engine.write(batch);
 }
@@ -50,7 +50,7 @@ for (const [count, valueBytes] of [
     await engine.compact();
     assert.ok((await engine.sizeBytes()) > count * valueBytes);
     await snapshot.close();
-    await engine.compact({ gte: keyOf(0), lt: keyOf(count) });
+    await engine.compact({ gte: keyAt(0), lt: keyAt(count) });
     assert.ok((await engine.sizeBytes()) < 10_000);
   });
 }
@@ -68,7 +68,7 @@ test("a slow iterator does not pin compacted tables and misses no keys", async (
   for await (const batch of entryBatches(iterator)) entries.push(...batch);
   assert.deepEqual(
     entries.map(([key]) => key),
-    Array.from({ length: 400 }, (_, at) => keyOf(at)),
+    Array.from({ length: 400 }, (_, index) => keyAt(index)),
   );
 });
 
@@ -82,7 +82,7 @@ test("a deleted key stays deleted when its tombstone and its value were split be
   for (let level = 2; level > 0; level--) {
     await writeAll(engine, 1, () => 0).then(() => engine.flush());
   }
-  await writeAll(engine, 60_000, (at) => (at * 7) % 31);
+  await writeAll(engine, 60_000, (index) => (index * 7) % 31);
   const snapshot = engine.snapshot();
   await writeAll(engine, 60_000);
   await db.compactRange("k00000001", "l");
@@ -116,7 +116,7 @@ test("an oversized manifest is replaced while views and writes continue", async 
   const longKey = Buffer.alloc(200_000, 1);
   for (let round = 0; !backend.needsReopen; round++) {
     assert.ok(round < 100, "needsReopen never became true");
-    backend.put(buckets.lease, longKey, keyOf(0));
+    backend.put(buckets.lease, longKey, keyAt(0));
     await backend.checkpoint(applied);
     await backend.defragment();
   }
@@ -125,7 +125,7 @@ test("an oversized manifest is replaced while views and writes continue", async 
   const reopened = backend.reopen().finally(() => (isReopening = false));
   let count = 0;
   while (isReopening) {
-    backend.put(buckets.lease, keyOf(count), keyOf(count++));
+    backend.put(buckets.lease, keyAt(count), keyAt(count++));
     await backend.checkpoint(applied);
   }
   await reopened;
@@ -138,7 +138,7 @@ test("an oversized manifest is replaced while views and writes continue", async 
     (await readdir(join(dataDir, "member"))).filter((name) => name.startsWith("store-")).length,
     1,
   );
-  const again = await openStoreDir(options);
-  for (let at = 0; at < count; at++) assert.ok(again.backend.get(buckets.lease, keyOf(at)));
-  await again.close();
+  const restarted = await openStoreDir(options);
+  for (let index = 0; index < count; index++) assert.ok(restarted.backend.get(buckets.lease, keyAt(index)));
+  await restarted.close();
 });

@@ -17,7 +17,7 @@ import { classicLevelOpener } from "./classic-level.ts";
 
 const CHECKPOINTS = 40;
 const KEYS = 25;
-const ROUNDS = 12;
+const TRIALS = 12;
 
 const openEngine = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
 
@@ -29,9 +29,9 @@ async function open(directory: string): Promise<Backend> {
 async function fill(directory: string, compact: boolean): Promise<void> {
   const backend = await open(directory);
   for (let n = 1; n <= CHECKPOINTS; n++) {
-    for (let at = 0; at < KEYS; at++) {
-      backend.put(buckets.lease, Buffer.from(`k${n % 7}-${at}`), Buffer.alloc(100, n));
-      backend.append(Buffer.from([n, at]), Buffer.alloc(60, n));
+    for (let index = 0; index < KEYS; index++) {
+      backend.put(buckets.lease, Buffer.from(`k${n % 7}-${index}`), Buffer.alloc(100, n));
+      backend.append(Buffer.from([n, index]), Buffer.alloc(60, n));
     }
     await backend.checkpoint(() => ({ index: n, term: 1, confState: new Uint8Array(0) }));
   }
@@ -65,7 +65,7 @@ async function verify(backend: Backend, isTable: boolean): Promise<number | "rec
 }
 
 /** Opens a corrupted copy. It must either be exactly at a checkpoint or fail with a typed error. */
-async function outcomeOf(directory: string, isTable: boolean): Promise<number | string> {
+async function openAndVerify(directory: string, isTable: boolean): Promise<number | string> {
   let backend: Backend | undefined;
   try {
     backend = await open(directory);
@@ -79,31 +79,31 @@ async function outcomeOf(directory: string, isTable: boolean): Promise<number | 
   }
 }
 
-async function corruptEach(
+async function runCorruptionTrials(
   compact: boolean,
   suffix: RegExp,
-  corrupt: (bytes: Buffer, round: number) => void,
+  corrupt: (bytes: Buffer, trial: number) => void,
 ): Promise<(number | string)[]> {
   const root = await mkdtemp(join(tmpdir(), "kvorum-corruption-"));
   const outcomes: (number | string)[] = [];
   await fill(join(root, "good"), compact);
-  for (let round = 0; round < ROUNDS; round++) {
-    const copy = join(root, `copy${round}`);
+  for (let trial = 0; trial < TRIALS; trial++) {
+    const copy = join(root, `copy${trial}`);
     await cp(join(root, "good"), copy, { recursive: true });
     const name = (await readdir(copy)).find((each) => suffix.test(each))!;
     const bytes = await readFile(join(copy, name));
-    corrupt(bytes, round);
+    corrupt(bytes, trial);
     await writeFile(join(copy, name), bytes);
-    outcomes.push(await outcomeOf(copy, compact));
+    outcomes.push(await openAndVerify(copy, compact));
   }
   await rm(root, { recursive: true });
   return outcomes;
 }
 
 test("a page lost from the engine's log never causes a gap in the loaded data", async () => {
-  const outcomes = await corruptEach(false, /\.log$/, (bytes, round) => {
+  const outcomes = await runCorruptionTrials(false, /\.log$/, (bytes, trial) => {
     const pages = Math.floor(bytes.length / 4096);
-    const page = Math.floor((round * pages) / ROUNDS);
+    const page = Math.floor((trial * pages) / TRIALS);
     bytes.fill(0, page * 4096, (page + 1) * 4096);
   });
   assert.ok(outcomes.includes("CorruptionError"), outcomes.join(" "));
@@ -111,7 +111,7 @@ test("a page lost from the engine's log never causes a gap in the loaded data", 
 
 test("a bit flip in the engine's log never causes a gap in the loaded data", async () => {
   const prng = new Prng(3);
-  const outcomes = await corruptEach(false, /\.log$/, (bytes) => {
+  const outcomes = await runCorruptionTrials(false, /\.log$/, (bytes) => {
     bytes[prng.nextInt(bytes.length)]! ^= 1 << prng.nextInt(8);
   });
   assert.ok(outcomes.includes("CorruptionError"), outcomes.join(" "));
@@ -119,7 +119,7 @@ test("a bit flip in the engine's log never causes a gap in the loaded data", asy
 
 test("a bit flip in a table is never returned as data", async () => {
   const prng = new Prng(4);
-  const outcomes = await corruptEach(true, /\.ldb$/, (bytes) => {
+  const outcomes = await runCorruptionTrials(true, /\.ldb$/, (bytes) => {
     bytes[prng.nextInt(bytes.length)]! ^= 1 << prng.nextInt(8);
   });
   assert.ok(outcomes.includes("records are lost"), outcomes.join(" "));

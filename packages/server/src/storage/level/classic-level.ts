@@ -35,7 +35,7 @@ import type {
 } from "../engine.ts";
 import { compactionMarkers } from "./compaction-markers.ts";
 import { DirectorySize } from "./directory-size.ts";
-import { expunge, obsoleteAmong } from "./expunge.ts";
+import { expunge, findObsoleteFiles } from "./expunge.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";
 import { checkLevelFiles, type LiveFile, ENOSPC_MARKER } from "./check.ts";
 import { ManifestFollower } from "./manifest-follower.ts";
@@ -60,7 +60,7 @@ const SCAN_INTERVAL_MS = 250;
 
 const FIRST_KEY: Uint8Array = new Uint8Array([0]);
 const LAST_KEY: Uint8Array = new Uint8Array(64).fill(255);
-const NOTHING: Uint8Array = new Uint8Array(0);
+const EMPTY: Uint8Array = new Uint8Array(0);
 
 export interface ClassicLevelOptions {
   readonly clock: Clock;
@@ -75,15 +75,15 @@ export interface ClassicLevelOptions {
 /** Lets other threads of this process open, by the same directory name, a database that this thread has open. */
 export interface EngineSharing {
   /** Allows other threads to open the database. */
-  opened(directory: string): void;
+  onOpened(directory: string): void;
   /** Prevents other threads from opening the database, and resolves once they have closed their handles. */
-  closing(directory: string): Promise<void>;
+  onClosing(directory: string): Promise<void>;
 }
 
 /** For threads that open another thread's database and close it before the owner does. */
 export const SECONDARY_HANDLE: EngineSharing = {
-  opened: () => undefined,
-  closing: () => Promise.resolve(),
+  onOpened: () => undefined,
+  onClosing: () => Promise.resolve(),
 };
 
 const MIB = 1024 * 1024;
@@ -137,7 +137,7 @@ export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
     } catch (error) {
       throw toEngineError(error, directory);
     }
-    options.sharing?.opened(directory);
+    options.sharing?.onOpened(directory);
     return new ClassicLevelEngine(db, directory, options);
   };
 }
@@ -153,7 +153,7 @@ async function disableInfoLog(fs: FileSystem, directory: string): Promise<void> 
   if ((await tryStat(fs, infoLog)) !== undefined || (await tryStat(fs, oldInfoLog)) !== undefined) {
     return;
   }
-  await (await fs.open(oldInfoLog, { access: "read-write", create: "may" })).close();
+  await (await fs.open(oldInfoLog, { access: "read-write", create: "if-missing" })).close();
   await fs.mkdir(infoLog, 0o700);
 }
 
@@ -161,13 +161,13 @@ async function disableInfoLog(fs: FileSystem, directory: string): Promise<void> 
 export async function writeEnospcMarker(fs: FileSystem, directory: string): Promise<void> {
   try {
     const marker = `${directory}/${ENOSPC_MARKER}`;
-    await (await fs.open(marker, { access: "read-write", create: "may" })).close();
+    await (await fs.open(marker, { access: "read-write", create: "if-missing" })).close();
   } catch {
     // Without the marker, the next startup may mistake the missing write for corruption.
   }
 }
 
-const codes: Readonly<Record<string, EngineErrorCode>> = {
+const ENGINE_ERROR_CODES: Readonly<Record<string, EngineErrorCode>> = {
   LEVEL_LOCKED: "engine/locked",
   LEVEL_CORRUPTION: "engine/corrupt",
   LEVEL_DATABASE_NOT_OPEN: "engine/closed",
@@ -181,7 +181,7 @@ function toEngineError(thrown: unknown, directory: string): EngineError {
   if (thrown instanceof EngineError) return thrown;
   const error = toError(thrown);
   const inner = error.cause === undefined ? error : toError(error.cause);
-  const code = codes[errorCode(inner) ?? ""] ?? codes[errorCode(error) ?? ""] ?? "engine/io";
+  const code = ENGINE_ERROR_CODES[errorCode(inner) ?? ""] ?? ENGINE_ERROR_CODES[errorCode(error) ?? ""] ?? "engine/io";
   const message =
     code === "engine/locked"
       ? `data directory ${directory} is in use by another process`
@@ -225,7 +225,7 @@ class ClassicLevelIterator implements EngineIterator {
     try {
       const entries: readonly PartialEntry[] = await this.#inner.nextv(maxItems);
       return this.#isPartial
-        ? entries.map(([key = NOTHING, value = NOTHING]) => [key, value])
+        ? entries.map(([key = EMPTY, value = EMPTY]) => [key, value])
         : (entries as readonly EngineEntry[]);
     } catch (error) {
       throw toEngineError(error, this.#directory);
@@ -268,7 +268,7 @@ class ClassicLevelEngine implements Engine {
 
   get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined {
     try {
-      return this.#db.getSync(key, viewOf(snapshot));
+      return this.#db.getSync(key, snapshotOption(snapshot));
     } catch (error) {
       throw toEngineError(error, this.#directory);
     }
@@ -279,7 +279,7 @@ class ClassicLevelEngine implements Engine {
     snapshot?: EngineSnapshot,
   ): Promise<(Uint8Array | undefined)[]> {
     try {
-      return await this.#db.getMany([...keys], viewOf(snapshot));
+      return await this.#db.getMany([...keys], snapshotOption(snapshot));
     } catch (error) {
       throw toEngineError(error, this.#directory);
     }
@@ -322,7 +322,7 @@ class ClassicLevelEngine implements Engine {
       const inner = this.#db.iterator({
         ...(options.gte === undefined ? {} : { gte: options.gte }),
         ...(options.lt === undefined ? {} : { lt: options.lt }),
-        ...viewOf(options.snapshot),
+        ...snapshotOption(options.snapshot),
         reverse: options.reverse === true,
         keys: !withoutKeys,
         values: !withoutValues,
@@ -356,7 +356,7 @@ class ClassicLevelEngine implements Engine {
   expunge(): Promise<void> {
     return expunge({
       tables: this.#manifest.tables,
-      tablesAt: (level) => Number(this.#db.getProperty(`leveldb.num-files-at-level${level}`)),
+      tableCountAt: (level) => Number(this.#db.getProperty(`leveldb.num-files-at-level${level}`)),
       flush: () => this.flush(),
       compact: () => this.compact(),
     });
@@ -367,7 +367,7 @@ class ClassicLevelEngine implements Engine {
     const names = await this.#scanDirectory();
     // LevelDB does not sync its deletions, so a power failure could bring the files back.
     await this.#fs.syncDirectory(this.#directory);
-    return obsoleteAmong(names, this.#manifest.tables);
+    return findObsoleteFiles(names, this.#manifest.tables);
   }
 
   async #compactRange(first: Uint8Array, last: Uint8Array): Promise<void> {
@@ -383,7 +383,7 @@ class ClassicLevelEngine implements Engine {
     return this.#writes.run(async () => {
       if (this.#failure !== undefined) return;
       for (const tables of await this.#manifest.advance()) this.#splitKeys.detectSplits(tables);
-      const repairs = await this.#splitKeys.repairs();
+      const repairs = await this.#splitKeys.buildRepairBatch();
       if (repairs.size > 0) await this.#write(repairs);
     });
   }
@@ -412,7 +412,7 @@ class ClassicLevelEngine implements Engine {
     if (this.#lastScanMs > -Infinity) await this.#followManifest().catch(() => undefined);
     this.#failure ??= new EngineError("engine/closed", `${this.#directory} is closed`);
     await this.#writes.idle;
-    await this.#sharing?.closing(this.#directory);
+    await this.#sharing?.onClosing(this.#directory);
     await this.#heldFiles.close();
     try {
       await this.#db.close();
@@ -435,13 +435,13 @@ class ClassicLevelEngine implements Engine {
     if (this.#failure !== undefined) throw this.#failure;
     try {
       const chained = this.#db.batch();
-      for (let at = this.#addSlice(chained, batch, 0); at < batch.size; ) {
+      for (let index = this.#addSlice(chained, batch, 0); index < batch.size; ) {
         // Large batches need many long checksums, both here and in the write-ahead log.
         useNativeChecksums();
         await new Promise<void>((resolve) => {
           this.#clock.defer(resolve);
         });
-        at = this.#addSlice(chained, batch, at);
+        index = this.#addSlice(chained, batch, index);
       }
       await chained.write({ sync: true });
       // LevelDB may have switched to a new log file, and it does not sync the directory itself.
@@ -456,10 +456,10 @@ class ClassicLevelEngine implements Engine {
   /** Adds one slice of writes starting at `start`, and returns the index of the next write. */
   #addSlice(chained: ReturnType<Level["batch"]>, batch: EngineBatch, start: number): number {
     const end = Math.min(start + SLICE_OPERATIONS, batch.size);
-    let at = start;
-    for (let bytes = 0; at < end && bytes < SLICE_BYTES; at++) {
-      const key = batch.keyAt(at);
-      const value = batch.valueAt(at);
+    let index = start;
+    for (let bytes = 0; index < end && bytes < SLICE_BYTES; index++) {
+      const key = batch.keyAt(index);
+      const value = batch.valueAt(index);
       if (value === undefined) {
         chained.del(key);
         this.#splitKeys.trackDelete(key);
@@ -469,10 +469,10 @@ class ClassicLevelEngine implements Engine {
         bytes += value.length;
       }
     }
-    return at;
+    return index;
   }
 }
 
-function viewOf(snapshot: EngineSnapshot | undefined): { snapshot?: LevelSnapshot } {
+function snapshotOption(snapshot: EngineSnapshot | undefined): { snapshot?: LevelSnapshot } {
   return snapshot instanceof ClassicLevelSnapshot ? { snapshot: snapshot.inner } : {};
 }

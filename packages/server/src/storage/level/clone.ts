@@ -5,7 +5,7 @@
  */
 import { ClassicLevel } from "classic-level";
 import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
-import { type FileSystem, noLinkCodes } from "../../env/file-system.ts";
+import { type FileSystem, LINK_UNSUPPORTED_CODES } from "../../env/file-system.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import { type Engine, EngineError, type Engines, type EngineCloneOpener } from "../engine.ts";
 import {
@@ -19,7 +19,7 @@ import { isLevelFileName, checkLevelFiles, type LiveFile } from "./check.ts";
 /** LevelDB locks this file, and thereby all hard links to it. */
 const LOCK = "LOCK";
 
-export function classicLevels(options: ClassicLevelOptions): Engines {
+export function createLevelEngines(options: ClassicLevelOptions): Engines {
   const { fs } = options;
   const open = (directory: string): Promise<Engine> => openInPlace(options, directory);
   const openVerified = checkedLevelOpener(options);
@@ -30,7 +30,7 @@ export function classicLevels(options: ClassicLevelOptions): Engines {
       await fs.link(`${from}/${LOCK}`, `${into}/${LOCK}`);
       await addFiles(options, names, from, into);
     } catch (error) {
-      if (noLinkCodes.has(errorCode(error))) return undefined;
+      if (LINK_UNSUPPORTED_CODES.has(errorCode(error))) return undefined;
       throw (await isInUse(fs, from, into)) ? inUseError(from) : error;
     }
     const engine = await openVerified(into);
@@ -45,7 +45,7 @@ export function classicLevels(options: ClassicLevelOptions): Engines {
     try {
       await addFiles(options, await fs.readdir(from), from, into, true);
     } catch (error) {
-      if (noLinkCodes.has(errorCode(error))) return undefined;
+      if (LINK_UNSUPPORTED_CODES.has(errorCode(error))) return undefined;
       throw error;
     }
     return openVerified(into);
@@ -126,7 +126,7 @@ async function createLock(fs: FileSystem, directory: string): Promise<void> {
   const path = `${directory}/${LOCK}`;
   // Opening and closing the file would release any lock that this process holds on it.
   if ((await tryStat(fs, path)) !== undefined) return;
-  await (await fs.open(path, { access: "read-write", create: "may" })).close();
+  await (await fs.open(path, { access: "read-write", create: "if-missing" })).close();
 }
 
 /**
@@ -144,7 +144,7 @@ async function addFile(
   }
   const bytes = await readFile(fs, `${from}/${name}`);
   for (const patch of patches) bytes.set(patch.bytes, patch.offset);
-  const file = await fs.open(`${into}/${name}`, { access: "read-write", create: "must" });
+  const file = await fs.open(`${into}/${name}`, { access: "read-write", create: "exclusive" });
   try {
     await writeFully(file, bytes.subarray(0, tornAt), 0);
     await file.sync();
@@ -161,7 +161,7 @@ async function isInUse(fs: FileSystem, from: string, into: string): Promise<bool
     await fs.link(`${from}/${LOCK}`, `${probe}/${LOCK}`);
   } catch (error) {
     // The lock cannot be tested on this file system, so report the corruption.
-    if (noLinkCodes.has(errorCode(error))) return false;
+    if (LINK_UNSUPPORTED_CODES.has(errorCode(error))) return false;
     throw error;
   }
   const db = new ClassicLevel(probe, { createIfMissing: false });

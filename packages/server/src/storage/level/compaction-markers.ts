@@ -32,12 +32,12 @@ export async function compactionMarkers(
   }
   const values = await engine.getMany(keys);
   const markers = new ListBatch();
-  for (const [at, key] of keys.entries()) if (values[at] === undefined) markers.delete(key);
+  for (const [index, key] of keys.entries()) if (values[index] === undefined) markers.delete(key);
   // No other key can overlap a table that holds only versions of one key, so rewrite that key's current
   // state.
-  for (const [at, value] of (await engine.getMany(toRewrite)).entries()) {
-    if (value === undefined) markers.delete(toRewrite[at]!);
-    else markers.put(toRewrite[at]!, value);
+  for (const [index, value] of (await engine.getMany(toRewrite)).entries()) {
+    if (value === undefined) markers.delete(toRewrite[index]!);
+    else markers.put(toRewrite[index]!, value);
   }
   return markers;
 }

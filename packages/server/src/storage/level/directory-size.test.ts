@@ -7,7 +7,7 @@ import { nodeClock } from "../../env/node-env.ts";
 import { DirectorySize } from "./directory-size.ts";
 
 async function write(fs: FileSystem, name: string, bytes: number): Promise<void> {
-  const file = await fs.open(`store/${name}`, { access: "read-write", create: "may" });
+  const file = await fs.open(`store/${name}`, { access: "read-write", create: "if-missing" });
   await writeFully(file, new Uint8Array(bytes), 0);
   await file.close();
 }

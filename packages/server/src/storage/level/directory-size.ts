@@ -8,7 +8,7 @@ const TABLE_SUFFIX = ".ldb";
  * regardless of deletes. `CURRENT`, a few bytes long, keeps the size of an empty store above 0, because
  * etcd's size is never 0 and clients divide by it.
  */
-const COUNTED = /\.(?:ldb|log)$|^CURRENT$/;
+const COUNTED_FILES = /\.(?:ldb|log)$|^CURRENT$/;
 
 interface Table {
   readonly bytes: number;
@@ -38,12 +38,12 @@ export class DirectorySize {
     const tables = new Map<string, Table>();
     let sum = 0;
     for (const name of names) {
-      if (!COUNTED.test(name)) continue;
-      const known = this.#tables.get(name);
-      const bytes = known?.isComplete === true ? known.bytes : await this.#fileBytes(name);
+      if (!COUNTED_FILES.test(name)) continue;
+      const cached = this.#tables.get(name);
+      const bytes = cached?.isComplete === true ? cached.bytes : await this.#fileBytes(name);
       sum += bytes;
       if (name.endsWith(TABLE_SUFFIX)) {
-        tables.set(name, { bytes, isComplete: bytes > 0 && known?.bytes === bytes });
+        tables.set(name, { bytes, isComplete: bytes > 0 && cached?.bytes === bytes });
       }
     }
     this.#tables = tables;

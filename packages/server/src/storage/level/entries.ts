@@ -21,83 +21,83 @@ const RESTART_BYTES = 4;
 const BATCH_HEADER_BYTES = 12;
 
 /** Decodes a table block, given without its trailer (see `block-builder.ts`). */
-export function entriesOfBlock(block: Buffer): LevelEntry[] | undefined {
-  const restarts = restartsOf(block);
+export function decodeBlockEntries(block: Buffer): LevelEntry[] | undefined {
+  const restarts = decodeRestarts(block);
   if (restarts === undefined) return undefined;
   const end = block.length - RESTART_BYTES * (restarts.length + 1);
   const entries: LevelEntry[] = [];
   const reader = new VarintReader(block);
   let previous: Buffer = Buffer.alloc(0);
   let restart = 0;
-  while (reader.at < end) {
-    const isRestart = reader.at === restarts[restart];
+  while (reader.pos < end) {
+    const isRestart = reader.pos === restarts[restart];
     if (isRestart) restart++;
     const [shared, unshared, valueBytes] = [reader.next(), reader.next(), reader.next()];
-    const valueStart = reader.at + unshared;
+    const valueStart = reader.pos + unshared;
     if (Math.min(shared, unshared, valueBytes) < 0 || valueStart + valueBytes > end) {
       return undefined;
     }
     if (shared > (isRestart ? 0 : previous.length)) return undefined;
     const key = Buffer.concat([
       previous.subarray(0, shared),
-      block.subarray(reader.at, valueStart),
+      block.subarray(reader.pos, valueStart),
     ]);
     const value = block.subarray(valueStart, valueStart + valueBytes);
-    if (key.length <= KEY_TRAILER_BYTES || !isAbove(key, previous)) return undefined;
-    const entry = entryOf(key.at(-KEY_TRAILER_BYTES)!, key.subarray(0, -KEY_TRAILER_BYTES), value);
+    if (key.length <= KEY_TRAILER_BYTES || !sortsAfter(key, previous)) return undefined;
+    const entry = toEntry(key.at(-KEY_TRAILER_BYTES)!, key.subarray(0, -KEY_TRAILER_BYTES), value);
     if (entry === undefined) return undefined;
     entries.push(entry);
     previous = key;
-    reader.at = valueStart + valueBytes;
+    reader.pos = valueStart + valueBytes;
   }
   return restart === restarts.length ? entries : undefined;
 }
 
 /** Returns the restart points: the offsets of the keys that share no prefix with the previous key. */
-function restartsOf(block: Buffer): number[] | undefined {
+function decodeRestarts(block: Buffer): number[] | undefined {
   const count = block.length < RESTART_BYTES ? 0 : block.readUInt32LE(block.length - RESTART_BYTES);
   const start = block.length - RESTART_BYTES * (count + 1);
   if (count === 0 || start < 0) return undefined;
-  return Array.from({ length: count }, (_none, at) =>
-    block.readUInt32LE(start + at * RESTART_BYTES),
+  return Array.from({ length: count }, (_none, index) =>
+    block.readUInt32LE(start + index * RESTART_BYTES),
   );
 }
 
 /** True if `key` may follow `previous`. Entries with the same user key are ordered newest first. */
-function isAbove(key: Buffer, previous: Buffer): boolean {
+function sortsAfter(key: Buffer, previous: Buffer): boolean {
   if (previous.length === 0) return true;
   const order = Buffer.compare(
     key.subarray(0, -KEY_TRAILER_BYTES),
     previous.subarray(0, -KEY_TRAILER_BYTES),
   );
-  const trailerOf = (internalKey: Buffer): bigint =>
+  const readTrailer = (internalKey: Buffer): bigint =>
     internalKey.readBigUInt64LE(internalKey.length - KEY_TRAILER_BYTES);
-  return order > 0 || (order === 0 && trailerOf(key) < trailerOf(previous));
+  return order > 0 || (order === 0 && readTrailer(key) < readTrailer(previous));
 }
 
-function entryOf(kind: number, key: Buffer, value: Buffer): LevelEntry | undefined {
+function toEntry(kind: number, key: Buffer, value: Buffer): LevelEntry | undefined {
   if (kind === KIND.value) return { key, value };
   return kind === KIND.deletion && value.length === 0 ? { key, value: undefined } : undefined;
 }
 
 /** Decodes a log record: u64 first sequence number · u32 count · kind, key and value of each operation. */
-export function entriesOfBatch(batch: Buffer): LevelEntry[] | undefined {
+export function decodeBatchEntries(batch: Buffer): LevelEntry[] | undefined {
   if (batch.length < BATCH_HEADER_BYTES) return undefined;
   const reader = new VarintReader(batch, BATCH_HEADER_BYTES);
   const readField = (): Buffer | undefined => {
     const length = reader.next();
-    const start = reader.at;
+    const start = reader.pos;
     if (length < 0 || start + length > batch.length) return undefined;
-    reader.at = start + length;
-    return batch.subarray(start, reader.at);
+    reader.pos = start + length;
+    return batch.subarray(start, reader.pos);
   };
   const entries: LevelEntry[] = [];
-  while (reader.at < batch.length) {
-    const kind = batch[reader.at++]!;
+  while (reader.pos < batch.length) {
+    const kind = batch[reader.pos++]!;
     const key = readField();
     const value = kind === KIND.deletion ? Buffer.alloc(0) : readField();
     if (key === undefined || key.length === 0 || value === undefined) return undefined;
-    const entry = entryOf(kind, key, value);
+    const entry = toEntry(kind, key, value);
     if (entry === undefined) return undefined;
     entries.push(entry);
   }

@@ -32,7 +32,7 @@ for (const others of [0, 1500]) {
     const engine = await open(directory);
     t.after(() => engine.close());
     const filler = "-".repeat(16_000);
-    const pairs = Array.from({ length: others }, (_, at) => [`k${at}`, filler] as const);
+    const pairs = Array.from({ length: others }, (_, index) => [`k${index}`, filler] as const);
     await put(engine, ...pairs, ["k7-key", SECRET]);
     const snapshot = engine.snapshot();
     await put(engine, ["k7-key", "harmless"]);

@@ -7,19 +7,19 @@ import { createDeferred } from "../../lib/deferred.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";
 
 /** A file system that records which files are open. */
-class Watched extends MemoryFileSystem {
+class TrackingFileSystem extends MemoryFileSystem {
   readonly opened = new Set<string>();
-  descriptors = Infinity;
+  descriptorsMax = Infinity;
 
   constructor() {
     super({ clock: nodeClock });
   }
 
   override async open(path: string): Promise<File> {
-    if (this.opened.size === this.descriptors) {
+    if (this.opened.size === this.descriptorsMax) {
       throw Object.assign(new Error("too many open files"), { code: "EMFILE" });
     }
-    const file = await super.open(path, { access: "read-write", create: "may" });
+    const file = await super.open(path, { access: "read-write", create: "if-missing" });
     this.opened.add(path);
     return Object.assign(Object.create(file) as File, {
       close: () => {
@@ -30,14 +30,14 @@ class Watched extends MemoryFileSystem {
   }
 }
 
-async function watched(): Promise<Watched> {
-  const fs = new Watched();
+async function createTrackingFs(): Promise<TrackingFileSystem> {
+  const fs = new TrackingFileSystem();
   await fs.mkdir("store", 0o700);
   return fs;
 }
 
 test("tables and logs are held open from discovery until deletion", async () => {
-  const fs = await watched();
+  const fs = await createTrackingFs();
   const held = new HeldFiles(fs, "store", 1000);
   await held.update(["000001.ldb", "000002.log", "CURRENT", "LOG", "MANIFEST-000003"]);
   assert.deepEqual(fs.opened, new Set(["store/000001.ldb", "store/000002.log"]));
@@ -54,9 +54,9 @@ test("the limit is a fifth of the open-file limit, and at most 1,000", () => {
 });
 
 test("running out of file descriptors closes all held files and disables holding", async () => {
-  const fs = await watched();
+  const fs = await createTrackingFs();
   const held = new HeldFiles(fs, "store", 1000);
-  fs.descriptors = 3;
+  fs.descriptorsMax = 3;
   await held.update(["1.ldb", "2.ldb"]);
   assert.equal(fs.opened.size, 2);
   await held.update(["1.ldb", "2.ldb", "3.ldb", "4.ldb", "5.ldb"]);
@@ -66,9 +66,9 @@ test("running out of file descriptors closes all held files and disables holding
 });
 
 test("the limit is respected, and files that cannot be opened are skipped", async () => {
-  const fs = await watched();
+  const fs = await createTrackingFs();
   const held = new HeldFiles(fs, "store", 1000);
-  const names = Array.from({ length: 1005 }, (_none, at) => `${at}.ldb`);
+  const names = Array.from({ length: 1005 }, (_none, index) => `${index}.ldb`);
   await held.update(["nowhere/1.ldb", ...names]);
   assert.equal(fs.opened.size, 1000);
   assert.equal(fs.opened.has("store/nowhere/1.ldb"), false);
@@ -79,7 +79,7 @@ test("the limit is respected, and files that cannot be opened are skipped", asyn
 });
 
 test("close waits for a running update and leaves no files open", async () => {
-  const fs = await watched();
+  const fs = await createTrackingFs();
   const held = new HeldFiles(fs, "store", 1000);
   const update = held.update(["1.ldb", "2.ldb", "3.ldb"]);
   await held.close();
@@ -88,7 +88,7 @@ test("close waits for a running update and leaves no files open", async () => {
 });
 
 test("a file stays open until its reads finish", async () => {
-  const fs = await watched();
+  const fs = await createTrackingFs();
   const held = new HeldFiles(fs, "store", 1000);
   await held.update(["1.ldb"]);
   const { promise, resolve } = createDeferred<string>();

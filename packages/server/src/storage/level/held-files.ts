@@ -3,7 +3,7 @@ import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { errorCode } from "../../lib/error-code.ts";
 
 /** Matches LevelDB's tables and logs. */
-const HELD = /\.(?:ldb|log)$/;
+const HELD_FILE_PATTERN = /\.(?:ldb|log)$/;
 const FILES_MAX = 1000;
 /**
  * The fraction of the process's open-file limit to use. LevelDB uses the same fraction, and the rest is for
@@ -11,9 +11,9 @@ const FILES_MAX = 1000;
  */
 const FD_FRACTION = 1 / 5;
 
-const NO_DESCRIPTORS: ReadonlySet<string> = new Set(["EMFILE", "ENFILE"]);
+const OUT_OF_FD_CODES: ReadonlySet<string> = new Set(["EMFILE", "ENFILE"]);
 
-interface Held {
+interface HeldFile {
   readonly file: File;
   /** Number of in-flight reads. */
   reads: number;
@@ -41,9 +41,9 @@ export class HeldFiles {
   readonly #fs: FileSystem;
   readonly #directory: string;
   readonly #filesMax: number;
-  readonly #files = new Map<string, Held>();
+  readonly #files = new Map<string, HeldFile>();
   /** Incremented whenever the set of held files changes. */
-  changes = 0;
+  version = 0;
   #updating: Promise<void> | undefined = undefined;
   #isClosed = false;
 
@@ -71,7 +71,7 @@ export class HeldFiles {
   }
 
   /** Reads from a file synchronously (see `File.readSync`). Returns undefined if that is not possible. */
-  readNow(name: string, buffer: Uint8Array, position: number): number | undefined {
+  readSync(name: string, buffer: Uint8Array, position: number): number | undefined {
     return this.#files.get(name)?.file.readSync?.(buffer, position);
   }
 
@@ -95,7 +95,7 @@ export class HeldFiles {
     await this.#release([...this.#files.keys()].filter((name) => !present.has(name)));
     for (const name of present) {
       if (this.#isClosed || this.#files.size >= this.#filesMax) return;
-      if (HELD.test(name) && !this.#files.has(name)) await this.#hold(name);
+      if (HELD_FILE_PATTERN.test(name) && !this.#files.has(name)) await this.#hold(name);
     }
   }
 
@@ -103,10 +103,10 @@ export class HeldFiles {
     try {
       const file = await this.#fs.open(`${this.#directory}/${name}`);
       this.#files.set(name, { file, reads: 0, idle: undefined });
-      this.changes += 1;
+      this.version += 1;
     } catch (error) {
       // Other errors are ignored, because LevelDB may have deleted the file already.
-      if (NO_DESCRIPTORS.has(errorCode(error) ?? "")) {
+      if (OUT_OF_FD_CODES.has(errorCode(error) ?? "")) {
         this.#isClosed = true;
         await this.#release([...this.#files.keys()]);
       }
@@ -118,7 +118,7 @@ export class HeldFiles {
       const held = this.#files.get(name);
       if (held === undefined) continue;
       this.#files.delete(name);
-      this.changes += 1;
+      this.version += 1;
       if (held.reads > 0) {
         held.idle = createDeferred();
         await held.idle.promise;

@@ -7,13 +7,13 @@ import { nodeClock } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { ListBatch } from "../engine.ts";
 import { ENOSPC_MARKER } from "./check.ts";
-import { classicLevels } from "./clone.ts";
+import { createLevelEngines } from "./clone.ts";
 
 test("openLiveClone writes the ENOSPC marker in the source directory and clones its data", async (t) => {
   const root = await mkdtemp(join(tmpdir(), "kvorum-clone-"));
   t.after(() => rm(root, { recursive: true }));
   const [from, into] = [join(root, "from"), join(root, "into")];
-  const { open, openLiveClone } = classicLevels({ clock: nodeClock, fs: new NodeFileSystem() });
+  const { open, openLiveClone } = createLevelEngines({ clock: nodeClock, fs: new NodeFileSystem() });
   const old = await open(from);
   const batch = new ListBatch();
   batch.put(Buffer.from("a"), Buffer.from("1"));

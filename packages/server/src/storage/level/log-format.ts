@@ -18,18 +18,18 @@ export function encodeRecords(records: readonly Buffer[]): Buffer {
   const parts: Buffer[] = [];
   let remaining = PAGE_BYTES;
   for (const record of records) {
-    let at = 0;
-    for (let isFirst = true; isFirst || at < record.length; isFirst = false) {
+    let pos = 0;
+    for (let isFirst = true; isFirst || pos < record.length; isFirst = false) {
       if (remaining < HEADER_BYTES) {
         parts.push(Buffer.alloc(remaining));
         remaining = PAGE_BYTES;
       }
-      const end = Math.min(record.length, at + remaining - HEADER_BYTES);
+      const end = Math.min(record.length, pos + remaining - HEADER_BYTES);
       const isLast = end === record.length;
       const kind = isFirst ? (isLast ? "whole" : "first") : isLast ? "last" : "middle";
-      parts.push(encodeFragment(KIND[kind], record.subarray(at, end)));
-      remaining -= HEADER_BYTES + end - at;
-      at = end;
+      parts.push(encodeFragment(KIND[kind], record.subarray(pos, end)));
+      remaining -= HEADER_BYTES + end - pos;
+      pos = end;
     }
   }
   return Buffer.concat(parts);
@@ -64,7 +64,7 @@ interface FoundRecord {
   readonly offsets: readonly number[];
   readonly end: number;
   /** Offset of the first missing or corrupt fragment. */
-  readonly brokenAt: number | undefined;
+  readonly corruptOffset: number | undefined;
 }
 
 /**
@@ -82,15 +82,15 @@ export function readRecords(
   for (;;) {
     const start = skipPadding(end);
     if (start >= bytes.length) return end;
-    let record = recordAt(bytes, start, fragmentAt);
-    while (record.brokenAt !== undefined) {
-      const repairs = repair(file, start, record.brokenAt);
+    let record = readRecordAt(bytes, start, readFragment);
+    while (record.corruptOffset !== undefined) {
+      const repairs = repair(file, start, record.corruptOffset);
       if (repairs.length === 0) {
-        throwUnlessTorn(file, start, record.brokenAt);
+        throwUnlessTorn(file, start, record.corruptOffset);
         return end;
       }
       patches.push(...repairs);
-      record = recordAt(bytes, start, fragmentAt);
+      record = readRecordAt(bytes, start, readFragment);
     }
     visit(record.content, start);
     end = record.end;
@@ -98,69 +98,69 @@ export function readRecords(
 }
 
 /** Skips the end of a page if it is too short for a fragment header. */
-function skipPadding(at: number): number {
-  const remaining = PAGE_BYTES - (at % PAGE_BYTES);
-  return remaining < HEADER_BYTES ? at + remaining : at;
+function skipPadding(pos: number): number {
+  const remaining = PAGE_BYTES - (pos % PAGE_BYTES);
+  return remaining < HEADER_BYTES ? pos + remaining : pos;
 }
 
-function recordAt(bytes: Buffer, start: number, read: typeof fragmentAt): FoundRecord {
+function readRecordAt(bytes: Buffer, start: number, read: typeof readFragment): FoundRecord {
   const parts: Buffer[] = [];
   const offsets: number[] = [];
   let end = start;
   for (;;) {
-    const at = skipPadding(end);
-    const part = read(bytes, at);
-    const kind = bytes[at + 6];
-    const begins = kind === KIND.whole || kind === KIND.first;
-    const isBroken = part === undefined || begins !== (parts.length === 0);
-    if (!isBroken) {
+    const pos = skipPadding(end);
+    const part = read(bytes, pos);
+    const kind = bytes[pos + 6];
+    const startsRecord = kind === KIND.whole || kind === KIND.first;
+    const isCorrupt = part === undefined || startsRecord !== (parts.length === 0);
+    if (!isCorrupt) {
       parts.push(part);
-      offsets.push(at);
-      end = at + HEADER_BYTES + part.length;
+      offsets.push(pos);
+      end = pos + HEADER_BYTES + part.length;
     }
-    if (isBroken || kind === KIND.whole || kind === KIND.last) {
+    if (isCorrupt || kind === KIND.whole || kind === KIND.last) {
       const content = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
-      return { content, offsets, end, brokenAt: isBroken ? at : undefined };
+      return { content, offsets, end, corruptOffset: isCorrupt ? pos : undefined };
     }
   }
 }
 
 /** Returns a fragment's payload without verifying its checksum. */
-function anyFragmentAt(bytes: Buffer, at: number): Buffer | undefined {
-  const start = at + HEADER_BYTES;
-  const kind = bytes[at + 6];
+function readFragmentUnchecked(bytes: Buffer, pos: number): Buffer | undefined {
+  const start = pos + HEADER_BYTES;
+  const kind = bytes[pos + 6];
   if (start > bytes.length || kind === undefined || kind < KIND.whole || kind > KIND.last) {
     return undefined;
   }
-  const end = start + bytes.readUInt16LE(at + 4);
-  const pageEnd = at - (at % PAGE_BYTES) + PAGE_BYTES;
+  const end = start + bytes.readUInt16LE(pos + 4);
+  const pageEnd = pos - (pos % PAGE_BYTES) + PAGE_BYTES;
   return end > Math.min(bytes.length, pageEnd) ? undefined : bytes.subarray(start, end);
 }
 
 /** Returns a fragment's payload if the fragment exists and its checksum matches. */
-function fragmentAt(bytes: Buffer, at: number): Buffer | undefined {
-  const content = anyFragmentAt(bytes, at);
+function readFragment(bytes: Buffer, pos: number): Buffer | undefined {
+  const content = readFragmentUnchecked(bytes, pos);
   if (content === undefined) return undefined;
-  const end = at + HEADER_BYTES + content.length;
-  return maskedCrc32c(bytes, at + 6, end) === bytes.readUInt32LE(at) ? content : undefined;
+  const end = pos + HEADER_BYTES + content.length;
+  return maskedCrc32c(bytes, pos + 6, end) === bytes.readUInt32LE(pos) ? content : undefined;
 }
 
 /**
- * Repairs the record whose fragment at `at` is corrupt. Returns patches for its headers or for that fragment,
+ * Repairs the record whose fragment at `pos` is corrupt. Returns patches for its headers or for that fragment,
  * or none if it cannot be repaired.
  */
-function repair(file: RecordFile, start: number, at: number): Patch[] {
+function repair(file: RecordFile, start: number, pos: number): Patch[] {
   const { bytes } = file;
-  if (fragmentAt(bytes, at) !== undefined) return [];
+  if (readFragment(bytes, pos) !== undefined) return [];
   const patch = (offset: number, length: number): Patch => ({
     offset,
     bytes: Buffer.from(bytes.subarray(offset, offset + length)),
     reason: "a record does not match its checksum",
   });
-  if (repairLength(bytes, at)) return [patch(at, HEADER_BYTES)];
-  if (isTorn(file, start, at)) return [];
-  const record = recordAt(bytes, start, anyFragmentAt);
-  if (record.brokenAt === undefined && file.isHarmless?.(record.content) === true) {
+  if (repairLength(bytes, pos)) return [patch(pos, HEADER_BYTES)];
+  if (isTorn(file, start, pos)) return [];
+  const record = readRecordAt(bytes, start, readFragmentUnchecked);
+  if (record.corruptOffset === undefined && file.isHarmless?.(record.content) === true) {
     return record.offsets.map((offset) => {
       const end = offset + HEADER_BYTES + bytes.readUInt16LE(offset + 4);
       bytes.writeUInt32LE(maskedCrc32c(bytes, offset + 6, end), offset);
@@ -168,20 +168,20 @@ function repair(file: RecordFile, start: number, at: number): Patch[] {
     });
   }
   const end =
-    at + HEADER_BYTES + (at + HEADER_BYTES > bytes.length ? 0 : bytes.readUInt16LE(at + 4));
-  const isRepaired = end <= bytes.length && repairBitFlip(bytes, at + 6, end, at);
-  return isRepaired && fragmentAt(bytes, at) !== undefined ? [patch(at, end - at)] : [];
+    pos + HEADER_BYTES + (pos + HEADER_BYTES > bytes.length ? 0 : bytes.readUInt16LE(pos + 4));
+  const isRepaired = end <= bytes.length && repairBitFlip(bytes, pos + 6, end, pos);
+  return isRepaired && readFragment(bytes, pos) !== undefined ? [patch(pos, end - pos)] : [];
 }
 
 /** Tries to repair a bit flip in the length, which the checksum does not cover. */
-function repairLength(bytes: Buffer, at: number): boolean {
-  if (at + HEADER_BYTES > bytes.length) return false;
-  const stored = bytes.readUInt16LE(at + 4);
+function repairLength(bytes: Buffer, pos: number): boolean {
+  if (pos + HEADER_BYTES > bytes.length) return false;
+  const stored = bytes.readUInt16LE(pos + 4);
   for (let bit = 1; bit <= 0x8000; bit *= 2) {
-    bytes.writeUInt16LE(stored ^ bit, at + 4);
-    if (fragmentAt(bytes, at) !== undefined) return true;
+    bytes.writeUInt16LE(stored ^ bit, pos + 4);
+    if (readFragment(bytes, pos) !== undefined) return true;
   }
-  bytes.writeUInt16LE(stored, at + 4);
+  bytes.writeUInt16LE(stored, pos + 4);
   return false;
 }
 
@@ -189,50 +189,50 @@ function repairLength(bytes: Buffer, at: number): boolean {
  * Throws unless the corrupt record can be dropped as a torn tail. A file can grow before its data is on disk, so a torn
  * tail may hold any bytes.
  */
-function throwUnlessTorn(file: RecordFile, start: number, at: number): void {
-  if (isTorn(file, start, at)) return;
+function throwUnlessTorn(file: RecordFile, start: number, pos: number): void {
+  if (isTorn(file, start, pos)) return;
   const isComplete = file.isComplete?.(file.bytes.subarray(start + HEADER_BYTES)) === true;
-  if (!isComplete && !hasRecordAfter(file, at)) return;
-  throw new CorruptionError(file.path, at, "a record does not match its checksum");
+  if (!isComplete && !hasRecordAfter(file, pos)) return;
+  throw new CorruptionError(file.path, pos, "a record does not match its checksum");
 }
 
 /**
- * True if a crash explains why the record that starts at `start` is corrupt at `at`. It must be the last
+ * True if a crash explains why the record that starts at `start` is corrupt at `pos`. It must be the last
  * record, and part of it must never have reached the disk, leaving the file truncated or zero-filled there.
  */
-function isTorn(file: RecordFile, start: number, at: number): boolean {
+function isTorn(file: RecordFile, start: number, pos: number): boolean {
   const { bytes } = file;
-  const isUnwritten = isTruncated(bytes, at) || hasUnwrittenSector(bytes, start);
-  return isUnwritten && !hasRecordAfter(file, at);
+  const isUnwritten = isTruncated(bytes, pos) || hasUnwrittenSector(bytes, start);
+  return isUnwritten && !hasRecordAfter(file, pos);
 }
 
-function isTruncated(bytes: Buffer, at: number): boolean {
-  const start = at + HEADER_BYTES;
-  return start > bytes.length || start + bytes.readUInt16LE(at + 4) > bytes.length;
+function isTruncated(bytes: Buffer, pos: number): boolean {
+  const start = pos + HEADER_BYTES;
+  return start > bytes.length || start + bytes.readUInt16LE(pos + 4) > bytes.length;
 }
 
 function hasUnwrittenSector(bytes: Buffer, start: number): boolean {
-  for (let at = start; at < bytes.length; ) {
-    const end = Math.min(bytes.length, at - (at % SECTOR_BYTES) + SECTOR_BYTES);
-    if (isZero(bytes, at, end)) return true;
-    at = end;
+  for (let pos = start; pos < bytes.length; ) {
+    const end = Math.min(bytes.length, pos - (pos % SECTOR_BYTES) + SECTOR_BYTES);
+    if (isZero(bytes, pos, end)) return true;
+    pos = end;
   }
   return false;
 }
 
 function isZero(bytes: Buffer, start: number, end: number): boolean {
-  for (let at = start; at < end; at++) {
-    if (bytes[at] !== 0) return false;
+  for (let pos = start; pos < end; pos++) {
+    if (bytes[pos] !== 0) return false;
   }
   return true;
 }
 
 /** True if another record follows. LevelDB writes a record only after the previous one is on disk. */
 function hasRecordAfter({ bytes, mayFollow }: RecordFile, from: number): boolean {
-  for (let at = from; at + HEADER_BYTES < bytes.length; at++) {
-    const kind = bytes[at + 6];
+  for (let pos = from; pos + HEADER_BYTES < bytes.length; pos++) {
+    const kind = bytes[pos + 6];
     if (kind !== KIND.whole && kind !== KIND.first) continue;
-    if (mayFollow(bytes.subarray(at + HEADER_BYTES)) && fragmentAt(bytes, at) !== undefined) {
+    if (mayFollow(bytes.subarray(pos + HEADER_BYTES)) && readFragment(bytes, pos) !== undefined) {
       return true;
     }
   }

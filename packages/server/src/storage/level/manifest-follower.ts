@@ -45,7 +45,7 @@ export class ManifestFollower {
   /** Reads the new edits and resolves to the tables that each one added, in order. Calls must not overlap. */
   async advance(): Promise<TableFile[][]> {
     const edits: TableFile[][] = [];
-    for (const record of this.#records(await this.#readTail())) {
+    for (const record of this.#parseRecords(await this.#readTail())) {
       const added = new Map<number, TableFile>();
       for (const tables of [added, this.#tables]) applyEdit(record, tables, new Map());
       edits.push([...added.values()]);
@@ -71,14 +71,14 @@ export class ManifestFollower {
   }
 
   /** Consumes the complete fragments. LevelDB may still be appending the last one. */
-  *#records(tail: Buffer): Generator<Buffer> {
-    for (let at = 0; at + HEADER_BYTES <= tail.length; ) {
+  *#parseRecords(tail: Buffer): Generator<Buffer> {
+    for (let pos = 0; pos + HEADER_BYTES <= tail.length; ) {
       const restOfPage = PAGE_BYTES - (this.#offset % PAGE_BYTES);
       const isPadding = restOfPage < HEADER_BYTES;
-      const length = isPadding ? restOfPage : HEADER_BYTES + tail.readUInt16LE(at + 4);
-      if (at + length > tail.length) return;
-      const fragment = tail.subarray(at, at + length);
-      at += length;
+      const length = isPadding ? restOfPage : HEADER_BYTES + tail.readUInt16LE(pos + 4);
+      if (pos + length > tail.length) return;
+      const fragment = tail.subarray(pos, pos + length);
+      pos += length;
       this.#offset += length;
       if (isPadding) continue;
       this.#fragments.push(fragment.subarray(HEADER_BYTES));

@@ -53,16 +53,16 @@ const LAST_LEVEL = 6;
 export function encodeManifest(tables: readonly TableFile[], nextFileNumber: number): Buffer {
   const level = levelFor(tables.reduce((sum, { bytes }) => sum + bytes, 0));
   const numbers = Buffer.concat([
-    varints(TAG.comparator),
-    withLength(COMPARATOR),
-    varints(TAG.logNumber, 0),
-    varints(TAG.nextFileNumber, nextFileNumber, TAG.lastSequence, SEQUENCE),
+    encodeVarints(TAG.comparator),
+    lengthPrefixed(COMPARATOR),
+    encodeVarints(TAG.logNumber, 0),
+    encodeVarints(TAG.nextFileNumber, nextFileNumber, TAG.lastSequence, SEQUENCE),
   ]);
   const files = tables.map(({ number, bytes, firstKey, lastKey }) =>
     Buffer.concat([
-      varints(TAG.newFile, level, number, bytes),
-      withLength(internalKey(firstKey)),
-      withLength(internalKey(lastKey)),
+      encodeVarints(TAG.newFile, level, number, bytes),
+      lengthPrefixed(internalKey(firstKey)),
+      lengthPrefixed(internalKey(lastKey)),
     ]),
   );
   return encodeRecords([numbers, ...files]);
@@ -80,16 +80,16 @@ function levelFor(bytes: number): number {
   return level;
 }
 
-function varints(...values: readonly number[]): Buffer {
+function encodeVarints(...values: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(values.length * VARINT_BYTES_MAX);
   return bytes.subarray(
     0,
-    values.reduce((at, value) => writeVarint(bytes, at, value), 0),
+    values.reduce((offset, value) => writeVarint(bytes, offset, value), 0),
   );
 }
 
-function withLength(bytes: Uint8Array): Buffer {
-  return Buffer.concat([varints(bytes.length), bytes]);
+function lengthPrefixed(bytes: Uint8Array): Buffer {
+  return Buffer.concat([encodeVarints(bytes.length), bytes]);
 }
 
 /**
@@ -128,11 +128,11 @@ export function applyEdit(
   const reader = new VarintReader(record);
   const bytes = (): Buffer => {
     const length = reader.next();
-    const start = reader.at;
-    reader.at = length < 0 ? Infinity : start + length;
-    return record.subarray(start, reader.at);
+    const start = reader.pos;
+    reader.pos = length < 0 ? Infinity : start + length;
+    return record.subarray(start, reader.pos);
   };
-  while (reader.at < record.length) {
+  while (reader.pos < record.length) {
     const tag = reader.next();
     switch (tag) {
       case TAG.comparator:
@@ -162,5 +162,5 @@ export function applyEdit(
         return false;
     }
   }
-  return reader.at === record.length;
+  return reader.pos === record.length;
 }

@@ -10,19 +10,19 @@ import { Prng } from "../../lib/prng.ts";
 import type { Backend } from "../backend.ts";
 import { type Bucket, buckets } from "../buckets.ts";
 import { openBackend } from "../open-backend.ts";
-import { classicLevels } from "./clone.ts";
+import { createLevelEngines } from "./clone.ts";
 
 const RECORDS = 30;
-const ROUNDS = 40;
+const TRIALS = 40;
 const applied = { index: 1, term: 1, confState: new Uint8Array(0) };
 const repaired: unknown[] = [];
 const log = { warn: (_message: string, fields?: object) => void repaired.push(fields) };
-const levels = classicLevels({ clock: nodeClock, fs: new NodeFileSystem(), log });
+const engines = createLevelEngines({ clock: nodeClock, fs: new NodeFileSystem(), log });
 const root = await mkdtemp(join(tmpdir(), "kvorum-repair-"));
 after(() => rm(root, { recursive: true }));
 
 async function createStore(directory: string, isInTable: boolean): Promise<void> {
-  const backend = await openBackend(await levels.open(directory));
+  const backend = await openBackend(await engines.open(directory));
   for (let n = 1; n <= RECORDS; n++) {
     backend.append(Buffer.from([n]), Buffer.alloc(n * 20, n));
     backend.pack(buckets.keyMeta, Buffer.from([n]), Buffer.alloc(20, n));
@@ -33,7 +33,7 @@ async function createStore(directory: string, isInTable: boolean): Promise<void>
   await backend.close();
 }
 
-async function contentOf(backend: Backend, bucket: Bucket): Promise<string[]> {
+async function readBucket(backend: Backend, bucket: Bucket): Promise<string[]> {
   const iterator = backend.iterate(
     bucket,
     bucket === buckets.keyValue ? {} : { corruptAsEmpty: true },
@@ -44,23 +44,23 @@ async function contentOf(backend: Backend, bucket: Bucket): Promise<string[]> {
 }
 
 /** Clones the store, runs a full compaction so that LevelDB reads every block, and returns the contents. */
-async function contentOfClone(directory: string): Promise<[records: string[], others: string[]]> {
+async function readClone(directory: string): Promise<[records: string[], others: string[]]> {
   const into = `${directory}-clone`;
   await mkdir(into);
-  const engine = await levels.openClone(directory, into);
+  const engine = await engines.openClone(directory, into);
   assert.ok(engine !== undefined);
   const backend = await openBackend(engine);
   await backend.defragment();
-  const records = await contentOf(backend, buckets.keyValue);
-  const meta = await contentOf(backend, buckets.keyMeta);
-  const leases = await contentOf(backend, buckets.lease);
+  const records = await readBucket(backend, buckets.keyValue);
+  const meta = await readBucket(backend, buckets.keyMeta);
+  const leases = await readBucket(backend, buckets.lease);
   await backend.close();
   return [records, [...meta, ...leases]];
 }
 
 test("garbage in a block loses only the affected records or page, and LevelDB reads the rest", async () => {
   const intact = join(root, "garbage");
-  const backend = await openBackend(await levels.open(intact));
+  const backend = await openBackend(await engines.open(intact));
   for (let n = 1; n <= 200; n++) {
     backend.append(Buffer.from([n]), Buffer.alloc(1000, n));
     backend.pack(buckets.keyMeta, Buffer.from([n]), Buffer.alloc(200, n));
@@ -71,48 +71,48 @@ test("garbage in a block loses only the affected records or page, and LevelDB re
   const name = (await readdir(intact)).find((each) => each.endsWith(".ldb"))!;
   // A leftover from an unfinished compaction makes the check verify all blocks.
   await writeFile(join(intact, "009999.ldb"), "");
-  const [records, others] = await contentOfClone(intact);
+  const [records, others] = await readClone(intact);
   const prng = new Prng(5);
   const lost = { records: 0, pages: 0 };
-  for (let round = 0; round < 30; round++) {
-    const copy = join(root, `garbage${round}`);
+  for (let trial = 0; trial < 30; trial++) {
+    const copy = join(root, `garbage${trial}`);
     await cp(intact, copy, { recursive: true });
     const bytes = await readFile(join(copy, name));
     // The index is in the last 4 KB.
-    const at = prng.nextInt(bytes.length - 4096);
-    for (let i = at; i < at + 40; i++) bytes[i] = prng.nextInt(256);
+    const offset = prng.nextInt(bytes.length - 4096);
+    for (let i = offset; i < offset + 40; i++) bytes[i] = prng.nextInt(256);
     await writeFile(join(copy, name), bytes);
-    const [remaining, othersRemaining] = await contentOfClone(copy);
+    const [remaining, othersRemaining] = await readClone(copy);
     const pages = othersRemaining.filter((page) => !others.includes(page)).length;
     assert.equal(othersRemaining.length, others.length);
     assert.ok(remaining.every((record) => records.includes(record)));
-    assert.ok(records.length - remaining.length + pages <= 6, `at ${at} of ${bytes.length}`);
+    assert.ok(records.length - remaining.length + pages <= 6, `at ${offset} of ${bytes.length}`);
     lost.records += records.length - remaining.length;
     lost.pages += pages;
   }
   assert.ok(lost.records > 0 && lost.pages > 0, JSON.stringify(lost));
 });
 
-for (const place of ["table", "log"]) {
-  test(`a bit flip in a store that is one ${place} corrupts at most a few records`, async () => {
-    const intact = join(root, place);
-    await createStore(intact, place === "table");
+for (const fileKind of ["table", "log"]) {
+  test(`a bit flip in a store that is one ${fileKind} corrupts at most a few records`, async () => {
+    const intact = join(root, fileKind);
+    await createStore(intact, fileKind === "table");
     const names = (await readdir(intact)).filter((name) => /^(CURRENT|MANIFEST|\d)/.test(name));
-    const [records, others] = await contentOfClone(intact);
+    const [records, others] = await readClone(intact);
     const prng = new Prng(8);
     let lost = 0;
     repaired.length = 0;
-    for (let round = 0; round < ROUNDS; round++) {
-      const copy = join(root, `${place}${round}`);
+    for (let trial = 0; trial < TRIALS; trial++) {
+      const copy = join(root, `${fileKind}${trial}`);
       await cp(intact, copy, { recursive: true });
-      const name = names[round % names.length]!;
+      const name = names[trial % names.length]!;
       const bytes = await readFile(join(copy, name));
       if (bytes.length === 0) continue;
-      const at = prng.nextInt(bytes.length);
-      bytes[at]! ^= 1 << prng.nextInt(8);
+      const offset = prng.nextInt(bytes.length);
+      bytes[offset]! ^= 1 << prng.nextInt(8);
       await writeFile(join(copy, name), bytes);
-      const [remaining, othersRemaining] = await contentOfClone(copy);
-      const corrupt = `${name} at ${at} of ${bytes.length}`;
+      const [remaining, othersRemaining] = await readClone(copy);
+      const corrupt = `${name} at ${offset} of ${bytes.length}`;
       assert.deepEqual(othersRemaining, others, corrupt);
       assert.ok(
         remaining.every((record) => records.includes(record)),

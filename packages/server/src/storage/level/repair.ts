@@ -6,7 +6,7 @@
 import { findFlippedBit } from "../../lib/flipped-bit.ts";
 import { maskedCrc32c, unmaskedCrc32c } from "./block-builder.ts";
 import {
-  entriesOfBlock,
+  decodeBlockEntries,
   corruptBuckets,
   hasOnlyCorruptRecords,
   type LevelEntry,
@@ -23,20 +23,20 @@ const CHECKSUM_BYTES = 4;
 const TRAILER_BYTES = 1 + CHECKSUM_BYTES;
 
 /**
- * Repairs `bytes[start, end)`, which do not match the checksum at `checksumAt`, by flipping the single bit
+ * Repairs `bytes[start, end)`, which do not match the checksum at `checksumOffset`, by flipping the single bit
  * that explains the mismatch. Returns false without changing anything if there is no such bit.
  */
 export function repairBitFlip(
   bytes: Buffer,
   start: number,
   end: number,
-  checksumAt: number,
+  checksumOffset: number,
 ): boolean {
   const actual = maskedCrc32c(bytes, start, end);
-  const stored = bytes.readUInt32LE(checksumAt);
-  const inChecksum = (actual ^ stored) >>> 0;
-  if ((inChecksum & (inChecksum - 1)) === 0) {
-    bytes.writeUInt32LE(actual, checksumAt);
+  const stored = bytes.readUInt32LE(checksumOffset);
+  const checksumDiff = (actual ^ stored) >>> 0;
+  if ((checksumDiff & (checksumDiff - 1)) === 0) {
+    bytes.writeUInt32LE(actual, checksumOffset);
     return true;
   }
   const difference = (unmaskedCrc32c(actual) ^ unmaskedCrc32c(stored)) >>> 0;
@@ -48,14 +48,14 @@ export function repairBitFlip(
 
 /** Like `repairBitFlip`, for a table block including its trailer. */
 export function repairBlockBitFlip(block: Buffer): boolean {
-  const checksumAt = block.length - CHECKSUM_BYTES;
-  return repairBitFlip(block, 0, checksumAt, checksumAt);
+  const checksumOffset = block.length - CHECKSUM_BYTES;
+  return repairBitFlip(block, 0, checksumOffset, checksumOffset);
 }
 
 /** Recomputes the block's checksum from its current contents. */
 function sealBlock(block: Buffer): true {
-  const checksumAt = block.length - CHECKSUM_BYTES;
-  block.writeUInt32LE(maskedCrc32c(block, 0, checksumAt), checksumAt);
+  const checksumOffset = block.length - CHECKSUM_BYTES;
+  block.writeUInt32LE(maskedCrc32c(block, 0, checksumOffset), checksumOffset);
   return true;
 }
 
@@ -66,28 +66,28 @@ const FILTER_BASE_LG = 11;
 
 /** Rewrites a filter block to match every key, so that LevelDB always reads the table. */
 export function disableFilters(block: Buffer): boolean {
-  const baseLgAt = block.length - TRAILER_BYTES - 1;
-  if (baseLgAt < OFFSET_BYTES) return false;
-  block.writeUInt32LE(0xffff_ffff, baseLgAt - OFFSET_BYTES);
-  block[baseLgAt] = FILTER_BASE_LG;
-  block[baseLgAt + 1] = 0;
+  const baseLgOffset = block.length - TRAILER_BYTES - 1;
+  if (baseLgOffset < OFFSET_BYTES) return false;
+  block.writeUInt32LE(0xffff_ffff, baseLgOffset - OFFSET_BYTES);
+  block[baseLgOffset] = FILTER_BASE_LG;
+  block[baseLgOffset + 1] = 0;
   return sealBlock(block);
 }
 
 /** Accepts a block in which only key-value records are corrupt, because their readers detect that. */
 export function acceptCorruptRecords(block: Buffer): boolean {
-  return hasOnlyCorruptRecords(entriesIn(block)) && sealBlock(block);
+  return hasOnlyCorruptRecords(decodeEntries(block)) && sealBlock(block);
 }
 
 /** Like `acceptCorruptRecords`, but also accepts corrupt metadata and directory pages, which can be rebuilt. */
 export function acceptCorruptPages(block: Buffer): boolean {
-  return corruptBuckets(entriesIn(block)) !== undefined && sealBlock(block);
+  return corruptBuckets(decodeEntries(block)) !== undefined && sealBlock(block);
 }
 
-function entriesIn(block: Buffer): LevelEntry[] | undefined {
+function decodeEntries(block: Buffer): LevelEntry[] | undefined {
   const content = block.subarray(0, -TRAILER_BYTES);
   const isUncompressed = block[content.length] === 0;
-  return isUncompressed ? entriesOfBlock(content) : undefined;
+  return isUncompressed ? decodeBlockEntries(content) : undefined;
 }
 
 /** The padded varint length used in a cleared block. LevelDB decodes it like a minimal varint. */
@@ -108,19 +108,19 @@ export function clearBlock(block: Buffer, key: Uint8Array | undefined): boolean 
   const valueBytes = end - 1 - 2 * PADDED_VARINT_BYTES - keyBytes;
   if (valueBytes < 0) return false;
   block.fill(0);
-  let at = writePaddedVarint(block, 1, keyBytes);
-  at = writePaddedVarint(block, at, valueBytes);
-  block.set(key, at);
-  block.set(DELETION_TRAILER, at + key.length);
+  let pos = writePaddedVarint(block, 1, keyBytes);
+  pos = writePaddedVarint(block, pos, valueBytes);
+  block.set(key, pos);
+  block.set(DELETION_TRAILER, pos + key.length);
   // There is one restart point, at offset 0.
   block.writeUInt32LE(1, end + OFFSET_BYTES);
   return sealBlock(block);
 }
 
 function writePaddedVarint(bytes: Buffer, start: number, value: number): number {
-  for (let at = 0; at < PADDED_VARINT_BYTES; at++) {
-    const isLast = at === PADDED_VARINT_BYTES - 1;
-    bytes[start + at] = (Math.floor(value / 128 ** at) % 128) | (isLast ? 0 : 128);
+  for (let pos = 0; pos < PADDED_VARINT_BYTES; pos++) {
+    const isLast = pos === PADDED_VARINT_BYTES - 1;
+    bytes[start + pos] = (Math.floor(value / 128 ** pos) % 128) | (isLast ? 0 : 128);
   }
   return start + PADDED_VARINT_BYTES;
 }

@@ -40,14 +40,14 @@ export class SplitKeys {
 
   /** Checks the output tables of one compaction, in order, for split keys. */
   detectSplits(tables: readonly TableFile[]): void {
-    for (const [at, { firstKey }] of tables.entries()) {
-      const before = tables[at - 1]?.lastKey;
-      if (before && userKey(before).equals(userKey(firstKey))) this.#splits.push(userKey(before));
+    for (const [index, { firstKey }] of tables.entries()) {
+      const previousLastKey = tables[index - 1]?.lastKey;
+      if (previousLastKey && userKey(previousLastKey).equals(userKey(firstKey))) this.#splits.push(userKey(previousLastKey));
     }
   }
 
   /** Returns the batch that repairs all detected splits. The caller must allow no other writes until it is written. */
-  async repairs(): Promise<EngineBatch> {
+  async buildRepairBatch(): Promise<EngineBatch> {
     const batch = new ListBatch();
     for (const key of this.#splits) {
       const isDeleted = this.#deleted.some((keys) => keys.has(bytesToKey(key)));

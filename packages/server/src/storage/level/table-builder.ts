@@ -36,8 +36,8 @@ export class TableBuilder {
   }
 
   /** Returns the buffer size needed for a table with one entry. */
-  static bytesFor(key: Uint8Array, value: Uint8Array): number {
-    return BlockBuilder.bytesFor(1, key.length + value.length);
+  static maxBytes(key: Uint8Array, value: Uint8Array): number {
+    return BlockBuilder.maxBytes(1, key.length + value.length);
   }
 
   get firstKey(): Uint8Array {
@@ -51,44 +51,44 @@ export class TableBuilder {
 
   /** Copies an entry into the table. Returns false if it does not fit. */
   tryAdd(key: Uint8Array, value: Uint8Array): boolean {
-    if (this.#block.endWith(key, value) > this.#content.length) return false;
+    if (this.#block.maxEndAfter(key, value) > this.#content.length) return false;
     assert(compareBytes(this.#lastKey, key) < 0, "the keys of a table must increase");
     this.#block.add(key, value);
     this.#lastKey = copyBytes(key);
     this.#firstKey ??= this.#lastKey;
     if (this.#block.bytes >= BLOCK_BYTES) {
-      this.#block = new BlockBuilder(this.#content, this.#endBlock());
+      this.#block = new BlockBuilder(this.#content, this.#finishBlock());
     }
     return true;
   }
 
   /** Returns the file contents in two parts. No entries may be added afterward. */
   finish(): readonly [Buffer, Buffer] {
-    const end = this.#block.bytes > 0 ? this.#endBlock() : this.#block.start;
-    return [this.#content.subarray(0, end), this.#tail(end)];
+    const end = this.#block.bytes > 0 ? this.#finishBlock() : this.#block.start;
+    return [this.#content.subarray(0, end), this.#buildTail(end)];
   }
 
   /** Finishes the block and returns the offset of the next one. */
-  #endBlock(): number {
+  #finishBlock(): number {
     const { start } = this.#block;
     const trailer = this.#block.finish();
     this.#blocks.push({ lastKey: this.#lastKey, handle: encodeHandle(start, trailer - start) });
-    return BlockBuilder.endOf(trailer);
+    return BlockBuilder.blockEnd(trailer);
   }
 
   /** Builds the part of the file that follows the data blocks and starts at `offset`. */
-  #tail(offset: number): Buffer {
+  #buildTail(offset: number): Buffer {
     const blocks = this.#blocks;
-    const indexed = blocks.reduce((sum, { lastKey }) => sum + lastKey.length + HANDLE_BYTES_MAX, 0);
-    const bytes = BlockBuilder.bytesFor(0, 0) + BlockBuilder.bytesFor(blocks.length, indexed);
+    const indexBytes = blocks.reduce((sum, { lastKey }) => sum + lastKey.length + HANDLE_BYTES_MAX, 0);
+    const bytes = BlockBuilder.maxBytes(0, 0) + BlockBuilder.maxBytes(blocks.length, indexBytes);
     const tail = Buffer.alloc(bytes + FOOTER_BYTES);
     const filtersTrailer = new BlockBuilder(tail, 0).finish();
-    const index = new BlockBuilder(tail, BlockBuilder.endOf(filtersTrailer));
+    const index = new BlockBuilder(tail, BlockBuilder.blockEnd(filtersTrailer));
     for (const { lastKey, handle } of blocks) {
       index.add(lastKey, handle);
     }
     const indexTrailer = index.finish();
-    const footer = BlockBuilder.endOf(indexTrailer);
+    const footer = BlockBuilder.blockEnd(indexTrailer);
     const handles = [
       encodeHandle(offset, filtersTrailer),
       encodeHandle(offset + index.start, indexTrailer - index.start),

@@ -40,7 +40,7 @@ interface Handle {
 }
 
 /** Reports whether a block must be verified, given the buckets (first key bytes) at its two ends. */
-export type NeedsCheck = (first: number, last: number) => boolean;
+export type BlockFilter = (first: number, last: number) => boolean;
 
 /** Repair strategies for a block including its trailer, tried in order. See `Handle` for `recordsKey`. */
 type Repairs = readonly ((block: Buffer, recordsKey: Uint8Array | undefined) => boolean)[];
@@ -62,12 +62,12 @@ export async function checkTable(
   fs: FileSystem,
   path: string,
   table: TableFile,
-  needsCheck: NeedsCheck,
+  needsCheck: BlockFilter,
 ): Promise<readonly Patch[]> {
   const file = await fs.open(path);
   try {
     const reader = new TableReader(file, table.bytes);
-    for (const run of runsOf(await reader.checkIndex(table, needsCheck))) {
+    for (const run of groupAdjacent(await reader.checkIndex(table, needsCheck))) {
       await reader.checkRun(run);
     }
     return reader.patches;
@@ -88,22 +88,22 @@ class TableReader {
   }
 
   /** Verifies everything except the data blocks, and resolves to the data blocks that need verification. */
-  async checkIndex(table: TableFile, needsCheck: NeedsCheck): Promise<Handle[]> {
+  async checkIndex(table: TableFile, needsCheck: BlockFilter): Promise<Handle[]> {
     this.#tail = await this.#readTail();
     const { filters, index } = this.#readFooter();
-    for (const filter of handlesIn(
-      await this.#block(filters, INDEX_REPAIRS),
+    for (const filter of readHandles(
+      await this.#readBlock(filters, INDEX_REPAIRS),
       NO_KEYS,
       () => true,
     )) {
-      await this.#block(filter, FILTER_REPAIRS);
+      await this.#readBlock(filter, FILTER_REPAIRS);
     }
-    return handlesIn(await this.#block(index, INDEX_REPAIRS), table, needsCheck);
+    return readHandles(await this.#readBlock(index, INDEX_REPAIRS), table, needsCheck);
   }
 
   async checkRun(blocks: readonly Handle[]): Promise<void> {
     const { offset: start } = blocks[0]!;
-    const bytes = await this.#read(start, endOf(blocks.at(-1)!));
+    const bytes = await this.#read(start, blockEnd(blocks.at(-1)!));
     for (const block of blocks) this.#check(bytes, block.offset - start, block, DATA_REPAIRS);
   }
 
@@ -124,8 +124,8 @@ class TableReader {
     return this.#fail(offset, "the table footer is corrupt");
   }
 
-  async #block(handle: Handle, repairs: Repairs): Promise<Buffer> {
-    const end = endOf(handle);
+  async #readBlock(handle: Handle, repairs: Repairs): Promise<Buffer> {
+    const end = blockEnd(handle);
     if (handle.offset < 0 || handle.bytes < 0 || end > this.#size - FOOTER_BYTES) {
       this.#fail(this.#size - FOOTER_BYTES, "it references a block outside the table");
     }
@@ -183,12 +183,12 @@ interface Footer {
  */
 export function parseFooter(bytes: Buffer, offset: number): Footer | undefined {
   const reader = new VarintReader(bytes);
-  const [filters, index] = [handleAt(reader), handleAt(reader)];
+  const [filters, index] = [readHandle(reader), readHandle(reader)];
   const isFooter =
     bytes.subarray(-MAGIC.length).equals(MAGIC) &&
     Math.min(filters.offset, filters.bytes, index.bytes) >= 0 &&
-    endOf(filters) === index.offset &&
-    endOf(index) === offset;
+    blockEnd(filters) === index.offset &&
+    blockEnd(index) === offset;
   return isFooter ? { filters, index } : undefined;
 }
 
@@ -199,46 +199,46 @@ const NO_KEYS: TableKeys = { firstKey: Uint8Array.of(0), lastKey: Uint8Array.of(
  * Returns the handles in an index block that `needsCheck` selects. Each index key is ≥ all keys of its block
  * and below the next block, and is prefix-compressed against the previous key.
  */
-function handlesIn(index: Buffer, table: TableKeys, needsCheck: NeedsCheck): Handle[] {
+function readHandles(index: Buffer, table: TableKeys, needsCheck: BlockFilter): Handle[] {
   const end = index.length - 4 * (index.readUInt32LE(index.length - 4) + 1);
   const handles: Handle[] = [];
   const reader = new VarintReader(index);
-  for (let above = table.firstKey[0]!; reader.at < end; ) {
+  for (let lowerBucket = table.firstKey[0]!; reader.pos < end; ) {
     const shared = reader.next();
     const unshared = reader.next();
     const valueBytes = reader.next();
-    const key = index.subarray(reader.at, reader.at + unshared);
-    const upTo = shared > 0 ? above : key[0]!;
-    reader.at += unshared;
-    const next = reader.at + valueBytes;
+    const key = index.subarray(reader.pos, reader.pos + unshared);
+    const upperBucket = shared > 0 ? lowerBucket : key[0]!;
+    reader.pos += unshared;
+    const next = reader.pos + valueBytes;
     // The last index key may be above all keys of the table, so use the table's own last key instead.
     const last = next === end ? table.lastKey : key;
-    const lastByte = next === end ? last[0]! : upTo;
-    if (needsCheck(above, lastByte)) {
-      const isRecords = above === buckets.keyValue && lastByte === above && shared === 0;
+    const lastBucket = next === end ? last[0]! : upperBucket;
+    if (needsCheck(lowerBucket, lastBucket)) {
+      const isRecords = lowerBucket === buckets.keyValue && lastBucket === lowerBucket && shared === 0;
       const recordsKey = isRecords ? last.subarray(0, -KEY_TRAILER_BYTES) : undefined;
-      handles.push({ ...handleAt(reader), recordsKey });
+      handles.push({ ...readHandle(reader), recordsKey });
     }
-    reader.at = next;
-    above = upTo;
+    reader.pos = next;
+    lowerBucket = upperBucket;
   }
   return handles;
 }
 
-function handleAt(reader: VarintReader): Handle {
+function readHandle(reader: VarintReader): Handle {
   return { offset: reader.next(), bytes: reader.next() };
 }
 
-function endOf({ offset, bytes }: Handle): number {
+function blockEnd({ offset, bytes }: Handle): number {
   return offset + bytes + TRAILER_BYTES;
 }
 
-function runsOf<T extends Handle>(blocks: readonly T[]): T[][] {
+function groupAdjacent<T extends Handle>(blocks: readonly T[]): T[][] {
   const runs: T[][] = [];
   for (const block of blocks) {
     const run = runs.at(-1);
-    const isAdjacent = run !== undefined && endOf(run.at(-1)!) === block.offset;
-    if (isAdjacent && endOf(block) - run[0]!.offset <= RUN_BYTES_MAX) run.push(block);
+    const isAdjacent = run !== undefined && blockEnd(run.at(-1)!) === block.offset;
+    if (isAdjacent && blockEnd(block) - run[0]!.offset <= RUN_BYTES_MAX) run.push(block);
     else runs.push([block]);
   }
   return runs;

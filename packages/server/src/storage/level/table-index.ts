@@ -7,7 +7,7 @@ import type { File } from "../../env/file-system.ts";
 import { compareBytes, copyBytes } from "../../lib/bytes.ts";
 import { VarintReader } from "../../lib/varint.ts";
 import { maskedCrc32c } from "./block-builder.ts";
-import { entriesOfBlock } from "./entries.ts";
+import { decodeBlockEntries } from "./entries.ts";
 import { FOOTER_BYTES } from "./table-builder.ts";
 import { parseFooter } from "./table-check.ts";
 
@@ -29,16 +29,16 @@ export class TableIndex {
   readonly #index: Buffer;
   readonly #count: number;
   /** The index entry that covers `first`. */
-  #lowest = 0;
+  #firstEntry = 0;
   /** Length of the prefix shared by `first` and the keys of all later entries. */
-  #common = 0;
+  #commonPrefixLength = 0;
 
   private constructor(index: Buffer, first: Uint8Array) {
     this.#index = index;
     this.#count = index.readUInt32LE(index.length - RESTART_BYTES);
     this.first = first;
-    this.#lowest = this.#entryOf(first);
-    this.#common = this.#countCommon();
+    this.#firstEntry = this.#findEntry(first);
+    this.#commonPrefixLength = this.#computeCommonPrefix();
   }
 
   get bytes(): number {
@@ -61,29 +61,29 @@ export class TableIndex {
     const table = new TableIndex(index.subarray(0, bytes), from);
     const handle = table.find(from);
     if (handle === undefined) return undefined;
-    const entries = entriesOfBlock(await readAt(file, handle.offset, handle.bytes)) ?? [];
+    const entries = decodeBlockEntries(await readAt(file, handle.offset, handle.bytes)) ?? [];
     const first = entries.find(({ key }) => compareBytes(key, from) >= 0);
     return first === undefined ? undefined : new TableIndex(table.#index, copyBytes(first.key));
   }
 
   /** Returns the only block that can contain the key, or undefined if all keys are below it. */
   find(key: Uint8Array): BlockHandle | undefined {
-    const entry = this.#entryOf(key);
+    const entry = this.#findEntry(key);
     if (entry === this.#count) return undefined;
-    const reader = new VarintReader(this.#index, this.#offsetOf(entry));
+    const reader = new VarintReader(this.#index, this.#entryOffset(entry));
     reader.next();
     const unshared = reader.next();
     reader.next();
-    reader.at += unshared;
+    reader.pos += unshared;
     return { offset: reader.next(), bytes: reader.next() };
   }
 
   /** Returns the position of the first entry ≥ `key`. `key` must not be below `first`. */
-  #entryOf(key: Uint8Array): number {
+  #findEntry(key: Uint8Array): number {
     // Any key between the first and the last one shares their common prefix.
     if (this.#compare(this.#count - 1, key, 0) < 0) return this.#count;
-    const from = this.#common;
-    let low = this.#lowest;
+    const from = this.#commonPrefixLength;
+    let low = this.#firstEntry;
     let high = this.#count - 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
@@ -101,26 +101,26 @@ export class TableIndex {
    * match.
    */
   #compare(entry: number, key: Uint8Array, from: number): number {
-    const at = this.#offsetOf(entry);
-    const unshared = this.#index[at + 1]!;
+    const offset = this.#entryOffset(entry);
+    const unshared = this.#index[offset + 1]!;
     // The three lengths are one byte each, unless the key is long.
     if (unshared < 128) {
-      return compareAt(this.#index, at + 3, unshared - KEY_TRAILER_BYTES, key, from);
+      return compareAt(this.#index, offset + 3, unshared - KEY_TRAILER_BYTES, key, from);
     }
-    const reader = new VarintReader(this.#index, at + 1);
+    const reader = new VarintReader(this.#index, offset + 1);
     const length = reader.next() - KEY_TRAILER_BYTES;
     reader.next();
-    return compareAt(this.#index, reader.at, length, key, from);
+    return compareAt(this.#index, reader.pos, length, key, from);
   }
 
-  #countCommon(): number {
-    const at = this.#offsetOf(this.#count - 1);
+  #computeCommonPrefix(): number {
+    const offset = this.#entryOffset(this.#count - 1);
     // Skip this optimization for long keys.
-    if (this.#index[at + 1]! >= 128) return 0;
+    if (this.#index[offset + 1]! >= 128) return 0;
     return commonPrefixLength(
       this.#index,
-      at + 3,
-      this.#index[at + 1]! - KEY_TRAILER_BYTES,
+      offset + 3,
+      this.#index[offset + 1]! - KEY_TRAILER_BYTES,
       this.first,
       0,
     );
@@ -130,7 +130,7 @@ export class TableIndex {
    * Returns an entry's offset. In an index block every entry is a restart point, so its key is stored in
    * full.
    */
-  #offsetOf(entry: number): number {
+  #entryOffset(entry: number): number {
     const restarts = this.#index.length - RESTART_BYTES * (this.#count + 1);
     return this.#index.readUInt32LE(restarts + RESTART_BYTES * entry);
   }
@@ -140,7 +140,7 @@ export class TableIndex {
  * Finds the newest value of a key in a table block. Returns undefined if the key is absent or deleted, or if
  * the block is corrupt.
  */
-export function valueInBlock(
+export function findValueInBlock(
   bytes: Buffer,
   { offset: start, bytes: length }: BlockHandle,
   key: Uint8Array,
@@ -152,34 +152,34 @@ export function valueInBlock(
   /** Length of the common prefix of the previous key and `key`. */
   let matched = 0;
   const entriesEnd = end - RESTART_BYTES * (bytes.readUInt32LE(end - RESTART_BYTES) + 1);
-  while (reader.at < entriesEnd) {
+  while (reader.pos < entriesEnd) {
     const [shared, unshared, valueBytes] = [reader.next(), reader.next(), reader.next()];
-    const valueStart = reader.at + unshared;
+    const valueStart = reader.pos + unshared;
     if (Math.min(shared, unshared, valueBytes) < 0 || valueStart + valueBytes > entriesEnd) break;
     if (shared <= matched) {
-      matched = shared + commonPrefixLength(bytes, reader.at, unshared, key, shared);
+      matched = shared + commonPrefixLength(bytes, reader.pos, unshared, key, shared);
       const isKey = matched === key.length && shared + unshared === key.length + KEY_TRAILER_BYTES;
       if (isKey) {
         const isValue = bytes[valueStart - KEY_TRAILER_BYTES] === 1;
         return isValue ? bytes.subarray(valueStart, valueStart + valueBytes) : undefined;
       }
     }
-    reader.at = valueStart + valueBytes;
+    reader.pos = valueStart + valueBytes;
   }
   return undefined;
 }
 
-/** Returns the length of the common prefix of `bytes` from `start` and `key` from `at`. */
+/** Returns the length of the common prefix of `bytes` from `start` and `key` from `pos`. */
 function commonPrefixLength(
   bytes: Uint8Array,
   start: number,
   length: number,
   key: Uint8Array,
-  at: number,
+  offset: number,
 ): number {
-  const limit = Math.min(length, key.length - at);
+  const limit = Math.min(length, key.length - offset);
   let count = 0;
-  while (count < limit && bytes[start + count] === key[at + count]) {
+  while (count < limit && bytes[start + count] === key[offset + count]) {
     count++;
   }
   return count;
@@ -194,8 +194,8 @@ function compareAt(
   from: number,
 ): number {
   const common = Math.min(length, key.length);
-  for (let at = from; at < common; at++) {
-    const difference = bytes[start + at]! - key[at]!;
+  for (let offset = from; offset < common; offset++) {
+    const difference = bytes[start + offset]! - key[offset]!;
     if (difference !== 0) return difference;
   }
   return length - key.length;

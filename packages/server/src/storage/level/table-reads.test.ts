@@ -13,13 +13,13 @@ import { classicLevelOpener } from "./classic-level.ts";
 
 const KEYS = 600;
 
-function keyOf(at: number): Uint8Array {
-  return Buffer.from([buckets.keyValue, 0, at >>> 8, at & 255]);
+function keyAt(keyNumber: number): Uint8Array {
+  return Buffer.from([buckets.keyValue, 0, keyNumber >>> 8, keyNumber & 255]);
 }
 
 /** Values of up to 9 kB, some of them empty. */
-function valueOf(at: number, version = 0): Uint8Array {
-  return Buffer.alloc((at * 97) % 9000, at + version);
+function valueAt(keyNumber: number, version = 0): Uint8Array {
+  return Buffer.alloc((keyNumber * 97) % 9000, keyNumber + version);
 }
 
 /** Opens an engine with all values flushed to tables. */
@@ -33,7 +33,7 @@ async function populatedEngine(t: TestContext): Promise<Engine> {
   });
   const batch = new ListBatch();
   batch.put(Buffer.from([buckets.lease, 1]), Buffer.alloc(3000, 1));
-  for (let at = 0; at < KEYS; at += 2) batch.put(keyOf(at), valueOf(at));
+  for (let keyNumber = 0; keyNumber < KEYS; keyNumber += 2) batch.put(keyAt(keyNumber), valueAt(keyNumber));
   batch.put(Buffer.from([buckets.keyValueBlocks, 1]), Buffer.alloc(100, 1));
   await engine.write(batch);
   await engine.compact();
@@ -46,7 +46,7 @@ async function scanFiles(engine: Engine): Promise<void> {
   const memory = newMemory();
   for (;;) {
     await engine.sizeBytes();
-    const [value] = await engine.getManyStale!([keyOf(2)], memory);
+    const [value] = await engine.getManyStale!([keyAt(2)], memory);
     if (value !== undefined) return;
   }
 }
@@ -59,12 +59,12 @@ test("getManyStale reads table values in any key order, and returns undefined fo
   const engine = await populatedEngine(t);
   const memory = newMemory();
   // Adjacent keys are read in large chunks, and scattered ones individually.
-  const scattered = Array.from({ length: KEYS }, (_none, at) => (at * 7) % KEYS);
-  for (const wanted of [scattered, scattered.slice(0, 30), [KEYS + 5], []]) {
-    const values = await engine.getManyStale!(wanted.map(keyOf), memory);
-    for (const [index, at] of wanted.entries()) {
-      const expected = at % 2 === 0 && at < KEYS ? valueOf(at) : undefined;
-      assert.deepEqual(values[index] && Buffer.from(values[index]), expected, `key ${at}`);
+  const scattered = Array.from({ length: KEYS }, (_none, keyNumber) => (keyNumber * 7) % KEYS);
+  for (const requested of [scattered, scattered.slice(0, 30), [KEYS + 5], []]) {
+    const values = await engine.getManyStale!(requested.map(keyAt), memory);
+    for (const [index, keyNumber] of requested.entries()) {
+      const expected = keyNumber % 2 === 0 && keyNumber < KEYS ? valueAt(keyNumber) : undefined;
+      assert.deepEqual(values[index] && Buffer.from(values[index]), expected, `key ${keyNumber}`);
     }
     memory.release();
   }
@@ -73,17 +73,17 @@ test("getManyStale reads table values in any key order, and returns undefined fo
 test("an overwritten value is returned in either its old or its current version", async (t) => {
   const engine = await populatedEngine(t);
   const batch = new ListBatch();
-  for (let at = 0; at < KEYS; at += 4) batch.put(keyOf(at), valueOf(at, 1));
+  for (let keyNumber = 0; keyNumber < KEYS; keyNumber += 4) batch.put(keyAt(keyNumber), valueAt(keyNumber, 1));
   await engine.write(batch);
-  const keys = Array.from({ length: KEYS / 4 }, (_none, at) => at * 4);
+  const keys = Array.from({ length: KEYS / 4 }, (_none, keyNumber) => keyNumber * 4);
   for (const isCompacted of [false, true]) {
     if (isCompacted) await engine.compact();
     await engine.sizeBytes();
-    const values = await engine.getManyStale!(keys.map(keyOf), newMemory());
-    for (const [index, at] of keys.entries()) {
+    const values = await engine.getManyStale!(keys.map(keyAt), newMemory());
+    for (const [index, keyNumber] of keys.entries()) {
       const value = values[index];
       if (value === undefined) continue;
-      assert.ok([valueOf(at), valueOf(at, 1)].some((one) => Buffer.compare(one, value) === 0));
+      assert.ok([valueAt(keyNumber), valueAt(keyNumber, 1)].some((one) => Buffer.compare(one, value) === 0));
     }
   }
 });

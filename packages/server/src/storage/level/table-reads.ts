@@ -12,7 +12,7 @@ import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { compareBytes } from "../../lib/bytes.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import type { HeldFiles } from "./held-files.ts";
-import { type BlockHandle, TableIndex, TRAILER_BYTES, valueInBlock } from "./table-index.ts";
+import { type BlockHandle, TableIndex, TRAILER_BYTES, findValueInBlock } from "./table-index.ts";
 
 const TABLE = /\.ldb$/;
 /** Maximum new table indexes loaded per read. Each takes about 50 microseconds. */
@@ -37,7 +37,7 @@ const OVERLAPPING_MAX = 4;
 /** A table is skipped once its misses exceed its hits by this much. */
 const MISSES_MAX = 64;
 
-interface Found {
+interface BlockLocation {
   readonly table: Table;
   readonly handle: BlockHandle;
 }
@@ -61,25 +61,25 @@ interface Chunk {
 export class TableReads {
   readonly #files: HeldFiles;
   /** The lowest key that is ever requested. */
-  readonly #from: Uint8Array;
+  readonly #lowestKey: Uint8Array;
   /** Sorted by first key. */
   #tables: Table[] = [];
   /** The position in `#tables` after the last table found. */
-  #lastNext = 0;
+  #cursor = 0;
   /** The files whose index has been read, whether or not it is usable. */
   #seen = new Set<string>();
   /** The value of `HeldFiles.version` when all held files had last been loaded. */
-  #changes = 0;
+  #loadedVersion = 0;
 
   #wasSlow = false;
   /** Number of small chunks still to be left to LevelDB. */
-  #cold = 0;
+  #coldChunksLeft = 0;
   readonly #clock: Clock;
 
   constructor(files: HeldFiles, from: Uint8Array, clock: Clock) {
     this.#files = files;
     this.#clock = clock;
-    this.#from = from;
+    this.#lowestKey = from;
   }
 
   /** Returns views into chunks allocated in `memory`, or undefined for values that were not found. */
@@ -89,35 +89,35 @@ export class TableReads {
     await this.#refreshTables();
     if (this.#tables.length === 0) return values;
     const reads: Promise<void>[] = [];
-    for (const chunk of this.#chunksOf(keys)) {
+    for (const chunk of this.#planChunks(keys)) {
       const length = chunk.end - chunk.start;
       if (length > SYNC_BYTES_MAX) {
         const bytes = memory.allocate(length);
         const { name } = chunk.table;
         const read = this.#files.read(name, (file) => readFully(file, bytes, chunk.start));
-        const taken = read.then((count) => this.#extract(chunk, bytes, count, keys, values));
-        reads.push(taken.catch(() => undefined));
-      } else if (this.#cold > 0) {
-        this.#cold -= 1;
+        const extracted = read.then((count) => this.#extract(chunk, bytes, count, keys, values));
+        reads.push(extracted.catch(() => undefined));
+      } else if (this.#coldChunksLeft > 0) {
+        this.#coldChunksLeft -= 1;
       } else {
         const bytes = memory.allocate(length);
-        this.#extract(chunk, bytes, this.#readNow(chunk, bytes), keys, values);
+        this.#extract(chunk, bytes, this.#readSync(chunk, bytes), keys, values);
       }
     }
     await Promise.all(reads);
     return values;
   }
 
-  #readNow({ table, start }: Chunk, bytes: Buffer): number | undefined {
-    const begin = this.#clock.monotonicMs();
+  #readSync({ table, start }: Chunk, bytes: Buffer): number | undefined {
+    const startMs = this.#clock.monotonicMs();
     try {
-      return this.#files.readNow(table.name, bytes, start);
+      return this.#files.readSync(table.name, bytes, start);
     } catch {
       return undefined;
     } finally {
-      const isSlow = this.#clock.monotonicMs() - begin > WARM_MS_MAX;
+      const isSlow = this.#clock.monotonicMs() - startMs > WARM_MS_MAX;
       // One slow read may only have waited for a CPU, so require two in a row.
-      if (isSlow && this.#wasSlow) this.#cold = COLD_CHUNKS;
+      if (isSlow && this.#wasSlow) this.#coldChunksLeft = COLD_CHUNKS;
       this.#wasSlow = isSlow;
     }
   }
@@ -131,10 +131,10 @@ export class TableReads {
     values: (Uint8Array | undefined)[],
   ): void {
     if (count !== bytes.length) return;
-    for (const [at, position] of requested.entries()) {
-      const handle = handles[at]!;
+    for (const [i, position] of requested.entries()) {
+      const handle = handles[i]!;
       const inChunk = { offset: handle.offset - start, bytes: handle.bytes };
-      const value = valueInBlock(bytes, inChunk, keys[position]!);
+      const value = findValueInBlock(bytes, inChunk, keys[position]!);
       values[position] = value;
       table.misses += value === undefined ? 1 : -1;
     }
@@ -142,7 +142,7 @@ export class TableReads {
   }
 
   /** Groups adjacent blocks into chunks of at most `CHUNK_BYTES_MAX`, unless a single block is larger. */
-  #chunksOf(keys: readonly Uint8Array[]): Chunk[] {
+  #planChunks(keys: readonly Uint8Array[]): Chunk[] {
     const order = [...keys.keys()].sort((a, b) => compareBytes(keys[a]!, keys[b]!));
     const chunks: Chunk[] = [];
     let chunk: Chunk | undefined;
@@ -171,18 +171,18 @@ export class TableReads {
    * Among overlapping tables, prefers the one with the nearest first key, which favors dense tables over sparse ones.
    * Keys arrive in order, so the previous position is tried first.
    */
-  #find(key: Uint8Array): Found | undefined {
+  #find(key: Uint8Array): BlockLocation | undefined {
     const tables = this.#tables;
-    let next = this.#lastNext;
-    const isSame =
+    let next = this.#cursor;
+    const isCursorValid =
       next > 0 &&
       next <= tables.length &&
       compareBytes(tables[next - 1]!.index.first, key) <= 0 &&
       (next === tables.length || compareBytes(tables[next]!.index.first, key) > 0);
-    if (!isSame) next = this.#countUpTo(key);
-    this.#lastNext = next;
-    for (let at = next - 1; at >= Math.max(0, next - OVERLAPPING_MAX); at--) {
-      const table = tables[at]!;
+    if (!isCursorValid) next = this.#countUpTo(key);
+    this.#cursor = next;
+    for (let i = next - 1; i >= Math.max(0, next - OVERLAPPING_MAX); i--) {
+      const table = tables[i]!;
       const handle = table.misses < MISSES_MAX ? table.index.find(key) : undefined;
       if (handle !== undefined) return { table, handle };
     }
@@ -206,8 +206,8 @@ export class TableReads {
 
   /** Drops deleted tables and loads the indexes of some new ones. */
   async #refreshTables(): Promise<void> {
-    if (this.#changes === this.#files.changes) return;
-    const { changes } = this.#files;
+    if (this.#loadedVersion === this.#files.version) return;
+    const { version } = this.#files;
     const names = new Set(this.#files.names);
     this.#tables = this.#tables.filter(({ name }) => names.has(name));
     this.#seen = new Set([...this.#seen].filter((name) => names.has(name)));
@@ -220,13 +220,13 @@ export class TableReads {
     this.#tables.sort((a, b) => compareBytes(a.index.first, b.index.first));
     // Keys that were missing from one table may have been in a table that was not loaded yet.
     for (const table of this.#tables) table.misses = 0;
-    if (isFull || batch.length === requested.length) this.#changes = changes;
+    if (isFull || batch.length === requested.length) this.#loadedVersion = version;
   }
 
   async #loadIndex(name: string): Promise<void> {
     this.#seen.add(name);
     const index = await this.#files
-      .read(name, (file) => TableIndex.read(file, this.#from))
+      .read(name, (file) => TableIndex.read(file, this.#lowestKey))
       .catch(() => undefined);
     if (index === "incomplete") {
       this.#seen.delete(name);

@@ -17,7 +17,7 @@ const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 const text = (value: Uint8Array | undefined): string | undefined =>
   value === undefined ? undefined : Buffer.from(value).toString("latin1");
 
-function batchOf(puts: Record<string, string>, deletes: readonly string[] = []): ListBatch {
+function createBatch(puts: Record<string, string>, deletes: readonly string[] = []): ListBatch {
   const batch = new ListBatch();
   for (const [key, value] of Object.entries(puts)) {
     batch.put(bytes(key), bytes(value));
@@ -60,7 +60,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
   describe(`engine ${name}`, () => {
     test("a written batch can be read back with get and getMany", () =>
       withEngine(async (engine) => {
-        await engine.write(batchOf({ a: "1", b: "2", c: "" }));
+        await engine.write(createBatch({ a: "1", b: "2", c: "" }));
         assert.equal(text(engine.get(bytes("a"))), "1");
         assert.equal(text(engine.get(bytes("c"))), "");
         assert.equal(engine.get(bytes("d")), undefined);
@@ -89,18 +89,18 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
     test("durable writes survive a reopen", async () => {
       const setup = await setUp();
       const engine = await setup.open(setup.directory);
-      await engine.write(batchOf({ a: "1", b: "2" }));
-      await engine.write(batchOf({ a: "3" }, ["b"]));
+      await engine.write(createBatch({ a: "1", b: "2" }));
+      await engine.write(createBatch({ a: "3" }, ["b"]));
       await engine.close();
-      const again = await setup.open(setup.directory);
-      assert.deepEqual(await collect(again), ["a=3"]);
-      await again.close();
+      const reopened = await setup.open(setup.directory);
+      assert.deepEqual(await collect(reopened), ["a=3"]);
+      await reopened.close();
       await setup.cleanUp();
     });
 
     test("iteration honors bounds, direction and unsigned byte order", () =>
       withEngine(async (engine) => {
-        await engine.write(batchOf({ "\x00": "0", a: "1", aa: "2", b: "3", "\xff": "4" }));
+        await engine.write(createBatch({ "\x00": "0", a: "1", aa: "2", b: "3", "\xff": "4" }));
         const all = ["\x00=0", "a=1", "aa=2", "b=3", "\xff=4"];
         assert.deepEqual(await collect(engine), all);
         assert.deepEqual(await collect(engine, { reverse: true }, 2), [...all].reverse());
@@ -118,7 +118,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
 
     test("bounds are compared as raw bytes, including with keysOnly and valuesOnly", () =>
       withEngine(async (engine) => {
-        await engine.write(batchOf({ "\xef\xbf": "1", "\xef\xc0": "2", "\xef\xc1": "3" }));
+        await engine.write(createBatch({ "\xef\xbf": "1", "\xef\xc0": "2", "\xef\xc1": "3" }));
         const range = { gte: bytes("\xef\xc0"), lt: bytes("\xef\xc1") };
         assert.deepEqual(await collect(engine, range), ["\xef\xc0=2"]);
         assert.deepEqual(await collect(engine, { ...range, keysOnly: true }), ["\xef\xc0="]);
@@ -127,10 +127,10 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
 
     test("a snapshot and an iterator do not see later writes", () =>
       withEngine(async (engine) => {
-        await engine.write(batchOf({ a: "1", b: "1" }));
+        await engine.write(createBatch({ a: "1", b: "1" }));
         const snapshot = engine.snapshot();
         const iterator = engine.iterate();
-        await engine.write(batchOf({ a: "2", c: "2" }, ["b"]));
+        await engine.write(createBatch({ a: "2", c: "2" }, ["b"]));
         assert.equal(text(engine.get(bytes("a"), snapshot)), "1");
         assert.deepEqual((await engine.getMany([bytes("b")], snapshot)).map(text), ["1"]);
         assert.deepEqual(await collect(engine, { snapshot }), ["a=1", "b=1"]);
@@ -160,7 +160,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
           code: "engine/locked",
           message: /in use by another process/,
         });
-        await engine.write(batchOf({ a: "1" }));
+        await engine.write(createBatch({ a: "1" }));
       }));
 
     test("calls after close are rejected, and close is idempotent", () =>
@@ -169,13 +169,13 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         await engine.close();
         const closed = { name: "EngineError", code: "engine/closed" };
         assert.throws(() => engine.get(bytes("a")), closed);
-        await assert.rejects(engine.write(batchOf({ a: "1" })), closed);
+        await assert.rejects(engine.write(createBatch({ a: "1" })), closed);
       }));
 
     test("sizes are reported, and compaction preserves the contents", () =>
       withEngine(async (engine) => {
         for (let round = 0; round < 5; round++) {
-          await engine.write(batchOf({ big: "x".repeat(100_000), [`k${round}`]: "v" }));
+          await engine.write(createBatch({ big: "x".repeat(100_000), [`k${round}`]: "v" }));
         }
         await engine.compact();
         assert.ok((await engine.sizeBytes()) > 0);
@@ -187,8 +187,8 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
       withEngine(async (engine) => {
         const batches = [0, 1, 2].map((round) => {
           const batch = new ListBatch();
-          for (let at = 0; at < 4500; at++) {
-            batch.put(bytes(`k${String(at).padStart(5, "0")}`), bytes(String(round)));
+          for (let index = 0; index < 4500; index++) {
+            batch.put(bytes(`k${String(index).padStart(5, "0")}`), bytes(String(round)));
           }
           return batch;
         });
@@ -205,7 +205,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
       const prng = new Prng(7);
       for (let step = 0; step < 150; step++) {
         const batch = new ListBatch();
-        for (let at = prng.nextInt(12); at >= 0; at--) {
+        for (let index = prng.nextInt(12); index >= 0; index--) {
           const key = prng.bytes(1 + prng.nextInt(2)).map((byte) => byte & 0x83);
           const value = prng.bytes(prng.nextInt(20));
           if (prng.chance(0.3)) {

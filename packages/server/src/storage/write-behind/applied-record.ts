@@ -18,13 +18,13 @@ const RING_SLOTS = 4096;
 
 export const appliedKey: Uint8Array = Buffer.from("applied");
 
-export interface StoredApplied {
+export interface AppliedRecord {
   /** The checkpoint number, starting at 1. */
   readonly checkpoint: number;
   readonly applied: AppliedState;
 }
 
-export function encodeApplied({ checkpoint, applied }: StoredApplied): Uint8Array {
+export function encodeApplied({ checkpoint, applied }: AppliedRecord): Uint8Array {
   const bytes = new Uint8Array(24 + applied.confState.length);
   putUint64(bytes, 0, checkpoint);
   putUint64(bytes, 8, applied.index);
@@ -33,7 +33,7 @@ export function encodeApplied({ checkpoint, applied }: StoredApplied): Uint8Arra
   return bytes;
 }
 
-export function decodeApplied(bytes: Uint8Array): StoredApplied {
+export function decodeApplied(bytes: Uint8Array): AppliedRecord {
   const checkpoint = bytes.length < 24 ? undefined : tryGetUint64(bytes, 0);
   const index = tryGetUint64(bytes, 8);
   const term = tryGetUint64(bytes, 16);

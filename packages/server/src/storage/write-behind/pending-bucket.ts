@@ -44,8 +44,8 @@ export class PendingBucket {
   /** Returns the changes in write order. No changes may be added afterward. */
   batches(): EngineBatch[] {
     const others = new ListBatch();
-    for (const [text, { value }] of this.#changes) {
-      const key = engineKey(this.#bucket, keyToBytes(text));
+    for (const [keyString, { value }] of this.#changes) {
+      const key = engineKey(this.#bucket, keyToBytes(keyString));
       if (value === undefined) others.delete(key);
       else others.put(key, sealValue(key, value));
     }

@@ -46,17 +46,17 @@ export class PendingChanges {
    * `keyString` is the key as a latin1 string, and `block` identifies the record's block. A block is rewritten once, no
    * matter how many of its records are deleted.
    */
-  deleteRecord(key: Uint8Array, text: string, block: string | undefined): void {
+  deleteRecord(key: Uint8Array, keyString: string, block: string | undefined): void {
     this.bytes += key.length + OVERHEAD_BYTES + (block === this.#lastBlock ? 0 : BLOCK_BYTES);
     this.#lastBlock = block;
-    this.#blocks.delete(key, text);
+    this.#blocks.delete(key, keyString);
   }
 
   /** Appends a record. If it starts a new block, calls `onBlock`, passing whether it also starts a directory page. */
   append(
     key: Uint8Array,
     value: Uint8Array,
-    onBlock: (key: Uint8Array, beginsPage: boolean) => void,
+    onBlock: (key: Uint8Array, startsPage: boolean) => void,
   ): void {
     this.bytes += key.length + value.length + OVERHEAD_BYTES;
     this.appendedBytes += key.length + value.length + RECORD_OVERHEAD_BYTES;
@@ -67,10 +67,10 @@ export class PendingChanges {
 
   /** Returns true if the entry started a new page. */
   pack(bucket: Bucket, key: Uint8Array, entry: Uint8Array): boolean {
-    const beginsPage = this.#buckets[bucket]!.pack(key, entry);
-    this.bytes += entry.length + (beginsPage ? key.length + OVERHEAD_BYTES : 0);
-    this.appendedBytes += entry.length + (beginsPage ? key.length : 0);
-    return beginsPage;
+    const startsPage = this.#buckets[bucket]!.pack(key, entry);
+    this.bytes += entry.length + (startsPage ? key.length + OVERHEAD_BYTES : 0);
+    this.appendedBytes += entry.length + (startsPage ? key.length : 0);
+    return startsPage;
   }
 
   find(bucket: Bucket, key: Uint8Array): PendingChange | undefined {
@@ -82,7 +82,7 @@ export class PendingChanges {
    * afterward.
    */
   batches(): EngineBatch[] {
-    return [...this.#buckets.flatMap((bucket) => bucket.batches()), this.#blocks.batch()];
+    return [...this.#buckets.flatMap((bucket) => bucket.batches()), this.#blocks.buildBatch()];
   }
 
   /** Keys of the records to delete from the engine. */

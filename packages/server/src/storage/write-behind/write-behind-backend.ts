@@ -31,7 +31,7 @@ import { EngineView, getChecked } from "../engine-view.ts";
 import { ConcatBatch, ListBatch } from "../engine.ts";
 import type { Engine, EngineBatch } from "../engine.ts";
 import { appliedKey, encodeApplied, ringKey, ringValue } from "./applied-record.ts";
-import type { StoredApplied } from "./applied-record.ts";
+import type { AppliedRecord } from "./applied-record.ts";
 import { PendingChanges } from "./pending-changes.ts";
 
 /** Thrown by calls to a backend that has failed or is closed. */
@@ -39,15 +39,15 @@ class BackendError extends Error {
   override readonly name = "BackendError";
 }
 
-export interface BackendParts {
+export interface WriteBehindOptions {
   readonly engine: Engine;
   /** The last durable checkpoint in the engine. */
-  readonly stored: StoredApplied | undefined;
+  readonly stored: AppliedRecord | undefined;
   readonly blocks: BlockStore;
 }
 
 interface CheckpointTrailer {
-  readonly stored: StoredApplied;
+  readonly stored: AppliedRecord;
   /** The applied state and the checkpoint number, which come last in the batch. */
   readonly trailerBatch: EngineBatch;
   /** The key of the highest block in this checkpoint or an earlier one. */
@@ -57,30 +57,30 @@ interface CheckpointTrailer {
 export class WriteBehindBackend implements Backend {
   readonly #engine: Engine;
   readonly #blocks: BlockStore;
-  readonly #addBlock = (key: Uint8Array, beginsPage: boolean): void =>
-    this.#blocks.addBlock(key, beginsPage);
-  #stored: StoredApplied | undefined;
+  readonly #addBlock = (key: Uint8Array, startsPage: boolean): void =>
+    this.#blocks.addBlock(key, startsPage);
+  #stored: AppliedRecord | undefined;
   /** Number of the last batch, whether durable or not. */
-  #last: number;
+  #lastBatchNumber: number;
   /** Memory for records that are not in the engine yet. */
   readonly #slabs: SlabPool = blockSlabs();
   #current = new PendingChanges(this.#slabs);
   #frozen: PendingChanges | undefined;
   /** The checkpoint being written. */
-  #writing: Promise<void> | undefined;
+  #inFlight: Promise<void> | undefined;
   /** The next checkpoint, shared by all waiting callers. */
-  #waiting: Promise<void> | undefined;
+  #nextCheckpoint: Promise<void> | undefined;
   #writtenBytes = 0;
   #appendedBytes = 0;
   #failure: Error | undefined;
   readonly #durableCallbacks: ((applied: AppliedState) => void)[] = [];
   readonly #fatalCallbacks: ((error: Error) => void)[] = [];
 
-  constructor(parts: BackendParts) {
-    this.#engine = parts.engine;
-    this.#stored = parts.stored;
-    this.#last = parts.stored?.checkpoint ?? 0;
-    this.#blocks = parts.blocks;
+  constructor(options: WriteBehindOptions) {
+    this.#engine = options.engine;
+    this.#stored = options.stored;
+    this.#lastBatchNumber = options.stored?.checkpoint ?? 0;
+    this.#blocks = options.blocks;
   }
 
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void {
@@ -92,8 +92,8 @@ export class WriteBehindBackend implements Backend {
       this.#current.delete(bucket, key);
       return;
     }
-    const text = bytesToKey(key);
-    this.#current.deleteRecord(key, text, this.#blocks.blockOfText(text));
+    const keyString = bytesToKey(key);
+    this.#current.deleteRecord(key, keyString, this.#blocks.findBlockByString(keyString));
   }
 
   append(key: Uint8Array, value: Uint8Array): void {
@@ -117,17 +117,17 @@ export class WriteBehindBackend implements Backend {
     const values: (Uint8Array | undefined)[] = [];
     const missing: Uint8Array[] = [];
     const indexes: number[] = [];
-    for (const [at, key] of keys.entries()) {
+    for (const [index, key] of keys.entries()) {
       const pending = this.#current.find(bucket, key) ?? this.#frozen?.find(bucket, key);
       values.push(pending?.value);
       if (pending === undefined) {
         missing.push(key);
-        indexes.push(at);
+        indexes.push(index);
       }
     }
     const stored = missing.length === 0 ? [] : await this.#getManyStored(bucket, missing, memory);
-    for (const [at, value] of stored.entries()) {
-      values[indexes[at]!] = value;
+    for (const [index, value] of stored.entries()) {
+      values[indexes[index]!] = value;
     }
     return values;
   }
@@ -153,18 +153,18 @@ export class WriteBehindBackend implements Backend {
     return this.#appendedBytes;
   }
 
-  get checkpointing(): boolean {
-    return this.#writing !== undefined;
+  get isCheckpointing(): boolean {
+    return this.#inFlight !== undefined;
   }
 
   checkpoint(applied: AppliedSource): Promise<void> {
-    if (this.#writing === undefined) return this.#start(applied);
-    this.#waiting ??= this.#startWhenIdle(applied);
-    return this.#waiting;
+    if (this.#inFlight === undefined) return this.#start(applied);
+    this.#nextCheckpoint ??= this.#startWhenIdle(applied);
+    return this.#nextCheckpoint;
   }
 
   async frozenView(applied: AppliedSource): Promise<FrozenView> {
-    while (this.#writing !== undefined) await settled(this.#writing);
+    while (this.#inFlight !== undefined) await waitIgnoringErrors(this.#inFlight);
     let view: FrozenView | undefined;
     await this.#start(applied, () => {
       // This runs synchronously when the checkpoint becomes durable, so no later write can be in the view.
@@ -231,7 +231,7 @@ export class WriteBehindBackend implements Backend {
   }
 
   async close(): Promise<void> {
-    while (this.#writing !== undefined) await settled(this.#writing);
+    while (this.#inFlight !== undefined) await waitIgnoringErrors(this.#inFlight);
     this.#failure ??= new BackendError("the backend is closed");
     await this.#engine.close();
   }
@@ -250,14 +250,14 @@ export class WriteBehindBackend implements Backend {
     if (bucket === buckets.keyValue) return this.#blocks.getMany(keys, memory);
     const stored = keys.map((key) => engineKey(bucket, key));
     const values = await this.#engine.getMany(stored);
-    return values.map((sealed, at) =>
-      sealed === undefined ? undefined : unsealValue(stored[at]!, sealed),
+    return values.map((sealed, index) =>
+      sealed === undefined ? undefined : unsealValue(stored[index]!, sealed),
     );
   }
 
   async #startWhenIdle(applied: AppliedSource): Promise<void> {
-    while (this.#writing !== undefined) await settled(this.#writing);
-    this.#waiting = undefined;
+    while (this.#inFlight !== undefined) await waitIgnoringErrors(this.#inFlight);
+    this.#nextCheckpoint = undefined;
     await this.#start(applied);
   }
 
@@ -267,7 +267,7 @@ export class WriteBehindBackend implements Backend {
    */
   #start(applied: AppliedSource, onDurable?: () => void): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    assert(this.#writing === undefined, "two checkpoints at once");
+    assert(this.#inFlight === undefined, "two checkpoints at once");
     const frozen = this.#current;
     const state = applied();
     const trailerBatch = new ListBatch();
@@ -280,9 +280,9 @@ export class WriteBehindBackend implements Backend {
       { stored, trailerBatch, lastBlock: this.#blocks.last },
       onDurable,
     ).finally(() => {
-      this.#writing = undefined;
+      this.#inFlight = undefined;
     });
-    this.#writing = writing;
+    this.#inFlight = writing;
     return writing;
   }
 
@@ -315,7 +315,7 @@ export class WriteBehindBackend implements Backend {
 
   /** Assigns the next batch its number, so that a missing batch is detected on open. */
   #addToRing(batch: ListBatch): number {
-    const number = ++this.#last;
+    const number = ++this.#lastBatchNumber;
     addSealed(batch, buckets.backend, ringKey(number), ringValue(number));
     return number;
   }
@@ -332,7 +332,7 @@ export class WriteBehindBackend implements Backend {
 }
 
 /** Waits for a checkpoint and ignores its errors, which go to the callers that requested it. */
-function settled(writing: Promise<void>): Promise<void> {
+function waitIgnoringErrors(writing: Promise<void>): Promise<void> {
   return writing.catch(() => undefined);
 }
 

@@ -3,11 +3,11 @@ import { type KeyValue, RangeAtRequest, RangeRequest } from "@kvorum/proto";
 import { hasKey } from "../../history/archive/key-ranges.ts";
 import { findPurge, purgesForKey } from "../../history/archive/purges.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { decodeRaftRequest } from "../../member/raft-request.ts";
-import { type KeyInterval, toKeyRange } from "../../mvcc/key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../../mvcc/key-range.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
-import type { Shadow } from "./shadow.ts";
+import type { ReferenceModel } from "./shadow.ts";
 
 const ALL_KEYS = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const SAMPLES = 8;
@@ -16,8 +16,8 @@ const SAMPLES = 8;
  * Checks a sample of the retained revisions. Each must return exactly the versions that were not purged, and report the
  * purged keys as unknown.
  */
-export async function checkHistory(name: string, api: MemberPort, shadow: Shadow): Promise<void> {
-  const { store, purges } = shadow.state;
+export async function checkHistory(name: string, api: MemberInterface, model: ReferenceModel): Promise<void> {
+  const { store, purges } = model.state;
   const { reach } = await api.history.revisionAt({ revision: 0, time: 0 });
   const step = Math.ceil(store.currentRevision / SAMPLES);
   for (let revision = reach!.revision || 1; revision <= store.currentRevision; revision += step) {
@@ -26,11 +26,11 @@ export async function checkHistory(name: string, api: MemberPort, shadow: Shadow
     const request = { ...ALL_KEYS, revision };
     for await (const part of api.history.rangeAt(RangeAtRequest.create(request))) {
       found.push(...part.kvs);
-      unknown.push(...part.unknown.map(({ key, rangeEnd }) => toKeyRange(key, rangeEnd)));
+      unknown.push(...part.unknown.map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd)));
     }
     const expected = store.rangeSync(RangeRequest.create(request)).kvs.filter((kv) => {
       const key = bytesToKey(kv.key);
-      const next = shadow.events.find((event) => event.key === key && event.revision > revision);
+      const next = model.events.find((event) => event.key === key && event.revision > revision);
       if (findPurge(purgesForKey(purges.all, key), next?.revision ?? Infinity) === undefined) {
         return true;
       }
@@ -39,9 +39,9 @@ export async function checkHistory(name: string, api: MemberPort, shadow: Shadow
         `${name} reports the purged key ${key} as absent at revision ${revision}`,
       );
     });
-    if (format(found) !== format(expected)) {
-      const texts = `[${format(found)}], expected [${format(expected)}]`;
-      throw new Violation(`the history of ${name} at revision ${revision} is ${texts}`);
+    if (formatKvs(found) !== formatKvs(expected)) {
+      const mismatch = `[${formatKvs(found)}], expected [${formatKvs(expected)}]`;
+      throw new Violation(`the history of ${name} at revision ${revision} is ${mismatch}`);
     }
   }
 }
@@ -51,7 +51,7 @@ export function isPurge({ entry }: CommittedEntry): boolean {
   return decodeRaftRequest(entry.data).request?.kind === "historyPurge";
 }
 
-function format(kvs: readonly KeyValue[]): string {
+function formatKvs(kvs: readonly KeyValue[]): string {
   return kvs
     .map((kv) => `${bytesToKey(kv.key)}=${bytesToKey(kv.value)}@${kv.modRevision}`)
     .join(" ");

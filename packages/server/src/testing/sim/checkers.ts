@@ -5,12 +5,12 @@
 import { type KeyValue, RangeRequest } from "@kvorum/proto";
 import { Violation } from "./commit-record.ts";
 import type { CompletedRead, History, SeenEvent, WatchRecord } from "./history.ts";
-import type { Shadow } from "./shadow.ts";
+import type { ReferenceModel } from "./shadow.ts";
 
 /** Checks that every acknowledged write is present, at the revision reported to the client. */
-export function checkWrites(history: History, shadow: Shadow): void {
+export function checkWrites(history: History, model: ReferenceModel): void {
   for (const { requestText, revision } of history.writes) {
-    const actual = shadow.revisionOf(requestText);
+    const actual = model.findRevision(requestText);
     if (actual !== revision) {
       throw new Violation(
         `acknowledged write ${requestText} at revision ${revision}: ` +
@@ -21,9 +21,9 @@ export function checkWrites(history: History, shadow: Shadow): void {
 }
 
 /** Checks that every write reported as not applied is absent, so that its client can safely retry it. */
-export function checkUnappliedWrites(history: History, shadow: Shadow): void {
+export function checkUnappliedWrites(history: History, model: ReferenceModel): void {
   for (const requestText of history.unappliedWrites) {
-    const revision = shadow.revisionOf(requestText);
+    const revision = model.findRevision(requestText);
     if (revision !== undefined) {
       throw new Violation(
         `write ${requestText} was reported as not applied, but exists at revision ${revision}`,
@@ -36,7 +36,7 @@ export function checkUnappliedWrites(history: History, shadow: Shadow): void {
  * Checks that every read returns the complete state of one revision, and that a linearizable read is no older
  * than the writes acknowledged before it.
  */
-export function checkReads(history: History, shadow: Shadow): void {
+export function checkReads(history: History, model: ReferenceModel): void {
   const writes = [...history.writes].sort((a, b) => a.endMs - b.endMs);
   const reads = [...history.reads].sort((a, b) => a.startMs - b.startMs);
   let acknowledged = 0;
@@ -51,29 +51,29 @@ export function checkReads(history: History, shadow: Shadow): void {
         `stale read: revision ${revision} after ${acknowledged} was acknowledged`,
       );
     }
-    checkRead(read, revision, shadow);
+    checkRead(read, revision, model);
   }
 }
 
-function checkRead(read: CompletedRead, revision: number, shadow: Shadow): void {
+function checkRead(read: CompletedRead, revision: number, model: ReferenceModel): void {
   const request = RangeRequest.create({ ...read.request, revision });
-  const expected = shadow.state.store.rangeSync(request).kvs.map(format).join(" ");
-  const actual = read.response.kvs.map(format).join(" ");
+  const expected = model.state.store.rangeSync(request).kvs.map(formatKv).join(" ");
+  const actual = read.response.kvs.map(formatKv).join(" ");
   if (actual !== expected) {
     throw new Violation(`read at revision ${revision}: got [${actual}], expected [${expected}]`);
   }
 }
 
-function format(kv: KeyValue): string {
+function formatKv(kv: KeyValue): string {
   const { key, value, createRevision, modRevision, version, lease } = kv;
   const pair = `${Buffer.from(key).toString()}=${Buffer.from(value).toString()}`;
   return `${pair}@${createRevision}.${modRevision}.${version}.${lease}`;
 }
 
 /** Checks that every watcher saw every event for its keys since its start revision, in order and exactly once. */
-export function checkWatches(history: History, shadow: Shadow): void {
+export function checkWatches(history: History, model: ReferenceModel): void {
   for (const watch of history.watches) {
-    const expected = shadow.events.filter(
+    const expected = model.events.filter(
       (event) => event.revision >= watch.startRevision && isWatched(watch, event.key),
     );
     checkPrefix(watch, expected);
@@ -89,13 +89,13 @@ function isWatched(watch: WatchRecord, key: string): boolean {
 function checkPrefix(watch: WatchRecord, expected: readonly SeenEvent[]): void {
   watch.events.forEach((event, position) => {
     const expectedEvent = expected[position];
-    const same =
+    const matches =
       expectedEvent !== undefined &&
       expectedEvent.revision === event.revision &&
       expectedEvent.isDelete === event.isDelete &&
       expectedEvent.key === event.key &&
       expectedEvent.value === event.value;
-    if (!same) {
+    if (!matches) {
       throw new Violation(
         `watch of ${watch.key} from ${watch.startRevision}: event ${position} is ` +
           `${JSON.stringify(event)}, expected ${JSON.stringify(expectedEvent)}`,
@@ -115,23 +115,23 @@ function checkRevisionsNotSplit(watch: WatchRecord, expected: readonly SeenEvent
 
 /** Checks that a watcher was canceled only if events that it still needed may have been compacted. */
 function checkCompacted(watch: WatchRecord, expected: readonly SeenEvent[]): void {
-  if (watch.compacted === undefined) return;
+  if (watch.compactRevision === undefined) return;
   const next = expected[watch.events.length]?.revision ?? Number.POSITIVE_INFINITY;
   const position = Math.max(watch.startRevision, (watch.events.at(-1)?.revision ?? 0) + 1);
-  if (watch.compacted < position && watch.compacted < next) {
+  if (watch.compactRevision < position && watch.compactRevision < next) {
     throw new Violation(
-      `watch of ${watch.key} at ${position} was canceled for a compaction at ${watch.compacted}`,
+      `watch of ${watch.key} at ${position} was canceled for a compaction at ${watch.compactRevision}`,
     );
   }
 }
 
 /** Checks that no lease expired before the deadline last granted to its holder, unless a client revoked it. */
-export function checkLeases(history: History, shadow: Shadow): void {
-  for (const { lease, appliedMs } of shadow.leaseRevocations) {
+export function checkLeases(history: History, model: ReferenceModel): void {
+  for (const { lease, appliedMs } of model.leaseRevocations) {
     if (history.revokedByClients.has(lease)) continue;
-    for (const { lease: kept, sentMs, ttlSeconds } of history.keepAlives) {
+    for (const { lease: keptAliveLease, sentMs, ttlSeconds } of history.keepAlives) {
       const deadlineMs = sentMs + ttlSeconds * 1000;
-      if (kept === lease && sentMs < appliedMs && appliedMs < deadlineMs) {
+      if (keptAliveLease === lease && sentMs < appliedMs && appliedMs < deadlineMs) {
         throw new Violation(
           `lease ${lease} expired at ${appliedMs}, but was granted until ${deadlineMs}`,
         );

@@ -15,7 +15,7 @@ export interface CommittedEntry {
   readonly firstAppliedMs: number;
 }
 
-export class CommitRecord {
+export class CommitRecorder {
   /** `#entries[i]` is the entry at index i + 1. */
   readonly #entries: CommittedEntry[] = [];
   readonly #leaders = new Map<number, bigint>();
@@ -24,15 +24,15 @@ export class CommitRecord {
     return this.#entries;
   }
 
-  applied(member: bigint, entry: Entry, nowMs: number): void {
-    const known = this.#entries[entry.index - 1];
-    if (known !== undefined) {
-      const same =
-        known.entry.term === entry.term && Buffer.compare(known.entry.data, entry.data) === 0;
-      if (!same) {
+  recordApplied(member: bigint, entry: Entry, nowMs: number): void {
+    const existing = this.#entries[entry.index - 1];
+    if (existing !== undefined) {
+      const matches =
+        existing.entry.term === entry.term && Buffer.compare(existing.entry.data, entry.data) === 0;
+      if (!matches) {
         throw new Violation(
           `log matching: member ${member.toString(16)} applied a different entry at ${entry.index}: ` +
-            `term ${entry.term}, not ${known.entry.term}`,
+            `term ${entry.term}, not ${existing.entry.term}`,
         );
       }
       return;
@@ -43,9 +43,9 @@ export class CommitRecord {
     this.#entries.push({ entry, firstAppliedMs: nowMs });
   }
 
-  leads(member: bigint, term: number): void {
-    const known = this.#leaders.get(term);
-    if (known !== undefined && known !== member) {
+  recordLeader(member: bigint, term: number): void {
+    const existing = this.#leaders.get(term);
+    if (existing !== undefined && existing !== member) {
       throw new Violation(`election safety: two leaders in term ${term}`);
     }
     this.#leaders.set(term, member);

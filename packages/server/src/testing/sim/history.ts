@@ -30,7 +30,7 @@ export interface WatchRecord {
   readonly startRevision: number;
   readonly events: SeenEvent[];
   /** The compact revision reported by a cancellation, or undefined if there was none. */
-  compacted: number | undefined;
+  compactRevision: number | undefined;
 }
 
 export interface KeepAlive {
@@ -52,8 +52,8 @@ export class History {
   /** Number of failed requests, by error. */
   readonly failures = new Map<string, number>();
 
-  fail(error: unknown): void {
-    const text = error instanceof Error ? error.message : String(error);
-    this.failures.set(text, (this.failures.get(text) ?? 0) + 1);
+  recordFailure(error: unknown): void {
+    const message = error instanceof Error ? error.message : String(error);
+    this.failures.set(message, (this.failures.get(message) ?? 0) + 1);
   }
 }

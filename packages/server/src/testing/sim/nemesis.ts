@@ -17,7 +17,7 @@ export interface NemesisOptions {
   readonly changeMembership: (() => Promise<void>) | undefined;
 }
 
-const GAP_MS = 1_500;
+const FAULT_INTERVAL_MS_MAX = 1_500;
 
 export class Nemesis {
   readonly #options: NemesisOptions;
@@ -30,7 +30,7 @@ export class Nemesis {
   async run(): Promise<void> {
     const { clock, prng } = this.#options;
     while (this.#running) {
-      await clock.sleep(prng.nextFloat() * GAP_MS);
+      await clock.sleep(prng.nextFloat() * FAULT_INTERVAL_MS_MAX);
       if (this.#running) await this.#injectFault();
     }
   }
@@ -49,25 +49,25 @@ export class Nemesis {
 
   async #injectFault(): Promise<void> {
     const { prng, network, changeMembership } = this.#options;
-    const dice = prng.nextInt(100);
-    if (dice < 20) this.#crashSome();
-    else if (dice < 22) this.#random()?.breakDisk();
-    else if (dice < 26) this.#random()?.fillDisk(prng.nextFloat() * 6_000);
-    else if (dice < 32) this.#stopOne();
-    else if (dice < 36) await this.#moveLeader();
-    else if (dice < 44) this.#random()?.pause(prng.nextFloat() * 3_000);
-    else if (dice < 60) this.#partition();
-    else if (dice < 64) this.#stallLeaderDisk();
-    else if (dice < 75) network.heal();
-    else if (dice < 90) network.faults = this.#badNetwork();
+    const roll = prng.nextInt(100);
+    if (roll < 20) this.#crashMembers();
+    else if (roll < 22) this.#randomMember()?.breakDisk();
+    else if (roll < 26) this.#randomMember()?.fillDisk(prng.nextFloat() * 6_000);
+    else if (roll < 32) this.#stopOne();
+    else if (roll < 36) await this.#moveLeader();
+    else if (roll < 44) this.#randomMember()?.pause(prng.nextFloat() * 3_000);
+    else if (roll < 60) this.#partition();
+    else if (roll < 64) this.#stallLeaderDisk();
+    else if (roll < 75) network.heal();
+    else if (roll < 90) network.faults = this.#randomNetworkFaults();
     else if (changeMembership !== undefined) await changeMembership();
     else network.faults = NO_NETWORK_FAULTS;
   }
 
   /** Crashes one member, or all at once. Each restarts after a random delay. */
-  #crashSome(): void {
+  #crashMembers(): void {
     const { prng, members } = this.#options;
-    const victims = prng.chance(0.15) ? [...members()] : [this.#random()];
+    const victims = prng.chance(0.15) ? [...members()] : [this.#randomMember()];
     for (const victim of victims) {
       if (victim?.isRunning !== true) continue;
       victim.crash();
@@ -77,17 +77,17 @@ export class Nemesis {
 
   #stopOne(): void {
     const { prng } = this.#options;
-    this.#random()?.shutDown(prng.chance(0.5), prng.nextFloat() * 2_500);
+    this.#randomMember()?.shutDown(prng.chance(0.5), prng.nextFloat() * 2_500);
   }
 
   #stallLeaderDisk(): void {
-    this.#leader()?.stallDisk(this.#options.prng.nextFloat() * 5_000);
+    this.#findLeader()?.stallDisk(this.#options.prng.nextFloat() * 5_000);
   }
 
   async #moveLeader(): Promise<void> {
     const { report } = this.#options;
-    const leader = this.#leader();
-    const target = this.#random()?.member?.identity.memberId;
+    const leader = this.#findLeader();
+    const target = this.#randomMember()?.member?.identity.memberId;
     if (leader?.api === undefined || target === undefined) return;
     report(`${leader.name} is asked to transfer leadership`);
     // The result is irrelevant and may be slow to arrive, so it is not awaited.
@@ -118,7 +118,7 @@ export class Nemesis {
     report(`partition${oneWay ? " one way" : ""}`);
   }
 
-  #badNetwork(): NetworkFaults {
+  #randomNetworkFaults(): NetworkFaults {
     const { prng, report } = this.#options;
     const delayMinMs = prng.nextFloat() * 10;
     const faults = {
@@ -131,11 +131,11 @@ export class Nemesis {
     return faults;
   }
 
-  #leader(): SimMember | undefined {
+  #findLeader(): SimMember | undefined {
     return this.#options.members().find(({ member }) => member?.isLeader === true);
   }
 
-  #random(): SimMember | undefined {
+  #randomMember(): SimMember | undefined {
     const { members, prng } = this.#options;
     const all = members();
     return all[prng.nextInt(all.length)];

@@ -29,11 +29,11 @@ export class Reconfiguration {
     const api = all[prng.nextInt(all.length)]?.api;
     if (api === undefined) return;
     try {
-      const known = await api.memberList(false);
-      const learner = known.find((member) => member.isLearner);
+      const memberList = await api.memberList(false);
+      const learner = memberList.find((member) => member.isLearner);
       if (learner !== undefined) await api.memberPromote(learner.ID);
-      else if (this.#added < ADDED_MAX && prng.chance(0.6)) await this.#add(known);
-      else if (known.length > VOTERS_MIN) await this.#remove(known);
+      else if (this.#added < ADDED_MAX && prng.chance(0.6)) await this.#add(memberList);
+      else if (memberList.length > VOTERS_MIN) await this.#remove(memberList);
       else return;
       report("membership changed");
     } catch (error) {
@@ -41,7 +41,7 @@ export class Reconfiguration {
     }
   }
 
-  async #add(known: readonly MemberMessage[]): Promise<void> {
+  async #add(memberList: readonly MemberMessage[]): Promise<void> {
     const { members, join } = this.#options;
     const number = ++this.#added;
     const name = `added${number}`;
@@ -51,13 +51,13 @@ export class Reconfiguration {
     join(
       name,
       peerURL,
-      known.map((member) => ({ name: member.name, peerURLs: member.peerURLs })),
+      memberList.map((member) => ({ name: member.name, peerURLs: member.peerURLs })),
     );
   }
 
-  async #remove(known: readonly MemberMessage[]): Promise<void> {
+  async #remove(memberList: readonly MemberMessage[]): Promise<void> {
     const { members, prng } = this.#options;
-    const victim = known[prng.nextInt(known.length)];
+    const victim = memberList[prng.nextInt(memberList.length)];
     const api = members().find((member) => member.api !== undefined)?.api;
     if (victim !== undefined) await api?.memberRemove(victim.ID);
   }

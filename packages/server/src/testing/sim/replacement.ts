@@ -5,7 +5,7 @@
 import type { Member as MemberMessage } from "@kvorum/proto";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
 import type { Prng } from "../../lib/prng.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";
 
@@ -73,13 +73,13 @@ export class Replacement {
     victim.retire();
   }
 
-  async #replace(api: MemberPort, known: readonly MemberMessage[]): Promise<void> {
-    const joiner = known.find(({ peerURLs }) => peerURLs.includes(PEER_URL));
+  async #replace(api: MemberInterface, memberList: readonly MemberMessage[]): Promise<void> {
+    const joiner = memberList.find(({ peerURLs }) => peerURLs.includes(PEER_URL));
     const hasExited = this.#machine?.isRetired === true;
-    if (known.some(({ ID }) => ID === this.#lostId)) await api.memberRemove(this.#lostId ?? 0n);
+    if (memberList.some(({ ID }) => ID === this.#lostId)) await api.memberRemove(this.#lostId ?? 0n);
     else if (joiner === undefined) await api.memberAdd([PEER_URL], true);
     else if (joiner.isLearner && hasExited) await this.#removeFailedJoiner(api, joiner);
-    else if (joiner.name === "") this.#start(known);
+    else if (joiner.name === "") this.#start(memberList);
     else if (joiner.isLearner) await api.memberPromote(joiner.ID);
     else this.#finish();
   }
@@ -93,14 +93,14 @@ export class Replacement {
    * A joining member exits if it cannot reach any member. Remove it, so that another machine can join as a
    * new member.
    */
-  async #removeFailedJoiner(api: MemberPort, { ID }: MemberMessage): Promise<void> {
+  async #removeFailedJoiner(api: MemberInterface, { ID }: MemberMessage): Promise<void> {
     await api.memberRemove(ID);
     this.#machine = undefined;
   }
 
-  #start(known: readonly MemberMessage[]): void {
+  #start(memberList: readonly MemberMessage[]): void {
     if (this.#machine !== undefined) return;
-    const others = known.filter(({ peerURLs }) => !peerURLs.includes(PEER_URL));
+    const others = memberList.filter(({ peerURLs }) => !peerURLs.includes(PEER_URL));
     const cluster = others.map(({ name, peerURLs }) => ({ name, peerURLs }));
     this.#machine = this.#options.join(JOINER_NAME, PEER_URL, cluster);
   }

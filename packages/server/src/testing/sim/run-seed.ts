@@ -16,13 +16,13 @@ import {
   checkWatches,
   checkWrites,
 } from "./checkers.ts";
-import { CommitRecord, Violation } from "./commit-record.ts";
+import { CommitRecorder, Violation } from "./commit-record.ts";
 import { EventLog } from "./event-log.ts";
 import { History } from "./history.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 import { type JoinCluster, Replacement } from "./replacement.ts";
-import { buildShadow, type Shadow } from "./shadow.ts";
+import { buildReferenceModel, type ReferenceModel } from "./shadow.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import { SimMember } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";
@@ -64,7 +64,7 @@ class Simulation {
   readonly #time = new SimTime();
   readonly #clock: SimClock = this.#time.createClock();
   readonly #network: SimNetwork;
-  readonly #record = new CommitRecord();
+  readonly #record = new CommitRecorder();
   readonly #history = new History();
   readonly #log: EventLog;
   readonly #members: SimMember[] = [];
@@ -83,15 +83,15 @@ class Simulation {
   async run(): Promise<SeedResult> {
     const size = [1, 3, 3, 3, 5][this.#prng.nextInt(5)] ?? 3;
     const settings = this.#randomSettings();
-    const initialCluster = Array.from({ length: size }, (_, i) => memberAt(i));
+    const initialCluster = Array.from({ length: size }, (_, i) => initialMember(i));
     for (let i = 0; i < size; i++) {
-      this.#addMember(settings, { initialCluster, name: memberAt(i).name, state: "new" });
+      this.#addMember(settings, { initialCluster, name: initialMember(i).name, state: "new" });
     }
     for (const member of this.#members) member.start();
     await this.#runWithFaults(settings, size);
-    await this.#settle();
+    await this.#waitForConvergence();
     await this.#stallLeader();
-    await this.#settle();
+    await this.#waitForConvergence();
     await this.#check();
     const { writes, reads, watches } = this.#history;
     return {
@@ -119,16 +119,16 @@ class Simulation {
       return joined;
     };
     const reconfiguration = new Reconfiguration({ members, prng, report, join });
-    const changes = size >= 3 && prng.chance(0.5);
-    const replaces = changes && prng.chance(0.5);
-    if (replaces) this.#replacement = new Replacement({ members, clock, prng, report, join });
+    const changesMembership = size >= 3 && prng.chance(0.5);
+    const replacesMember = changesMembership && prng.chance(0.5);
+    if (replacesMember) this.#replacement = new Replacement({ members, clock, prng, report, join });
     const nemesis = new Nemesis({
       members,
       network: this.#network,
       clock,
       prng,
       report,
-      changeMembership: changes && !replaces ? () => reconfiguration.change() : undefined,
+      changeMembership: changesMembership && !replacesMember ? () => reconfiguration.change() : undefined,
     });
     const replaced = this.#replacement?.run() ?? Promise.resolve();
     const all = [workload.run(CLIENTS), nemesis.run(), replaced];
@@ -137,7 +137,7 @@ class Simulation {
     nemesis.stop();
     workload.stop();
     this.#report("peace");
-    if (!changes && prng.chance(0.5)) this.#breakMinority();
+    if (!changesMembership && prng.chance(0.5)) this.#failMinority();
     void done;
   }
 
@@ -145,11 +145,11 @@ class Simulation {
    * Permanently kills or partitions a minority, in one direction or both. The remaining members must make
    * progress without it.
    */
-  #breakMinority(): void {
+  #failMinority(): void {
     const prng = this.#prng;
-    const left = [...this.#members];
-    for (let count = prng.nextInt(Math.ceil(left.length / 2)); count > 0; count--) {
-      const [broken] = left.splice(prng.nextInt(left.length), 1);
+    const candidates = [...this.#members];
+    for (let count = prng.nextInt(Math.ceil(candidates.length / 2)); count > 0; count--) {
+      const [broken] = candidates.splice(prng.nextInt(candidates.length), 1);
       if (broken === undefined) return;
       if (prng.chance(0.3)) {
         broken.retire();
@@ -160,10 +160,10 @@ class Simulation {
       this.#report(
         `${broken.name} stays ${["fully partitioned", "unable to receive", "unable to send"][direction]}`,
       );
-      const id = idOf(broken.name);
+      const id = initialMemberId(broken.name);
       for (const { name } of this.#members.filter((member) => member !== broken)) {
-        if (direction !== 1) this.#network.disconnect(id, idOf(name));
-        if (direction !== 2) this.#network.disconnect(idOf(name), id);
+        if (direction !== 1) this.#network.disconnect(id, initialMemberId(name));
+        if (direction !== 2) this.#network.disconnect(initialMemberId(name), id);
       }
     }
   }
@@ -172,12 +172,12 @@ class Simulation {
    * Waits for convergence after the faults stop: all members must reach the same state, and the leader must
    * serve reads.
    */
-  async #settle(): Promise<void> {
+  async #waitForConvergence(): Promise<void> {
     if (this.#violation !== undefined) return;
     let served = false;
     const serve = async (): Promise<void> => {
       while (!served && this.#violation === undefined) {
-        const leader = this.#alive().find(({ member }) => member?.isLeader === true)?.api;
+        const leader = this.#healthyMembers().find(({ member }) => member?.isLeader === true)?.api;
         const read = leader?.range(RangeRequest.create({ key: Buffer.from("k0") }));
         const outcome = await Promise.race([read, this.#clock.sleep(1_000)]).catch(() => undefined);
         served = outcome !== undefined;
@@ -196,16 +196,16 @@ class Simulation {
 
   async #stallLeader(): Promise<void> {
     if (this.#violation !== undefined) return;
-    const trial = new StalledLeader({
+    const scenario = new StalledLeader({
       stall: this.#prng.chance(0.5) ? "disk" : "process",
-      members: this.#alive(),
+      members: this.#healthyMembers(),
       clock: this.#clock,
       history: this.#history,
       report: (event) => this.#report(event),
     });
-    if (!trial.isPossible) return;
+    if (!scenario.canRun) return;
     try {
-      await this.#await(trial.run());
+      await this.#runUntilSettled(scenario.run());
     } catch (error) {
       this.#recordViolation(error as Error);
     }
@@ -213,7 +213,7 @@ class Simulation {
 
   #isConverged(): boolean {
     const last = this.#record.entries.length;
-    return this.#alive().every((member) => {
+    return this.#healthyMembers().every((member) => {
       const { api, isStopping } = member;
       return (
         api !== undefined &&
@@ -224,7 +224,7 @@ class Simulation {
     });
   }
 
-  #alive(): SimMember[] {
+  #healthyMembers(): SimMember[] {
     return this.#members.filter((member) => !member.isRetired && !this.#partitioned.has(member));
   }
 
@@ -244,57 +244,57 @@ class Simulation {
     if (this.#violation !== undefined) return;
     try {
       const clock = this.#time.createClock();
-      const shadowed = this.#record.entries.length;
-      const shadow = await this.#await(buildShadow(this.#record.entries, clock));
-      checkWrites(this.#history, shadow);
-      checkUnappliedWrites(this.#history, shadow);
-      checkReads(this.#history, shadow);
-      checkWatches(this.#history, shadow);
-      checkLeases(this.#history, shadow);
+      const replayedCount = this.#record.entries.length;
+      const model = await this.#runUntilSettled(buildReferenceModel(this.#record.entries, clock));
+      checkWrites(this.#history, model);
+      checkUnappliedWrites(this.#history, model);
+      checkReads(this.#history, model);
+      checkWatches(this.#history, model);
+      checkLeases(this.#history, model);
       this.#checkConfigurations();
       await this.#checkHashes();
       await this.#checkAlarms();
-      await this.#checkHistories(shadow, shadowed);
+      await this.#checkHistories(model, replayedCount);
     } catch (error) {
       this.#recordViolation(error as Error);
     }
   }
 
   /** `replayedCount` is the number of entries that the reference model has applied. */
-  async #checkHistories(shadow: Shadow, shadowed: number): Promise<void> {
+  async #checkHistories(model: ReferenceModel, replayedCount: number): Promise<void> {
     try {
-      for (const { api, name } of this.#alive()) {
-        if (api !== undefined) await this.#await(checkHistory(name, api, shadow));
+      for (const { api, name } of this.#healthyMembers()) {
+        if (api !== undefined) await this.#runUntilSettled(checkHistory(name, api, model));
       }
     } catch (error) {
       // A purge that was in flight when the clients stopped may be committed during the checks.
-      if (!this.#record.entries.slice(shadowed).some(isPurge)) throw error;
+      if (!this.#record.entries.slice(replayedCount).some(isPurge)) throw error;
     }
   }
 
   /** Checks that Raft's voters and learners match the membership records. */
   #checkConfigurations(): void {
-    for (const { member, name } of this.#alive()) {
+    for (const { member, name } of this.#healthyMembers()) {
       if (member === undefined) continue;
       const { voters, learners } = member.core.node.status().config;
-      const counted = [...voters.incoming].map((id) => `${id} voter`);
-      for (const id of learners) counted.push(`${id} learner`);
-      const known = member.core.members.map(
+      const raftConfig = [...voters.incoming].map((id) => `${id} voter`);
+      for (const id of learners) raftConfig.push(`${id} learner`);
+      const membership = member.core.members.map(
         ({ id, isLearner }) => `${id} ${isLearner ? "learner" : "voter"}`,
       );
-      if (counted.sort().join() !== known.sort().join() || voters.outgoing.size > 0) {
-        throw new Violation(`${name} counts [${counted.join()}], knows [${known.join()}]`);
+      if (raftConfig.sort().join() !== membership.sort().join() || voters.outgoing.size > 0) {
+        throw new Violation(`${name} counts [${raftConfig.join()}], knows [${membership.join()}]`);
       }
     }
   }
 
   async #checkHashes(): Promise<void> {
     // Query all members at the same revision, because leases may still expire in the meantime.
-    const revision = Math.min(...this.#alive().map(({ api }) => api?.currentRevision ?? Infinity));
+    const revision = Math.min(...this.#healthyMembers().map(({ api }) => api?.currentRevision ?? Infinity));
     const hashes = new Map<number, number>();
-    for (const { api, name } of this.#alive()) {
+    for (const { api, name } of this.#healthyMembers()) {
       if (api === undefined) continue;
-      const { hash, compactRevision } = await this.#await(api.hashKV({ revision }));
+      const { hash, compactRevision } = await this.#runUntilSettled(api.hashKV({ revision }));
       // A stored hash also depends on the previous compaction, which may differ after a snapshot, so compare only
       // hashes with the same compacted revision.
       const expected = hashes.get(compactRevision) ?? hash;
@@ -307,16 +307,16 @@ class Simulation {
 
   /** Checks that the members' own corruption checks found no difference during the run. */
   async #checkAlarms(): Promise<void> {
-    for (const { api, name } of this.#alive()) {
+    for (const { api, name } of this.#healthyMembers()) {
       if (api === undefined) continue;
       const request = AlarmRequest.create({ alarm: AlarmType.CORRUPT });
-      const { alarms } = await this.#await(api.alarm(request));
+      const { alarms } = await this.#runUntilSettled(api.alarm(request));
       if (alarms.length > 0) throw new Violation(`${name} reports a CORRUPT alarm`);
     }
   }
 
   /** Advances simulated time until the promise settles. */
-  async #await<T>(promise: Promise<T>): Promise<T> {
+  async #runUntilSettled<T>(promise: Promise<T>): Promise<T> {
     let settled = false;
     const markSettled = (): void => {
       settled = true;
@@ -333,7 +333,7 @@ class Simulation {
   ): SimMember {
     const { initialCluster, name, state } = bootstrap;
     const leaderPriority = this.#prng.nextInt(3);
-    const own = initialCluster.find((member) => member.name === name);
+    const self = initialCluster.find((member) => member.name === name);
     const member = new SimMember({
       name,
       time: this.#time,
@@ -344,14 +344,14 @@ class Simulation {
       bootstrap: {
         name,
         initialCluster,
-        advertisePeerURLs: own?.peerURLs ?? [],
+        advertisePeerURLs: self?.peerURLs ?? [],
         initialClusterState: state,
         initialClusterToken: CLUSTER_TOKEN,
         fetchMembership: (url) => this.#fetchMembership(url),
       },
       diskLatencyMs: this.#prng.nextFloat() * (this.#prng.chance(0.2) ? 250 : 8),
       applyMs: this.#prng.chance(0.25) ? this.#prng.nextFloat() * 8 : 0,
-      readingMs: this.#prng.chance(0.3) ? this.#prng.nextFloat() : 0,
+      clockReadMs: this.#prng.chance(0.3) ? this.#prng.nextFloat() : 0,
       skipsWalSync: this.#options.skipsWalSync ?? false,
       report: (event) => this.#report(event),
       onViolation: (error) => this.#recordViolation(error),
@@ -394,7 +394,7 @@ class Simulation {
       imageChangesMin: 20,
       corruptionCheckMs: prng.chance(0.5) ? 300 : 0,
       compactionHashCheckMs: prng.chance(0.5) ? 300 : 0,
-      checksCorruptionAtStart: prng.chance(0.3),
+      initialCorruptCheck: prng.chance(0.3),
     };
   }
 
@@ -410,10 +410,10 @@ class Simulation {
 }
 
 /** The id of a member of the initial cluster. */
-function idOf(name: string): bigint {
+function initialMemberId(name: string): bigint {
   return computeMemberId([`http://${name}:2380`], CLUSTER_TOKEN);
 }
 
-function memberAt(position: number): { name: string; peerURLs: string[] } {
+function initialMember(position: number): { name: string; peerURLs: string[] } {
   return { name: `m${position + 1}`, peerURLs: [`http://m${position + 1}:2380`] };
 }

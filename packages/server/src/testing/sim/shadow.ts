@@ -21,21 +21,21 @@ export interface LeaseRevocation {
   readonly appliedMs: number;
 }
 
-export interface Shadow {
+export interface ReferenceModel {
   readonly state: StateMachine;
   /** Every change of every key, in order. */
   readonly events: readonly SeenEvent[];
   readonly leaseRevocations: readonly LeaseRevocation[];
   /** Returns the revision at which the write with this `requestText` was applied. */
-  revisionOf(requestText: string): number | undefined;
+  findRevision(requestText: string): number | undefined;
 }
 
 const VALUE_PATTERN = /value-\d+/;
 
-export async function buildShadow(
+export async function buildReferenceModel(
   entries: readonly CommittedEntry[],
   clock: Clock,
-): Promise<Shadow> {
+): Promise<ReferenceModel> {
   const state = await emptyState(clock);
   const events: SeenEvent[] = [];
   const leaseRevocations: LeaseRevocation[] = [];
@@ -65,7 +65,7 @@ export async function buildShadow(
       revisions.set(text, state.store.currentRevision);
     }
   }
-  return { state, events, leaseRevocations, revisionOf: (text) => revisions.get(text) };
+  return { state, events, leaseRevocations, findRevision: (text) => revisions.get(text) };
 }
 
 /**

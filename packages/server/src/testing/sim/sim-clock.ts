@@ -37,8 +37,8 @@ export class SimTime {
    * Creates a clock for one incarnation of a process. Each read of the clock takes `clockReadMs` of simulated time, so
    * that time-sliced loops eventually yield.
    */
-  createClock(readingMs = 0): SimClock {
-    return new SimClock(this, readingMs);
+  createClock(clockReadMs = 0): SimClock {
+    return new SimClock(this, clockReadMs);
   }
 
   schedule(clock: SimClock, delayMs: number, callback: () => void): Timer {
@@ -85,18 +85,18 @@ function settleMicrotasks(): Promise<void> {
 
 export class SimClock implements Clock {
   readonly #time: SimTime;
-  readonly #readingMs: number;
+  readonly #clockReadMs: number;
   #alive = true;
   /** The process is paused or busy until this time. */
   #idleAtMs = 0;
   /** The global time at the last call to `work`. Until global time advances, this clock runs ahead of it. */
-  #aheadOfMs = -1;
+  #lastWorkAtMs = -1;
   /** Offset of this process's wall clock. */
   wallSkewMs = 0;
 
-  constructor(time: SimTime, readingMs: number) {
+  constructor(time: SimTime, clockReadMs: number) {
     this.#time = time;
-    this.#readingMs = readingMs;
+    this.#clockReadMs = clockReadMs;
   }
 
   get isAlive(): boolean {
@@ -117,18 +117,18 @@ export class SimClock implements Clock {
   work(durationMs: number): void {
     // A continuation that runs just after `pause` must not end the pause.
     this.#idleAtMs = Math.max(this.#idleAtMs, this.#localMs() + durationMs);
-    this.#aheadOfMs = this.#time.nowMs;
+    this.#lastWorkAtMs = this.#time.nowMs;
   }
 
   monotonicMs(): number {
-    if (this.#readingMs > 0) this.work(this.#readingMs);
+    if (this.#clockReadMs > 0) this.work(this.#clockReadMs);
     return this.#localMs();
   }
 
   /** `work` advances the clock within the current event; `pause` does not. */
   #localMs(): number {
     const { nowMs } = this.#time;
-    return this.#aheadOfMs === nowMs ? Math.max(nowMs, this.#idleAtMs) : nowMs;
+    return this.#lastWorkAtMs === nowMs ? Math.max(nowMs, this.#idleAtMs) : nowMs;
   }
 
   wallMs(): number {
@@ -138,8 +138,8 @@ export class SimClock implements Clock {
   setTimer(delayMs: number, callback: () => void): Timer {
     let inner: Timer;
     const run = (): void => {
-      const left = this.#idleAtMs - this.#time.nowMs;
-      if (left > 0) inner = this.#time.schedule(this, left, run);
+      const remainingMs = this.#idleAtMs - this.#time.nowMs;
+      if (remainingMs > 0) inner = this.#time.schedule(this, remainingMs, run);
       else callback();
     };
     inner = this.#time.schedule(this, delayMs, run);

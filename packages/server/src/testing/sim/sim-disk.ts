@@ -9,8 +9,8 @@ import {
   type Fault,
   FaultFileSystem,
   type FaultHooks,
-  growingKinds,
-  mutatingKinds,
+  ALLOCATING_KINDS,
+  MUTATING_KINDS,
   type Operation,
   type OperationKind,
 } from "../../env/testing/fault-file-system.ts";
@@ -45,7 +45,7 @@ export class SimDisk extends FaultFileSystem {
   }
 
   /** Makes the next mutating operation fail with this code. `onFailed` receives that operation. */
-  break(code: string, onFailed: (operation: Operation) => void): void {
+  failNextMutation(code: string, onFailed: (operation: Operation) => void): void {
     this.#pendingFailure = { code, onFailed };
   }
 
@@ -68,7 +68,7 @@ export class SimDisk extends FaultFileSystem {
     operation: () => Promise<T>,
     hooks?: FaultHooks<T>,
   ): Promise<T> {
-    while (this.#currentStall !== undefined && mutatingKinds.has(kind)) await this.#currentStall;
+    while (this.#currentStall !== undefined && MUTATING_KINDS.has(kind)) await this.#currentStall;
     try {
       return await super.guard(kind, path, operation, hooks);
     } finally {
@@ -78,8 +78,8 @@ export class SimDisk extends FaultFileSystem {
 
   #decide(operation: Operation): Fault | undefined {
     const failure = this.#pendingFailure;
-    if (this.isFull && growingKinds.has(operation.kind)) return { kind: "error", code: "ENOSPC" };
-    if (failure === undefined || !mutatingKinds.has(operation.kind)) return undefined;
+    if (this.isFull && ALLOCATING_KINDS.has(operation.kind)) return { kind: "error", code: "ENOSPC" };
+    if (failure === undefined || !MUTATING_KINDS.has(operation.kind)) return undefined;
     this.#pendingFailure = undefined;
     this.#hasFailed = true;
     failure.onFailed(operation);

@@ -2,7 +2,7 @@
  * One simulated machine: a disk that survives crashes, and the member that runs on it. Each run of the
  * member's process is one incarnation.
  */
-import type { PasswordHashing } from "../../auth/passwords.ts";
+import type { PasswordHasher } from "../../auth/passwords.ts";
 import { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
 import type { Env, Log, LogFields, LogLevel } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
@@ -11,10 +11,10 @@ import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootst
 import { MemberApi } from "../../member/member-api.ts";
 import type { MemberSettings, MemberDeps } from "../../member/member-options.ts";
 import { Member } from "../../member/member.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
-import type { CommitRecord } from "./commit-record.ts";
+import type { CommitRecorder } from "./commit-record.ts";
 import { NoWalSyncFileSystem } from "./no-wal-sync-file-system.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";
 import { SimDisk } from "./sim-disk.ts";
@@ -24,14 +24,14 @@ export interface SimMemberOptions {
   readonly name: string;
   readonly time: SimTime;
   readonly network: SimNetwork;
-  readonly record: CommitRecord;
+  readonly record: CommitRecorder;
   readonly prng: Prng;
   readonly settings: MemberSettings;
   readonly bootstrap: BootstrapOptions;
   /** The maximum latency of a disk write. */
   readonly diskLatencyMs: number;
   /** See `SimTime.createClock`. */
-  readonly readingMs: number;
+  readonly clockReadMs: number;
   /** The maximum time that applying an entry takes. */
   readonly applyMs: number;
   /** Injects the fault of `NoWalSyncFileSystem`. */
@@ -45,15 +45,15 @@ interface Incarnation {
   readonly clock: SimClock;
   readonly disk: SimDisk;
   member: Member | undefined;
-  stopping: boolean;
+  isStopping: boolean;
 }
 
 /** The time within which a member must stop after a shutdown request or a disk failure. */
-const STOP_MS = 15_000;
-const REPAIR_MS = 1_000;
+const STOP_TIMEOUT_MS = 15_000;
+const REPAIR_DELAY_MS = 1_000;
 
 /** Passwords are not hashed, because hashing runs on another thread, whose timing the seed cannot control. */
-const PLAIN_PASSWORDS: PasswordHashing = {
+const PLAIN_PASSWORDS: PasswordHasher = {
   hash: async (password) => password,
   matches: async (password, hash) => password === hash,
 };
@@ -76,7 +76,7 @@ export class SimMember {
   }
 
   /** The member's client API, or undefined while it is not running. */
-  get api(): MemberPort | undefined {
+  get api(): MemberInterface | undefined {
     const member = this.#incarnation?.member;
     return member === undefined ? undefined : MemberApi.forClients(member);
   }
@@ -91,7 +91,7 @@ export class SimMember {
 
   /** True during a graceful shutdown. */
   get isStopping(): boolean {
-    return this.#incarnation?.stopping === true;
+    return this.#incarnation?.isStopping === true;
   }
 
   /** True if the member will never restart, for example because it was removed from the cluster. */
@@ -106,11 +106,11 @@ export class SimMember {
 
   start(): void {
     if (this.#isRetired) return;
-    const { time, report, onViolation, skipsWalSync, readingMs } = this.#options;
-    const clock = time.createClock(readingMs);
+    const { time, report, onViolation, skipsWalSync, clockReadMs } = this.#options;
+    const clock = time.createClock(clockReadMs);
     const inner = skipsWalSync ? new NoWalSyncFileSystem(this.#disk) : this.#disk;
     const disk = new SimDisk(inner, clock);
-    const incarnation: Incarnation = { clock, disk, member: undefined, stopping: false };
+    const incarnation: Incarnation = { clock, disk, member: undefined, isStopping: false };
     this.#incarnation = incarnation;
     report(`${this.name} starts`);
     Member.start(this.#options.settings, this.#createDeps(incarnation)).then(
@@ -120,7 +120,7 @@ export class SimMember {
       (error: unknown) => {
         if (this.#incarnation !== incarnation) return;
         report(`${this.name} fails to start: ${String(error)}`);
-        if (disk.hasFailed) return this.#restartAfter(incarnation, REPAIR_MS);
+        if (disk.hasFailed) return this.#restartAfter(incarnation, REPAIR_DELAY_MS);
         const reportsCorruption = String(error).includes("found data inconsistency");
         if (error instanceof StartError && !reportsCorruption) return this.#giveUp(incarnation);
         onViolation(error instanceof Error ? error : new Error(String(error)));
@@ -155,20 +155,20 @@ export class SimMember {
   }
 
   /** Acts like SIGTERM: the member must shut down gracefully within `STOP_TIMEOUT_MS`, and is then restarted. */
-  shutDown(handOver: boolean, restartMs: number): void {
+  shutDown(transferLeadership: boolean, restartMs: number): void {
     const incarnation = this.#incarnation;
     const member = incarnation?.member;
-    if (incarnation === undefined || member === undefined || incarnation.stopping) return;
+    if (incarnation === undefined || member === undefined || incarnation.isStopping) return;
     this.#options.report(`${this.name} is told to stop`);
-    incarnation.stopping = true;
+    incarnation.isStopping = true;
     this.#expectExit(incarnation, "does not stop");
-    const stopped = (handOver ? member.transferLeadership() : Promise.resolve()).then(() =>
+    const stopped = (transferLeadership ? member.transferLeadership() : Promise.resolve()).then(() =>
       member.stop(),
     );
     stopped.then(
       () => this.#restartAfter(incarnation, restartMs),
       (error: unknown) => {
-        if (incarnation.disk.hasFailed) this.#restartAfter(incarnation, REPAIR_MS);
+        if (incarnation.disk.hasFailed) this.#restartAfter(incarnation, REPAIR_DELAY_MS);
         else if (this.#incarnation === incarnation) this.#options.onViolation(error as Error);
       },
     );
@@ -199,7 +199,7 @@ export class SimMember {
   breakDisk(): void {
     const incarnation = this.#incarnation;
     if (incarnation === undefined) return;
-    incarnation.disk.break("EIO", ({ kind, path }) => {
+    incarnation.disk.failNextMutation("EIO", ({ kind, path }) => {
       this.#options.report(`${this.name}: ${kind} ${path} fails`);
       if (path.endsWith(".wal") && kind !== "unlink") {
         this.#expectExit(incarnation, "keeps running after a failed write");
@@ -220,7 +220,7 @@ export class SimMember {
 
   #expectExit(incarnation: Incarnation, failureMessage: string): void {
     const { time, onViolation } = this.#options;
-    time.createClock().setTimer(STOP_MS, () => {
+    time.createClock().setTimer(STOP_TIMEOUT_MS, () => {
       if (this.#incarnation === incarnation) {
         onViolation(new Error(`${this.name} ${failureMessage}`));
       }
@@ -285,12 +285,12 @@ export class SimMember {
       },
       observer: {
         applied: (entry) => {
-          guard(() => record.applied(id, entry, time.nowMs));
+          guard(() => record.recordApplied(id, entry, time.nowMs));
           if (applyMs > 0) incarnation.clock.work(prng.nextFloat() * applyMs);
         },
-        becameLeader: (term) => guard(() => record.leads(id, term)),
+        becameLeader: (term) => guard(() => record.recordLeader(id, term)),
       },
-      onStopped: (failure) => this.#stopped(incarnation, failure),
+      onStopped: (failure) => this.#onStopped(incarnation, failure),
     };
   }
 
@@ -304,12 +304,12 @@ export class SimMember {
     incarnation.clock.kill();
   }
 
-  #stopped(incarnation: Incarnation, failure: Error | undefined): void {
+  #onStopped(incarnation: Incarnation, failure: Error | undefined): void {
     if (this.#incarnation !== incarnation) return;
     const { report, onViolation, network } = this.#options;
     report(`${this.name} stops: ${failure?.message ?? "removed"}`);
     if (failure !== undefined && incarnation.disk.hasFailed) {
-      return this.#restartAfter(incarnation, REPAIR_MS);
+      return this.#restartAfter(incarnation, REPAIR_DELAY_MS);
     }
     this.#incarnation = undefined;
     incarnation.clock.kill();
@@ -334,28 +334,28 @@ class SimLog implements Log {
   debug(): void {}
 
   info(msg: string): void {
-    if (/snapshot|became leader|from its image/.test(msg)) this.#line("info", msg);
+    if (/snapshot|became leader|from its image/.test(msg)) this.#emit("info", msg);
   }
 
   warn(msg: string, fields?: LogFields): void {
-    this.#line("warn", msg, fields);
+    this.#emit("warn", msg, fields);
   }
 
   error(msg: string, fields?: LogFields): void {
-    this.#line("error", msg, fields);
+    this.#emit("error", msg, fields);
     // Simulated disks never corrupt synced data, so the store must have lost the record.
     if (msg.includes("record is corrupt")) this.#onViolation(new Error(`${this.#name}: ${msg}`));
   }
 
   fatal(msg: string, fields?: LogFields): void {
-    this.#line("fatal", msg, fields);
+    this.#emit("fatal", msg, fields);
   }
 
   enabled(level: LogLevel): boolean {
     return level !== "debug";
   }
 
-  #line(level: LogLevel, msg: string, fields?: LogFields): void {
+  #emit(level: LogLevel, msg: string, fields?: LogFields): void {
     const error = fields?.["error"];
     const reason = error instanceof Error ? ` (${error.message})` : "";
     this.#report(`${this.#name} ${level}: ${msg}${reason}`);

@@ -10,7 +10,7 @@ import type {
 } from "@kvorum/proto";
 import type { Prng } from "../../lib/prng.ts";
 import { KVORUM_VERSION } from "../../lib/version.ts";
-import type { PeerHost, PeerRequests, Transport } from "../../member/ports.ts";
+import type { PeerHandler, PeerRequests, Transport } from "../../member/ports.ts";
 import { decodeMessage, encodeMessage } from "../../raft/codec.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
 import type { SimClock } from "./sim-clock.ts";
@@ -31,7 +31,7 @@ export const NO_NETWORK_FAULTS: NetworkFaults = {
 };
 
 export interface SimNode {
-  readonly host: PeerHost;
+  readonly host: PeerHandler;
   readonly clock: SimClock;
   readonly transport: SimTransport;
   readonly leaderPriority: number;
@@ -63,7 +63,7 @@ export class SimNetwork {
     this.#nodes.delete(id);
   }
 
-  node(id: NodeId): PeerHost | undefined {
+  node(id: NodeId): PeerHandler | undefined {
     const node = this.#nodes.get(id);
     return node?.clock.isAlive === true ? node.host : undefined;
   }
@@ -91,10 +91,10 @@ export class SimNetwork {
   /**
    * Runs `deliver` at the receiver after a delay. The message may be dropped, or duplicated unless `atMostOnce` is set.
    */
-  transmit(from: NodeId, to: NodeId, deliver: (host: PeerHost) => void, once = false): void {
+  transmit(from: NodeId, to: NodeId, deliver: (host: PeerHandler) => void, atMostOnce = false): void {
     const { loss, duplicate } = this.faults;
     if (this.isDisconnected(from, to) || this.#prng.nextFloat() < loss) return;
-    const copies = !once && this.#prng.nextFloat() < duplicate ? 2 : 1;
+    const copies = !atMostOnce && this.#prng.nextFloat() < duplicate ? 2 : 1;
     for (let copy = 0; copy < copies; copy++) {
       this.#clock.setTimer(this.delayMs(), () => {
         const node = this.#nodes.get(to);
@@ -105,7 +105,7 @@ export class SimNetwork {
     }
   }
 
-  #arrive(node: SimNode, from: NodeId, to: NodeId, deliver: (host: PeerHost) => void): void {
+  #arrive(node: SimNode, from: NodeId, to: NodeId, deliver: (host: PeerHandler) => void): void {
     if (this.#nodes.get(to) !== node) return;
     if (node.host.isRemoved(from)) return this.#notifyRemoved(to, from);
     node.transport.markActive(from);
@@ -132,8 +132,8 @@ export class SimNetwork {
   }
 
   /** Sleeps on a member's clock. */
-  pause(of: NodeId, durationMs: number): Promise<void> {
-    return (this.#nodes.get(of)?.clock ?? this.#clock).sleep(durationMs);
+  sleepOn(id: NodeId, durationMs: number): Promise<void> {
+    return (this.#nodes.get(id)?.clock ?? this.#clock).sleep(durationMs);
   }
 
   delayMs(): number {
@@ -170,12 +170,12 @@ export class SimTransport implements Transport {
       const bytes = Buffer.from(encodeMessage(message));
       // A real stream delivers at most once. Raft tolerates duplicates, but a duplicate proposal would be
       // applied twice.
-      const once = message.type === "MsgProp";
+      const atMostOnce = message.type === "MsgProp";
       this.#network.transmit(
         this.#id,
         message.to,
         (host) => host.receive([decodeMessage(bytes)]),
-        once,
+        atMostOnce,
       );
     }
     return unsent;
@@ -186,7 +186,7 @@ export class SimTransport implements Transport {
     for await (const chunk of chunks) copies.push(Buffer.from(chunk));
     const bytes = Buffer.from(encodeMessage(message));
     const { to } = message;
-    const receive = (host: PeerHost): Promise<void> =>
+    const receive = (host: PeerHandler): Promise<void> =>
       host.receiveSnapshot(decodeMessage(bytes), this.#replay(to, copies));
     await this.#request(to, receive, SNAPSHOT_TIMEOUT_MS);
   }
@@ -195,11 +195,11 @@ export class SimTransport implements Transport {
   async *#replay(to: NodeId, chunks: readonly Buffer[]): AsyncIterable<Uint8Array> {
     const delivered = this.#network.chunksDelivered(this.#id, to, chunks.length);
     for (const chunk of chunks.slice(0, delivered)) {
-      await this.#network.pause(to, this.#network.delayMs());
+      await this.#network.sleepOn(to, this.#network.delayMs());
       yield chunk;
     }
     if (delivered === chunks.length) return;
-    await this.#network.pause(to, PEER_TIMEOUT_MS);
+    await this.#network.sleepOn(to, PEER_TIMEOUT_MS);
     throw new Error("connection lost");
   }
 
@@ -263,7 +263,7 @@ export class SimTransport implements Transport {
   /** Sends a request and resolves to its response. If either is lost, rejects after a timeout. */
   #request<T>(
     to: NodeId,
-    request: (host: PeerHost) => Promise<T>,
+    request: (host: PeerHandler) => Promise<T>,
     timeoutMs = PEER_TIMEOUT_MS,
   ): Promise<T> {
     return new Promise((resolve, reject) => {

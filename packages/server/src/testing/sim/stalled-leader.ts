@@ -27,7 +27,7 @@ const FAILOVER_ELECTION_TIMEOUTS = { disk: 2, process: 6 };
 const STALL_MS = 9_000;
 const KEEP_ALIVE_MS = 100;
 /** Higher than any value number that the workload's clients reach. */
-const VALUES_MIN = 1_000_000_000;
+const FIRST_VALUE_NUMBER = 1_000_000_000;
 /** The number of sequential disk writes that the other members need to elect a leader. */
 const ELECTION_WRITES = 8;
 
@@ -47,14 +47,14 @@ export class StalledLeader {
    * False if the other members are not a quorum, or if the leader has already transferred leadership because of its
    * disk and may therefore back off.
    */
-  get isPossible(): boolean {
+  get canRun(): boolean {
     const leader = this.#leader?.member;
     if (leader === undefined || leader.leaderTransfer.counts.disk > 0) return false;
     // A disk that was recently full may still raise the NOSPACE alarm during this test.
     if (this.#options.members.some(({ member }) => member?.disk.isLow === true)) return false;
     const voters = leader.core.members.filter(({ isLearner }) => !isLearner);
-    const left = this.#others.filter(({ member }) => member?.isLearner === false);
-    return left.length * 2 > voters.length;
+    const remainingVoters = this.#others.filter(({ member }) => member?.isLearner === false);
+    return remainingVoters.length * 2 > voters.length;
   }
 
   async run(): Promise<void> {
@@ -72,13 +72,13 @@ export class StalledLeader {
     // A disk stall goes undetected without a write, so send one. Send none to a paused leader, because a write that
     // reached only that member would be lost.
     const triggerWrite = stall === "disk" ? this.#write(1, this.#others[0]!) : undefined;
-    const next = await this.#nextLeader();
+    const next = await this.#waitForNewLeader();
     await Promise.all([triggerWrite, this.#write(2, next)]);
     if (clock.monotonicMs() >= endMs) throw new Violation("writes waited for the former leader");
     await renewing;
   }
 
-  async #nextLeader(): Promise<SimMember> {
+  async #waitForNewLeader(): Promise<SimMember> {
     const { clock, stall, report } = this.#options;
     const slowestWriteMs = Math.max(...this.#others.map(({ diskLatencyMs }) => diskLatencyMs));
     await clock.sleep(
@@ -117,7 +117,7 @@ export class StalledLeader {
       } catch (error) {
         const isExpired = error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
         if (isExpired) throw new Violation("a lease expired although its client was alive");
-        history.fail(error);
+        history.recordFailure(error);
       }
       await clock.sleep(KEEP_ALIVE_MS);
     }
@@ -125,7 +125,7 @@ export class StalledLeader {
 
   async #write(number: number, { api }: SimMember): Promise<void> {
     const { clock, history } = this.#options;
-    const requestText = `value-${VALUES_MIN + number}`;
+    const requestText = `value-${FIRST_VALUE_NUMBER + number}`;
     const request = PutRequest.create({ key: Buffer.from("k0"), value: Buffer.from(requestText) });
     const startMs = clock.monotonicMs();
     const { header } = await api!.put(request);

@@ -22,7 +22,7 @@ import {
 } from "@kvorum/proto";
 import type { Prng } from "../../lib/prng.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { MemberPort, WatchStreamPort } from "../../member/ports.ts";
+import type { MemberInterface, WatchStreamInterface } from "../../member/ports.ts";
 import type { History, WatchRecord } from "./history.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";
@@ -49,7 +49,7 @@ function bytes(text: string): Uint8Array {
 export class Workload {
   readonly #options: WorkloadOptions;
   #running = true;
-  #next = 0;
+  #nextValueNumber = 0;
 
   constructor(options: WorkloadOptions) {
     this.#options = options;
@@ -58,9 +58,9 @@ export class Workload {
   /** Resolves when all clients have finished. */
   async run(clients: number): Promise<void> {
     const loops: Promise<void>[] = [];
-    for (let client = 0; client < clients; client++) loops.push(this.#client());
-    loops.push(this.#watcher(), this.#leaseHolder(), this.#leaseHolder(), this.#operator());
-    loops.push(this.#purger());
+    for (let client = 0; client < clients; client++) loops.push(this.#runClient());
+    loops.push(this.#runWatcher(), this.#runLeaseHolder(), this.#runLeaseHolder(), this.#runOperator());
+    loops.push(this.#runPurger());
     await Promise.all(loops);
   }
 
@@ -69,33 +69,33 @@ export class Workload {
     this.#running = false;
   }
 
-  async #client(): Promise<void> {
+  async #runClient(): Promise<void> {
     const { prng, clock, history } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * THINK_MS);
       const api = await this.#connect();
       if (api === undefined) continue;
       try {
-        await this.#oneRequest(api);
+        await this.#sendRandomRequest(api);
       } catch (error) {
-        history.fail(error);
+        history.recordFailure(error);
       }
     }
   }
 
-  async #oneRequest(api: MemberPort): Promise<void> {
-    const dice = this.#options.prng.nextInt(100);
-    if (dice < 40) await this.#put(api);
-    else if (dice < 50) await this.#txn(api);
-    else if (dice < 58) await this.#delete(api);
-    else if (dice < 80) await this.#read(api, false);
-    else if (dice < 97) await this.#read(api, true);
+  async #sendRandomRequest(api: MemberInterface): Promise<void> {
+    const roll = this.#options.prng.nextInt(100);
+    if (roll < 40) await this.#put(api);
+    else if (roll < 50) await this.#txn(api);
+    else if (roll < 58) await this.#delete(api);
+    else if (roll < 80) await this.#read(api, false);
+    else if (roll < 97) await this.#read(api, true);
     else await this.#compact(api);
   }
 
-  async #put(api: MemberPort): Promise<void> {
-    const requestText = this.#uniqueText();
-    const request = PutRequest.create({ key: bytes(this.#key()), value: bytes(requestText) });
+  async #put(api: MemberInterface): Promise<void> {
+    const requestText = this.#uniqueValue();
+    const request = PutRequest.create({ key: bytes(this.#randomKey()), value: bytes(requestText) });
     await this.#write(requestText, api.put(request));
   }
 
@@ -119,9 +119,9 @@ export class Workload {
   }
 
   /** Writes the same value to two keys, but only if the first key exists. Otherwise it writes a third key. */
-  async #txn(api: MemberPort): Promise<void> {
-    const requestText = this.#uniqueText();
-    const first = this.#key();
+  async #txn(api: MemberInterface): Promise<void> {
+    const requestText = this.#uniqueValue();
+    const first = this.#randomKey();
     const put = (key: string): RequestOp =>
       RequestOp.create({
         requestPut: PutRequest.create({ key: bytes(key), value: bytes(requestText), prevKv: true }),
@@ -141,24 +141,24 @@ export class Workload {
     await this.#write(requestText, api.txn(request));
   }
 
-  async #delete(api: MemberPort): Promise<void> {
+  async #delete(api: MemberInterface): Promise<void> {
     const { prng } = this.#options;
-    const rangeEnd = prng.chance(0.3) ? this.#key() : "";
+    const rangeEnd = prng.chance(0.3) ? this.#randomKey() : "";
     const request = {
-      key: bytes(this.#key()),
+      key: bytes(this.#randomKey()),
       rangeEnd: bytes(rangeEnd),
       prevKv: prng.chance(0.5),
     };
     await this.#withTimeout(api.deleteRange(DeleteRangeRequest.create(request)));
   }
 
-  async #read(api: MemberPort, serializable: boolean): Promise<void> {
+  async #read(api: MemberInterface, serializable: boolean): Promise<void> {
     const { clock, history, prng } = this.#options;
-    const whole = prng.chance(0.3);
-    const key = whole ? "k" : this.#key();
+    const allKeys = prng.chance(0.3);
+    const key = allKeys ? "k" : this.#randomKey();
     const request = RangeRequest.create({
       key: bytes(key),
-      rangeEnd: whole ? bytes("l") : bytes(""),
+      rangeEnd: allKeys ? bytes("l") : bytes(""),
       serializable,
     });
     const startMs = clock.monotonicMs();
@@ -167,7 +167,7 @@ export class Workload {
     history.reads.push({ request, response, linearizable: !serializable, startMs });
   }
 
-  async #compact(api: MemberPort): Promise<void> {
+  async #compact(api: MemberInterface): Promise<void> {
     const lag = this.#options.prng.nextInt(40);
     const revision = api.currentRevision - lag;
     if (revision > 0) await this.#withTimeout(api.compact(CompactionRequest.create({ revision })));
@@ -177,7 +177,7 @@ export class Workload {
    * Repeatedly opens a watch on a random member, starting slightly before or after the current revision, and
    * closes it after a while.
    */
-  async #watcher(): Promise<void> {
+  async #runWatcher(): Promise<void> {
     const { prng, clock } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * THINK_MS * 5);
@@ -189,16 +189,16 @@ export class Workload {
     }
   }
 
-  #watch(api: MemberPort): WatchStreamPort {
+  #watch(api: MemberInterface): WatchStreamInterface {
     const { prng, history } = this.#options;
     const startRevision = Math.max(1, api.currentRevision + 10 - prng.nextInt(40));
-    const whole = prng.chance(0.5);
-    const key = whole ? "k" : this.#key();
-    const rangeEnd = whole ? "l" : "";
-    const record: WatchRecord = { key, rangeEnd, startRevision, events: [], compacted: undefined };
+    const allKeys = prng.chance(0.5);
+    const key = allKeys ? "k" : this.#randomKey();
+    const rangeEnd = allKeys ? "l" : "";
+    const record: WatchRecord = { key, rangeEnd, startRevision, events: [], compactRevision: undefined };
     const stream = api.openWatchStream({
       send: (response) => {
-        if (response.canceled) record.compacted = response.compactRevision;
+        if (response.canceled) record.compactRevision = response.compactRevision;
         for (const event of response.events) {
           record.events.push({
             revision: event.kv?.modRevision ?? 0,
@@ -220,7 +220,7 @@ export class Workload {
     return stream;
   }
 
-  #resumePeriodically(stream: WatchStreamPort): void {
+  #resumePeriodically(stream: WatchStreamInterface): void {
     const { clock, prng } = this.#options;
     if (!this.#running) return;
     clock.setTimer(prng.nextFloat() * 100, () => {
@@ -230,11 +230,11 @@ export class Workload {
   }
 
   /** Attaches a key to a lease, keeps the lease alive for a while, then lets it expire or revokes it. */
-  async #leaseHolder(): Promise<void> {
+  async #runLeaseHolder(): Promise<void> {
     const { clock, prng, history } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * 500);
-      const api = this.#pick();
+      const api = this.#randomApi();
       if (api === undefined) continue;
       try {
         const sentMs = clock.monotonicMs();
@@ -244,7 +244,7 @@ export class Workload {
         history.keepAlives.push({ lease: granted.ID, sentMs, ttlSeconds: granted.TTL });
         await this.#useLease(granted.ID);
       } catch (error) {
-        history.fail(error);
+        history.recordFailure(error);
       }
     }
   }
@@ -253,7 +253,7 @@ export class Workload {
     const { clock, prng, history } = this.#options;
     const put = PutRequest.create({ key: bytes(`k-lease-${lease}`), value: bytes("held"), lease });
     await this.#withApi((api) => api.put(put));
-    for (let beat = prng.nextInt(12); beat > 0; beat--) {
+    for (let renewals = prng.nextInt(12); renewals > 0; renewals--) {
       await clock.sleep(prng.nextFloat() * 2_000);
       const sentMs = clock.monotonicMs();
       const ttl = await this.#withApi((api) => api.leaseRenew(lease));
@@ -266,16 +266,16 @@ export class Workload {
   }
 
   /** Requests hashes and backups during the run. Some backups are read to the end. */
-  async #operator(): Promise<void> {
+  async #runOperator(): Promise<void> {
     const { clock, prng, history } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * 1_500);
-      const [first, second] = [this.#pick(), this.#pick()];
+      const [first, second] = [this.#randomApi(), this.#randomApi()];
       const both = Promise.all([
         this.#hash(first),
         prng.chance(0.5) ? this.#hash(second) : this.#backUp(second),
       ]);
-      await this.#withTimeout(both).catch((error: unknown) => history.fail(error));
+      await this.#withTimeout(both).catch((error: unknown) => history.recordFailure(error));
     }
   }
 
@@ -283,14 +283,14 @@ export class Workload {
    * Purges keys, and makes the members truncate their logs and rewrite their stores while faults are
    * injected.
    */
-  async #purger(): Promise<void> {
+  async #runPurger(): Promise<void> {
     const { clock, prng, history } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * 4_000);
       const api = await this.#connect();
       // A purge after the workload stops would invalidate the history check.
       if (api === undefined || this.#isStopped()) continue;
-      await this.#withTimeout(this.#purge(api)).catch((error: unknown) => history.fail(error));
+      await this.#withTimeout(this.#purge(api)).catch((error: unknown) => history.recordFailure(error));
     }
   }
 
@@ -298,9 +298,9 @@ export class Workload {
     return !this.#running;
   }
 
-  async #purge(api: MemberPort): Promise<void> {
+  async #purge(api: MemberInterface): Promise<void> {
     const { prng } = this.#options;
-    const key = this.#key();
+    const key = this.#randomKey();
     const rangeEnd = bytes(prng.chance(0.5) ? "" : `${key}~`);
     const { header } = await api.history.purge({ key: bytes(key), rangeEnd });
     if (prng.chance(0.3)) return;
@@ -308,33 +308,33 @@ export class Workload {
     for await (const _ of api.history.erase({ compactRevision, force: true })) continue;
   }
 
-  async #hash(api: MemberPort | undefined): Promise<void> {
+  async #hash(api: MemberInterface | undefined): Promise<void> {
     await api?.hashKV(HashKVRequest.create({ revision: 0 }));
   }
 
   /** Takes a backup, and sometimes stops reading it before the end. */
-  async #backUp(api: MemberPort | undefined): Promise<void> {
+  async #backUp(api: MemberInterface | undefined): Promise<void> {
     const { prng } = this.#options;
     const backup = await api?.backup();
     if (backup === undefined) return;
     for await (const _ of backup.chunks) if (prng.chance(0.3)) return;
   }
 
-  async #withApi<T>(request: (api: MemberPort) => AsyncResult<T>): Promise<T | undefined> {
+  async #withApi<T>(request: (api: MemberInterface) => AsyncResult<T>): Promise<T | undefined> {
     const api = await this.#connect();
     if (api === undefined) return undefined;
     const pending = await this.#withTimeout(request(api));
     return pending === TIMED_OUT ? undefined : pending;
   }
 
-  #pick(): MemberPort | undefined {
+  #randomApi(): MemberInterface | undefined {
     const { members, prng } = this.#options;
     const all = members();
     return all[prng.nextInt(all.length)]?.api;
   }
 
   /** Picks a random member for a request. If the member is paused, waits until it resumes. */
-  async #connect(): Promise<MemberPort | undefined> {
+  async #connect(): Promise<MemberInterface | undefined> {
     const { members, prng } = this.#options;
     const all = members();
     const member = all[prng.nextInt(all.length)];
@@ -344,12 +344,12 @@ export class Workload {
     return arrived === TIMED_OUT ? undefined : api;
   }
 
-  #key(): string {
+  #randomKey(): string {
     return `k${this.#options.prng.nextInt(KEYS)}`;
   }
 
-  #uniqueText(): string {
-    return `value-${this.#next++}`;
+  #uniqueValue(): string {
+    return `value-${this.#nextValueNumber++}`;
   }
 
   #withTimeout<T>(pending: AsyncResult<T>): Promise<T | typeof TIMED_OUT> {

@@ -19,7 +19,7 @@ import { contextTag, encode, encodeInteger, encodeObjectId, encodeSequence } fro
 
 const DAY_MS = 24 * 3600 * 1000;
 
-export interface Issued {
+export interface IssuedCertificate {
   /** In PEM. */
   readonly cert: string;
   readonly key: string;
@@ -49,7 +49,7 @@ function createKeys(): KeyPairKeyObjectResult {
 }
 
 /** Name constraints (RFC 5280, section 4.2.1.10) with one permitted subtree. */
-function constraint(domain: string): Buffer {
+function encodeNameConstraint(domain: string): Buffer {
   const subtree = encodeSequence(encode(contextTag(2, false), Buffer.from(domain)));
   const permitted = encode(contextTag(0, true), subtree);
   return encodeExtension("2.5.29.30", true, encodeSequence(permitted));
@@ -70,7 +70,7 @@ export class TestCa {
     const { publicKey, privateKey } = createKeys();
     this.#name = { commonName };
     this.#privateKey = privateKey;
-    const extensions = domain === undefined ? [] : [constraint(domain)];
+    const extensions = domain === undefined ? [] : [encodeNameConstraint(domain)];
     const identity = { subject: this.#name, publicKey, extensions };
     const fields = { ...identity, hosts: [], usages: [], isCa: true };
     this.cert = (parent ?? this).#sign({ ...fields, serial: this.serial }, 30);
@@ -81,7 +81,7 @@ export class TestCa {
     return this.#privateKey.export({ type: "pkcs8", format: "pem" }).toString();
   }
 
-  issue(options: IssueOptions = {}): Issued {
+  issue(options: IssueOptions = {}): IssuedCertificate {
     const { publicKey, privateKey } = options.keys ?? createKeys();
     const { commonName = "somebody", days = 30, startMs } = options;
     const { hosts = ["127.0.0.1", "localhost"], usages = ["server", "client"] } = options;
@@ -134,7 +134,7 @@ export function toDer(pem: string): Buffer {
   return Buffer.from(pem.replaceAll(/-----[^-]+-----|\n/g, ""), "base64");
 }
 
-export function writePair(directory: string, name: string, { cert, key }: Issued): IssuedFiles {
+export function writePair(directory: string, name: string, { cert, key }: IssuedCertificate): IssuedFiles {
   mkdirSync(directory, { recursive: true });
   const files = {
     certFile: join(directory, `${name}.pem`),

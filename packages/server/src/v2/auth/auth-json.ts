@@ -11,23 +11,23 @@ export interface RoleRequest extends RoleChange {
 type Fields = Readonly<Record<string, unknown>>;
 
 export function readUser(body: string): UserRequest {
-  const fields = fieldsOf(parse(body));
+  const fields = toFields(parse(body));
   return {
-    user: text(fields["user"]),
-    password: text(fields["password"]),
-    roles: texts(fields["roles"]),
-    grant: texts(fields["grant"]),
-    revoke: texts(fields["revoke"]),
+    user: toStringField(fields["user"]),
+    password: toStringField(fields["password"]),
+    roles: toStringList(fields["roles"]),
+    grant: toStringList(fields["grant"]),
+    revoke: toStringList(fields["revoke"]),
   };
 }
 
 export function readRole(body: string): RoleRequest {
-  const fields = fieldsOf(parse(body));
+  const fields = toFields(parse(body));
   return {
-    role: text(fields["role"]),
-    permissions: paths(fields["permissions"]),
-    grant: paths(fields["grant"]),
-    revoke: paths(fields["revoke"]),
+    role: toStringField(fields["role"]),
+    permissions: toPaths(fields["permissions"]),
+    grant: toPaths(fields["grant"]),
+    revoke: toPaths(fields["revoke"]),
   };
 }
 
@@ -35,29 +35,29 @@ function parse(body: string): unknown {
   try {
     return JSON.parse(body);
   } catch {
-    return invalid();
+    return throwInvalidJson();
   }
 }
 
-function paths(permissions: unknown): Paths {
-  const kv = fieldsOf(fieldsOf(permissions ?? {})["kv"] ?? {});
-  return { read: texts(kv["read"]), write: texts(kv["write"]) };
+function toPaths(permissions: unknown): Paths {
+  const kv = toFields(toFields(permissions ?? {})["kv"] ?? {});
+  return { read: toStringList(kv["read"]), write: toStringList(kv["write"]) };
 }
 
-function fieldsOf(value: unknown): Fields {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return invalid();
+function toFields(value: unknown): Fields {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return throwInvalidJson();
   return value as Fields;
 }
 
-function text(value: unknown): string {
-  return typeof value === "string" ? value : value === undefined || value === null ? "" : invalid();
+function toStringField(value: unknown): string {
+  return typeof value === "string" ? value : value === undefined || value === null ? "" : throwInvalidJson();
 }
 
-function texts(value: unknown): string[] {
+function toStringList(value: unknown): string[] {
   if (value === undefined || value === null) return [];
-  return Array.isArray(value) ? value.map(text) : invalid();
+  return Array.isArray(value) ? value.map(toStringField) : throwInvalidJson();
 }
 
-function invalid(): never {
+function throwInvalidJson(): never {
   throw new V2AuthError(400, "Invalid JSON in request body.");
 }

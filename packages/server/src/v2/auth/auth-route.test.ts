@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Permission_Type } from "@kvorum/proto";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import type { V2Response } from "../route.ts";
 import { authRoute } from "./auth-route.ts";
 import { openMemberWithUsers } from "./testing/member-with-users.ts";
 
 type Call = (method: string, path: string, body?: object | string) => Promise<V2Response>;
 
-function callerOf(member: MemberPort): Call {
+function createCaller(member: MemberInterface): Call {
   return (method, path, body = "") =>
     authRoute({
       method,
@@ -22,10 +22,10 @@ function callerOf(member: MemberPort): Call {
 
 async function open() {
   const opened = await openMemberWithUsers();
-  return { ...opened, call: callerOf(opened.member) };
+  return { ...opened, call: createCaller(opened.member) };
 }
 
-const messageOf = ({ status, body }: V2Response) => [
+const statusAndMessage = ({ status, body }: V2Response) => [
   status,
   (body as { message?: string }).message,
 ];
@@ -39,7 +39,7 @@ test("roles can be created, granted paths, read and deleted", async () => {
   const granted = { read: ["/app/*", "/x"], write: ["/app/*"] };
   const changed = await call("PUT", "roles/dev", grant);
   assert.deepEqual(changed.body, { role: "dev", permissions: { kv: granted } });
-  const types = state.auth.permissionsOf("dev").map(({ key, permType }) => [String(key), permType]);
+  const types = state.auth.rolePermissions("dev").map(({ key, permType }) => [String(key), permType]);
   assert.deepEqual(types, [
     ["/app/", Permission_Type.READWRITE],
     ["/x", Permission_Type.READ],
@@ -47,17 +47,17 @@ test("roles can be created, granted paths, read and deleted", async () => {
     ["x", Permission_Type.READ],
   ]);
   const revoke = { role: "dev", revoke: { kv: { read: ["/app/*", "/x", "/unknown"] } } };
-  const left = await call("PUT", "roles/dev", revoke);
-  assert.deepEqual(left.body, {
+  const afterRevoke = await call("PUT", "roles/dev", revoke);
+  assert.deepEqual(afterRevoke.body, {
     role: "dev",
     permissions: { kv: { read: [], write: ["/app/*"] } },
   });
   const { body } = await call("GET", "roles");
   assert.deepEqual(body, {
-    roles: [left.body, { role: "root", permissions: { kv: { read: ["/*"], write: ["/*"] } } }],
+    roles: [afterRevoke.body, { role: "root", permissions: { kv: { read: ["/*"], write: ["/*"] } } }],
   });
   assert.deepEqual(await call("DELETE", "roles/dev"), { status: 200 });
-  assert.deepEqual(messageOf(await call("GET", "roles/dev")), [
+  assert.deepEqual(statusAndMessage(await call("GET", "roles/dev")), [
     404,
     "auth: Role dev does not exist.",
   ]);
@@ -161,29 +161,29 @@ test("a rejected request changes nothing and reports the reason", async () => {
     ["roles/dev/x", { role: "dev" }, 400, "Invalid path"],
   ] as const) {
     const response = await call("PUT", path, body);
-    assert.deepEqual(messageOf(response), [status, message], JSON.stringify(body));
+    assert.deepEqual(statusAndMessage(response), [status, message], JSON.stringify(body));
   }
   assert.equal((await call("POST", "users/ann")).status, 405);
   const noUser = [404, "auth: User bob does not exist"];
-  assert.deepEqual(messageOf(await call("DELETE", "users/bob")), noUser);
+  assert.deepEqual(statusAndMessage(await call("DELETE", "users/bob")), noUser);
   const noRole = [404, "auth: Role ops doesn't exist."];
-  assert.deepEqual(messageOf(await call("DELETE", "roles/ops")), noRole);
+  assert.deepEqual(statusAndMessage(await call("DELETE", "roles/ops")), noRole);
   assert.equal((await call("GET", "other")).status, 404);
   assert.equal(state.auth.revision, before);
 });
 
 test("enabling auth requires a root user; afterwards only root can access users and roles", async () => {
   const { call, member, state } = await open();
-  const none = [409, "auth: No root user available, please create one"];
-  assert.deepEqual(messageOf(await call("PUT", "enable")), none);
-  assert.deepEqual(messageOf(await call("DELETE", "enable")), [409, "auth: already disabled"]);
+  const noRootUser = [409, "auth: No root user available, please create one"];
+  assert.deepEqual(statusAndMessage(await call("PUT", "enable")), noRootUser);
+  assert.deepEqual(statusAndMessage(await call("DELETE", "enable")), [409, "auth: already disabled"]);
   await call("PUT", "users/root", { user: "root", password: "secret" });
   await call("PUT", "users/ann", { user: "ann", password: "secret" });
   assert.deepEqual(await call("PUT", "enable"), { status: 200 });
   assert.deepEqual((await call("GET", "enable")).body, { enabled: true });
-  const as = (certificateName: string) =>
-    callerOf(member.as({ token: undefined, certificateName }, undefined));
-  for (const anonymous of [call, as("ann"), as("nobody")]) {
+  const callAs = (certificateName: string) =>
+    createCaller(member.withCredentials({ token: undefined, certificateName }, undefined));
+  for (const nonRoot of [call, callAs("ann"), callAs("nobody")]) {
     for (const [method, path] of [
       ["GET", "users"],
       ["GET", "roles/root"],
@@ -191,13 +191,13 @@ test("enabling auth requires a root user; afterwards only root can access users 
       ["PUT", "enable"],
       ["DELETE", "enable"],
     ] as const) {
-      assert.deepEqual(messageOf(await anonymous(method, path)), [401, "Insufficient credentials"]);
+      assert.deepEqual(statusAndMessage(await nonRoot(method, path)), [401, "Insufficient credentials"]);
     }
   }
-  const root = as("root");
-  assert.deepEqual(messageOf(await root("PUT", "enable")), [409, "auth: already enabled"]);
-  const kept = [403, "auth: Cannot delete root user while auth is enabled."];
-  assert.deepEqual(messageOf(await root("DELETE", "users/root")), kept);
+  const root = callAs("root");
+  assert.deepEqual(statusAndMessage(await root("PUT", "enable")), [409, "auth: already enabled"]);
+  const cannotDeleteRoot = [403, "auth: Cannot delete root user while auth is enabled."];
+  assert.deepEqual(statusAndMessage(await root("DELETE", "users/root")), cannotDeleteRoot);
   assert.equal((await root("GET", "users")).status, 200);
   assert.deepEqual(await root("DELETE", "enable"), { status: 200 });
   assert.equal(state.auth.isEnabled, false);

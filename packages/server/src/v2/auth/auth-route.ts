@@ -1,6 +1,6 @@
 /** `/v2/auth`: v3 users and roles, exposed through the v2 API. */
 import { AuthDisableRequest, AuthEnableRequest, EtcdErrors } from "@kvorum/proto";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { notAllowed } from "../not-allowed.ts";
 import type { V2Response, V2Request, V2Route } from "../route.ts";
 import { readRole, readUser } from "./auth-json.ts";
@@ -15,7 +15,7 @@ type Handlers = Readonly<Partial<Record<Method, () => Promise<V2Response>>>>;
 
 export const authRoute: V2Route = async (request) => {
   try {
-    const handlers = handlersFor(request);
+    const handlers = getHandlers(request);
     const handler = Object.hasOwn(handlers, request.method) && handlers[request.method as Method];
     if (!handler) return notAllowed(Object.keys(handlers));
     return await handler();
@@ -25,20 +25,20 @@ export const authRoute: V2Route = async (request) => {
   }
 };
 
-function handlersFor(request: V2Request): Handlers {
-  const [collection, name = "", ...more] = request.path
+function getHandlers(request: V2Request): Handlers {
+  const [collection, name = "", ...extraSegments] = request.path
     .slice(PREFIX.length)
     .split("/")
     .filter((part) => part !== "");
-  if (more.length === 0 && collection === "enable" && name === "") {
+  if (extraSegments.length === 0 && collection === "enable" && name === "") {
     return enableHandlers(request.member);
   }
-  if (more.length === 0 && collection === "users") return userHandlers(request, name);
-  if (more.length === 0 && collection === "roles") return roleHandlers(request, name);
-  throw more.length > 0 ? new V2AuthError(400, "Invalid path") : new V2AuthError(404, "Not found");
+  if (extraSegments.length === 0 && collection === "users") return userHandlers(request, name);
+  if (extraSegments.length === 0 && collection === "roles") return roleHandlers(request, name);
+  throw extraSegments.length > 0 ? new V2AuthError(400, "Invalid path") : new V2AuthError(404, "Not found");
 }
 
-function enableHandlers(member: MemberPort): Handlers {
+function enableHandlers(member: MemberInterface): Handlers {
   return {
     GET: async () => ok({ enabled: (await member.authStatus()).enabled }),
     PUT: async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeRandom } from "../../env/node-env.ts";
-import type { ClientConnection, MemberPort } from "../../member/ports.ts";
+import type { ClientConnection, MemberInterface } from "../../member/ports.ts";
 import { ROOT } from "../../auth/auth-store.ts";
 import { BasicAuthenticator } from "./basic-authenticator.ts";
 import { openMemberWithUsers } from "./testing/member-with-users.ts";
@@ -12,51 +12,51 @@ const REJECTED = { code: 110, subject: "Insufficient credentials", status: 401 }
 const basic = (account: string): string => `Basic ${Buffer.from(account).toString("base64")}`;
 
 async function open() {
-  const { member, state, compared } = await openMemberWithUsers();
+  const { member, state, comparisons } = await openMemberWithUsers();
   state.auth.addUser(ROOT, Buffer.from("hash of a:b"), false);
   state.auth.grantRole(ROOT, ROOT);
   state.auth.enable();
   const authenticator = new BasicAuthenticator(nodeRandom);
-  const as = (authorization?: string, client = CLIENT): Promise<MemberPort> =>
-    authenticator.memberFor(member, authorization, client);
-  return { as, state, compared };
+  const authenticate = (authorization?: string, client = CLIENT): Promise<MemberInterface> =>
+    authenticator.authenticate(member, authorization, client);
+  return { as: authenticate, state, compared: comparisons };
 }
 
 test("the password is checked once, and again after the token is invalidated", async () => {
-  const { as, state, compared } = await open();
-  const members = await Promise.all([as(basic("root:a:b")), as(basic("root:a:b"))]);
-  for (const member of [...members, await as(basic("root:a:b"))]) member.checkRoot();
+  const { as: authenticate, state, compared } = await open();
+  const members = await Promise.all([authenticate(basic("root:a:b")), authenticate(basic("root:a:b"))]);
+  for (const member of [...members, await authenticate(basic("root:a:b"))]) member.checkRoot();
   assert.equal(compared(), 1);
   state.tokens.invalidateAll();
-  (await as(basic("root:a:b"))).checkRoot();
+  (await authenticate(basic("root:a:b"))).checkRoot();
   assert.equal(compared(), 2);
 });
 
 test("an old password stops working when it is changed", async () => {
-  const { as, state } = await open();
-  await as(basic("root:a:b"));
+  const { as: authenticate, state } = await open();
+  await authenticate(basic("root:a:b"));
   state.auth.changePassword(ROOT, Buffer.from("hash of new"));
   state.tokens.invalidateUser(ROOT);
-  await assert.rejects(as(basic("root:a:b")), REJECTED);
-  (await as(basic("root:new"))).checkRoot();
+  await assert.rejects(authenticate(basic("root:a:b")), REJECTED);
+  (await authenticate(basic("root:new"))).checkRoot();
 });
 
 test("wrong names, passwords and headers are rejected every time", async () => {
-  const { as, compared } = await open();
+  const { as: authenticate, compared } = await open();
   for (const header of [basic("root:wrong"), basic("root:wrong"), basic("nobody:a:b")]) {
-    await assert.rejects(as(header), REJECTED);
+    await assert.rejects(authenticate(header), REJECTED);
   }
   assert.equal(compared(), 3);
   for (const header of ["", basic("root"), "Bearer token", "Basic"]) {
-    await assert.rejects(as(header), REJECTED);
+    await assert.rejects(authenticate(header), REJECTED);
   }
 });
 
 test("without a password, a client certificate can identify the user", async () => {
-  const { as, state } = await open();
-  const anonymous = await as();
+  const { as: authenticate, state } = await open();
+  const anonymous = await authenticate();
   assert.throws(() => anonymous.checkRoot(), /user name is empty/);
-  (await as(undefined, { ...CLIENT, certificateName: ROOT })).checkRoot();
+  (await authenticate(undefined, { ...CLIENT, certificateName: ROOT })).checkRoot();
   state.auth.disable();
-  (await as(basic("root:wrong"))).checkRoot();
+  (await authenticate(basic("root:wrong"))).checkRoot();
 });

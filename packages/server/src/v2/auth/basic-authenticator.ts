@@ -6,7 +6,7 @@
 import { createHmac } from "node:crypto";
 import { AuthenticateRequest, EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import type { Random } from "../../env/env.ts";
-import type { ClientConnection, MemberPort } from "../../member/ports.ts";
+import type { ClientConnection, MemberInterface } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
 import { INSUFFICIENT_CREDENTIALS } from "./v2-auth-error.ts";
 
@@ -42,17 +42,17 @@ export class BasicAuthenticator {
    * Returns the member with the credentials in the `authorization` header applied. Throws a `TreeError` for a
    * wrong name or password. Without a header, the client certificate may identify the user.
    */
-  async memberFor(
-    member: MemberPort,
+  async authenticate(
+    member: MemberInterface,
     authorization: string | undefined,
     client: ClientConnection,
-  ): Promise<MemberPort> {
-    if (!member.isAuthEnabled) return member.from(client);
+  ): Promise<MemberInterface> {
+    if (!member.isAuthEnabled) return member.withClient(client);
     if (authorization === undefined) {
       return withCredentials(member, { certificateName: client.certificateName }, client);
     }
-    const account = accountOf(authorization);
-    const digest = this.#digestOf(account);
+    const account = parseBasicAuth(authorization);
+    const digest = this.#digest(account);
     const cached = this.#tokens.get(digest);
     const caller = await this.#withToken(member, digest, account, client);
     if (cached === undefined || isTokenValid(caller)) return caller;
@@ -62,11 +62,11 @@ export class BasicAuthenticator {
 
   /** Uses the cached token if there is one. Concurrent requests share one authentication. */
   async #withToken(
-    member: MemberPort,
+    member: MemberInterface,
     digest: string,
     account: Account,
     client: ClientConnection,
-  ): Promise<MemberPort> {
+  ): Promise<MemberInterface> {
     const token = this.#tokens.get(digest) ?? fetchToken(member, account);
     this.#cacheToken(digest, token);
     try {
@@ -79,7 +79,7 @@ export class BasicAuthenticator {
     }
   }
 
-  #digestOf({ name, password }: Account): string {
+  #digest({ name, password }: Account): string {
     return createHmac("sha256", this.#key).update(`${name}\0${password}`).digest("base64");
   }
 
@@ -91,25 +91,25 @@ export class BasicAuthenticator {
   }
 }
 
-async function fetchToken(member: MemberPort, account: Account): Promise<string> {
+async function fetchToken(member: MemberInterface, account: Account): Promise<string> {
   return (await member.authenticate(AuthenticateRequest.create(account))).token;
 }
 
 async function withCredentials(
-  member: MemberPort,
+  member: MemberInterface,
   {
     token,
     certificateName,
   }: { readonly token?: string; readonly certificateName?: string | undefined },
   client: ClientConnection,
-): Promise<MemberPort> {
-  const caller = member.as({ token, certificateName }, client);
+): Promise<MemberInterface> {
+  const caller = member.withCredentials({ token, certificateName }, client);
   await caller.verifyCredentials();
   return caller;
 }
 
 /** Returns false if the token has expired or the user's password has changed. */
-function isTokenValid(caller: MemberPort): boolean {
+function isTokenValid(caller: MemberInterface): boolean {
   try {
     caller.checkRoot();
     return true;
@@ -119,7 +119,7 @@ function isTokenValid(caller: MemberPort): boolean {
   }
 }
 
-function accountOf(authorization: string): Account {
+function parseBasicAuth(authorization: string): Account {
   const encoded = SCHEME.exec(authorization)?.[1];
   const text = Buffer.from(encoded ?? "", "base64").toString();
   const colon = text.indexOf(":");

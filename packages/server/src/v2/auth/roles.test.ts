@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { KeyRange } from "@kvorum/proto";
-import { patternOf, rangesOf } from "./roles.ts";
+import { rangeToPattern, patternToRanges } from "./roles.ts";
 
 const range = (key: string, rangeEnd: string): KeyRange => ({
   key: Buffer.from(key),
@@ -10,7 +10,7 @@ const range = (key: string, rangeEnd: string): KeyRange => ({
 const format = ({ key, rangeEnd }: KeyRange): string[] => [key, rangeEnd].map(String);
 
 test("a pattern covers keys both with and without the leading slash", () => {
-  for (const [pattern, ranges, same = pattern] of [
+  for (const [pattern, ranges, normalized = pattern] of [
     [
       "/app/x",
       [
@@ -44,9 +44,9 @@ test("a pattern covers keys both with and without the leading slash", () => {
     ["*", [["\0", "\0"]], "/*"],
     ["/", [["/", ""]]],
   ] as const) {
-    const found = rangesOf(pattern);
-    assert.deepEqual(found.map(format), ranges, pattern);
-    for (const one of found) assert.equal(patternOf(one), same, pattern);
+    const actual = patternToRanges(pattern);
+    assert.deepEqual(actual.map(format), ranges, pattern);
+    for (const one of actual) assert.equal(rangeToPattern(one), normalized, pattern);
   }
 });
 
@@ -56,7 +56,7 @@ test("a range that is neither a key nor a prefix has no pattern", () => {
     ["a", "\0"],
     ["", ""],
   ] as const) {
-    assert.equal(patternOf(range(key, end)), undefined);
+    assert.equal(rangeToPattern(range(key, end)), undefined);
   }
-  assert.equal(patternOf(range("", "\0")), "/*", "the root role's permission covers all keys");
+  assert.equal(rangeToPattern(range("", "\0")), "/*", "the root role's permission covers all keys");
 });

@@ -11,7 +11,7 @@ import {
   prefixRange,
   toKeyRange,
 } from "@kvorum/proto";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { mapError, V2AuthError } from "./v2-auth-error.ts";
 
 /** The name of both the root role and the root user. */
@@ -41,15 +41,15 @@ const ACCESS_TYPES: readonly Access[] = ["read", "write"];
 
 const ALL_PATHS: Paths = { read: ["/*"], write: ["/*"] };
 const NO_PATHS: Paths = { read: [], write: [] };
-const TYPES: Readonly<Record<Access, Permission_Type>> = {
+const PERMISSION_TYPES: Readonly<Record<Access, Permission_Type>> = {
   read: Permission_Type.READ,
   write: Permission_Type.WRITE,
 };
 
 export class Roles {
-  readonly #member: MemberPort;
+  readonly #member: MemberInterface;
 
-  constructor(member: MemberPort) {
+  constructor(member: MemberInterface) {
     this.#member = member;
   }
 
@@ -61,8 +61,8 @@ export class Roles {
   }
 
   async get(name: string): Promise<Role> {
-    if (name === ROOT) return roleWith(name, ALL_PATHS);
-    return roleWith(name, pathsOf(await this.#permissions(name)));
+    if (name === ROOT) return toRole(name, ALL_PATHS);
+    return toRole(name, toPaths(await this.#getPermissions(name)));
   }
 
   async create(name: string, paths: Paths): Promise<void> {
@@ -71,14 +71,14 @@ export class Roles {
     const exists = new V2AuthError(409, `auth: Role ${name} already exists.`);
     const added = this.#member.changeAuth("authRoleAdd", AuthRoleAddRequest.create({ name }));
     await mapError(EtcdErrors.roleAlreadyExists, exists, added);
-    await this.#change(name, [], NO_PATHS, paths);
+    await this.#updatePermissions(name, [], NO_PATHS, paths);
   }
 
   async update(name: string, { grant, revoke }: RoleChange): Promise<Role> {
     checkNotRoot(name);
     checkPaths(grant);
-    const permissions = await this.#permissions(name);
-    const before = pathsOf(permissions);
+    const permissions = await this.#getPermissions(name);
+    const before = toPaths(permissions);
     const after = {
       read: applyChange("read", before, grant, revoke),
       write: applyChange("write", before, grant, revoke),
@@ -86,7 +86,7 @@ export class Roles {
     if (ACCESS_TYPES.every((access) => after[access].join("\n") === before[access].join("\n"))) {
       throw new V2AuthError(400, "auth: Role not updated. Use grant/revoke to update the role.");
     }
-    await this.#change(name, permissions, before, after);
+    await this.#updatePermissions(name, permissions, before, after);
     return this.get(name);
   }
 
@@ -94,11 +94,11 @@ export class Roles {
     checkNotRoot(name);
     const request = AuthRoleDeleteRequest.create({ role: name });
     const deleted = this.#member.changeAuth("authRoleDelete", request);
-    const unknown = new V2AuthError(404, `auth: Role ${name} doesn't exist.`);
-    await mapError(EtcdErrors.roleNotFound, unknown, deleted);
+    const notFound = new V2AuthError(404, `auth: Role ${name} doesn't exist.`);
+    await mapError(EtcdErrors.roleNotFound, notFound, deleted);
   }
 
-  async #permissions(name: string): Promise<readonly Permission[]> {
+  async #getPermissions(name: string): Promise<readonly Permission[]> {
     const { perm } = await mapError(
       EtcdErrors.roleNotFound,
       unknownRole(name),
@@ -108,20 +108,20 @@ export class Roles {
   }
 
   /** Updates the permissions of the paths whose access changes, and leaves all others untouched. */
-  async #change(
+  async #updatePermissions(
     name: string,
     permissions: readonly Permission[],
     before: Paths,
     after: Paths,
   ): Promise<void> {
-    const all = new Set([...before.read, ...before.write, ...after.read, ...after.write]);
-    for (const path of all) {
+    const allPaths = new Set([...before.read, ...before.write, ...after.read, ...after.write]);
+    for (const path of allPaths) {
       const accessTypes = ACCESS_TYPES.filter((access) => after[access].includes(path));
       const isSame = ACCESS_TYPES.every(
         (access) => before[access].includes(path) === accessTypes.includes(access),
       );
       if (isSame) continue;
-      for (const range of rangesOf(path)) {
+      for (const range of patternToRanges(path)) {
         const isGranted = permissions.some((one) => isSameRange(one, range));
         if (accessTypes.length > 0) await this.#grant(name, range, accessTypes);
         else if (isGranted) await this.#revoke(name, range);
@@ -133,7 +133,7 @@ export class Roles {
   async #grant(name: string, range: KeyRange, accessTypes: readonly Access[]): Promise<void> {
     const [only, ...more] = accessTypes;
     const permType =
-      only === undefined || more.length > 0 ? Permission_Type.READWRITE : TYPES[only];
+      only === undefined || more.length > 0 ? Permission_Type.READWRITE : PERMISSION_TYPES[only];
     const perm = Permission.create({ ...range, permType });
     await this.#member.changeAuth(
       "authRoleGrantPermission",
@@ -149,7 +149,7 @@ export class Roles {
   }
 }
 
-function roleWith(role: string, kv: Paths): Role {
+function toRole(role: string, kv: Paths): Role {
   return { role, permissions: { kv } };
 }
 
@@ -167,12 +167,12 @@ function checkPaths(paths: Paths): void {
 }
 
 /** Omits ranges that cannot be expressed as a path pattern. */
-function pathsOf(permissions: readonly Permission[]): Paths {
+function toPaths(permissions: readonly Permission[]): Paths {
   const pathsWith = (access: Access): string[] => {
-    const types = [TYPES[access], Permission_Type.READWRITE];
+    const types = [PERMISSION_TYPES[access], Permission_Type.READWRITE];
     const paths = permissions
       .filter(({ permType }) => types.includes(permType))
-      .map(patternOf)
+      .map(rangeToPattern)
       .filter((path) => path !== undefined);
     return [...new Set(paths)].sort();
   };
@@ -206,7 +206,7 @@ function isSameRange(a: KeyRange, b: KeyRange): boolean {
  * a single path, and `/app/*` is every path that starts with `/app/`. A key with a leading slash and the same
  * key without it are the same node, so a pattern maps to the ranges of both.
  */
-export function rangesOf(pattern: string): KeyRange[] {
+export function patternToRanges(pattern: string): KeyRange[] {
   const path = pattern.replace(LEADING_SLASHES, "");
   if (path === WILDCARD) return [prefixRange("")];
   if (path === "") return [toKeyRange("/")];
@@ -216,13 +216,13 @@ export function rangesOf(pattern: string): KeyRange[] {
 }
 
 /** Returns undefined if no pattern matches exactly this range, such as the range from `a` to `c`. */
-export function patternOf(range: KeyRange): string | undefined {
+export function rangeToPattern(range: KeyRange): string | undefined {
   const start = Buffer.from(range.key).toString();
   const path = start.replace(LEADING_SLASHES, "");
   if (range.rangeEnd.length === 0) return start === "" ? undefined : `/${path}`;
   if (range.rangeEnd.length === 1 && range.rangeEnd[0] === 0) {
     return start === "" || start === "\0" ? `/${WILDCARD}` : undefined;
   }
-  const whole = prefixRange(range.key);
-  return Buffer.compare(whole.rangeEnd, range.rangeEnd) === 0 ? `/${path}${WILDCARD}` : undefined;
+  const prefix = prefixRange(range.key);
+  return Buffer.compare(prefix.rangeEnd, range.rangeEnd) === 0 ? `/${path}${WILDCARD}` : undefined;
 }

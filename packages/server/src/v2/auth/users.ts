@@ -7,7 +7,7 @@ import {
   AuthUserRevokeRoleRequest,
   EtcdErrors,
 } from "@kvorum/proto";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { V2AuthError, mapError } from "./v2-auth-error.ts";
 import { type Role, ROOT, type Roles } from "./roles.ts";
 
@@ -33,10 +33,10 @@ export interface UserDetails {
 }
 
 export class Users {
-  readonly #member: MemberPort;
+  readonly #member: MemberInterface;
   readonly #roles: Roles;
 
-  constructor(member: MemberPort, roles: Roles) {
+  constructor(member: MemberInterface, roles: Roles) {
     this.#member = member;
     this.#roles = roles;
   }
@@ -47,7 +47,7 @@ export class Users {
   }
 
   async get(name: string): Promise<UserDetails> {
-    const names = await this.#rolesOf(name);
+    const names = await this.#getRoles(name);
     const roles = await Promise.all(names.map((role) => this.#roles.get(role)));
     return roles.length === 0 ? { user: name } : { user: name, roles };
   }
@@ -62,8 +62,8 @@ export class Users {
     if (password === "") {
       throw new V2AuthError(400, `auth: Cannot create user ${name} with an empty password`);
     }
-    const all = [...new Set(name === ROOT ? [...roles, ROOT] : roles)];
-    await this.#checkRolesExist(all);
+    const allRoles = [...new Set(name === ROOT ? [...roles, ROOT] : roles)];
+    await this.#checkRolesExist(allRoles);
     const exists = new V2AuthError(409, `auth: User ${name} already exists.`);
     const request = AuthUserAddRequest.create({ name, password });
     await mapError(
@@ -71,13 +71,13 @@ export class Users {
       exists,
       this.#member.changeAuth("authUserAdd", request),
     );
-    await this.#grant(name, all);
-    return { user: name, roles: all };
+    await this.#grant(name, allRoles);
+    return { user: name, roles: allRoles };
   }
 
   /** Nothing changes if any part of the request is rejected. */
   async update({ user: name, password, grant, revoke }: UserRequest): Promise<User> {
-    const roles = new Set(await this.#rolesOf(name));
+    const roles = new Set(await this.#getRoles(name));
     for (const role of grant) {
       if (roles.has(role)) {
         throw new V2AuthError(409, `auth: Granting duplicate role ${role} for user ${name}`);
@@ -111,11 +111,11 @@ export class Users {
     }
     const request = AuthUserDeleteRequest.create({ name });
     const deleted = this.#member.changeAuth("authUserDelete", request);
-    const unknown = new V2AuthError(404, `auth: User ${name} does not exist`);
-    await mapError(EtcdErrors.userNotFound, unknown, deleted);
+    const notFound = new V2AuthError(404, `auth: User ${name} does not exist`);
+    await mapError(EtcdErrors.userNotFound, notFound, deleted);
   }
 
-  async #rolesOf(name: string): Promise<readonly string[]> {
+  async #getRoles(name: string): Promise<readonly string[]> {
     const found = this.#member.userGet(name);
     return (await mapError(EtcdErrors.userNotFound, unknownUser(name), found)).roles;
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
 import { type KeyRequest, readKeyRequest } from "./key-request.ts";
@@ -8,7 +8,7 @@ import { type KeyRequest, readKeyRequest } from "./key-request.ts";
 function read(method: string, target: string, body = "", type = FORM): KeyRequest {
   const [path = "", query = ""] = target.split("?");
   const headers = { "content-type": type };
-  const member = {} as MemberPort;
+  const member = {} as MemberInterface;
   return readKeyRequest({ method, path, query: parseForm(query), headers, body, member });
 }
 
@@ -57,10 +57,10 @@ test("an invalid parameter is rejected with its error code and name", () => {
     ["PUT", "value=%ff", 210, "the parameters are not valid UTF-8"],
   ];
   for (const [method, parameters, code, cause] of cases) {
-    const isWrong = (error: unknown): boolean =>
+    const isExpectedError = (error: unknown): boolean =>
       error instanceof TreeError && error.code === code && error.subject === cause;
-    assert.throws(() => read(method, `/v2/keys/a?${parameters}`), isWrong, parameters);
-    if (method === "PUT") assert.throws(() => read(method, "/v2/keys/a", parameters), isWrong);
+    assert.throws(() => read(method, `/v2/keys/a?${parameters}`), isExpectedError, parameters);
+    if (method === "PUT") assert.throws(() => read(method, "/v2/keys/a", parameters), isExpectedError);
   }
 });
 

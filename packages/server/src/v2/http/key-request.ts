@@ -36,7 +36,7 @@ export interface KeyRequest {
  * invalid.
  */
 export function readKeyRequest(request: V2Request): KeyRequest {
-  const form = new Form(parametersOf(request));
+  const form = new Form(getParameters(request));
   const prevIndex = form.number("prevIndex", 203) || undefined;
   const waitIndex = form.number("waitIndex", 203) ?? 0;
   const flags = {
@@ -54,7 +54,7 @@ export function readKeyRequest(request: V2Request): KeyRequest {
   if (prevValue === "") throw new TreeError(201, '"prevValue" cannot be empty');
   return {
     method: request.method,
-    path: pathOf(request),
+    path: getTreePath(request),
     prevIndex,
     waitIndex,
     ...flags,
@@ -77,12 +77,12 @@ function readContent(form: Form): Content {
 }
 
 /** Returns the path in the tree, without a trailing slash. */
-function pathOf({ path }: V2Request): string {
+function getTreePath({ path }: V2Request): string {
   return posix.join("/", path.slice(PREFIX.length)).replace(/(?<=.)\/$/, "");
 }
 
 /** Body parameters come first, because the first occurrence of a name wins. */
-function parametersOf({ method, query, headers, body }: V2Request): URLSearchParams {
+function getParameters({ method, query, headers, body }: V2Request): URLSearchParams {
   if (body === "" || (method !== "PUT" && method !== "POST")) return query;
   const type = String(headers["content-type"] ?? "")
     .split(";", 1)[0]!
@@ -106,7 +106,7 @@ class Form {
   flag(name: string): boolean {
     const text = this.text(name);
     const value = text === undefined ? false : parseGoBool(text);
-    if (value === undefined) throw invalid(209, name);
+    if (value === undefined) throw invalidValueError(209, name);
     return value;
   }
 
@@ -114,13 +114,13 @@ class Form {
   number(name: string, code: TreeErrorCode): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    if (!/^\d+$/.test(text) || BigInt(text) > UINT64_MAX) throw invalid(code, name);
+    if (!/^\d+$/.test(text) || BigInt(text) > UINT64_MAX) throw invalidValueError(code, name);
     return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
   }
 }
 
 /** etcd quotes every parameter name except these two. */
-function invalid(code: TreeErrorCode, name: string): TreeError {
-  const isBare = name === "prevExist" || name === "refresh";
-  return new TreeError(code, `invalid value for ${isBare ? name : JSON.stringify(name)}`);
+function invalidValueError(code: TreeErrorCode, name: string): TreeError {
+  const isUnquoted = name === "prevExist" || name === "refresh";
+  return new TreeError(code, `invalid value for ${isUnquoted ? name : JSON.stringify(name)}`);
 }

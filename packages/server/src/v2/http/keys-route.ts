@@ -1,6 +1,6 @@
 /** `/v2/keys`: reads, writes and watches the tree. */
 import type { ReadMemory } from "../../lib/read-memory.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { notAllowed } from "../not-allowed.ts";
 import type { EventSource, V2Response, V2Request, V2Route } from "../route.ts";
 import type { Tree, TreeResult } from "../tree.ts";
@@ -16,20 +16,20 @@ const CHANGES_WITH_VALUE: ReadonlySet<string> = new Set([
 ]);
 
 export interface KeysOptions {
-  readonly treeOf: (member: MemberPort) => Tree;
+  readonly getTree: (member: MemberInterface) => Tree;
   /**
    * Starts a watch. Resolves once it is certain that no events were missed, and rejects with a `TreeError`
    * otherwise.
    */
-  readonly wait: (member: MemberPort, request: KeyRequest) => Promise<EventSource>;
+  readonly wait: (member: MemberInterface, request: KeyRequest) => Promise<EventSource>;
   /** Returns the Raft commit index. */
   readonly raftIndex: () => number;
   readonly counts: StoreCounts;
 }
 
 export function createKeysRoute(options: KeysOptions): V2Route {
-  const { treeOf, wait, raftIndex, counts } = options;
-  const headersFor = (member: MemberPort, index: number): Record<string, string> => ({
+  const { getTree, wait, raftIndex, counts } = options;
+  const buildHeaders = (member: MemberInterface, index: number): Record<string, string> => ({
     "X-Etcd-Index": String(index),
     "X-Raft-Index": String(raftIndex()),
     "X-Raft-Term": String(member.headerFields().raftTerm),
@@ -41,17 +41,17 @@ export function createKeysRoute(options: KeysOptions): V2Route {
     if (keyRequest.wait) {
       const index = member.currentRevision;
       const events = await wait(member, keyRequest);
-      return { status: 200, headers: headersFor(member, index), events };
+      return { status: 200, headers: buildHeaders(member, index), events };
     }
     const result = await counts.count(
       keyRequest,
-      execute(treeOf(member), keyRequest, request.memory),
+      execute(getTree(member), keyRequest, request.memory),
     );
     const { index, ...event } = result;
     const omitsNodes = keyRequest.noValueOnSuccess && CHANGES_WITH_VALUE.has(event.action);
     return {
       status: isNew(result) ? 201 : 200,
-      headers: headersFor(member, index),
+      headers: buildHeaders(member, index),
       body: omitsNodes ? { action: event.action } : event,
     };
   };

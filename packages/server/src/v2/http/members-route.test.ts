@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError, EtcdErrors, Member } from "@kvorum/proto";
-import { scriptMember, type ScriptedMember } from "../../api/testing/scripted-member.ts";
+import { createScriptedMember, type ScriptedMember } from "../../api/testing/scripted-member.ts";
 import { machinesRoute, membersRoute } from "./members-route.ts";
 
 const MEMBERS = [
@@ -20,13 +20,13 @@ const M1 = {
   clientURLs: ["http://10.0.0.1:2379"],
 };
 
-async function ask(
+async function send(
   script: Partial<ScriptedMember>,
   method: string,
   path = "",
   body = "",
 ): Promise<[status: number, body: unknown]> {
-  const member = scriptMember({ memberList: async () => MEMBERS, ...script });
+  const member = createScriptedMember({ memberList: async () => MEMBERS, ...script });
   const route = path === "/v2/machines" ? machinesRoute : membersRoute;
   const request = { method, path: path || "/v2/members", query: new URLSearchParams() };
   const response = await route({ ...request, headers: {}, body, member });
@@ -35,35 +35,35 @@ async function ask(
 
 test("members are listed with their URLs, and the leader can be fetched separately", async () => {
   const other = { id: "cd", name: "", peerURLs: ["http://10.0.0.2:2380"], clientURLs: [] };
-  assert.deepEqual(await ask({}, "GET"), [200, { members: [M1, other] }]);
-  assert.deepEqual(await ask({ leaderId: 0xabn }, "GET", "/v2/members/leader"), [200, M1]);
-  const [status] = await ask({ leaderId: 0n }, "GET", "/v2/members/leader");
+  assert.deepEqual(await send({}, "GET"), [200, { members: [M1, other] }]);
+  assert.deepEqual(await send({ leaderId: 0xabn }, "GET", "/v2/members/leader"), [200, M1]);
+  const [status] = await send({ leaderId: 0n }, "GET", "/v2/members/leader");
   assert.equal(status, 503);
-  assert.deepEqual(await ask({}, "GET", "/v2/machines"), [200, "http://10.0.0.1:2379"]);
+  assert.deepEqual(await send({}, "GET", "/v2/machines"), [200, "http://10.0.0.1:2379"]);
 });
 
 test("members are added, updated and removed by id", async () => {
-  const done: unknown[] = [];
+  const calls: unknown[] = [];
   const script: Partial<ScriptedMember> = {
     memberAdd: async (...added) => {
-      done.push(added);
+      calls.push(added);
       return { member: MEMBERS[0]!, members: MEMBERS };
     },
     memberUpdate: async (...updated) => {
-      done.push(updated);
+      calls.push(updated);
       return MEMBERS;
     },
     memberRemove: async (id) => {
-      done.push(id);
+      calls.push(id);
       return MEMBERS;
     },
   };
   const body = '{"peerURLs":["http://10.0.0.9:2380","http://10.0.0.1:2380"]}';
-  assert.deepEqual(await ask(script, "POST", "", body), [201, M1]);
-  assert.deepEqual(await ask(script, "PUT", "/v2/members/ab", body), [204, undefined]);
-  assert.deepEqual(await ask(script, "DELETE", "/v2/members/ab"), [204, undefined]);
+  assert.deepEqual(await send(script, "POST", "", body), [201, M1]);
+  assert.deepEqual(await send(script, "PUT", "/v2/members/ab", body), [204, undefined]);
+  assert.deepEqual(await send(script, "DELETE", "/v2/members/ab"), [204, undefined]);
   const urls = ["http://10.0.0.1:2380", "http://10.0.0.9:2380"];
-  assert.deepEqual(done, [[urls, false], [0xabn, urls], 0xabn]);
+  assert.deepEqual(calls, [[urls, false], [0xabn, urls], 0xabn]);
 });
 
 test("an invalid change is rejected with a reason", async () => {
@@ -79,9 +79,9 @@ test("an invalid change is rejected with a reason", async () => {
     ["DELETE", "/v2/members/m1", "", 404, /No such member: m1/],
   ];
   for (const [method, path, body, expected, reason] of cases) {
-    const [status, response] = await ask(script, method, path, body);
+    const [status, response] = await send(script, method, path, body);
     assert.equal(status, expected, body);
     assert.match((response as { message: string }).message, reason);
   }
-  assert.equal((await ask({}, "DELETE"))[0], 405);
+  assert.equal((await send({}, "DELETE"))[0], 405);
 });

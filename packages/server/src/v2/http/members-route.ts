@@ -2,25 +2,25 @@
 import { EtcdError, EtcdErrors, type EtcdStatus, type Member } from "@kvorum/proto";
 import { parseUrl } from "../../lib/member-url.ts";
 import { ValueError } from "../../lib/value-error.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import type { V2Response, V2Request, V2Route } from "../route.ts";
 import { notAllowed } from "../not-allowed.ts";
 
-export const MEMBERS = "/v2/members";
+export const MEMBERS_PATH = "/v2/members";
 const ID = /^[0-9a-f]{1,16}$/i;
 const METHODS = ["GET", "POST", "DELETE", "PUT"];
 
 const CONFLICTS: readonly EtcdStatus[] = [EtcdErrors.memberExists, EtcdErrors.peerUrlExists];
 
 export const membersRoute: V2Route = async (request) => {
-  const name = request.path.slice(MEMBERS.length + 1);
+  const name = request.path.slice(MEMBERS_PATH.length + 1);
   if (!METHODS.includes(request.method)) return notAllowed(METHODS);
   try {
     if (request.method === "GET") return await read(request.member, name);
     if (request.method === "POST") return await add(request);
     if (name === "") return notAllowed(["GET", "POST"]);
     if (!ID.test(name)) return noSuchMember(name);
-    return await change(request, BigInt(`0x${name}`));
+    return await updateOrRemove(request, BigInt(`0x${name}`));
   } catch (error) {
     if (error instanceof ValueError) return errorResponse(400, error.message);
     if (!(error instanceof EtcdError)) throw error;
@@ -38,7 +38,7 @@ export const machinesRoute: V2Route = async ({ method, member }) => {
   return { status: 200, body: urls.join(", ") };
 };
 
-async function read(member: MemberPort, name: string): Promise<V2Response> {
+async function read(member: MemberInterface, name: string): Promise<V2Response> {
   const members = await member.memberList(false);
   if (name === "") return { status: 200, body: { members: members.map(toJson) } };
   if (name !== "leader") return errorResponse(404, "Not found");
@@ -49,18 +49,18 @@ async function read(member: MemberPort, name: string): Promise<V2Response> {
 }
 
 async function add(request: V2Request): Promise<V2Response> {
-  const { member } = await request.member.memberAdd(peerUrlsOf(request), false);
+  const { member } = await request.member.memberAdd(parsePeerUrls(request), false);
   return { status: 201, body: toJson(member) };
 }
 
-async function change(request: V2Request, id: bigint): Promise<V2Response> {
+async function updateOrRemove(request: V2Request, id: bigint): Promise<V2Response> {
   if (request.method === "DELETE") await request.member.memberRemove(id);
-  else await request.member.memberUpdate(id, peerUrlsOf(request));
+  else await request.member.memberUpdate(id, parsePeerUrls(request));
   return { status: 204 };
 }
 
 /** Throws a `ValueError`. */
-function peerUrlsOf({ body }: V2Request): string[] {
+function parsePeerUrls({ body }: V2Request): string[] {
   const parsed = parseJson(body) as { readonly peerURLs?: unknown } | null;
   const urls = parsed?.peerURLs;
   if (!Array.isArray(urls) || urls.length === 0 || !urls.every((url) => typeof url === "string")) {

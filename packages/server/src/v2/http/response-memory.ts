@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { ReadMemory } from "../../lib/read-memory.ts";
-import { clientOf } from "../../rpc/client.ts";
+import { getClient } from "../../rpc/client.ts";
 import {
   type Delivery,
   type ReadAdmission,
@@ -34,12 +34,12 @@ export class ResponseMemory implements ReadMemory {
     this.bytes = certainBytes;
     if (bytes <= SMALL_READ_BYTES) return;
     if (this.#socket.destroyed) throw new TreeError(300, "the client has closed the connection");
-    this.#reservation ??= this.#reads.open(clientOf(this.#socket), this.#delivery);
+    this.#reservation ??= this.#reads.open(getClient(this.#socket), this.#delivery);
     this.#reservation.reserve(bytes, certainBytes);
   }
 
   /** Call before writing the response. */
   sending(): void {
-    if (!this.#socket.destroyed) this.#reservation?.sending(this.bytes);
+    if (!this.#socket.destroyed) this.#reservation?.markSending(this.bytes);
   }
 }

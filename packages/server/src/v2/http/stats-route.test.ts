@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { scriptMember } from "../../api/testing/scripted-member.ts";
+import { createScriptedMember } from "../../api/testing/scripted-member.ts";
 import { RunningStats } from "../../peer/traffic.ts";
 import { createStatsRoute, type MemberStatistics } from "./stats-route.ts";
 import { StoreCounts } from "./store-counts.ts";
@@ -21,7 +21,7 @@ const LEADER: MemberStatistics = {
   ],
 };
 
-async function ask(statistics: MemberStatistics, name: string): Promise<unknown[]> {
+async function getStats(statistics: MemberStatistics, name: string): Promise<unknown[]> {
   const route = createStatsRoute({
     statistics: () => statistics,
     counts: new StoreCounts(),
@@ -32,7 +32,7 @@ async function ask(statistics: MemberStatistics, name: string): Promise<unknown[
     ...request,
     headers: {},
     body: "",
-    member: scriptMember(),
+    member: createScriptedMember(),
   });
   return [status, body];
 }
@@ -45,11 +45,11 @@ test("stats/self reports the leader and its uptime", async () => {
     startTime: "1970-01-01T00:00:00.000000Z",
     leaderInfo: { leader: "ab", uptime: "1m0s", startTime: "1970-01-01T00:00:30.000000Z" },
   };
-  assert.deepEqual(await ask(LEADER, "self"), [200, self]);
-  const alone = { ...self, state: "StateFollower", leaderInfo: { leader: "" } };
-  assert.deepEqual(await ask({ ...LEADER, isLeader: false, leader: undefined }, "self"), [
+  assert.deepEqual(await getStats(LEADER, "self"), [200, self]);
+  const leaderless = { ...self, state: "StateFollower", leaderInfo: { leader: "" } };
+  assert.deepEqual(await getStats({ ...LEADER, isLeader: false, leader: undefined }, "self"), [
     200,
-    alone,
+    leaderless,
   ]);
 });
 
@@ -59,11 +59,11 @@ test("only the leader reports followers, and unmeasured latency is omitted", asy
     cd: { latency, counts: { fail: 1, success: 7 } },
     ef: { counts: { fail: 9, success: 0 } },
   };
-  assert.deepEqual(await ask(LEADER, "leader"), [200, { leader: "ab", followers }]);
-  const [status] = await ask({ ...LEADER, isLeader: false }, "leader");
+  assert.deepEqual(await getStats(LEADER, "leader"), [200, { leader: "ab", followers }]);
+  const [status] = await getStats({ ...LEADER, isLeader: false }, "leader");
   assert.equal(status, 403);
-  assert.equal((await ask(LEADER, "nothing"))[0], 404);
-  assert.deepEqual(await ask(LEADER, "store"), [
+  assert.equal((await getStats(LEADER, "nothing"))[0], 404);
+  assert.deepEqual(await getStats(LEADER, "store"), [
     200,
     { ...new StoreCounts().toJSON(), watchers: 5 },
   ]);

@@ -43,11 +43,11 @@ export interface StatsOptions {
   readonly watchers: () => number;
 }
 
-export const STATS = "/v2/stats";
+export const STATS_PATH = "/v2/stats";
 
 export function createStatsRoute({ statistics, counts, watchers }: StatsOptions): V2Route {
   return async ({ method, path }): Promise<V2Response> => {
-    const name = path.slice(STATS.length + 1);
+    const name = path.slice(STATS_PATH.length + 1);
     if (!["self", "leader", "store"].includes(name)) {
       return { status: 404, body: "404 page not found\n" };
     }

@@ -24,7 +24,7 @@ export class StoreCounts {
 
   /** Counts the request as a success or failure once its result settles. */
   async count(request: KeyRequest, pending: Promise<TreeResult>): Promise<TreeResult> {
-    const kind = kindOf(request);
+    const kind = classifyRequest(request);
     try {
       const result = await pending;
       this.#add(`${kind}Success`);
@@ -44,11 +44,11 @@ export class StoreCounts {
   }
 }
 
-function kindOf({ method, prevExist, prevIndex, prevValue }: KeyRequest): Kind {
-  const isCompared = prevIndex !== undefined || prevValue !== undefined;
-  if (method === "DELETE") return isCompared ? "compareAndDelete" : "delete";
+function classifyRequest({ method, prevExist, prevIndex, prevValue }: KeyRequest): Kind {
+  const hasCondition = prevIndex !== undefined || prevValue !== undefined;
+  if (method === "DELETE") return hasCondition ? "compareAndDelete" : "delete";
   if (method === "POST" || (method === "PUT" && prevExist === false)) return "create";
   if (method !== "PUT") return "gets";
-  if (isCompared) return "compareAndSwap";
+  if (hasCondition) return "compareAndSwap";
   return prevExist === true ? "update" : "sets";
 }

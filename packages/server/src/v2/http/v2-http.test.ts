@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { type ScriptedMember, scriptMember } from "../../api/testing/scripted-member.ts";
+import { type ScriptedMember, createScriptedMember } from "../../api/testing/scripted-member.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { ReadAdmission } from "../../rpc/read-admission.ts";
@@ -28,9 +28,9 @@ interface Fixture {
 
 async function serve(tree: Partial<Tree>, events?: EventSource): Promise<Fixture> {
   const counts = new StoreCounts();
-  const member = scriptMember();
+  const member = createScriptedMember();
   const keys = createKeysRoute({
-    treeOf: () => tree as Tree,
+    getTree: () => tree as Tree,
     wait: async () => events!,
     raftIndex: () => 99,
     counts,
@@ -88,8 +88,8 @@ test("a write responds like etcd, with the etcd index and the Raft index", async
   );
   const { index: _index, ...event } = SET;
   assert.equal(await result.text(), `${JSON.stringify(event)}\n`);
-  const brief = await fetch(`${url}/a?noValueOnSuccess=true`, form("PUT", "value=1"));
-  assert.equal(await brief.text(), '{"action":"set"}\n');
+  const withoutValue = await fetch(`${url}/a?noValueOnSuccess=true`, form("PUT", "value=1"));
+  assert.equal(await withoutValue.text(), '{"action":"set"}\n');
 });
 
 test("a client with credentials is not rejected when authentication is enabled concurrently", async () => {
@@ -122,21 +122,21 @@ test("errors have a code, a message and a cause", async () => {
       throw EtcdError.from(path === "/secret" ? EtcdErrors.permissionDenied : EtcdErrors.noLeader);
     },
   });
-  const ask = async (path: string): Promise<unknown[]> => {
+  const get = async (path: string): Promise<unknown[]> => {
     const result = await fetch(url + path);
     return [result.status, result.headers.get("x-etcd-index"), await result.json()];
   };
   const missing = { errorCode: 100, message: "Key not found", cause: "/none", index: 12 };
-  assert.deepEqual(await ask("/none"), [404, "12", missing]);
+  assert.deepEqual(await get("/none"), [404, "12", missing]);
   const message = "The request requires user authentication";
   const rejected = { errorCode: 110, message, cause: "Insufficient credentials", index: 0 };
-  assert.deepEqual(await ask("/secret"), [401, "0", rejected]);
+  assert.deepEqual(await get("/secret"), [401, "0", rejected]);
   const failed = {
     errorCode: 300,
     message: "Raft Internal Error",
     cause: EtcdErrors.noLeader.message,
   };
-  assert.deepEqual(await ask("/a"), [500, "0", { ...failed, index: 0 }]);
+  assert.deepEqual(await get("/a"), [500, "0", { ...failed, index: 0 }]);
   assert.deepEqual({ ...counts.toJSON() }, { ...new StoreCounts().toJSON(), getsFail: 3 });
 });
 
@@ -146,9 +146,9 @@ test("unknown methods, unknown paths and oversized bodies are rejected without c
   const allowed = patched.headers.get("allow");
   assert.deepEqual([patched.status, allowed], [405, "HEAD,GET,PUT,POST,DELETE"]);
   assert.equal((await fetch(`${url}s`)).status, 404);
-  const long = await fetch(url, form("PUT", `value=${"a".repeat(2000)}`));
+  const oversized = await fetch(url, form("PUT", `value=${"a".repeat(2000)}`));
   assert.deepEqual(
-    [long.status, ((await long.json()) as { errorCode: number }).errorCode],
+    [oversized.status, ((await oversized.json()) as { errorCode: number }).errorCode],
     [400, 210],
   );
   const head = await fetch(url, { method: "HEAD" });

@@ -3,8 +3,8 @@ import { isUtf8 } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../../env/env.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
-import type { ClientConnection, MemberPort } from "../../member/ports.ts";
-import { clientOf } from "../../rpc/client.ts";
+import type { ClientConnection, MemberInterface } from "../../member/ports.ts";
+import { getClient } from "../../rpc/client.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
 import { sendResponse } from "../../rpc/http1-response.ts";
 import type { ReadAdmission } from "../../rpc/read-admission.ts";
@@ -16,8 +16,8 @@ import { parseForm } from "./form.ts";
 import { ResponseMemory } from "./response-memory.ts";
 
 const PREFIX = "/v2/";
-const KEYS = "/v2/keys";
-const TEXT = { "content-type": "text/plain; charset=utf-8" };
+const KEYS_PATH = "/v2/keys";
+const TEXT_TYPE = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
 const NOT_FOUND: V2Response = { status: 404, body: "404 page not found\n" };
 /**
@@ -27,12 +27,12 @@ const NOT_FOUND: V2Response = { status: 404, body: "404 page not found\n" };
 const UNCHUNKED_BYTES_MAX = 3 * 1024 * 1024;
 
 export interface V2HttpOptions {
-  readonly member: MemberPort;
+  readonly member: MemberInterface;
   /** Returns the member with the credentials in the `authorization` header applied. */
   readonly authenticate: (
     authorization: string | undefined,
     client: ClientConnection,
-  ) => Promise<MemberPort>;
+  ) => Promise<MemberInterface>;
   /** Routes by path. Each route also handles everything under its path. */
   readonly routes: ReadonlyMap<string, V2Route>;
   readonly errorToStatus: (error: unknown) => RpcError;
@@ -60,7 +60,7 @@ export class V2Http {
     return this.#streams.size;
   }
 
-  owns(path: string): boolean {
+  handles(path: string): boolean {
     return path.startsWith(PREFIX);
   }
 
@@ -108,7 +108,7 @@ export class V2Http {
       const failure = this.#toTreeError(error);
       const headers = { "X-Etcd-Index": String(failure.index) };
       // Routes other than `/v2/keys` respond with only a message.
-      const isKeysRequest = request.url?.startsWith(KEYS) === true;
+      const isKeysRequest = request.url?.startsWith(KEYS_PATH) === true;
       return {
         status: failure.status,
         headers,
@@ -125,21 +125,21 @@ export class V2Http {
 
   async #dispatch(
     request: IncomingMessage,
-    reading: Promise<string>,
+    pendingBody: Promise<string>,
     memory: ReadMemory,
   ): Promise<V2Response> {
     const { method = "", url = "", headers, socket } = request;
-    const [pathText = "", search = ""] = url.split(/\?(.*)/s);
-    const path = decodePath(pathText);
-    const route = this.#routeOf(path);
-    const body = await reading;
+    const [rawPath = "", search = ""] = url.split(/\?(.*)/s);
+    const path = decodePath(rawPath);
+    const route = this.#findRoute(path);
+    const body = await pendingBody;
     if (route === undefined) return NOT_FOUND;
     const query = parseForm(search);
-    const member = await this.#options.authenticate(headers.authorization, clientOf(socket));
+    const member = await this.#options.authenticate(headers.authorization, getClient(socket));
     return route({ method, path, query, headers, body, member, memory });
   }
 
-  #routeOf(path: string): V2Route | undefined {
+  #findRoute(path: string): V2Route | undefined {
     for (const [prefix, route] of this.#options.routes) {
       if (path === prefix || path.startsWith(`${prefix}/`)) return route;
     }
@@ -156,7 +156,7 @@ export class V2Http {
       await this.#stream(events, output);
     } else if (body === undefined) response.writeHead(status, allHeaders).end();
     else if (typeof body === "string") {
-      sendResponse(response, status, { ...TEXT, ...allHeaders }, body);
+      sendResponse(response, status, { ...TEXT_TYPE, ...allHeaders }, body);
     } else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       delivery.endWith(jsonChunks(body, "\n"));
@@ -172,7 +172,7 @@ export class V2Http {
     response.flushHeaders();
     try {
       for await (const event of events) {
-        if (!delivery.write(`${JSON.stringify(event)}\n`)) await untilWritable(response);
+        if (!delivery.write(`${JSON.stringify(event)}\n`)) await waitForWritable(response);
       }
     } finally {
       this.#streams.delete(events);
@@ -208,7 +208,7 @@ function decodePath(path: string): string {
 }
 
 /** Resolves once the response is writable again or the client has disconnected. */
-function untilWritable(response: ServerResponse): Promise<void> {
+function waitForWritable(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       response.off("drain", done);

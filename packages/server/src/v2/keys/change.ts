@@ -7,7 +7,7 @@ import {
   toText as toValue,
 } from "@kvorum/proto";
 import type { Action, TreeNode } from "../tree.ts";
-import type { Lifetime, Lifetimes } from "./lifetimes.ts";
+import type { TtlFields, NodeTtls } from "./lifetimes.ts";
 import { toText } from "./paths.ts";
 import type { RequestLease } from "./request-lease.ts";
 import type { Snapshot } from "./snapshot.ts";
@@ -15,7 +15,7 @@ import type { Snapshot } from "./snapshot.ts";
 /** The state against which a change is planned. */
 export interface TreeContext {
   readonly snapshot: Snapshot;
-  readonly lifetimes: Lifetimes;
+  readonly ttls: NodeTtls;
 }
 
 export interface SetContext extends TreeContext {
@@ -51,41 +51,41 @@ type Revisions = Pick<KeyValue, "createRevision" | "modRevision">;
  * Returns the revisions of a node written at `modRevision`. It counts as newly created unless `before` is
  * given.
  */
-export function changedAt(modRevision: number, before?: KeyValue): Revisions {
+export function revisionsAfterWrite(modRevision: number, before?: KeyValue): Revisions {
   return { modRevision, createRevision: before?.createRevision ?? modRevision };
 }
 
 /** Returns the `prevNode` of the response for the file that a change replaces or deletes, if there is one. */
-export async function previousFile(
+export async function buildPrevNode(
   path: string,
   before: KeyValue | undefined,
   directoryLease: bigint,
-  { lifetimes }: TreeContext,
+  { ttls }: TreeContext,
 ): Promise<Pick<Change, "prevNode">> {
   if (before === undefined) return {};
-  const lifetime = await lifetimes.reported(before.lease, directoryLease);
-  return { prevNode: (replaced = before) => fileNode(path, replaced.value, replaced, lifetime) };
+  const ttlFields = await ttls.getTtlFields(before.lease, directoryLease);
+  return { prevNode: (replaced = before) => fileNode(path, replaced.value, replaced, ttlFields) };
 }
 
 export function fileNode(
   path: string,
   value: Uint8Array,
   revisions: Revisions,
-  lifetime: Lifetime,
+  ttlFields: TtlFields,
 ): TreeNode {
-  return { key: toText(path), value: toValue(value), ...lifetime, ...indexes(revisions) };
+  return { key: toText(path), value: toValue(value), ...ttlFields, ...toIndexFields(revisions) };
 }
 
 export function directoryNode(
   path: string,
   revisions: Revisions,
-  lifetime: Lifetime,
+  ttlFields: TtlFields,
   nodes: readonly TreeNode[] = [],
 ): TreeNode {
-  const listed = nodes.length === 0 ? {} : { nodes };
-  return { key: toText(path), dir: true, ...lifetime, ...listed, ...indexes(revisions) };
+  const children = nodes.length === 0 ? {} : { nodes };
+  return { key: toText(path), dir: true, ...ttlFields, ...children, ...toIndexFields(revisions) };
 }
 
-export function indexes({ modRevision, createRevision }: Revisions): TreeNode {
+export function toIndexFields({ modRevision, createRevision }: Revisions): TreeNode {
   return { modifiedIndex: modRevision, createdIndex: createRevision };
 }

@@ -7,17 +7,17 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import type { TreeResult } from "../tree.ts";
 import type { Change } from "./change.ts";
-import { unlessDenied } from "./member-errors.ts";
+import { ignorePermissionDenied } from "./member-errors.ts";
 
-export type WritePort = Pick<MemberPort, "txn" | "deleteRange">;
+export type WriteBackend = Pick<MemberInterface, "txn" | "deleteRange">;
 
 /** Returns undefined if a concurrent write invalidated the change. */
-export async function commit(member: WritePort, change: Change): Promise<TreeResult | undefined> {
+export async function commit(member: WriteBackend, change: Change): Promise<TreeResult | undefined> {
   const { action, node, prevNode, bulkDeletes = [] } = change;
-  const { succeeded, header, responses } = await transact(member, change);
+  const { succeeded, header, responses } = await submitTxn(member, change);
   if (!succeeded) return undefined;
   let index = header!.revision;
   if (bulkDeletes.length > 0) {
@@ -34,12 +34,12 @@ export async function commit(member: WritePort, change: Change): Promise<TreeRes
   return { action, node: node(index, replaced), ...before, index };
 }
 
-async function transact(
-  member: WritePort,
+async function submitTxn(
+  member: WriteBackend,
   { guards, writes, parentMarker = [] }: Change,
 ): Promise<TxnResponse> {
   const submit = (ops: readonly RequestOp[]): AsyncResult<TxnResponse> =>
     member.txn(TxnRequest.create({ compare: [...guards], success: [...ops] }));
-  const all = parentMarker.length === 0 ? undefined : () => submit([...parentMarker, ...writes]);
-  return (all && (await unlessDenied(all))) ?? (await submit(writes));
+  const submitWithMarker = parentMarker.length === 0 ? undefined : () => submit([...parentMarker, ...writes]);
+  return (submitWithMarker && (await ignorePermissionDenied(submitWithMarker))) ?? (await submit(writes));
 }

@@ -3,18 +3,18 @@ import { type KeyValue, toText } from "@kvorum/proto";
 import { TreeError } from "../tree-error.ts";
 import type { Conditions } from "../tree.ts";
 
-type Compared = Omit<Conditions, "prevExist">;
+type CompareConditions = Omit<Conditions, "prevExist">;
 
 /**
  * An index of 0 and an empty value both mean "no condition": no file has index 0, and clients cannot compare against an
  * empty value.
  */
-export function hasConditions({ prevValue = "", prevIndex = 0 }: Compared): boolean {
+export function hasConditions({ prevValue = "", prevIndex = 0 }: CompareConditions): boolean {
   return prevValue !== "" || prevIndex !== 0;
 }
 
-export function checkConditions(kv: KeyValue, compared: Compared, revision: number): void {
-  const { prevValue = "", prevIndex = 0 } = compared;
+export function checkConditions(kv: KeyValue, conditions: CompareConditions, revision: number): void {
+  const { prevValue = "", prevIndex = 0 } = conditions;
   const value = toText(kv.value);
   const mismatches: string[] = [];
   if (prevValue !== "" && prevValue !== value) mismatches.push(`[${prevValue} != ${value}]`);

@@ -18,7 +18,7 @@ describe("in-order nodes", () => {
 
   test("names are unique and increasing, even with other writers", async () => {
     const create = (value: string) => client.tree.createInOrder("/q", { value, dir: false });
-    const results = await client.member.until(Promise.all(VALUES.map(create)));
+    const results = await client.member.runUntilSettled(Promise.all(VALUES.map(create)));
     const inOrder = results.toSorted((a, b) => a.index - b.index).map(({ node }) => node.key);
     const { nodes = [] } = (await client.get("/q")).node;
     assert.equal(new Set(inOrder).size, VALUES.length);
@@ -30,15 +30,15 @@ describe("in-order nodes", () => {
 
   test("concurrent creates do not conflict", async () => {
     let transactions = 0;
-    const { port } = client.member;
-    const counted = client.with({
+    const { api } = client.member;
+    const countingClient = client.withOverrides({
       txn: (request) => {
         transactions++;
-        return port.txn(request);
+        return api.txn(request);
       },
     });
-    const create = (value: string) => counted.tree.createInOrder("/q", { value, dir: false });
-    await client.member.until(Promise.all(VALUES.map(create)));
+    const create = (value: string) => countingClient.tree.createInOrder("/q", { value, dir: false });
+    await client.member.runUntilSettled(Promise.all(VALUES.map(create)));
     assert.equal(transactions, VALUES.length);
   });
 

@@ -8,7 +8,7 @@ import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import type { SetOptions } from "../tree.ts";
 import type { Change, SetContext } from "./change.ts";
 import type { SequenceNumbers } from "./sequence-numbers.ts";
-import { markerOf, prefixesOf } from "./paths.ts";
+import { markerKey, directoryPrefixes } from "./paths.ts";
 import { setNode } from "./set-node.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -26,27 +26,27 @@ export async function createInOrder(
   numbers: SequenceNumbers,
 ): Promise<Change> {
   const { snapshot } = request;
-  await snapshot.read(keyToBytes(markerOf(path)));
+  await snapshot.read(keyToBytes(markerKey(path)));
   const number = numbers.allocate(path, await nextNumber(path, snapshot));
   const node = { ...options, prevExist: false, refresh: false };
-  const change = await setNode(`${path}/${nameOf(number)}`, node, request);
+  const change = await setNode(`${path}/${formatSequenceNumber(number)}`, node, request);
   return {
     ...change,
     guards: [...change.guards, ...(await lastNumberGuards(path, number, snapshot))],
   };
 }
 
-function nameOf(number: number): string {
+function formatSequenceNumber(number: number): string {
   return String(number).padStart(DIGITS, "0");
 }
 
 async function nextNumber(path: string, snapshot: Snapshot): Promise<number> {
   const expected = snapshot.revision + 1;
-  let last = await firstNumber(path, expected, snapshot);
+  let last = await findFirstNumber(path, expected, snapshot);
   if (last === undefined) return expected;
   for (let end = Number.MAX_SAFE_INTEGER; last < end; ) {
     const middle = last + Math.ceil((end - last) / 2);
-    const found = await firstNumber(path, middle, snapshot);
+    const found = await findFirstNumber(path, middle, snapshot);
     if (found === undefined) end = middle - 1;
     else last = found;
   }
@@ -54,14 +54,14 @@ async function nextNumber(path: string, snapshot: Snapshot): Promise<number> {
 }
 
 /** Returns the lowest number in the directory that is at least `from`. */
-async function firstNumber(
+async function findFirstNumber(
   path: string,
   from: number,
   snapshot: Snapshot,
 ): Promise<number | undefined> {
   const found: number[] = [];
-  for (const prefix of prefixesOf(path)) {
-    const { kvs = [] } = (await snapshot.read(numbersFrom(prefix, from), SCAN_KEYS_MAX)) ?? {};
+  for (const prefix of directoryPrefixes(path)) {
+    const { kvs = [] } = (await snapshot.read(numberRangeFrom(prefix, from), SCAN_KEYS_MAX)) ?? {};
     const names = kvs.map(({ key }) => NUMBER.exec(bytesToKey(key).slice(prefix.length))?.[0]);
     const first = names.find((name) => name !== undefined);
     if (first !== undefined) found.push(Number(first));
@@ -69,8 +69,8 @@ async function firstNumber(
   return found.length === 0 ? undefined : Math.min(...found);
 }
 
-function numbersFrom(prefix: string, from: number): KeyRange {
-  return keyRange(keyToBytes(prefix + nameOf(from)), keyToBytes(prefix + UPPER_BOUND));
+function numberRangeFrom(prefix: string, from: number): KeyRange {
+  return keyRange(keyToBytes(prefix + formatSequenceNumber(from)), keyToBytes(prefix + UPPER_BOUND));
 }
 
 /** Returns guards that hold as long as no other writer has created this number or a higher one. */
@@ -80,8 +80,8 @@ async function lastNumberGuards(
   snapshot: Snapshot,
 ): Promise<Compare[]> {
   const guards: Compare[] = [];
-  for (const prefix of prefixesOf(path)) {
-    const numbers = numbersFrom(prefix, number);
+  for (const prefix of directoryPrefixes(path)) {
+    const numbers = numberRangeFrom(prefix, number);
     if ((await snapshot.read(numbers, 1)) === undefined) continue;
     guards.push(compare(numbers, "createRevision", "<", snapshot.revision + 1));
   }

@@ -5,21 +5,21 @@ import { TreeError } from "../tree-error.ts";
 import type { DeleteOptions } from "../tree.ts";
 import {
   type Change,
-  changedAt,
+  revisionsAfterWrite,
   directoryNode,
-  indexes,
+  toIndexFields,
   type TreeContext,
-  previousFile,
+  buildPrevNode,
 } from "./change.ts";
 import { checkConditions, hasConditions } from "./conditions.ts";
-import { deletionOf, preserveParent, type Span, spanBelow, spanOf } from "./preserve-parent.ts";
-import { notFoundError, type Parents, parentsOf } from "./parents.ts";
-import { keysBelow, toText } from "./paths.ts";
+import { toDeleteOp, preserveParent, type Span, prefixSpan, keySpan } from "./preserve-parent.ts";
+import { notFoundError, type Parents, resolveParents } from "./parents.ts";
+import { rangeUnder, toText } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
 import {
   type FoundNode,
   isMarkerOf,
-  isUnchanged,
+  unchangedGuard,
   lookUpNode,
   readablePrefixes,
   checkNotRoot,
@@ -37,21 +37,21 @@ const KEYS_MAX = 2000;
 export async function deleteNode(
   path: string,
   options: DeleteOptions,
-  request: TreeContext,
+  context: TreeContext,
 ): Promise<Change> {
-  const { snapshot } = request;
+  const { snapshot } = context;
   await checkNotRoot(path, snapshot, hasConditions(options) ? 102 : 107);
   const node = await lookUpNode(snapshot, path);
   if (node.kind === "missing") throw await notFoundError(snapshot, path);
-  const parents = await parentsOf(snapshot, path);
+  const parents = await resolveParents(snapshot, path);
   const plan = node.kind === "file" ? deleteFile : deleteDirectory;
-  const { deleted, guards, ...change } = await plan(node, options, parents, request);
-  const rest = await preserveParent(path, deleted, parents, snapshot);
+  const { deleted, guards, ...change } = await plan(node, options, parents, context);
+  const parentPlan = await preserveParent(path, deleted, parents, snapshot);
   return {
     ...change,
-    guards: [...node.guards, ...guards, ...rest.guards],
-    writes: change.bulkDeletes === undefined ? deleted.map(deletionOf) : [],
-    parentMarker: rest.parentMarker,
+    guards: [...node.guards, ...guards, ...parentPlan.guards],
+    writes: change.bulkDeletes === undefined ? deleted.map(toDeleteOp) : [],
+    parentMarker: parentPlan.parentMarker,
   };
 }
 
@@ -59,16 +59,16 @@ async function deleteFile(
   { path, kv }: FoundNode,
   options: DeleteOptions,
   parents: Parents,
-  request: TreeContext,
+  context: TreeContext,
 ): Promise<Deletion> {
-  checkConditions(kv, options, request.snapshot.revision);
+  checkConditions(kv, options, context.snapshot.revision);
   return {
     action: hasConditions(options) ? "compareAndDelete" : "delete",
-    guards: [isUnchanged(kv)],
+    guards: [unchangedGuard(kv)],
     previousLease: kv.lease,
-    deleted: [spanOf(bytesToKey(kv.key))],
-    node: (revision) => ({ key: toText(path), ...indexes(changedAt(revision, kv)) }),
-    ...(await previousFile(path, kv, parents.lease, request)),
+    deleted: [keySpan(bytesToKey(kv.key))],
+    node: (revision) => ({ key: toText(path), ...toIndexFields(revisionsAfterWrite(revision, kv)) }),
+    ...(await buildPrevNode(path, kv, parents.lease, context)),
   };
 }
 
@@ -76,7 +76,7 @@ async function deleteDirectory(
   { path, kv }: FoundNode,
   options: DeleteOptions,
   parents: Parents,
-  { snapshot, lifetimes }: TreeContext,
+  { snapshot, ttls }: TreeContext,
 ): Promise<Deletion> {
   const fail = (code: 102 | 108): never => {
     throw new TreeError(code, toText(path), snapshot.revision);
@@ -86,33 +86,33 @@ async function deleteDirectory(
   const deleted: Span[] = [];
   const prefixes = await readablePrefixes(snapshot, path);
   for (const prefix of prefixes) {
-    const span = spanBelow(prefix);
+    const span = prefixSpan(prefix);
     deleted.push(span);
     if (options.recursive) continue;
     const content = keyRange(keyToBytes(`${prefix}\0`), keyToBytes(span.end));
     if ((await snapshot.read(content, 1))?.kvs.length !== 0) fail(108);
     guards.push(keyMissing(content));
   }
-  const lifetime = isMarkerOf(path, kv) ? await lifetimes.reported(kv.lease, parents.lease) : {};
+  const ttlFields = isMarkerOf(path, kv) ? await ttls.getTtlFields(kv.lease, parents.lease) : {};
   return {
     action: "delete",
     guards,
     previousLease: isMarkerOf(path, kv) ? kv.lease : 0n,
     deleted,
-    ...(await bulkDeletesOf(prefixes, snapshot)),
-    node: (revision) => directoryNode(path, changedAt(revision, kv), {}),
-    prevNode: () => directoryNode(path, kv, lifetime),
+    ...(await planBulkDeletes(prefixes, snapshot)),
+    node: (revision) => directoryNode(path, revisionsAfterWrite(revision, kv), {}),
+    prevNode: () => directoryNode(path, kv, ttlFields),
   };
 }
 
 /** Returns the ranges to delete separately if the directory has too many keys for a transaction. */
-async function bulkDeletesOf(
+async function planBulkDeletes(
   prefixes: readonly string[],
   snapshot: Snapshot,
 ): Promise<Pick<Change, "bulkDeletes">> {
   const bulkDeletes: KeyRange[] = [];
   let total = 0;
-  for (const keys of prefixes.map(keysBelow)) {
+  for (const keys of prefixes.map(rangeUnder)) {
     const { count } = (await snapshot.read(keys, 1))!;
     total += count;
     if (count > 0) bulkDeletes.push(keys);

@@ -14,13 +14,13 @@ import {
 import { keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
 import type { SetOptions } from "../tree.ts";
-import { type Change, changedAt, directoryNode, type SetContext } from "./change.ts";
-import type { Lifetimes } from "./lifetimes.ts";
+import { type Change, revisionsAfterWrite, directoryNode, type SetContext } from "./change.ts";
+import type { NodeTtls } from "./lifetimes.ts";
 import type { Parents } from "./parents.ts";
-import { keysBelow, markerOf, prefixesOf, toText } from "./paths.ts";
+import { rangeUnder, markerKey, directoryPrefixes, toText } from "./paths.ts";
 import type { NodeLease } from "./request-lease.ts";
-import { leaseId } from "./lease-id.ts";
-import { type FoundNode, isMarkerOf, isUnchanged, readablePrefixes } from "./stored-node.ts";
+import { deriveLeaseId } from "./lease-id.ts";
+import { type FoundNode, isMarkerOf, unchangedGuard, readablePrefixes } from "./stored-node.ts";
 
 /** Larger transactions are split into nested ones. */
 const OPS_PER_TXN = 16;
@@ -34,49 +34,49 @@ export async function setDirectoryTtl(
   request: SetContext,
 ): Promise<Change> {
   const { path, kv } = node;
-  const previous = isMarkerOf(path, kv) ? kv.lease : parents.lease;
-  const lifetime = await request.lifetimes.reported(previous, parents.lease);
-  const next = leaseId(refresh ? "refresh" : "move", path, kv.modRevision);
-  const lease = await request.lease.within(parents.lease, next, {
-    id: previous,
-    ownsKey: (key) => prefixesOf(path).some((prefix) => key.startsWith(prefix)),
+  const previousLease = isMarkerOf(path, kv) ? kv.lease : parents.lease;
+  const ttlFields = await request.ttls.getTtlFields(previousLease, parents.lease);
+  const newLeaseId = deriveLeaseId(refresh ? "refresh" : "move", path, kv.modRevision);
+  const lease = await request.lease.acquire(parents.lease, newLeaseId, {
+    id: previousLease,
+    ownsKey: (key) => directoryPrefixes(path).some((prefix) => key.startsWith(prefix)),
   });
-  const isSame = lease.id === previous;
-  const moves = isSame
-    ? { guards: [isUnchanged(kv)], writes: [] }
-    : await moveKeys(path, previous, lease, request);
-  const marker = putOp(keyToBytes(markerOf(path)), "", { lease: lease.id });
-  const isSilent = isSame && refresh;
+  const keepsLease = lease.id === previousLease;
+  const moves = keepsLease
+    ? { guards: [unchangedGuard(kv)], writes: [] }
+    : await moveKeys(path, previousLease, lease, request);
+  const marker = putOp(keyToBytes(markerKey(path)), "", { lease: lease.id });
+  const isSilent = keepsLease && refresh;
   return {
     action: "update",
-    previousLease: isSame ? 0n : previous,
+    previousLease: keepsLease ? 0n : previousLease,
     guards: [...node.guards, ...parents.guards, ...moves.guards],
-    writes: isSilent ? [] : grouped([marker, ...moves.writes]),
+    writes: isSilent ? [] : nestOps([marker, ...moves.writes]),
     node: (revision) =>
-      directoryNode(path, isSilent ? kv : changedAt(revision, kv), lease.lifetime),
-    prevNode: () => directoryNode(path, kv, lifetime),
+      directoryNode(path, isSilent ? kv : revisionsAfterWrite(revision, kv), lease.ttlFields),
+    prevNode: () => directoryNode(path, kv, ttlFields),
   };
 }
 
 async function moveKeys(
   path: string,
-  previous: bigint,
+  previousLease: bigint,
   lease: NodeLease,
-  { snapshot, lifetimes }: SetContext,
+  { snapshot, ttls }: SetContext,
 ): Promise<Pick<Change, "guards" | "writes">> {
   const guards: Compare[] = [];
   const keys: KeyValue[] = [];
   for (const prefix of await readablePrefixes(snapshot, path)) {
-    const { count } = (await snapshot.read(keysBelow(prefix), 1))!;
+    const { count } = (await snapshot.read(rangeUnder(prefix), 1))!;
     if (count > KEYS_MAX) {
       const cause = `ttl of ${toText(path)}, which has more than ${KEYS_MAX} keys`;
       throw new TreeError(209, cause, snapshot.revision);
     }
-    guards.push(compare(keysBelow(prefix), "modRevision", "<", snapshot.revision + 1));
+    guards.push(compare(rangeUnder(prefix), "modRevision", "<", snapshot.revision + 1));
     for await (const kvs of snapshot.pages(prefix)) keys.push(...kvs);
   }
-  const inside = keys.filter((kv) => !isMarkerOf(path, kv));
-  const moved = await keysToMove(inside, previous, lease, lifetimes);
+  const children = keys.filter((kv) => !isMarkerOf(path, kv));
+  const moved = await keysToMove(children, previousLease, lease, ttls);
   const options = { ignoreValue: true, lease: lease.id };
   return { guards, writes: moved.map(({ key }) => putOp(key, "", options)) };
 }
@@ -84,21 +84,21 @@ async function moveKeys(
 /** Returns the keys attached to the directory's previous lease, or to a lease that outlives the new one. */
 async function keysToMove(
   keys: readonly KeyValue[],
-  previous: bigint,
+  previousLease: bigint,
   lease: NodeLease,
-  lifetimes: Lifetimes,
+  ttls: NodeTtls,
 ): Promise<readonly KeyValue[]> {
-  const left = await lifetimes.secondsLeft(keys.map((kv) => kv.lease));
-  const outlives = (kv: KeyValue): boolean => left.get(kv.lease)! > lease.seconds;
-  return keys.filter((kv) => kv.lease !== lease.id && (kv.lease === previous || outlives(kv)));
+  const remainingSeconds = await ttls.secondsLeft(keys.map((kv) => kv.lease));
+  const outlives = (kv: KeyValue): boolean => remainingSeconds.get(kv.lease)! > lease.seconds;
+  return keys.filter((kv) => kv.lease !== lease.id && (kv.lease === previousLease || outlives(kv)));
 }
 
 /** Nests the operations in sub-transactions, so that no transaction has too many. */
-function grouped(ops: readonly RequestOp[]): readonly RequestOp[] {
+function nestOps(ops: readonly RequestOp[]): readonly RequestOp[] {
   if (ops.length <= OPS_PER_TXN) return ops;
   const groups: RequestOp[] = [];
-  for (let at = 0; at < ops.length; at += OPS_PER_TXN) {
-    groups.push(txnOp(TxnRequest.create({ success: ops.slice(at, at + OPS_PER_TXN) })));
+  for (let offset = 0; offset < ops.length; offset += OPS_PER_TXN) {
+    groups.push(txnOp(TxnRequest.create({ success: ops.slice(offset, offset + OPS_PER_TXN) })));
   }
-  return grouped(groups);
+  return nestOps(groups);
 }

@@ -47,13 +47,13 @@ describe("the v2 tree over v3 keys", () => {
   });
 
   describe("conditions", () => {
-    const text = { value: "new" };
+    const newValue = { value: "new" };
 
     test("prevExist restricts a set to a create or an update", async () => {
-      await assert.rejects(client.set("/x", { ...text, prevExist: true }), isTreeError(100, "/x"));
+      await assert.rejects(client.set("/x", { ...newValue, prevExist: true }), isTreeError(100, "/x"));
       assert.equal((await client.set("/x", { value: "old", prevExist: false })).action, "create");
-      await assert.rejects(client.set("/x", { ...text, prevExist: false }), isTreeError(105, "/x"));
-      const updated = await client.set("/x", { ...text, prevExist: true });
+      await assert.rejects(client.set("/x", { ...newValue, prevExist: false }), isTreeError(105, "/x"));
+      const updated = await client.set("/x", { ...newValue, prevExist: true });
       assert.deepEqual([updated.action, updated.prevNode?.value], ["update", "old"]);
     });
 
@@ -61,12 +61,12 @@ describe("the v2 tree over v3 keys", () => {
       const { index } = await client.set("/x", { value: "old" });
       const wrong = { prevValue: "older", prevIndex: index + 1 };
       const cause = `[older != old] [${index + 1} != ${index}]`;
-      await assert.rejects(client.set("/x", { ...text, ...wrong }), isTreeError(101, cause));
+      await assert.rejects(client.set("/x", { ...newValue, ...wrong }), isTreeError(101, cause));
       await assert.rejects(
         client.delete("/x", { prevValue: "older" }),
         isTreeError(101, "[older != old]"),
       );
-      const swapped = await client.set("/x", { ...text, prevValue: "old", prevIndex: index });
+      const swapped = await client.set("/x", { ...newValue, prevValue: "old", prevIndex: index });
       assert.deepEqual([swapped.action, swapped.node.value], ["compareAndSwap", "new"]);
       const removed = await client.delete("/x", { prevIndex: swapped.index });
       assert.deepEqual([removed.action, removed.prevNode?.value], ["compareAndDelete", "new"]);
@@ -86,12 +86,12 @@ describe("the v2 tree over v3 keys", () => {
     });
 
     test("a directory can be deleted if it is empty, or recursively", async () => {
-      const made = await client.set("/app", { dir: true });
-      assert.deepEqual(made.node, {
+      const created = await client.set("/app", { dir: true });
+      assert.deepEqual(created.node, {
         key: "/app",
         dir: true,
-        modifiedIndex: made.index,
-        createdIndex: made.index,
+        modifiedIndex: created.index,
+        createdIndex: created.index,
       });
       await assert.rejects(client.delete("/app"), isTreeError(102, "/app"));
       await client.set("/app/x", { value: "1" });
@@ -148,24 +148,24 @@ describe("the v2 tree over v3 keys", () => {
   describe("large directories", () => {
     /** Writes `count` keys under a path, as a v3 client. */
     async function fill(path: string, count: number): Promise<void> {
-      for (let at = 0; at < count; at += 100) {
-        const ops = Array.from({ length: 100 }, (_none, i) => putOp(`${path}/${at + i}`, "1"));
-        await client.member.until(client.member.port.txn(TxnRequest.create({ success: ops })));
+      for (let index = 0; index < count; index += 100) {
+        const ops = Array.from({ length: 100 }, (_none, i) => putOp(`${path}/${index + i}`, "1"));
+        await client.member.runUntilSettled(client.member.api.txn(TxnRequest.create({ success: ops })));
       }
     }
 
     test("a non-recursive listing does not read the contents of subdirectories", async () => {
       for (const name of ["a", "b"]) await fill(`/dir/${name}`, 1000);
-      let read = 0;
-      const counted = client.with({
+      let keysRead = 0;
+      const countingClient = client.withOverrides({
         range: async (request) => {
-          const response = await client.member.port.range(request);
-          read += response.kvs.length;
+          const response = await client.member.api.range(request);
+          keysRead += response.kvs.length;
           return response;
         },
       });
-      assert.equal(await counted.list("/dir"), "/dir/[/dir/a/[] /dir/b/[]]");
-      assert.ok(read < 100, `${read} keys were read`);
+      assert.equal(await countingClient.list("/dir"), "/dir/[/dir/a/[] /dir/b/[]]");
+      assert.ok(keysRead < 100, `${keysRead} keys were read`);
       const all = await client.get("/", { recursive: true });
       assert.equal(all.node.nodes?.[0]?.nodes?.[0]?.nodes?.length, 1000);
     });
@@ -173,13 +173,13 @@ describe("the v2 tree over v3 keys", () => {
     test("a recursive delete does not block other requests", async () => {
       await fill("/top/dir", 2100);
       let requests = 0;
-      const counted = client.with({
+      const countingClient = client.withOverrides({
         deleteRange: (request) => {
           requests++;
-          return client.member.port.deleteRange(request);
+          return client.member.api.deleteRange(request);
         },
       });
-      const { node, index } = await counted.delete("/top/dir", { recursive: true });
+      const { node, index } = await countingClient.delete("/top/dir", { recursive: true });
       assert.deepEqual([node.modifiedIndex, requests], [index, 1]);
       assert.deepEqual(await client.member.keys(), ["/top/="]);
     });
@@ -198,45 +198,45 @@ describe("the v2 tree over v3 keys", () => {
     test("only one of many concurrent creates succeeds", async () => {
       const options = { dir: false, refresh: false, prevExist: false };
       const attempts = ["a", "b", "c"].map((value) => client.tree.set("/x", { ...options, value }));
-      const results = await client.member.until(Promise.allSettled(attempts));
+      const results = await client.member.runUntilSettled(Promise.allSettled(attempts));
       assert.equal(results.filter(({ status }) => status === "fulfilled").length, 1);
     });
 
     test("concurrent sets of the same file take one transaction each", async () => {
       const { node: first } = await client.set("/x", { value: "0" });
       let transactions = 0;
-      const counted = client.with({
+      const countingClient = client.withOverrides({
         txn: (request) => {
           transactions++;
-          return client.member.port.txn(request);
+          return client.member.api.txn(request);
         },
       });
-      const set = (value: string) => counted.tree.set("/x", { dir: false, refresh: false, value });
-      const outcomes = await client.member.until(Promise.all(["1", "2", "3", "4"].map(set)));
+      const set = (value: string) => countingClient.tree.set("/x", { dir: false, refresh: false, value });
+      const outcomes = await client.member.runUntilSettled(Promise.all(["1", "2", "3", "4"].map(set)));
       assert.equal(transactions, 4);
       const inOrder = outcomes.toSorted((a, b) => a.index - b.index);
-      for (const [at, { node, prevNode }] of inOrder.entries()) {
-        const before = inOrder[at - 1]?.node ?? first;
+      for (const [index, { node, prevNode }] of inOrder.entries()) {
+        const before = inOrder[index - 1]?.node ?? first;
         assert.deepEqual([prevNode, node.createdIndex], [before, first.createdIndex]);
       }
     });
 
     test("an interleaved write from a v3 client is detected", async () => {
       await client.set("/x", { value: "old" });
-      const { port } = client.member;
-      let between: string | undefined = "1";
-      const disturbed = client.with({
+      const { api } = client.member;
+      let interleavedValue: string | undefined = "1";
+      const racingClient = client.withOverrides({
         txn: async (request) => {
-          const value = between;
-          between = undefined;
-          if (value !== undefined) await port.put(toPutRequest({ key: "/x", value }));
-          return port.txn(request);
+          const value = interleavedValue;
+          interleavedValue = undefined;
+          if (value !== undefined) await api.put(toPutRequest({ key: "/x", value }));
+          return api.txn(request);
         },
       });
-      const swapped = disturbed.set("/x", { value: "new", prevValue: "old" });
+      const swapped = racingClient.set("/x", { value: "new", prevValue: "old" });
       await assert.rejects(swapped, isTreeError(101, "[old != 1]"));
-      between = "2";
-      assert.equal((await disturbed.set("/x", { value: "new" })).prevNode?.value, "2");
+      interleavedValue = "2";
+      assert.equal((await racingClient.set("/x", { value: "new" })).prevNode?.value, "2");
     });
   });
 });

@@ -1,7 +1,7 @@
 /** The etcd v2 tree on top of the v3 keyspace, for one caller. Every change is one transaction. */
 import type { Clock } from "../../env/env.ts";
-import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
 import type { DeleteOptions, GetOptions, SetOptions, Tree, TreeNode, TreeResult } from "../tree.ts";
 import {
@@ -11,13 +11,13 @@ import {
   type SetContext,
   type TreeContext,
 } from "./change.ts";
-import { commit, type WritePort } from "./commit.ts";
+import { commit, type WriteBackend } from "./commit.ts";
 import { createInOrder } from "./create-in-order.ts";
 import { deleteNode } from "./delete-node.ts";
-import { type LeasePort, Lifetimes } from "./lifetimes.ts";
+import { type LeaseBackend, NodeTtls } from "./lifetimes.ts";
 import { listDirectory } from "./listing.ts";
 import { isConflict, isOutcomeUnknown, toTreeError } from "./member-errors.ts";
-import { notFoundError, parentsOf } from "./parents.ts";
+import { notFoundError, resolveParents } from "./parents.ts";
 import { toPath } from "./paths.ts";
 import { RequestLease } from "./request-lease.ts";
 import { SequenceNumbers } from "./sequence-numbers.ts";
@@ -25,39 +25,39 @@ import { setNode } from "./set-node.ts";
 import { Snapshot, type SnapshotOptions } from "./snapshot.ts";
 import { isMarkerOf, lookUpNode } from "./stored-node.ts";
 
-export type KeyPort = Pick<MemberPort, "range"> & WritePort & LeasePort;
-export type KeyClock = Pick<Clock, "wallMs" | "defer" | "setTimer">;
+export type KvBackend = Pick<MemberInterface, "range"> & WriteBackend & LeaseBackend;
+export type TreeClock = Pick<Clock, "wallMs" | "defer" | "setTimer">;
 
 /** Every failed attempt means that another writer made progress, so this limit is rarely reached. */
 const ATTEMPTS_MAX = 1000;
 
 export class KeyTree implements Tree {
-  readonly #member: KeyPort;
-  readonly #clock: KeyClock;
-  readonly #lifetimes: Lifetimes;
+  readonly #member: KvBackend;
+  readonly #clock: TreeClock;
+  readonly #ttls: NodeTtls;
   readonly #numbers: SequenceNumbers;
 
   /** `numbers` must be shared by all trees of a member. */
-  constructor(member: KeyPort, clock: KeyClock, numbers: SequenceNumbers = new SequenceNumbers()) {
+  constructor(member: KvBackend, clock: TreeClock, numbers: SequenceNumbers = new SequenceNumbers()) {
     this.#member = member;
     this.#clock = clock;
     this.#numbers = numbers;
-    this.#lifetimes = new Lifetimes(member, clock);
+    this.#ttls = new NodeTtls(member, clock);
   }
 
   get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeResult> {
     const isLocal = !options.quorum;
-    const lifetimes = new Lifetimes(this.#member, this.#clock, isLocal);
+    const ttls = new NodeTtls(this.#member, this.#clock, isLocal);
     const read = async (): Promise<TreeResult> => {
       const snapshot = this.#snapshot({ isLocal, memory });
-      const node = await getNode(toPath(path), options, { snapshot, lifetimes });
+      const node = await getNode(toPath(path), options, { snapshot, ttls });
       return { action: "get", node, index: snapshot.revision };
     };
-    return this.#retry(new RequestLease(lifetimes), async () => whenAdmitted(read));
+    return this.#retry(new RequestLease(ttls), async () => runWithAdmission(read));
   }
 
   set(path: string, options: SetOptions): Promise<TreeResult> {
-    return this.#change((request) => setNode(toPath(path), options, request), options.ttl);
+    return this.#change((context) => setNode(toPath(path), options, context), options.ttl);
   }
 
   createInOrder(
@@ -66,29 +66,29 @@ export class KeyTree implements Tree {
   ): Promise<TreeResult> {
     const directory = toPath(path);
     const numbers = this.#numbers;
-    const create = (request: SetContext): Promise<Change> =>
-      createInOrder(directory, options, request, numbers);
+    const create = (context: SetContext): Promise<Change> =>
+      createInOrder(directory, options, context, numbers);
     return numbers.withDirectory(directory, () => this.#change(create, options.ttl));
   }
 
   delete(path: string, options: DeleteOptions): Promise<TreeResult> {
-    return this.#change((request) => deleteNode(toPath(path), options, request));
+    return this.#change((context) => deleteNode(toPath(path), options, context));
   }
 
   #snapshot(options?: Pick<SnapshotOptions, "isLocal" | "memory">): Snapshot {
     return new Snapshot({ member: this.#member, clock: this.#clock, ...options });
   }
 
-  #change(plan: (request: SetContext) => Promise<Change>, ttl?: number): Promise<TreeResult> {
-    const lifetimes = this.#lifetimes;
-    const lease = new RequestLease(lifetimes, ttl);
+  #change(plan: (context: SetContext) => Promise<Change>, ttl?: number): Promise<TreeResult> {
+    const ttls = this.#ttls;
+    const lease = new RequestLease(ttls, ttl);
     return this.#retry(lease, async () => {
-      const change = await plan({ snapshot: this.#snapshot(), lifetimes, lease });
+      const change = await plan({ snapshot: this.#snapshot(), ttls, lease });
       const result = await commit(this.#member, change);
       if (result === undefined) return undefined;
-      await lease.written();
+      await lease.onWritten();
       // The client need not wait for this, and a leaked lease expires on its own.
-      lifetimes.revokeIfUnused(change.previousLease ?? 0n).catch(() => undefined);
+      ttls.revokeIfUnused(change.previousLease ?? 0n).catch(() => undefined);
       return result;
     });
   }
@@ -98,16 +98,16 @@ export class KeyTree implements Tree {
     lease: RequestLease,
     attempt: () => Promise<TreeResult | undefined>,
   ): Promise<TreeResult> {
-    for (let left = ATTEMPTS_MAX; left > 0; left--) {
+    for (let attemptsLeft = ATTEMPTS_MAX; attemptsLeft > 0; attemptsLeft--) {
       try {
         const result = await attempt();
         if (result !== undefined) return result;
       } catch (error) {
-        if (!isOutcomeUnknown(error)) await lease.drop();
+        if (!isOutcomeUnknown(error)) await lease.release();
         if (!isConflict(error)) throw toTreeError(error);
       }
     }
-    await lease.drop();
+    await lease.release();
     throw new TreeError(300, "too many conflicting concurrent writes");
   }
 }
@@ -116,22 +116,22 @@ export class KeyTree implements Tree {
 async function getNode(
   path: string,
   { recursive }: Pick<GetOptions, "recursive">,
-  request: TreeContext,
+  context: TreeContext,
 ): Promise<TreeNode> {
-  const { snapshot, lifetimes } = request;
+  const { snapshot, ttls } = context;
   if (path === "") {
-    const nodes = await listDirectory(path, recursive, 0n, request);
+    const nodes = await listDirectory(path, recursive, 0n, context);
     return nodes.length === 0 ? { dir: true } : { dir: true, nodes };
   }
   const node = await lookUpNode(snapshot, path);
   if (node.kind === "missing") throw await notFoundError(snapshot, path);
   const { kv } = node;
-  const isMarked = node.kind === "file" || isMarkerOf(path, kv);
+  const hasOwnKey = node.kind === "file" || isMarkerOf(path, kv);
   // Every node under a directory with a TTL has a lease, so a node without one needs no parent lookup.
-  const parent = isMarked && kv.lease === 0n ? 0n : (await parentsOf(snapshot, path)).lease;
-  const lease = isMarked ? kv.lease : parent;
-  const lifetime = await lifetimes.reported(lease, parent);
-  if (node.kind === "file") return fileNode(path, kv.value, kv, lifetime);
-  const nodes = await listDirectory(path, recursive, lease, request);
-  return directoryNode(path, kv, lifetime, nodes);
+  const parentLease = hasOwnKey && kv.lease === 0n ? 0n : (await resolveParents(snapshot, path)).lease;
+  const lease = hasOwnKey ? kv.lease : parentLease;
+  const ttlFields = await ttls.getTtlFields(lease, parentLease);
+  if (node.kind === "file") return fileNode(path, kv.value, kv, ttlFields);
+  const nodes = await listDirectory(path, recursive, lease, context);
+  return directoryNode(path, kv, ttlFields, nodes);
 }

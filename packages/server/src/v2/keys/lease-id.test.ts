@@ -9,7 +9,7 @@ test("watchers are not notified of a TTL change", async () => {
   await client.set("/x", { value: "1" });
   await client.set("/dir/y", { value: "1" });
   const wait = { path: "/", recursive: true, stream: true, waitIndex: 0 };
-  const events = await member.until(waitForEvents(member.port, member.clock, wait));
+  const events = await member.runUntilSettled(waitForEvents(member.api, member.clock, wait));
   await client.set("/x", { ttl: 20, refresh: true });
   await client.set("/x", { ttl: 50, refresh: true, prevExist: true });
   await client.set("/dir", { dir: true, ttl: 20, prevExist: true });
@@ -17,7 +17,7 @@ test("watchers are not notified of a TTL change", async () => {
   const received: string[] = [];
   const reader = events[Symbol.asyncIterator]();
   while (received.length < 2) {
-    const { value } = await member.until(reader.next());
+    const { value } = await member.runUntilSettled(reader.next());
     received.push(`${value.action} ${value.node.key}`);
   }
   events.close();

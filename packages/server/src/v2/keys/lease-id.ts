@@ -17,9 +17,9 @@ const HASH_BITS = 40n;
 const HASH_END = 2 ** Number(HASH_BITS);
 
 /** Returns an ID that is unlikely to collide with that of another node, or of a later version of this node. */
-export function leaseId(purpose: LeasePurpose, path: string, revision: number): bigint {
+export function deriveLeaseId(purpose: LeasePurpose, path: string, revision: number): bigint {
   let hash = revision % HASH_END;
-  for (let at = 0; at < path.length; at++) hash = (hash * 31 + path.charCodeAt(at)) % HASH_END;
+  for (let i = 0; i < path.length; i++) hash = (hash * 31 + path.charCodeAt(i)) % HASH_END;
   return (TAGS[purpose] << HASH_BITS) | BigInt(hash);
 }
 
@@ -33,7 +33,7 @@ export function isTtlChange({ lease }: KeyValue): boolean {
 }
 
 /** Reports whether a key only moved to another lease, which watchers must not see. */
-export function isSilent(kv: KeyValue, before: KeyValue | undefined, isMarker: boolean): boolean {
+export function isLeaseOnlyChange(kv: KeyValue, before: KeyValue | undefined, isMarker: boolean): boolean {
   if (before === undefined || before.lease === kv.lease) return false;
   const tag = kv.lease >> HASH_BITS;
   const isTagged = tag === TAGS.refresh || (tag === TAGS.move && !isMarker);

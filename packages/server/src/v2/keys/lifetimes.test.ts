@@ -16,8 +16,8 @@ describe("node TTLs", () => {
       assert.deepEqual([node.ttl, node.expiration?.slice(0, 19)], [10, expiration]);
       await client.member.advance(4);
       assert.equal((await client.get("/x")).node.ttl, 6);
-      const stays = await client.set("/x", { value: "2" });
-      assert.deepEqual([stays.prevNode?.ttl, stays.node.ttl], [6, undefined]);
+      const permanent = await client.set("/x", { value: "2" });
+      assert.deepEqual([permanent.prevNode?.ttl, permanent.node.ttl], [6, undefined]);
       await client.set("/y/z", { value: "1", ttl: 3 });
       await client.member.advance(20);
       assert.equal(await client.list("/", true), "/[/x=2 /y/[]]");
@@ -43,8 +43,8 @@ describe("node TTLs", () => {
       for (let name = 0; name < 40; name++) await client.member.put(`/dir/${name}`, "1");
       await client.member.put("dir/plain", "1");
       await client.set("/dir/short", { value: "1", ttl: 5 });
-      const limited = await client.set("/dir", { dir: true, prevExist: true, ttl: 20 });
-      assert.deepEqual([limited.action, limited.node.ttl, limited.node.dir], ["update", 20, true]);
+      const withTtl = await client.set("/dir", { dir: true, prevExist: true, ttl: 20 });
+      assert.deepEqual([withTtl.action, withTtl.node.ttl, withTtl.node.dir], ["update", 20, true]);
       await client.member.advance(10);
       const prolonged = await client.set("/dir", { dir: true, prevExist: true, ttl: 60 });
       assert.equal(prolonged.prevNode?.ttl, 10);
@@ -73,12 +73,12 @@ describe("node TTLs", () => {
     test("restarting a directory's TTL does not rewrite its keys", async () => {
       await client.set("/dir", { dir: true, ttl: 10 });
       const { index } = await client.set("/dir/x", { value: "1" });
-      const same = { dir: true, ttl: 10, prevExist: true };
+      const sameTtl = { dir: true, ttl: 10, prevExist: true };
       await client.member.advance(5);
-      await client.set("/dir", same);
+      await client.set("/dir", sameTtl);
       await client.member.advance(8);
       assert.equal((await client.get("/dir/x")).node.modifiedIndex, index);
-      assert.equal((await client.set("/dir", { ...same, refresh: true })).index, index + 1);
+      assert.equal((await client.set("/dir", { ...sameTtl, refresh: true })).index, index + 1);
       await client.member.advance(8);
       assert.equal(await client.list("/dir"), "/dir/[/dir/x=1]");
       await client.member.advance(5);
@@ -87,15 +87,15 @@ describe("node TTLs", () => {
 
     test("a serializable read omits the TTL while there is no leader", async () => {
       await client.set("/x", { value: "1", ttl: 10 });
-      const alone = client.with({ leaseTimeToLive: () => new Promise(() => undefined) });
-      const { node } = await alone.get("/x", { quorum: false });
+      const leaderless = client.withOverrides({ leaseTimeToLive: () => new Promise(() => undefined) });
+      const { node } = await leaderless.get("/x", { quorum: false });
       assert.deepEqual([node.value, node.ttl], ["1", undefined]);
       assert.equal((await client.get("/x", { quorum: false })).node.ttl, 10);
     });
 
     test("overwriting or deleting a node leaks no lease", async () => {
       const count = async () =>
-        (await client.member.until(client.member.port.leaseLeases())).leases.length;
+        (await client.member.runUntilSettled(client.member.api.leaseLeases())).leases.length;
       const before = await count();
       for (const ttl of [100, 200, undefined, 300]) await client.set("/x", { value: "1", ttl });
       await client.delete("/x");
@@ -107,14 +107,14 @@ describe("node TTLs", () => {
     });
 
     test("a rejected or zero-TTL write leaks no lease", async () => {
-      const before = (await client.member.until(client.member.port.leaseLeases())).leases.length;
+      const before = (await client.member.runUntilSettled(client.member.api.leaseLeases())).leases.length;
       await client.set("/x", { value: "1", ttl: 100 });
       await assert.rejects(client.set("/x", { value: "2", ttl: 100, prevExist: false }));
       await assert.rejects(client.set("/x/y", { value: "2", ttl: 100 }));
       await client.set("/gone", { value: "2", ttl: 0 });
       assert.deepEqual(await client.member.keys(), ["/x=1"]);
       assert.equal(
-        (await client.member.until(client.member.port.leaseLeases())).leases.length,
+        (await client.member.runUntilSettled(client.member.api.leaseLeases())).leases.length,
         before + 1,
       );
     });

@@ -9,19 +9,19 @@ import type { Clock } from "../../env/env.ts";
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { isNodeLease } from "./lease-id.ts";
-import { unlessDenied, unlessLeaseExists } from "./member-errors.ts";
+import { ignorePermissionDenied, ignoreLeaseExists } from "./member-errors.ts";
 
 /** The TTL fields of a node. Empty if it never expires; `ttl` is omitted when less than a second remains. */
-export interface Lifetime {
+export interface TtlFields {
   readonly expiration?: string;
   readonly ttl?: number;
 }
 
 export type LeaseClock = Pick<Clock, "wallMs" | "setTimer">;
-export type LeasePort = Pick<
-  MemberPort,
+export type LeaseBackend = Pick<
+  MemberInterface,
   "leaseGrant" | "leaseRevoke" | "leaseRenew" | "leaseTimeToLive"
 >;
 
@@ -32,13 +32,13 @@ const CONCURRENT_LOOKUPS_MAX = 32;
 /** How long a serializable read waits for lease TTLs, which only the leader knows. */
 const LOCAL_READ_WAIT_MS = 500;
 
-export class Lifetimes {
-  readonly #leases: LeasePort;
+export class NodeTtls {
+  readonly #leases: LeaseBackend;
   readonly #clock: LeaseClock;
   readonly #isLocal: boolean;
 
   /** With `isLocal`, nodes are returned without a TTL while there is no leader. */
-  constructor(leases: LeasePort, clock: LeaseClock, isLocal = false) {
+  constructor(leases: LeaseBackend, clock: LeaseClock, isLocal = false) {
     this.#leases = leases;
     this.#clock = clock;
     this.#isLocal = isLocal;
@@ -47,22 +47,22 @@ export class Lifetimes {
   /** Returns the remaining seconds of each lease: 0 if it has just expired, and Infinity for 0n (no lease). */
   async secondsLeft(leases: Iterable<bigint>): Promise<ReadonlyMap<bigint, number>> {
     const pending = [...new Set(leases)].filter((lease) => lease !== 0n);
-    const left = new Map<bigint, number>([0n, ...pending].map((lease) => [lease, Infinity]));
+    const remaining = new Map<bigint, number>([0n, ...pending].map((lease) => [lease, Infinity]));
     const worker = async (): Promise<void> => {
       for (let ID = pending.pop(); ID !== undefined; ID = pending.pop()) {
-        left.set(ID, await this.#fetchTtl(ID));
+        remaining.set(ID, await this.#fetchTtl(ID));
       }
     };
     const lookups = Promise.all(
       Array.from({ length: Math.min(pending.length, CONCURRENT_LOOKUPS_MAX) }, worker),
     );
-    await (this.#isLocal ? this.#waitFor(lookups) : lookups);
+    await (this.#isLocal ? this.#waitWithTimeout(lookups) : lookups);
     pending.length = 0;
-    return left;
+    return remaining;
   }
 
   /** Resolves when the promise settles, or after `LOCAL_READ_WAIT_MS` at the latest. */
-  #waitFor(lookups: Promise<unknown>): Promise<void> {
+  #waitWithTimeout(lookups: Promise<unknown>): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#clock.setTimer(LOCAL_READ_WAIT_MS, resolve);
       const settle = (): void => {
@@ -80,7 +80,7 @@ export class Lifetimes {
     return TTL < 0 ? 0 : Math.min(TTL + 1, grantedTTL);
   }
 
-  toLifetime(seconds: number): Lifetime {
+  toTtlFields(seconds: number): TtlFields {
     if (seconds === Infinity) return {};
     const expiration = formatTimestamp(this.#clock.wallMs() + seconds * 1000);
     return seconds === 0 ? { expiration } : { expiration, ttl: seconds };
@@ -90,9 +90,9 @@ export class Lifetimes {
    * Returns the TTL fields for a node with this lease. They are empty if the node inherits the lease from its
    * directory.
    */
-  async reported(lease: bigint, directory: bigint): Promise<Lifetime> {
-    const own = lease === directory ? 0n : lease;
-    return this.toLifetime((await this.secondsLeft([own])).get(own)!);
+  async getTtlFields(lease: bigint, directory: bigint): Promise<TtlFields> {
+    const ownLease = lease === directory ? 0n : lease;
+    return this.toTtlFields((await this.secondsLeft([ownLease])).get(ownLease)!);
   }
 
   /**
@@ -102,7 +102,7 @@ export class Lifetimes {
   async renew(lease: bigint, seconds: number, ownsKey: (key: string) => boolean): Promise<boolean> {
     if (lease === 0n) return false;
     const request = LeaseTimeToLiveRequest.create({ ID: lease, keys: true });
-    const found = await unlessDenied(() => this.#leases.leaseTimeToLive(request));
+    const found = await ignorePermissionDenied(() => this.#leases.leaseTimeToLive(request));
     if (found?.grantedTTL !== seconds) return false;
     if (!found.keys.every((key) => ownsKey(bytesToKey(key)))) return false;
     await this.#leases.leaseRenew(lease);
@@ -117,7 +117,7 @@ export class Lifetimes {
     const TTL = Math.min(Math.max(1, seconds), SECONDS_MAX);
     const grant = (ID: bigint): AsyncResult<LeaseGrantResponse> =>
       this.#leases.leaseGrant(LeaseGrantRequest.create({ TTL, ID }));
-    const granted = (await unlessLeaseExists(() => grant(preferredId))) ?? (await grant(0n));
+    const granted = (await ignoreLeaseExists(() => grant(preferredId))) ?? (await grant(0n));
     return { id: granted.ID, seconds: granted.TTL };
   }
 

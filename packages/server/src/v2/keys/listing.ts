@@ -3,7 +3,7 @@ import type { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { TreeNode } from "../tree.ts";
 import { directoryNode, type TreeContext, fileNode } from "./change.ts";
-import type { Lifetime } from "./lifetimes.ts";
+import type { TtlFields } from "./lifetimes.ts";
 import { isHidden, isValidName } from "./paths.ts";
 import { isMarkerOf, readablePrefixes } from "./stored-node.ts";
 
@@ -24,32 +24,32 @@ const NODES_PER_SLICE = 512;
 /** Estimated object overhead per node. */
 const NODE_BYTES = 512;
 /** A value is held as bytes, and as a string of up to two bytes per character. */
-const COPIES = 3;
+const VALUE_SIZE_FACTOR = 3;
 
 /** `lease` is the directory's lease. Children that inherit it report no TTL of their own. */
 export async function listDirectory(
   path: string,
   isRecursive: boolean,
   lease: bigint,
-  { snapshot, lifetimes }: TreeContext,
+  { snapshot, ttls }: TreeContext,
 ): Promise<readonly TreeNode[]> {
   const listing = new Listing(isRecursive ? LEVELS_MAX : 1);
   for (const prefix of await readablePrefixes(snapshot, path)) {
     // Descend into a subdirectory only for a recursive listing, and never if its name is invalid.
-    const next = (key: string): string => {
+    const nextKey = (key: string): string => {
       const [name = "", ...inside] = key.slice(prefix.length).split("/", 2);
-      const isEntered = inside.length === 0 || (isRecursive && isValidName(name));
-      return isEntered ? `${key}\0` : `${prefix}${name}0`;
+      const shouldDescend = inside.length === 0 || (isRecursive && isValidName(name));
+      return shouldDescend ? `${key}\0` : `${prefix}${name}0`;
     };
-    for await (const kvs of snapshot.pages(prefix, next)) {
+    for await (const kvs of snapshot.pages(prefix, nextKey)) {
       const before = listing.bytes;
       for (const kv of kvs) listing.add(kv, prefix);
       snapshot.retain(listing.bytes - before);
     }
   }
-  const left = await lifetimes.secondsLeft(listing.leases);
-  const lifetimeOf = (own: bigint): Lifetime => lifetimes.toLifetime(left.get(own)!);
-  return new NodeWriter(lifetimeOf, () => snapshot.yieldToEventLoop()).nodesIn(
+  const remainingSeconds = await ttls.secondsLeft(listing.leases);
+  const getTtlFields = (ownLease: bigint): TtlFields => ttls.toTtlFields(remainingSeconds.get(ownLease)!);
+  return new NodeBuilder(getTtlFields, () => snapshot.yieldToEventLoop()).buildNodes(
     listing.root,
     path,
     lease,
@@ -94,7 +94,7 @@ class Listing {
   /** The value is counted once, even if its key also creates directories. */
   #chargeNode(kv: KeyValue): KeyValue {
     const valueBytes = kv === this.#lastCharged ? 0 : kv.value.length;
-    this.bytes += NODE_BYTES + kv.key.length + COPIES * valueBytes;
+    this.bytes += NODE_BYTES + kv.key.length + VALUE_SIZE_FACTOR * valueBytes;
     this.#lastCharged = kv;
     return kv;
   }
@@ -105,40 +105,40 @@ function emptyDirectory(): Directory {
 }
 
 /** Builds the nodes of a listing in name order, periodically yielding to other requests. */
-class NodeWriter {
-  readonly #lifetimeOf: (lease: bigint) => Lifetime;
-  readonly #pause: () => Promise<void>;
+class NodeBuilder {
+  readonly #getTtlFields: (lease: bigint) => TtlFields;
+  readonly #yieldToEventLoop: () => Promise<void>;
   #count = 0;
 
-  constructor(lifetimeOf: (lease: bigint) => Lifetime, pause: () => Promise<void>) {
-    this.#lifetimeOf = lifetimeOf;
-    this.#pause = pause;
+  constructor(getTtlFields: (lease: bigint) => TtlFields, yieldToEventLoop: () => Promise<void>) {
+    this.#getTtlFields = getTtlFields;
+    this.#yieldToEventLoop = yieldToEventLoop;
   }
 
-  async nodesIn(directory: Directory, path: string, lease: bigint): Promise<TreeNode[]> {
+  async buildNodes(directory: Directory, path: string, lease: bigint): Promise<TreeNode[]> {
     const { files, directories } = directory;
     const names = [...new Set([...files.keys(), ...directories.keys()])];
     const nodes: TreeNode[] = [];
     for (const name of names.filter((each) => !isHidden(each)).sort()) {
-      if (++this.#count % NODES_PER_SLICE === 0) await this.#pause();
-      const below = directories.get(name);
+      if (++this.#count % NODES_PER_SLICE === 0) await this.#yieldToEventLoop();
+      const subdirectory = directories.get(name);
       nodes.push(
-        below === undefined
-          ? this.#file(`${path}/${name}`, files.get(name)!, lease)
-          : await this.#directory(`${path}/${name}`, below, lease),
+        subdirectory === undefined
+          ? this.#buildFile(`${path}/${name}`, files.get(name)!, lease)
+          : await this.#buildDirectory(`${path}/${name}`, subdirectory, lease),
       );
     }
     return nodes;
   }
 
-  #file(path: string, kv: KeyValue, lease: bigint): TreeNode {
-    return fileNode(path, kv.value, kv, this.#lifetimeOf(kv.lease === lease ? 0n : kv.lease));
+  #buildFile(path: string, kv: KeyValue, lease: bigint): TreeNode {
+    return fileNode(path, kv.value, kv, this.#getTtlFields(kv.lease === lease ? 0n : kv.lease));
   }
 
-  async #directory(path: string, directory: Directory, lease: bigint): Promise<TreeNode> {
+  async #buildDirectory(path: string, directory: Directory, lease: bigint): Promise<TreeNode> {
     const first = directory.first!;
-    const own = isMarkerOf(path, first) ? first.lease : lease;
-    const nodes = await this.nodesIn(directory, path, own);
-    return directoryNode(path, first, this.#lifetimeOf(own === lease ? 0n : own), nodes);
+    const ownLease = isMarkerOf(path, first) ? first.lease : lease;
+    const nodes = await this.buildNodes(directory, path, ownLease);
+    return directoryNode(path, first, this.#getTtlFields(ownLease === lease ? 0n : ownLease), nodes);
   }
 }

@@ -35,16 +35,16 @@ export function isOutcomeUnknown(error: unknown): boolean {
 }
 
 /** Returns undefined if the caller lacks permission. */
-export function unlessDenied<T>(request: () => T | AsyncResult<T>): Promise<T | undefined> {
-  return unless(EtcdErrors.permissionDenied, request);
+export function ignorePermissionDenied<T>(request: () => T | AsyncResult<T>): Promise<T | undefined> {
+  return ignoreError(EtcdErrors.permissionDenied, request);
 }
 
 /** Returns undefined if a lease with this id already exists. */
-export function unlessLeaseExists<T>(grant: () => T | AsyncResult<T>): Promise<T | undefined> {
-  return unless(EtcdErrors.leaseExists, grant);
+export function ignoreLeaseExists<T>(grant: () => T | AsyncResult<T>): Promise<T | undefined> {
+  return ignoreError(EtcdErrors.leaseExists, grant);
 }
 
-async function unless<T>(
+async function ignoreError<T>(
   status: EtcdStatus,
   request: () => T | AsyncResult<T>,
 ): Promise<T | undefined> {

@@ -2,9 +2,9 @@
 import { type Compare, keyMissing, type KeyValue, putOp, type RequestOp } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
-import { keysOf, markerOf, parentOf, toText } from "./paths.ts";
+import { fileKeys, markerKey, parentPath, toText } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { isMarkerOf, isUnchanged, lookUpNode } from "./stored-node.ts";
+import { isMarkerOf, unchangedGuard, lookUpNode } from "./stored-node.ts";
 
 export interface Parents {
   /** The lease of the nearest ancestor with a TTL, or 0n if there is none. */
@@ -19,30 +19,30 @@ export interface Parents {
  * Walks up to the first directory with a marker. That is sufficient, because its ancestors must be
  * directories and its lease already reflects theirs. Throws "Not a directory" if an ancestor is a file.
  */
-export async function parentsOf(snapshot: Snapshot, path: string): Promise<Parents> {
-  const parent = parentOf(path);
+export async function resolveParents(snapshot: Snapshot, path: string): Promise<Parents> {
+  const parent = parentPath(path);
   const guards: Compare[] = [];
   let marker: KeyValue | undefined;
-  for (let at = parent; at !== ""; at = parentOf(at)) {
-    marker = await find(snapshot, markerOf(at), guards);
+  for (let ancestor = parent; ancestor !== ""; ancestor = parentPath(ancestor)) {
+    marker = await readOrGuardMissing(snapshot, markerKey(ancestor), guards);
     if (marker !== undefined) break;
-    for (const key of keysOf(at)) {
-      const file = await find(snapshot, key, guards);
-      if (file !== undefined) guards.push(...(await directoryGuards(snapshot, at)));
+    for (const key of fileKeys(ancestor)) {
+      const file = await readOrGuardMissing(snapshot, key, guards);
+      if (file !== undefined) guards.push(...(await directoryGuards(snapshot, ancestor)));
     }
   }
   const lease = marker?.lease ?? 0n;
-  if (marker !== undefined) guards.push(isUnchanged(marker));
+  if (marker !== undefined) guards.push(unchangedGuard(marker));
   const hasMarker = parent === "" || (marker !== undefined && isMarkerOf(parent, marker));
   return {
     lease,
     guards,
-    parentMarker: hasMarker ? [] : [putOp(keyToBytes(markerOf(parent)), "", { lease })],
+    parentMarker: hasMarker ? [] : [putOp(keyToBytes(markerKey(parent)), "", { lease })],
   };
 }
 
 /** Reads a key. If it is missing, adds a guard that it is still missing. */
-async function find(
+async function readOrGuardMissing(
   snapshot: Snapshot,
   key: string,
   guards: Compare[],
@@ -64,11 +64,11 @@ async function directoryGuards(snapshot: Snapshot, path: string): Promise<readon
  */
 export async function notFoundError(snapshot: Snapshot, path: string): Promise<TreeError> {
   let missing = path;
-  for (let at = parentOf(path); at !== ""; at = parentOf(at)) {
-    const { kind } = await lookUpNode(snapshot, at);
-    if (kind === "file") return new TreeError(104, toText(at), snapshot.revision);
+  for (let ancestor = parentPath(path); ancestor !== ""; ancestor = parentPath(ancestor)) {
+    const { kind } = await lookUpNode(snapshot, ancestor);
+    if (kind === "file") return new TreeError(104, toText(ancestor), snapshot.revision);
     if (kind === "directory") break;
-    missing = at;
+    missing = ancestor;
   }
   return new TreeError(100, toText(missing), snapshot.revision);
 }

@@ -20,26 +20,26 @@ export function toText(path: string): string {
   return Buffer.from(path, "latin1").toString();
 }
 
-export function parentOf(path: string): string {
+export function parentPath(path: string): string {
   return path.slice(0, path.lastIndexOf("/"));
 }
 
 /** Returns the two possible keys of a file: with and without the leading slash. Only v3 clients write the latter. */
-export function keysOf(path: string): readonly [string, string] {
+export function fileKeys(path: string): readonly [string, string] {
   return [path, path.slice(1)];
 }
 
 /** Returns the two key prefixes of a directory: with and without the leading slash. */
-export function prefixesOf(path: string): readonly [string, string] {
-  return keysOf(`${path}/`);
+export function directoryPrefixes(path: string): readonly [string, string] {
+  return fileKeys(`${path}/`);
 }
 
 /** Returns the directory marker: a key without a value that lets a directory be empty or expire. */
-export function markerOf(path: string): string {
+export function markerKey(path: string): string {
   return `${path}/`;
 }
 
-export function keysBelow(prefix: string): KeyRange {
+export function rangeUnder(prefix: string): KeyRange {
   return prefixRange(keyToBytes(prefix));
 }
 

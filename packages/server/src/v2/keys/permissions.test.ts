@@ -12,7 +12,7 @@ import {
   prefixRange,
   toKeyRange,
 } from "@kvorum/proto";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { isTreeError, TreeClient } from "../testing/tree-client.ts";
 
 const PASSWORD = "secret";
@@ -20,9 +20,9 @@ const NOT_ALLOWED = isTreeError(110, "Insufficient credentials");
 
 /** Returns a client with access to the key `/one` and the prefix `/app/`. */
 async function authenticate(root: TreeClient): Promise<TreeClient> {
-  const { port } = root.member;
-  const change: MemberPort["changeAuth"] = (kind, request) =>
-    root.member.until(port.changeAuth(kind, request));
+  const { api } = root.member;
+  const change: MemberInterface["changeAuth"] = (kind, request) =>
+    root.member.runUntilSettled(api.changeAuth(kind, request));
   for (const name of ["root", "app"]) {
     await change("authUserAdd", AuthUserAddRequest.create({ name, password: PASSWORD }));
     await change("authRoleAdd", AuthRoleAddRequest.create({ name }));
@@ -35,8 +35,8 @@ async function authenticate(root: TreeClient): Promise<TreeClient> {
   }
   await change("authEnable", AuthEnableRequest.create());
   const request = AuthenticateRequest.create({ name: "app", password: PASSWORD });
-  const { token } = await root.member.until(port.authenticate(request));
-  return root.with({}, port.as({ token, certificateName: undefined }));
+  const { token } = await root.member.runUntilSettled(api.authenticate(request));
+  return root.withOverrides({}, api.withCredentials({ token, certificateName: undefined }));
 }
 
 test("a caller needs permissions only on the nodes that it accesses, not on their ancestors", async () => {

@@ -3,9 +3,9 @@ import { deleteOp, keyRange, type KeyValue, type RequestOp } from "@kvorum/proto
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import type { Change } from "./change.ts";
 import type { Parents } from "./parents.ts";
-import { keysBelow, parentOf, prefixesOf } from "./paths.ts";
+import { rangeUnder, parentPath, directoryPrefixes } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { stillExists } from "./stored-node.ts";
+import { existsGuard } from "./stored-node.ts";
 
 /** The half-open key range [`start`, `end`). */
 export interface Span {
@@ -13,16 +13,16 @@ export interface Span {
   readonly end: string;
 }
 
-export function spanOf(key: string): Span {
+export function keySpan(key: string): Span {
   return { start: key, end: `${key}\0` };
 }
 
 /** `prefix` must end with a slash. */
-export function spanBelow(prefix: string): Span {
+export function prefixSpan(prefix: string): Span {
   return { start: prefix, end: `${prefix.slice(0, -1)}0` };
 }
 
-export function deletionOf({ start, end }: Span): RequestOp {
+export function toDeleteOp({ start, end }: Span): RequestOp {
   const key = keyToBytes(start);
   return deleteOp(end === `${start}\0` ? key : keyRange(key, keyToBytes(end)));
 }
@@ -35,19 +35,19 @@ export async function preserveParent(
   snapshot: Snapshot,
 ): Promise<Required<Pick<Change, "guards" | "parentMarker">>> {
   if (parents.parentMarker.length === 0) return { guards: [], parentMarker: [] };
-  for (const prefix of prefixesOf(parentOf(path))) {
-    const other = await firstOutside(snapshot, prefix, deleted);
-    if (other !== undefined) return { guards: [stillExists(other)], parentMarker: [] };
+  for (const prefix of directoryPrefixes(parentPath(path))) {
+    const sibling = await findSurvivingKey(snapshot, prefix, deleted);
+    if (sibling !== undefined) return { guards: [existsGuard(sibling)], parentMarker: [] };
   }
   return { guards: parents.guards, parentMarker: parents.parentMarker };
 }
 
-async function firstOutside(
+async function findSurvivingKey(
   snapshot: Snapshot,
   prefix: string,
   deleted: readonly Span[],
 ): Promise<KeyValue | undefined> {
-  const { key, rangeEnd } = keysBelow(prefix);
+  const { key, rangeEnd } = rangeUnder(prefix);
   for (let start = key; ; ) {
     const kv = (await snapshot.read({ key: start, rangeEnd }, 1))?.kvs[0];
     if (kv === undefined) return undefined;

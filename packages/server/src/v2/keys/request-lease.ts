@@ -2,14 +2,14 @@
  * The lease for one request's node. It is granted only once the request is certain to write, and is reused
  * across retries.
  */
-import type { Lifetime, Lifetimes } from "./lifetimes.ts";
+import type { TtlFields, NodeTtls } from "./lifetimes.ts";
 
 export interface NodeLease {
   readonly id: bigint;
   /** The remaining TTL; Infinity without a lease. */
   readonly seconds: number;
   /** The TTL fields for the response. */
-  readonly lifetime: Lifetime;
+  readonly ttlFields: TtlFields;
 }
 
 /** The node's current lease. */
@@ -20,14 +20,14 @@ export interface PreviousLease {
 }
 
 export class RequestLease {
-  readonly #lifetimes: Lifetimes;
+  readonly #ttls: NodeTtls;
   readonly #ttl: number | undefined;
   #granted: NodeLease | undefined;
   /** True if the latest attempt attaches the node to `#granted`. */
   #isUsed = false;
 
-  constructor(lifetimes: Lifetimes, ttl?: number) {
-    this.#lifetimes = lifetimes;
+  constructor(ttls: NodeTtls, ttl?: number) {
+    this.#ttls = ttls;
     this.#ttl = ttl;
   }
 
@@ -36,40 +36,40 @@ export class RequestLease {
    * outlive. If the node's TTL is unchanged, its current lease is renewed and kept. A new lease gets `preferredId` if
    * that ID is free.
    */
-  async within(directory: bigint, next: bigint, previous?: PreviousLease): Promise<NodeLease> {
-    const seconds = (await this.#lifetimes.secondsLeft([directory])).get(directory)!;
+  async acquire(parentLease: bigint, preferredId: bigint, previous?: PreviousLease): Promise<NodeLease> {
+    const seconds = (await this.#ttls.secondsLeft([parentLease])).get(parentLease)!;
     this.#isUsed = this.#ttl !== undefined && this.#ttl < seconds;
-    if (this.#ttl === undefined) return { id: directory, seconds, lifetime: {} };
-    if (!this.#isUsed) return this.#toNodeLease(directory, seconds);
-    if (previous !== undefined && previous.id !== directory) {
-      const isRenewed = await this.#lifetimes.renew(previous.id, this.#ttl, previous.ownsKey);
+    if (this.#ttl === undefined) return { id: parentLease, seconds, ttlFields: {} };
+    if (!this.#isUsed) return this.#toNodeLease(parentLease, seconds);
+    if (previous !== undefined && previous.id !== parentLease) {
+      const isRenewed = await this.#ttls.renew(previous.id, this.#ttl, previous.ownsKey);
       this.#isUsed = !isRenewed;
       if (isRenewed) return this.#toNodeLease(previous.id, this.#ttl);
     }
-    return (this.#granted ??= await this.#grant(this.#ttl, next));
+    return (this.#granted ??= await this.#grant(this.#ttl, preferredId));
   }
 
   async #grant(ttl: number, preferredId: bigint): Promise<NodeLease> {
-    const { id, seconds: granted } = await this.#lifetimes.grant(ttl, preferredId);
+    const { id, seconds: granted } = await this.#ttls.grant(ttl, preferredId);
     // A lease cannot have a TTL of 0, so `onWritten` revokes it instead.
     return this.#toNodeLease(id, ttl === 0 ? 0 : granted);
   }
 
   #toNodeLease(id: bigint, seconds: number): NodeLease {
-    return { id, seconds, lifetime: this.#lifetimes.toLifetime(seconds) };
+    return { id, seconds, ttlFields: this.#ttls.toTtlFields(seconds) };
   }
 
   /** Call once the latest attempt has written the node. */
-  async written(): Promise<void> {
-    if (this.#ttl === 0 || !this.#isUsed) await this.drop();
+  async onWritten(): Promise<void> {
+    if (this.#ttl === 0 || !this.#isUsed) await this.release();
   }
 
   /** Revokes the granted lease, if any. Call if nothing was written. */
-  async drop(): Promise<void> {
+  async release(): Promise<void> {
     if (this.#granted === undefined) return;
     const { id } = this.#granted;
     this.#granted = undefined;
     // A leaked lease is harmless and expires on its own.
-    await this.#lifetimes.revoke(id).catch(() => undefined);
+    await this.#ttls.revoke(id).catch(() => undefined);
   }
 }

@@ -3,32 +3,32 @@ import type { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
 import type { Action, Conditions, SetOptions } from "../tree.ts";
-import { type Change, type TreeContext, type SetContext, previousFile } from "./change.ts";
+import { type Change, type TreeContext, type SetContext, buildPrevNode } from "./change.ts";
 import { checkConditions, hasConditions } from "./conditions.ts";
 import { setDirectoryTtl } from "./directory-ttl.ts";
-import { notFoundError, parentsOf } from "./parents.ts";
+import { notFoundError, resolveParents } from "./parents.ts";
 import { toText } from "./paths.ts";
 import type { PreviousLease } from "./request-lease.ts";
-import { leaseId } from "./lease-id.ts";
+import { deriveLeaseId } from "./lease-id.ts";
 import { lookUpNode, checkNotRoot, type StoredNode } from "./stored-node.ts";
 import { writeDirectory, writeFileNode } from "./write-node.ts";
 
 export async function setNode(
   path: string,
   options: SetOptions,
-  request: SetContext,
+  context: SetContext,
 ): Promise<Change> {
-  const action = actionOf(options);
-  await checkNotRoot(path, request.snapshot);
-  const node = await lookUpNode(request.snapshot, path);
-  await checkNode(node, action, options, request);
-  const parents = await parentsOf(request.snapshot, path);
-  if (node.kind === "directory") return setDirectoryTtl(node, parents, options, request);
+  const action = getAction(options);
+  await checkNotRoot(path, context.snapshot);
+  const node = await lookUpNode(context.snapshot, path);
+  await checkNode(node, action, options, context);
+  const parents = await resolveParents(context.snapshot, path);
+  if (node.kind === "directory") return setDirectoryTtl(node, parents, options, context);
   const before = node.kind === "file" ? node.kv : undefined;
-  const previous = await previousFile(path, before, parents.lease, request);
+  const previous = await buildPrevNode(path, before, parents.lease, context);
   const purpose = options.refresh && before !== undefined ? "refresh" : "write";
-  const next = leaseId(purpose, path, before?.modRevision ?? request.snapshot.revision);
-  const lease = await request.lease.within(parents.lease, next, before && leaseOf(before));
+  const newLeaseId = deriveLeaseId(purpose, path, before?.modRevision ?? context.snapshot.revision);
+  const lease = await context.lease.acquire(parents.lease, newLeaseId, before && toPreviousLease(before));
   const becomesDirectory = options.dir && (action === "set" || action === "create");
   const written = becomesDirectory
     ? writeDirectory(path, before, lease)
@@ -45,14 +45,14 @@ export async function setNode(
   };
 }
 
-function leaseOf(before: KeyValue): PreviousLease {
+function toPreviousLease(before: KeyValue): PreviousLease {
   return {
     id: before.lease,
     ownsKey: (key) => key === bytesToKey(before.key),
   };
 }
 
-function actionOf(options: Conditions): Action {
+function getAction(options: Conditions): Action {
   if (options.prevExist === false) return "create";
   if (hasConditions(options)) return "compareAndSwap";
   return options.prevExist === true ? "update" : "set";

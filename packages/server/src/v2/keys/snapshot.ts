@@ -3,9 +3,9 @@ import { type KeyTarget, type KeyValue, toKeyRange, toRangeRequest } from "@kvor
 import type { Clock } from "../../env/env.ts";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { type ReadMemory, ReadQueued } from "../../lib/read-memory.ts";
-import type { MemberPort } from "../../member/ports.ts";
-import { unlessDenied } from "./member-errors.ts";
-import { keysBelow } from "./paths.ts";
+import type { MemberInterface } from "../../member/ports.ts";
+import { ignorePermissionDenied } from "./member-errors.ts";
+import { rangeUnder } from "./paths.ts";
 
 export interface Page {
   readonly kvs: readonly KeyValue[];
@@ -16,7 +16,7 @@ export interface Page {
 }
 
 export interface SnapshotOptions {
-  readonly member: Pick<MemberPort, "range">;
+  readonly member: Pick<MemberInterface, "range">;
   readonly clock: Pick<Clock, "defer">;
   /** True for a serializable read of this member's local state, which may be stale. */
   readonly isLocal?: boolean;
@@ -51,7 +51,7 @@ export class Snapshot {
       revision: this.#revision,
       serializable: isLocal || !isFirst,
     });
-    const response = await unlessDenied(() => member.range(request, memory));
+    const response = await ignorePermissionDenied(() => member.range(request, memory));
     if (isFirst && response !== undefined) this.#revision = response.header!.revision;
     return response;
   }
@@ -64,7 +64,7 @@ export class Snapshot {
     prefix: string,
     next: (key: string) => string = (key) => `${key}\0`,
   ): AsyncGenerator<readonly KeyValue[]> {
-    const { key, rangeEnd } = keysBelow(prefix);
+    const { key, rangeEnd } = rangeUnder(prefix);
     let start = key;
     let limit = PAGE_KEYS_MIN;
     for (;;) {
@@ -74,10 +74,10 @@ export class Snapshot {
       yield page.kvs;
       if (!page.more) return;
       const lastKey = bytesToKey(last.key);
-      const following = next(lastKey);
+      const nextKey = next(lastKey);
       // After a skip, part of the page was read for nothing, so reset the page size.
-      limit = following === `${lastKey}\0` ? Math.min(limit * 2, PAGE_KEYS_MAX) : PAGE_KEYS_MIN;
-      start = keyToBytes(following);
+      limit = nextKey === `${lastKey}\0` ? Math.min(limit * 2, PAGE_KEYS_MAX) : PAGE_KEYS_MIN;
+      start = keyToBytes(nextKey);
       await this.yieldToEventLoop();
     }
   }

@@ -9,7 +9,7 @@ import {
 } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
-import { keysBelow, keysOf, markerOf, prefixesOf } from "./paths.ts";
+import { rangeUnder, fileKeys, markerKey, directoryPrefixes } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 interface NodeBase {
@@ -40,15 +40,15 @@ export type StoredNode = MissingNode | FoundNode;
 export async function lookUpNode(snapshot: Snapshot, path: string): Promise<StoredNode> {
   const guards: Compare[] = [];
   let isAllowed = false;
-  for (const prefix of prefixesOf(path)) {
-    const keys = keysBelow(prefix);
+  for (const prefix of directoryPrefixes(path)) {
+    const keys = rangeUnder(prefix);
     const page = await snapshot.read(keys, 1);
     const kv = page?.kvs[0];
-    if (kv !== undefined) return { path, kind: "directory", kv, guards: [stillExists(kv)] };
+    if (kv !== undefined) return { path, kind: "directory", kv, guards: [existsGuard(kv)] };
     if (page !== undefined) guards.push(keyMissing(keys));
     isAllowed ||= page !== undefined;
   }
-  for (const key of keysOf(path)) {
+  for (const key of fileKeys(path)) {
     const page = await snapshot.read(keyToBytes(key));
     const kv = page?.kvs[0];
     if (kv !== undefined) return { path, kind: "file", kv, guards };
@@ -59,16 +59,16 @@ export async function lookUpNode(snapshot: Snapshot, path: string): Promise<Stor
   return { path, kind: "missing", guards };
 }
 
-export function isUnchanged({ key, modRevision }: KeyValue): Compare {
+export function unchangedGuard({ key, modRevision }: KeyValue): Compare {
   return compare(key, "modRevision", "=", modRevision);
 }
 
-export function stillExists({ key, createRevision }: KeyValue): Compare {
+export function existsGuard({ key, createRevision }: KeyValue): Compare {
   return compare(key, "createRevision", "=", createRevision);
 }
 
 export function isMarkerOf(path: string, { key }: KeyValue): boolean {
-  return bytesToKey(key) === markerOf(path);
+  return bytesToKey(key) === markerKey(path);
 }
 
 /** Throws for the root, which always exists and is read-only. */
@@ -78,15 +78,15 @@ export async function checkNotRoot(
   code: 102 | 107 = 107,
 ): Promise<void> {
   if (path !== "") return;
-  await snapshot.read(keyToBytes(markerOf(path)));
+  await snapshot.read(keyToBytes(markerKey(path)));
   throw new TreeError(code, code === 107 ? "/" : path, snapshot.revision);
 }
 
 /** Returns the key prefixes of a directory, omitting any that the caller may not read. */
 export async function readablePrefixes(snapshot: Snapshot, path: string): Promise<string[]> {
   const readable: string[] = [];
-  for (const prefix of prefixesOf(path)) {
-    if ((await snapshot.read(keysBelow(prefix), 1)) !== undefined) readable.push(prefix);
+  for (const prefix of directoryPrefixes(path)) {
+    if ((await snapshot.read(rangeUnder(prefix), 1)) !== undefined) readable.push(prefix);
   }
   if (readable.length === 0) throw EtcdError.from(EtcdErrors.permissionDenied);
   return readable;

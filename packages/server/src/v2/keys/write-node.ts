@@ -2,24 +2,24 @@
 import { compare, deleteOp, keyExists, type KeyValue, putOp, toBytes } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
 import type { SetOptions } from "../tree.ts";
-import { type Change, changedAt, directoryNode, fileNode } from "./change.ts";
+import { type Change, revisionsAfterWrite, directoryNode, fileNode } from "./change.ts";
 import { hasConditions } from "./conditions.ts";
-import { markerOf } from "./paths.ts";
+import { markerKey } from "./paths.ts";
 import type { NodeLease } from "./request-lease.ts";
-import { isUnchanged } from "./stored-node.ts";
+import { unchangedGuard } from "./stored-node.ts";
 
-type Written = Pick<Change, "guards" | "writes" | "node">;
+type WritePlan = Pick<Change, "guards" | "writes" | "node">;
 
 export function writeDirectory(
   path: string,
   before: KeyValue | undefined,
   lease: NodeLease,
-): Written {
-  const marker = putOp(keyToBytes(markerOf(path)), "", { lease: lease.id });
+): WritePlan {
+  const marker = putOp(keyToBytes(markerKey(path)), "", { lease: lease.id });
   return {
-    guards: before === undefined ? [] : [isUnchanged(before)],
+    guards: before === undefined ? [] : [unchangedGuard(before)],
     writes: before === undefined ? [marker] : [deleteOp(before.key), marker],
-    node: (revision) => directoryNode(path, changedAt(revision), lease.lifetime),
+    node: (revision) => directoryNode(path, revisionsAfterWrite(revision), lease.ttlFields),
   };
 }
 
@@ -28,11 +28,11 @@ export function writeFileNode(
   before: KeyValue | undefined,
   options: SetOptions,
   lease: NodeLease,
-): Written {
+): WritePlan {
   const keepsValue = options.refresh && before !== undefined;
-  const guards = before === undefined ? [] : guardsOf(before, options);
+  const guards = before === undefined ? [] : overwriteGuards(before, options);
   if (keepsValue && before.lease === lease.id) {
-    const node = fileNode(path, before.value, before, lease.lifetime);
+    const node = fileNode(path, before.value, before, lease.ttlFields);
     return { guards, writes: [], node: () => node };
   }
   const value = keepsValue ? before.value : toBytes(options.value ?? "");
@@ -41,12 +41,12 @@ export function writeFileNode(
     guards,
     writes: [put],
     node: (revision, replaced) =>
-      fileNode(path, value, changedAt(revision, replaced), lease.lifetime),
+      fileNode(path, value, revisionsAfterWrite(revision, replaced), lease.ttlFields),
   };
 }
 
 /** Unconditional writes do not conflict with each other. */
-function guardsOf(before: KeyValue, options: SetOptions): Change["guards"] {
-  if (options.refresh || hasConditions(options)) return [isUnchanged(before)];
+function overwriteGuards(before: KeyValue, options: SetOptions): Change["guards"] {
+  if (options.refresh || hasConditions(options)) return [unchangedGuard(before)];
   return [keyExists(before.key), compare(before.key, "lease", "=", before.lease)];
 }

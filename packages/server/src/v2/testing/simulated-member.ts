@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { PutRequest, RangeRequest, toText } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
-import type { MemberPort } from "../../member/ports.ts";
-import { CommitRecord } from "../../testing/sim/commit-record.ts";
+import type { MemberInterface } from "../../member/ports.ts";
+import { CommitRecorder } from "../../testing/sim/commit-record.ts";
 import { type SimClock, SimTime } from "../../testing/sim/sim-clock.ts";
 import { SimMember } from "../../testing/sim/sim-member.ts";
 import { SimNetwork } from "../../testing/sim/sim-network.ts";
@@ -51,7 +51,7 @@ export class SimulatedMember {
       time,
       prng,
       network: new SimNetwork(prng, time.createClock()),
-      record: new CommitRecord(),
+      record: new CommitRecorder(),
       settings: SETTINGS,
       bootstrap: {
         name: NAME,
@@ -62,7 +62,7 @@ export class SimulatedMember {
         fetchMembership: () => Promise.resolve(undefined),
       },
       diskLatencyMs: 1,
-      readingMs: 0,
+      clockReadMs: 0,
       applyMs: 0,
       skipsWalSync: false,
       report: () => undefined,
@@ -75,19 +75,19 @@ export class SimulatedMember {
   }
 
   /** The member as an unauthenticated v3 client sees it. */
-  get port(): MemberPort {
+  get api(): MemberInterface {
     return this.#member.api!;
   }
 
   /** Advances time until the promise settles. */
-  async until<T>(promise: PromiseLike<T>): Promise<T> {
+  async runUntilSettled<T>(promise: PromiseLike<T>): Promise<T> {
     let isSettled = false;
     const settle = (): void => {
       isSettled = true;
     };
     promise.then(settle, settle);
-    const ended = await this.#time.run(this.#time.nowMs + TIMEOUT_MS, () => isSettled);
-    assert.ok(ended, "a request never completed");
+    const didSettle = await this.#time.run(this.#time.nowMs + TIMEOUT_MS, () => isSettled);
+    assert.ok(didSettle, "a request never completed");
     return promise;
   }
 
@@ -98,13 +98,13 @@ export class SimulatedMember {
   /** Writes a key as a v3 client. */
   async put(key: string, value: string): Promise<void> {
     const request = PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
-    await this.until(this.port.put(request));
+    await this.runUntilSettled(this.api.put(request));
   }
 
   /** Returns all keys as a v3 client sees them. */
   async keys(): Promise<string[]> {
     const all = RangeRequest.create({ key: Buffer.alloc(1), rangeEnd: Buffer.alloc(1) });
-    const { kvs } = await this.until(Promise.resolve(this.port.range(all)));
+    const { kvs } = await this.runUntilSettled(Promise.resolve(this.api.range(all)));
     return kvs.map(({ key, value }) => `${toText(key)}=${toText(value)}`);
   }
 }

@@ -1,14 +1,14 @@
 import { EtcdError, RangeRequest } from "@kvorum/proto";
-import type { MemberPort } from "../../member/ports.ts";
-import { keysBelow, parentOf, prefixesOf } from "../keys/paths.ts";
+import type { MemberInterface } from "../../member/ports.ts";
+import { rangeUnder, parentPath, directoryPrefixes } from "../keys/paths.ts";
 
 /** The state of the directories at one revision. A directory ceases to exist when its last key is deleted. */
-export class DirectoriesAt {
-  readonly #member: Pick<MemberPort, "range">;
+export class DirectorySnapshot {
+  readonly #member: Pick<MemberInterface, "range">;
   readonly #revision: number;
   readonly #counts = new Map<string, Promise<number>>();
 
-  constructor(member: Pick<MemberPort, "range">, revision: number) {
+  constructor(member: Pick<MemberInterface, "range">, revision: number) {
     this.#member = member;
     this.#revision = revision;
   }
@@ -27,10 +27,10 @@ export class DirectoriesAt {
   }
 
   /** Returns the topmost node that was removed together with the deleted node at `path`. */
-  async topOf(path: string): Promise<string> {
+  async findTopmostRemoved(path: string): Promise<string> {
     let top = path;
-    for (let at = parentOf(path); at !== "" && (await this.count(at)) === 0; at = parentOf(at)) {
-      top = at;
+    for (let ancestor = parentPath(path); ancestor !== "" && (await this.count(ancestor)) === 0; ancestor = parentPath(ancestor)) {
+      top = ancestor;
     }
     return top;
   }
@@ -39,8 +39,8 @@ export class DirectoriesAt {
     const options = { revision: this.#revision, limit: 2, keysOnly: true, serializable: true };
     let count = 0;
     try {
-      for (const prefix of prefixesOf(path)) {
-        const request = RangeRequest.create({ ...keysBelow(prefix), ...options });
+      for (const prefix of directoryPrefixes(path)) {
+        const request = RangeRequest.create({ ...rangeUnder(prefix), ...options });
         count += (await this.#member.range(request)).kvs.length;
       }
       return Math.min(count, 2);

@@ -1,6 +1,6 @@
 import { EtcdError } from "@kvorum/proto";
 import { createDeferred } from "../../lib/deferred.ts";
-import type { MemberPort } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/ports.ts";
 import { type KeyChange, RangeChanges } from "./range-changes.ts";
 import type { WatchedRange } from "./watched-path.ts";
 
@@ -14,7 +14,7 @@ export class MergedChanges {
    * Starts at revision `from`. Omits the ranges that the client may not read, and throws an `EtcdError` if it may read
    * none.
    */
-  constructor(member: MemberPort, ranges: readonly WatchedRange[], from: number) {
+  constructor(member: MemberInterface, ranges: readonly WatchedRange[], from: number) {
     const onUpdate = (): void => this.#update.resolve();
     let rejection: EtcdError | undefined;
     for (const range of ranges) {
@@ -32,14 +32,14 @@ export class MergedChanges {
    * Resolves once the first change has arrived or all ranges have reached `revision`. Rejects with a `TreeError` if the
    * oldest requested changes have been removed from the history.
    */
-  async begin(revision: number): Promise<void> {
-    await this.#until(() => this.#isCaughtUp(revision) || this.#next() !== Infinity || undefined);
+  async waitForStart(revision: number): Promise<void> {
+    await this.#waitFor(() => this.#isCaughtUp(revision) || this.#nextRevision() !== Infinity || undefined);
   }
 
   /** Resolves to all changes of the next revision in the ranges, or to undefined after `close`. */
   next(): Promise<KeyChange[] | undefined> {
-    return this.#until(() => {
-      const revision = this.#next();
+    return this.#waitFor(() => {
+      const revision = this.#nextRevision();
       if (revision === Infinity || !this.#isCaughtUp(revision)) return undefined;
       return this.#ranges.flatMap((range) => range.take(revision));
     });
@@ -51,7 +51,7 @@ export class MergedChanges {
     this.#update.resolve();
   }
 
-  #next(): number {
+  #nextRevision(): number {
     return Math.min(...this.#ranges.map(({ nextRevision }) => nextRevision));
   }
 
@@ -60,13 +60,13 @@ export class MergedChanges {
    * that have not.
    */
   #isCaughtUp(revision: number): boolean {
-    const lagging = this.#ranges.filter(({ through }) => through < revision);
+    const lagging = this.#ranges.filter(({ syncedRevision }) => syncedRevision < revision);
     for (const range of lagging) range.requestProgress();
     return lagging.length === 0;
   }
 
   /** Calls `find` after each update until it returns a value. Resolves to undefined after `close`. */
-  async #until<T>(find: () => T | undefined): Promise<T | undefined> {
+  async #waitFor<T>(find: () => T | undefined): Promise<T | undefined> {
     while (!this.#isClosed) {
       this.#update = createDeferred();
       const found = find();

@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Event, Event_EventType, KeyValue, RangeResponse } from "@kvorum/proto";
-import { nodeChanges } from "./node-changes.ts";
+import { toNodeChanges } from "./node-changes.ts";
 import { WatchedPath } from "./watched-path.ts";
 
 test("removing a large directory is one change, and yields to other requests", async () => {
-  const changes = Array.from({ length: 1200 }, (_none, at) => {
-    const kv = KeyValue.create({ key: Buffer.from(`/dir/${at}`), modRevision: 9 });
+  const changes = Array.from({ length: 1200 }, (_none, index) => {
+    const kv = KeyValue.create({ key: Buffer.from(`/dir/${index}`), modRevision: 9 });
     return { event: Event.create({ type: Event_EventType.DELETE, kv }), isExpiry: false };
   });
-  const counts = { reads: 0, pauses: 0 };
+  const counts = { reads: 0, yields: 0 };
   const range = (): RangeResponse => {
     counts.reads++;
     return RangeResponse.create();
   };
-  const pause = async (): Promise<void> => void counts.pauses++;
-  const nodes = await nodeChanges(changes, new WatchedPath("/", true), { range }, pause);
+  const yieldToEventLoop = async (): Promise<void> => void counts.yields++;
+  const nodes = await toNodeChanges(changes, new WatchedPath("/", true), { range }, yieldToEventLoop);
   assert.deepEqual(
     nodes.map(({ path, isDirectory }) => [path, isDirectory]),
     [["/dir", true]],
   );
-  assert.deepEqual(counts, { reads: 2, pauses: 2 });
+  assert.deepEqual(counts, { reads: 2, yields: 2 });
 });

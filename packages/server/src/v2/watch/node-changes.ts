@@ -1,10 +1,10 @@
 /** Converts the key changes of a revision into changes of the nodes that a client watches. */
 import { Event_EventType, type KeyValue } from "@kvorum/proto";
-import type { MemberPort } from "../../member/ports.ts";
-import { isTtlChange, isSilent } from "../keys/lease-id.ts";
-import { DirectoriesAt } from "./directories-at.ts";
+import type { MemberInterface } from "../../member/ports.ts";
+import { isTtlChange, isLeaseOnlyChange } from "../keys/lease-id.ts";
+import { DirectorySnapshot } from "./directories-at.ts";
 import type { KeyChange } from "./range-changes.ts";
-import { nodeAt, type WatchedPath } from "./watched-path.ts";
+import { keyToNode, type WatchedPath } from "./watched-path.ts";
 
 export interface NodeChange {
   readonly path: string;
@@ -26,71 +26,71 @@ const CHANGES_PER_YIELD = 500;
  * `changes` must be all the changes of one revision. A removed directory is reported as one node, regardless of its
  * contents.
  */
-export async function nodeChanges(
+export async function toNodeChanges(
   changes: readonly KeyChange[],
   watched: WatchedPath,
-  member: Pick<MemberPort, "range">,
-  pause: () => Promise<void>,
+  member: Pick<MemberInterface, "range">,
+  yieldToEventLoop: () => Promise<void>,
 ): Promise<NodeChange[]> {
-  const directories = new DirectoriesAt(member, changes[0]!.event.kv!.modRevision);
-  const found = new Map<string, NodeChange>();
+  const directories = new DirectorySnapshot(member, changes[0]!.event.kv!.modRevision);
+  const byPath = new Map<string, NodeChange>();
   let removedDirectory: NodeChange | undefined;
-  for (const [at, change] of changes.entries()) {
-    if (at % CHANGES_PER_YIELD === CHANGES_PER_YIELD - 1) await pause();
+  for (const [index, change] of changes.entries()) {
+    if (index % CHANGES_PER_YIELD === CHANGES_PER_YIELD - 1) await yieldToEventLoop();
     if (removedDirectory !== undefined && isDeletedWith(removedDirectory, change)) continue;
-    const node = await nodeOf(change, directories);
+    const node = await toNodeChange(change, directories);
     if (node === undefined) continue;
-    found.set(node.path, mergeChanges(found.get(node.path), node));
+    byPath.set(node.path, mergeChanges(byPath.get(node.path), node));
     if (node.after === undefined && node.isDirectory) removedDirectory = node;
   }
-  const all = [...found.values()];
-  return all.filter((node) => watched.isVisible(node.path) && !isKeepMarker(node, all));
+  const all = [...byPath.values()];
+  return all.filter((node) => watched.isVisible(node.path) && !isParentMarker(node, all));
 }
 
 /** Reports whether the key was deleted as part of this removed directory. */
 function isDeletedWith({ path }: NodeChange, { event }: KeyChange): boolean {
-  return event.type === Event_EventType.DELETE && nodeAt(event.kv!).path.startsWith(`${path}/`);
+  return event.type === Event_EventType.DELETE && keyToNode(event.kv!).path.startsWith(`${path}/`);
 }
 
 /**
  * Returns undefined if only the key's TTL changed, or if a marker was added to or removed from a directory that has
  * other keys.
  */
-async function nodeOf(
+async function toNodeChange(
   { event, isExpiry }: KeyChange,
-  directories: DirectoriesAt,
+  directories: DirectorySnapshot,
 ): Promise<NodeChange | undefined> {
   const kv = event.kv!;
   const revision = kv.modRevision;
-  const { path, isMarker } = nodeAt(kv);
-  if (isSilent(kv, event.prevKv, isMarker)) return undefined;
+  const { path, isMarker } = keyToNode(kv);
+  if (isLeaseOnlyChange(kv, event.prevKv, isMarker)) return undefined;
   const isDeletion = event.type === Event_EventType.DELETE;
   if (isMarker && isDeletion && (await directories.count(path)) > 0) return undefined;
   const isNewMarker = isMarker && kv.version === 1 && !isTtlChange(kv);
   if (isNewMarker && (await directories.count(path)) > 1) return undefined;
-  const top = isDeletion ? await directories.topOf(path) : path;
-  const isDirectory = isMarker || top !== path;
+  const topmostPath = isDeletion ? await directories.findTopmostRemoved(path) : path;
+  const isDirectory = isMarker || topmostPath !== path;
   const before = event.prevKv && { kv: event.prevKv, isDirectory };
-  return { path: top, revision, isDirectory, after: isDeletion ? undefined : kv, before, isExpiry };
+  return { path: topmostPath, revision, isDirectory, after: isDeletion ? undefined : kv, before, isExpiry };
 }
 
 /**
  * Merges two changes of one path, as when a value replaces a directory of the same name or vice versa. A
  * directory is represented by its first key.
  */
-function mergeChanges(one: NodeChange | undefined, other: NodeChange): NodeChange {
-  if (one === undefined) return other;
+function mergeChanges(first: NodeChange | undefined, second: NodeChange): NodeChange {
+  if (first === undefined) return second;
   const [primary, secondary] =
-    one.after === undefined && other.after !== undefined ? [other, one] : [one, other];
+    first.after === undefined && second.after !== undefined ? [second, first] : [first, second];
   return { ...primary, before: primary.before ?? secondary.before };
 }
 
 /** Reports whether the change only adds a marker that keeps a directory alive after its last node was removed. */
-function isKeepMarker(
+function isParentMarker(
   { path, isDirectory, after }: NodeChange,
   all: readonly NodeChange[],
 ): boolean {
   return (
-    isDirectory && after !== undefined && all.some((other) => other.path.startsWith(`${path}/`))
+    isDirectory && after !== undefined && all.some((second) => second.path.startsWith(`${path}/`))
   );
 }

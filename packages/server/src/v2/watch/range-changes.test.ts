@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Event, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
-import type { MemberPort, WatchSink } from "../../member/ports.ts";
+import type { MemberInterface, WatchSink } from "../../member/ports.ts";
 import { RangeChanges } from "./range-changes.ts";
 
 test("a watch pauses once a megabyte of changes is unread", () => {
@@ -12,7 +12,7 @@ test("a watch pauses once a megabyte of changes is unread", () => {
     sink = opened;
     return stream;
   };
-  const member = { openWatchStream, history: { isExpiry: () => false } } as unknown as MemberPort;
+  const member = { openWatchStream, history: { isLeaseExpiry: () => false } } as unknown as MemberInterface;
   const range = { key: Buffer.from("/"), rangeEnd: Buffer.from("0"), deletionsOnly: false };
   const changes = new RangeChanges({ member, range, from: 2, onUpdate: () => undefined });
   const put = (modRevision: number): boolean => {

@@ -16,7 +16,7 @@ import {
 } from "@kvorum/proto";
 import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
-import type { MemberPort, WatchStreamPort } from "../../member/ports.ts";
+import type { MemberInterface, WatchStreamInterface } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
 import type { WatchedRange } from "./watched-path.ts";
 
@@ -37,7 +37,7 @@ interface Change {
 }
 
 export interface RangeChangesOptions {
-  readonly member: MemberPort;
+  readonly member: MemberInterface;
   readonly range: WatchedRange;
   readonly from: number;
   /** Called when more changes may be available, or on failure. */
@@ -46,18 +46,18 @@ export interface RangeChangesOptions {
 
 export class RangeChanges {
   readonly #options: RangeChangesOptions;
-  readonly #stream: WatchStreamPort;
+  readonly #stream: WatchStreamInterface;
   readonly #buffered: Change[] = [];
   #bufferedBytes = 0;
   #drained: Deferred<void> | undefined;
-  #through: number;
+  #syncedRevision: number;
   #isClosed = false;
   #failure: Error | undefined;
 
   /** Throws an `EtcdError` if the client may not read the range. */
   constructor(options: RangeChangesOptions) {
     this.#options = options;
-    this.#through = options.from - 1;
+    this.#syncedRevision = options.from - 1;
     this.#stream = options.member.openWatchStream({ send: (response) => this.#receive(response) });
     try {
       this.#watch();
@@ -68,9 +68,9 @@ export class RangeChanges {
   }
 
   /** All changes up to this revision have arrived. */
-  get through(): number {
+  get syncedRevision(): number {
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#through;
+    return this.#syncedRevision;
   }
 
   /** The revision of the next change, or Infinity if none is buffered. Throws if the stream has failed. */
@@ -91,7 +91,7 @@ export class RangeChanges {
   take(revision: number): KeyChange[] {
     const end = this.#buffered.findIndex(({ event }) => event.kv!.modRevision > revision);
     const changes = this.#buffered.splice(0, end < 0 ? Infinity : end);
-    for (const { event } of changes) this.#bufferedBytes -= bytesOf(event);
+    for (const { event } of changes) this.#bufferedBytes -= eventSize(event);
     if (!this.#isFull) {
       this.#drained?.resolve();
       this.#stream.resume();
@@ -117,12 +117,12 @@ export class RangeChanges {
   get #isFull(): boolean {
     const isOverLimit =
       this.#buffered.length >= BUFFERED_CHANGES_MAX || this.#bufferedBytes >= BUFFERED_BYTES_MAX;
-    return isOverLimit && this.nextRevision <= this.#through;
+    return isOverLimit && this.nextRevision <= this.#syncedRevision;
   }
 
   #add(change: Change): void {
     this.#buffered.push(change);
-    this.#bufferedBytes += bytesOf(change.event);
+    this.#bufferedBytes += eventSize(change.event);
   }
 
   /**
@@ -130,7 +130,7 @@ export class RangeChanges {
    * notifying the watchers.
    */
   #isExpiry(revision: number): boolean {
-    return this.#options.member.history.isExpiry(revision);
+    return this.#options.member.history.isLeaseExpiry(revision);
   }
 
   #watch(): void {
@@ -138,7 +138,7 @@ export class RangeChanges {
     const request = WatchCreateRequest.create({
       key,
       rangeEnd,
-      startRevision: this.#through + 1,
+      startRevision: this.#syncedRevision + 1,
       prevKv: true,
       filters: deletionsOnly ? [WatchCreateRequest_FilterType.NOPUT] : [],
     });
@@ -162,14 +162,14 @@ export class RangeChanges {
     }
     for (const event of events) this.#add({ event });
     // A response contains only whole revisions.
-    this.#through = events.at(-1)?.kv!.modRevision ?? header!.revision;
+    this.#syncedRevision = events.at(-1)?.kv!.modRevision ?? header!.revision;
     this.#options.onUpdate();
     return !this.#isFull;
   }
 
   async #readHistory(): Promise<void> {
     const { member, range, onUpdate } = this.#options;
-    const fromRevision = this.#through + 1;
+    const fromRevision = this.#syncedRevision + 1;
     const toRevision = member.currentRevision;
     const { key, rangeEnd, deletionsOnly } = range;
     const revisions = { fromRevision, toRevision };
@@ -183,14 +183,14 @@ export class RangeChanges {
         const isIncluded = !deletionsOnly || event!.type === Event_EventType.DELETE;
         if (isIncluded) this.#add({ event: event!, origin: origin! });
         // More changes of the same revision may follow.
-        this.#through = event!.kv!.modRevision - 1;
+        this.#syncedRevision = event!.kv!.modRevision - 1;
       }
       onUpdate();
       if (this.#isFull) await (this.#drained = createDeferred()).promise;
       if (this.#isClosed) return;
     }
     if (this.#isClosed) return;
-    this.#through = toRevision;
+    this.#syncedRevision = toRevision;
     this.#watch();
     onUpdate();
   }
@@ -205,6 +205,6 @@ function isCompacted(error: unknown): boolean {
   return error instanceof EtcdError && error.is(EtcdErrors.compacted);
 }
 
-function bytesOf({ kv, prevKv }: Event): number {
+function eventSize({ kv, prevKv }: Event): number {
   return kv!.key.length + kv!.value.length + (prevKv?.value.length ?? 0);
 }

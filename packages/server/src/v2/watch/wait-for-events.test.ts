@@ -52,14 +52,14 @@ async function wait(
     while (found.length < count) {
       const { done, value } = await iterator.next();
       if (done === true) break;
-      found.push(describe(value as TreeEvent));
+      found.push(formatEvent(value as TreeEvent));
     }
     return found;
   };
   return { read, close: () => events.close() };
 }
 
-function describe({ action, node }: TreeEvent): string {
+function formatEvent({ action, node }: TreeEvent): string {
   const content = node.dir === true ? "/" : node.value === undefined ? "" : `=${node.value}`;
   return `${action} ${node.key ?? ""}${content}@${node.modifiedIndex}`;
 }
@@ -80,14 +80,14 @@ test("a watch returns the first change of its node, with or without a leading sl
 
 test("a recursive watch sees descendants, except hidden ones", async () => {
   const fixture = await open();
-  const below = await wait(fixture, "/a", { recursive: true });
+  const recursiveWatch = await wait(fixture, "/a", { recursive: true });
   const byName = await wait(fixture, "/a/_b", { recursive: true });
   const { t } = fixture.watch;
   t.put("/a/_b/c", "1");
   t.put("/a/x/_y", "2");
   t.put("/a//no-path-leads-here", "3");
   t.put("/a/x/y", "4");
-  assert.deepEqual(await below.read(), ["set /a/x/y=4@5"]);
+  assert.deepEqual(await recursiveWatch.read(), ["set /a/x/y=4@5"]);
   assert.deepEqual(await byName.read(), ["set /a/_b/c=1@2"]);
 });
 
@@ -164,7 +164,7 @@ test("a key deleted with its lease is reported as expired", async () => {
   const { t } = fixture.watch;
   t.put("/a", "1");
   const expired = await wait(fixture, "/a");
-  fixture.member.history.isExpiry = (revision) => revision === 3;
+  fixture.member.history.isLeaseExpiry = (revision) => revision === 3;
   t.delete("/a");
   assert.deepEqual(await expired.read(), ["expire /a@3"]);
 });
@@ -182,7 +182,7 @@ test("a slow reader of a stream misses nothing", async () => {
 });
 
 /** Stubs a history of the keys `/a` and `b`, as a member would read it after a compaction. */
-function scriptHistory({ member }: Fixture, reachRevision: number): void {
+function stubHistory({ member }: Fixture, reachRevision: number): void {
   const all = ["/a", "b", "/a", "b"].map((key, position) => ({ key, modRevision: position + 2 }));
   member.history.changes = async function* ({ key, fromRevision, toRevision }) {
     yield ChangesResponse.create({ reach: Reach.create({ revision: reachRevision }) });
@@ -202,7 +202,7 @@ test("compacted changes come from the history, and later ones from a watch", asy
   const { t } = fixture.watch;
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
   await t.store.compact(5);
-  scriptHistory(fixture, 2);
+  stubHistory(fixture, 2);
   const stream = await wait(fixture, "/a", { stream: true, waitIndex: 3 });
   t.put("/a", "new");
   assert.deepEqual(await stream.read(2), ["set /a=old@4", "set /a=new@6"]);
@@ -214,7 +214,7 @@ test("a watch that starts before the retained history is rejected and leaves no 
   const { t } = fixture.watch;
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
   await t.store.compact(5);
-  scriptHistory(fixture, 3);
+  stubHistory(fixture, 3);
   const subject = "the requested history has been cleared [4/3]";
   await assert.rejects(wait(fixture, "/a", { waitIndex: 3 }), { code: 401, subject, index: 5 });
   assert.equal(fixture.watch.watchable.counts.streams, 0);
@@ -225,7 +225,7 @@ test("a watch is rejected if its history is trimmed while it starts", async () =
   const { t } = fixture.watch;
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
   await t.store.compact(5);
-  scriptHistory(fixture, 4);
+  stubHistory(fixture, 4);
   const { history } = fixture.member;
   const changes = history.changes.bind(history);
   const requests = new Set<string>();
@@ -269,10 +269,10 @@ test("a watch skips ranges that the client may not read, and is rejected if it m
     };
     return stream;
   };
-  const below = await wait(fixture, "/a", { recursive: true });
+  const recursiveWatch = await wait(fixture, "/a", { recursive: true });
   watch.t.put("/a", "1");
   watch.t.put("/a/x", "2");
-  assert.deepEqual(await below.read(), ["set /a/x=2@3"]);
+  assert.deepEqual(await recursiveWatch.read(), ["set /a/x=2@3"]);
   await assert.rejects(wait(fixture, "/b", { recursive: true }), /permission denied/);
   assert.equal(watch.watchable.counts.streams, 0);
 });

@@ -4,10 +4,10 @@ import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import {
   isHidden,
   isValidName,
-  keysBelow,
-  keysOf,
-  markerOf,
-  prefixesOf,
+  rangeUnder,
+  fileKeys,
+  markerKey,
+  directoryPrefixes,
   toPath,
 } from "../keys/paths.ts";
 
@@ -31,15 +31,15 @@ export class WatchedPath {
   /** The key ranges whose changes may affect the watched nodes. */
   get ranges(): WatchedRange[] {
     const path = this.#path;
-    const below = prefixesOf(path).map((prefix) => ({
-      ...keysBelow(prefix),
+    const childRanges = directoryPrefixes(path).map((prefix) => ({
+      ...rangeUnder(prefix),
       deletionsOnly: !this.#isRecursive,
     }));
-    if (path === "") return this.#isRecursive ? below.slice(1) : [];
-    const own = this.#isRecursive ? keysOf(path) : [...keysOf(path), markerOf(path)];
+    if (path === "") return this.#isRecursive ? childRanges.slice(1) : [];
+    const ownKeys = this.#isRecursive ? fileKeys(path) : [...fileKeys(path), markerKey(path)];
     return [
-      ...own.map((key) => ({ ...toKeyRange(keyToBytes(key)), deletionsOnly: false })),
-      ...below,
+      ...ownKeys.map((key) => ({ ...toKeyRange(keyToBytes(key)), deletionsOnly: false })),
+      ...childRanges,
     ];
   }
 
@@ -56,7 +56,7 @@ export class WatchedPath {
 }
 
 /** Returns the node that a key belongs to. */
-export function nodeAt({ key }: Pick<KeyValue, "key">): { path: string; isMarker: boolean } {
+export function keyToNode({ key }: Pick<KeyValue, "key">): { path: string; isMarker: boolean } {
   const text = bytesToKey(key).replace(/^(?!\/)/, "/");
   const isMarker = text.endsWith("/");
   return { path: isMarker ? text.slice(0, -1) : text, isMarker };

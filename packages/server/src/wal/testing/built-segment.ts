@@ -1,7 +1,7 @@
 /** Builds in-memory segments in the current format or in that of the first release. */
 import { putUint32 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import { Group, type LogHead } from "../group.ts";
+import { WriteGroup, type LogHead } from "../group.ts";
 import { readFrame } from "../record.ts";
 import { encodeHeader, HEADER_BYTES } from "../segment-header.ts";
 
@@ -10,11 +10,11 @@ export type Build = "this" | "released";
 export interface BuiltSegment {
   readonly bytes: Uint8Array;
   /** Where the last group starts and ends. */
-  readonly lastGroup: number;
+  readonly lastGroupStart: number;
   readonly end: number;
   readonly entries: number;
   /** The number of entries in all groups but the last. */
-  readonly entriesBefore: number;
+  readonly entriesBeforeLastGroup: number;
 }
 
 const FREE_BYTES = 8192;
@@ -31,22 +31,22 @@ export function buildSegment(
   const start = { metadata, sequence: 0, previous: position, hardState, checkpoint: position };
   const parts: Uint8Array[] = [encodeHeader({ ...start, chain: 0 })];
   let end = HEADER_BYTES;
-  let lastGroup = end;
+  let lastGroupStart = end;
   for (const list of groups) {
-    const group = new Group(head);
+    const group = new WriteGroup(head);
     for (const data of list) {
       group.addEntry({ index: group.head.last.index + 1, term: 1, type: "EntryNormal", data });
     }
     const bytes = Uint8Array.from(group.toBytes());
     head = build === "this" ? group.head : { ...group.head, chain: unseal(bytes, head.chain) };
     parts.push(bytes);
-    lastGroup = end;
+    lastGroupStart = end;
     end += bytes.length;
   }
   const entries = head.last.index;
-  const entriesBefore = entries - groups.at(-1)!.length;
+  const entriesBeforeLastGroup = entries - groups.at(-1)!.length;
   const bytes = Uint8Array.from(Buffer.concat([...parts, new Uint8Array(FREE_BYTES)]));
-  return { bytes, lastGroup, end, entries, entriesBefore };
+  return { bytes, lastGroupStart, end, entries, entriesBeforeLastGroup };
 }
 
 /**
@@ -55,13 +55,13 @@ export function buildSegment(
  */
 function unseal(group: Uint8Array, chain: number): number {
   let last = chain;
-  for (let at = 0; ; ) {
-    const frame = readFrame(group, at);
+  for (let offset = 0; ; ) {
+    const frame = readFrame(group, offset);
     if (frame.status !== "intact") return last;
-    group.fill(0, at + 18, at + 24);
-    putUint32(group, at + 4, last);
-    last = crc32c(group, 0, at + 4, frame.end);
-    putUint32(group, at, last);
-    at = frame.end;
+    group.fill(0, offset + 18, offset + 24);
+    putUint32(group, offset + 4, last);
+    last = crc32c(group, 0, offset + 4, frame.end);
+    putUint32(group, offset, last);
+    offset = frame.end;
   }
 }

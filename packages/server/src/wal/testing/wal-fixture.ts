@@ -11,17 +11,17 @@ export const sync = { sync: true };
 
 export interface TestEnv extends WalEnv {
   readonly memory: MemoryFileSystem;
-  readonly lines: string[];
+  readonly logLines: string[];
 }
 
-export function testEnv(): TestEnv {
+export function createTestEnv(): TestEnv {
   const memory = new MemoryFileSystem({ clock: nodeClock });
-  const lines: string[] = [];
+  const logLines: string[] = [];
   const write = (line: string): void => {
-    lines.push(line);
+    logLines.push(line);
   };
   const log = new JsonLog({ clock: nodeClock, level: "info", write });
-  return { clock: nodeClock, fs: memory, memory, lines, log };
+  return { clock: nodeClock, fs: memory, memory, logLines, log };
 }
 
 export function entry(index: number, term: number, text = `data of ${index}`): Entry {
@@ -29,9 +29,9 @@ export function entry(index: number, term: number, text = `data of ${index}`): E
 }
 
 export function entries(first: number, count: number, term: number, bytes = 20): Entry[] {
-  return Array.from({ length: count }, (_, at) => entry(first + at, term, "x".repeat(bytes)));
+  return Array.from({ length: count }, (_, i) => entry(first + i, term, "x".repeat(bytes)));
 }
 
-export function summary(list: readonly Entry[]): string[] {
+export function formatEntries(list: readonly Entry[]): string[] {
   return list.map((each) => `${each.index}:${each.term}:${Buffer.from(each.data).toString()}`);
 }

@@ -46,7 +46,7 @@ export class ClusterView {
     return this.#isKvorum ? "kvorum" : "etcd";
   }
 
-  endpointOf(id: bigint): string | undefined {
+  getEndpoint(id: bigint): string | undefined {
     return this.#responses.get(id)?.endpoint;
   }
 
@@ -65,15 +65,15 @@ export class ClusterView {
     this.#responses = new Map(
       sameCluster.map((response) => [response.status.header?.memberId ?? 0n, response]),
     );
-    const voting = sameCluster
+    const voterEndpoints = sameCluster
       .filter(({ status }) => !status.isLearner)
       .map(({ endpoint }) => endpoint);
-    if (voting.length > 0) this.client.setEndpoints(voting);
+    if (voterEndpoints.length > 0) this.client.setEndpoints(voterEndpoints);
     const leader = findLeader(sameCluster);
-    return members.map((member) => this.#stateOf(member, leader));
+    return members.map((member) => this.#toMemberInfo(member, leader));
   }
 
-  #stateOf({ ID, name, peerURLs, clientURLs, isLearner }: Member, leader: bigint): MemberInfo {
+  #toMemberInfo({ ID, name, peerURLs, clientURLs, isLearner }: Member, leader: bigint): MemberInfo {
     return {
       id: ID,
       name,

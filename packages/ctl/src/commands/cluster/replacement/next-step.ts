@@ -30,7 +30,7 @@ export type Step =
   | { readonly kind: "promote"; readonly member: MemberInfo };
 
 /** Returns a member's display name, or its peer URLs if it has no name. */
-export function nameOf({ name, peerUrls }: MemberInfo): string {
+export function displayName({ name, peerUrls }: MemberInfo): string {
   return sanitize(name === "" ? peerUrls.join(",") : name);
 }
 
@@ -48,7 +48,7 @@ export function findMembers(
   return byId.length > 0 ? byId : members.filter(({ name }) => name === argument);
 }
 
-interface Pair {
+interface OldAndNew {
   readonly old: MemberInfo | undefined;
   readonly joiner: MemberInfo | undefined;
 }
@@ -57,7 +57,7 @@ interface Pair {
  * Identifies the old and the new member. They may have the same name, and the new one may reuse the old one's
  * URL.
  */
-export function findOldAndNew(members: readonly MemberInfo[], replacement: Replacement): Pair {
+export function findOldAndNew(members: readonly MemberInfo[], replacement: Replacement): OldAndNew {
   const { old, peerUrls, newId } = replacement;
   const matches = findMembers(members, old);
   const candidate =
@@ -91,7 +91,7 @@ export function nextStep(
   if (joiner.name !== "" && joiner.name !== replacement.name) {
     const url = sanitize(replacement.peerUrls.join(","));
     throw replacementError(
-      `${url} is the address of ${nameOf(joiner)}; specify the new member's address`,
+      `${url} is the address of ${displayName(joiner)}; specify the new member's address`,
     );
   }
   if (joiner.isLearner) return { kind: joiner.name === "" ? "start" : "promote", member: joiner };
@@ -109,13 +109,13 @@ function checkCanAdd(
   if (learner !== undefined) {
     const remove = `kvorumctl member remove ${hexId(learner.id)}`;
     throw replacementError(
-      `another member, ${nameOf(learner)}, is still joining: wait until it is promoted, or remove it: ${remove}`,
+      `another member, ${displayName(learner)}, is still joining: wait until it is promoted, or remove it: ${remove}`,
     );
   }
   const sameName = members.find((member) => member.name === name);
   if (sameName === undefined || (sameName === old && !old.isRunning)) return;
-  const what = sameName === old ? "is still running" : "is another member";
+  const conflict = sameName === old ? "is still running" : "is another member";
   throw replacementError(
-    `${nameOf(sameName)} ${what}: choose a different name for the new member with --name`,
+    `${displayName(sameName)} ${conflict}: choose a different name for the new member with --name`,
   );
 }

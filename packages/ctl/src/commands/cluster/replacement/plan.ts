@@ -1,11 +1,11 @@
-import { quorumOf } from "@kvorum/proto";
+import { quorumSize } from "@kvorum/proto";
 import type { Style } from "../../../host/style.ts";
 import { sanitize } from "../../../diagnosis/findings-text.ts";
-import { alignedLines } from "../../../printers/columns.ts";
+import { alignLines } from "../../../printers/columns.ts";
 import { hexId } from "../../../printers/rows.ts";
 import type { Listing } from "../../../report.ts";
 import type { MemberInfo } from "./cluster-view.ts";
-import { nameOf, nextStep, replacementError, type Replacement, type Step } from "./next-step.ts";
+import { displayName, nextStep, replacementError, type Replacement, type Step } from "./next-step.ts";
 
 export interface VoterCounts {
   readonly voters: number;
@@ -26,10 +26,10 @@ export interface Plan {
 export function countVoters(members: readonly MemberInfo[]): VoterCounts {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const running = voters.filter(({ isRunning }) => isRunning).length;
-  return { voters: voters.length, quorum: quorumOf(voters.length), running };
+  return { voters: voters.length, quorum: quorumSize(voters.length), running };
 }
 
-export function membersAfter(
+export function applyStep(
   members: readonly MemberInfo[],
   step: Step,
   { name, peerUrls }: Replacement,
@@ -66,9 +66,9 @@ export function planReplacement(members: readonly MemberInfo[], replacement: Rep
   const steps: PlannedStep[] = [];
   let current = members;
   for (let step = nextStep(current, replacement); step !== undefined; ) {
-    const problem = quorumProblem(current, step, replacement);
+    const problem = describeQuorumLoss(current, step, replacement);
     if (problem !== undefined) throw replacementError(problem);
-    current = membersAfter(current, step, replacement);
+    current = applyStep(current, step, replacement);
     steps.push({ step, ...countVoters(current) });
     step = nextStep(current, replacement);
   }
@@ -76,24 +76,24 @@ export function planReplacement(members: readonly MemberInfo[], replacement: Rep
 }
 
 /** Returns an error message if the step would leave fewer running voters than a quorum, otherwise undefined. */
-export function quorumProblem(
+export function describeQuorumLoss(
   members: readonly MemberInfo[],
   step: Step,
   replacement: Replacement,
 ): string | undefined {
   if (step.kind === "add" || step.kind === "start") return undefined;
-  const after = membersAfter(members, step, replacement);
+  const after = applyStep(members, step, replacement);
   const { quorum, running } = countVoters(after);
   if (running >= quorum) return undefined;
-  const down = after.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(nameOf);
-  const description = stepText(step, replacement);
+  const down = after.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(displayName);
+  const description = formatStep(step, replacement);
   return `"${description}" could cause quorum loss, because ${down.join(" and ")} cannot be reached from this host`;
 }
 
-export function stepText(step: Step, { name, peerUrls }: Replacement): string {
+export function formatStep(step: Step, { name, peerUrls }: Replacement): string {
   switch (step.kind) {
     case "remove":
-      return `remove ${nameOf(step.member)} (${hexId(step.member.id)})`;
+      return `remove ${displayName(step.member)} (${hexId(step.member.id)})`;
     case "add":
       return `add ${sanitize(name)} at ${sanitize(peerUrls.join(","))} as a learner`;
     case "start":
@@ -105,13 +105,13 @@ export function stepText(step: Step, { name, peerUrls }: Replacement): string {
 
 const HEADER = ["step", "voters", "quorum", "running"] as const;
 
-function rowsOf({ before, steps }: Plan, replacement: Replacement): string[][] {
+function toRows({ before, steps }: Plan, replacement: Replacement): string[][] {
   const cells = ({ voters, quorum, running }: VoterCounts): string[] =>
     [voters, quorum, running].map(String);
   return [
     ["now", ...cells(before)],
     ...steps.map((planned, i) => [
-      `${i + 1}. ${stepText(planned.step, replacement)}`,
+      `${i + 1}. ${formatStep(planned.step, replacement)}`,
       ...cells(planned),
     ]),
   ];
@@ -119,22 +119,22 @@ function rowsOf({ before, steps }: Plan, replacement: Replacement): string[][] {
 
 function planLines(rows: readonly (readonly string[])[], { strong }: Style): readonly string[] {
   const all = [HEADER.map((title) => title.toUpperCase()), ...rows];
-  const lines = alignedLines(all, (column) => column > 0);
+  const lines = alignLines(all, (column) => column > 0);
   return lines.map((line, i) => (i === 0 ? strong(line) : line));
 }
 
 export function planReport(plan: Plan, replacement: Replacement): Listing {
-  const rows = rowsOf(plan, replacement);
+  const rows = toRows(plan, replacement);
   return {
     kind: "listing",
     lines: (style) => planLines(rows, style),
     table: () => ({ header: HEADER, rows }),
     json: () => ({
       before: plan.before,
-      steps: plan.steps.map(({ step, ...votes }) => ({
+      steps: plan.steps.map(({ step, ...counts }) => ({
         step: step.kind,
-        text: stepText(step, replacement),
-        ...votes,
+        text: formatStep(step, replacement),
+        ...counts,
       })),
     }),
   };

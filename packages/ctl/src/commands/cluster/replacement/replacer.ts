@@ -7,11 +7,11 @@ import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode, type InvitationCreateResponse } from "@kvorum/proto";
 import { hexId } from "../../../printers/rows.ts";
 import type { Session } from "../../../session/session.ts";
-import { errorSummary } from "../../../session/error-summary.ts";
+import { summarizeError } from "../../../session/error-summary.ts";
 import type { ClusterView, MemberInfo } from "./cluster-view.ts";
-import { nameOf, nextStep, type Replacement, type Step } from "./next-step.ts";
-import { quorumProblem } from "./plan.ts";
-import { joinLines, startLines } from "./start-command.ts";
+import { displayName, nextStep, type Replacement, type Step } from "./next-step.ts";
+import { describeQuorumLoss } from "./plan.ts";
+import { formatJoinCommand, formatStartCommand } from "./start-command.ts";
 
 export interface ReplacerOptions {
   readonly view: ClusterView;
@@ -56,7 +56,7 @@ export class Replacer {
         if (await this.#execute(step, members)) continue;
       } catch (error) {
         if (!(error instanceof EtcdError) || PERMANENT_ERROR_CODES.has(error.code)) throw error;
-        this.#explainWait(reasonOf(error, members));
+        this.#explainWait(describeWaitReason(error, members));
       }
       await pause(POLL_MS);
     }
@@ -64,7 +64,7 @@ export class Replacer {
 
   /** Resolves to false if the step has to wait. */
   async #execute(step: Step, members: readonly MemberInfo[]): Promise<boolean> {
-    const problem = quorumProblem(members, step, this.#replacement);
+    const problem = describeQuorumLoss(members, step, this.#replacement);
     if (problem !== undefined) {
       this.#explainWait(problem);
       return false;
@@ -89,13 +89,13 @@ export class Replacer {
     const { view, call, report } = this.#options;
     if (member.isLeader) await this.#transferLeadership(member, members);
     await call((options) => view.client.cluster.memberRemove(member.id, options));
-    report(`Removed ${nameOf(member)} (${hexId(member.id)}).`);
+    report(`Removed ${displayName(member)} (${hexId(member.id)}).`);
   }
 
   /** Transfers leadership before the leader is removed, to avoid waiting for an election timeout. */
   async #transferLeadership({ id }: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
     const { view, call } = this.#options;
-    const endpoint = view.endpointOf(id);
+    const endpoint = view.getEndpoint(id);
     const transferee = members.find((each) => each.id !== id && each.isRunning && !each.isLearner);
     if (endpoint === undefined || transferee === undefined) return;
     await call((options) => view.client.maintenance.moveLeader(endpoint, transferee.id, options));
@@ -114,7 +114,7 @@ export class Replacer {
   async #printStartInstructions({ id }: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
     this.#replacement = { ...this.#replacement, newId: id };
     if (this.#announced.has("start")) return;
-    const lines = await this.#startLines(members);
+    const lines = await this.#buildStartCommand(members);
     this.#announced.add("start");
     const instruction = "Now start it on its host with an empty data directory:";
     this.#options.report(instruction, "", ...lines, "");
@@ -123,27 +123,27 @@ export class Replacer {
     );
   }
 
-  async #startLines(members: readonly MemberInfo[]): Promise<readonly string[]> {
+  async #buildStartCommand(members: readonly MemberInfo[]): Promise<readonly string[]> {
     const { view, call } = this.#options;
     const { name } = this.#replacement;
     if (view.binary === "kvorum") {
       try {
         const invite = (options: CallOptions): Promise<InvitationCreateResponse> =>
           view.client.cluster.memberInvite({ name }, options);
-        return joinLines(await call(invite), this.#replacement);
+        return formatJoinCommand(await call(invite), this.#replacement);
       } catch (error) {
         // Older releases do not support invitations.
         if (!(error instanceof EtcdError)) throw error;
       }
     }
-    return startLines(view.binary, members, this.#replacement);
+    return formatStartCommand(view.binary, members, this.#replacement);
   }
 
   async #promote(member: MemberInfo): Promise<void> {
     const { view, call, report } = this.#options;
     this.#replacement = { ...this.#replacement, newId: member.id };
     if (!this.#announced.has("promote")) {
-      report(`${nameOf(member)} runs, and receives the data.`);
+      report(`${displayName(member)} runs, and receives the data.`);
     }
     this.#announced.add("promote");
     try {
@@ -152,7 +152,7 @@ export class Replacer {
       // The cluster automatically promotes a member that joined by invitation, and may already have done so.
       if (!(error instanceof EtcdError && error.is(EtcdErrors.memberNotLearner))) throw error;
     }
-    report(`${nameOf(member)} has its vote.`);
+    report(`${displayName(member)} has its vote.`);
   }
 
   /** Reports a reason only when it differs from the previous one. */
@@ -162,9 +162,9 @@ export class Replacer {
   }
 }
 
-function reasonOf(error: EtcdError, members: readonly MemberInfo[]): string {
-  if (!error.is(EtcdErrors.unhealthy)) return errorSummary(error);
-  const down = members.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(nameOf);
+function describeWaitReason(error: EtcdError, members: readonly MemberInfo[]): string {
+  if (!error.is(EtcdErrors.unhealthy)) return summarizeError(error);
+  const down = members.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(displayName);
   return down.length === 0
     ? "the other members must stay connected for a few seconds first"
     : `the cluster rejects new members while ${down.join(" and ")} is down: start or remove it`;

@@ -4,7 +4,7 @@ import type { MemberInfo } from "./cluster-view.ts";
 import type { Replacement } from "./next-step.ts";
 
 /** With an invitation, the member fetches all configuration except its own address from the cluster. */
-export function joinLines(
+export function formatJoinCommand(
   { token, neededFlags }: Pick<InvitationCreateResponse, "token" | "neededFlags">,
   { peerUrls }: Replacement,
 ): readonly string[] {
@@ -17,7 +17,7 @@ export function joinLines(
 }
 
 /** Builds the start command from flags that etcd also supports. */
-export function startLines(
+export function formatStartCommand(
   binary: string,
   members: readonly MemberInfo[],
   { name, peerUrls }: Replacement,
@@ -36,8 +36,8 @@ export function startLines(
   return [
     `${binary} ${flags({ name, "initial-cluster-state": "existing" })} \\`,
     `  ${flags({ "initial-cluster": cluster.join(",") })} \\`,
-    `  ${flags({ "initial-advertise-peer-urls": peerUrls.join(","), "listen-peer-urls": listenUrls(peerUrls) })} \\`,
-    `  ${flags({ "advertise-client-urls": clientUrls.join(","), "listen-client-urls": listenUrls(clientUrls) })}`,
+    `  ${flags({ "initial-advertise-peer-urls": peerUrls.join(","), "listen-peer-urls": toListenUrls(peerUrls) })} \\`,
+    `  ${flags({ "advertise-client-urls": clientUrls.join(","), "listen-client-urls": toListenUrls(clientUrls) })}`,
   ];
 }
 
@@ -47,21 +47,21 @@ export function startLines(
  */
 function deriveClientUrl(peerUrl: string, others: readonly MemberInfo[]): string {
   const url = new URL(peerUrl);
-  const known = others.flatMap(({ clientUrls }) => clientUrls).map((text) => new URL(text));
-  const [first] = known;
-  const isCommon = known.every(({ port, hostname }) => {
+  const otherClientUrls = others.flatMap(({ clientUrls }) => clientUrls).map((text) => new URL(text));
+  const [first] = otherClientUrls;
+  const canReusePort = otherClientUrls.every(({ port, hostname }) => {
     return port === first?.port && hostname !== url.hostname;
   });
-  const port = isCommon && first !== undefined ? first.port : String(Number(url.port) - 1);
+  const port = canReusePort && first !== undefined ? first.port : String(Number(url.port) - 1);
   return `${first?.protocol ?? url.protocol}//${url.hostname}:${port}`;
 }
 
 /** Converts advertised URLs to listen URLs, which require an IP address rather than a host name. */
-function listenUrls(urls: readonly string[]): string {
+function toListenUrls(urls: readonly string[]): string {
   const all = urls.map((text) => {
     const { protocol, hostname, port } = new URL(text);
-    const isAddress = /^(?:[\d.]+|\[.*\]|localhost)$/.test(hostname);
-    return isAddress ? text : `${protocol}//0.0.0.0:${port}`;
+    const isListenable = /^(?:[\d.]+|\[.*\]|localhost)$/.test(hostname);
+    return isListenable ? text : `${protocol}//0.0.0.0:${port}`;
   });
   return [...new Set(all)].join(",");
 }

@@ -10,16 +10,16 @@ import { hexId } from "../../../printers/rows.ts";
 import { choosePrinter } from "../../../session/choose-printer.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
-import { nextStepLines, verdictLines } from "./verdict.ts";
+import { formatNextSteps, formatSummary } from "./verdict.ts";
 
-const nameOf = ({ name, id }: Survivor["own"]): string => name || hexId(id);
+const displayName = ({ name, id }: Survivor["self"]): string => name || hexId(id);
 
-function toSurvivingMember({ own, last, dataDir, ...rest }: Survivor): SurvivingMember {
+function toSurvivingMember({ self, lastEntry, dataDir, ...rest }: Survivor): SurvivingMember {
   const { appliedIndex, revision, writtenMs } = rest;
   return {
-    name: nameOf(own),
-    term: last.term,
-    lastIndex: last.index,
+    name: displayName(self),
+    term: lastEntry.term,
+    lastIndex: lastEntry.index,
     appliedIndex,
     revision,
     writtenMs,
@@ -28,37 +28,37 @@ function toSurvivingMember({ own, last, dataDir, ...rest }: Survivor): Surviving
 }
 
 /** Reports whether an earlier recovery has already completed. */
-function isDone({ survivors: [newest, ...others] }: RecoverableData): boolean {
-  const isSingleMember = newest.members.length === 1 && newest.leftBehind === undefined;
-  return isSingleMember && others.every(({ leftBehind }) => leftBehind !== undefined);
+function isAlreadyRecovered({ survivors: [newest, ...others] }: RecoverableData): boolean {
+  const isSingleMember = newest.members.length === 1 && newest.fenceReason === undefined;
+  return isSingleMember && others.every(({ fenceReason }) => fenceReason !== undefined);
 }
 
-function verdict({
+function summarize({
   survivors: [newest],
   lost,
   mayLackWrites,
-  isQuorum,
+  hasQuorum,
 }: RecoverableData): readonly string[] {
-  const name = nameOf(newest.own);
+  const name = displayName(newest.self);
   if (newest.members.length === 1) return [`${sanitize(name)} is a cluster of its own already.`];
   const { revision } = newest;
-  const lines = verdictLines({
+  const lines = formatSummary({
     newest: { name, revision },
-    lost: lost.map(nameOf).sort(),
+    lost: lost.map(displayName).sort(),
     mayLackWrites,
   });
   const advice =
     "These members form a quorum: if all of them can be restarted, no recovery is needed.";
-  return isQuorum ? [...lines, advice] : lines;
+  return hasQuorum ? [...lines, advice] : lines;
 }
 
 function remarks(recoverable: RecoverableData): readonly string[] {
-  const { own, leftBehind } = recoverable.survivors[0];
-  const lines = [...verdict(recoverable)];
-  if (leftBehind !== undefined) {
-    const since = "Writes made since then are missing.";
+  const { self, fenceReason } = recoverable.survivors[0];
+  const lines = [...summarize(recoverable)];
+  if (fenceReason !== undefined) {
+    const warning = "Writes made since then are missing.";
     lines.push(
-      `An earlier recovery excluded ${sanitize(nameOf(own))}: ${sanitize(leftBehind)}. ${since}`,
+      `An earlier recovery excluded ${sanitize(displayName(self))}: ${sanitize(fenceReason)}. ${warning}`,
     );
   }
   for (const { dataDir, reason } of recoverable.damaged) {
@@ -68,24 +68,24 @@ function remarks(recoverable: RecoverableData): readonly string[] {
 }
 
 function nextSteps(recoverable: RecoverableData): readonly string[] {
-  const { own, dataDir } = recoverable.survivors[0];
-  return nextStepLines({ name: nameOf(own), dataDir, clientUrls: own.clientURLs });
+  const { self, dataDir } = recoverable.survivors[0];
+  return formatNextSteps({ name: displayName(self), dataDir, clientUrls: self.clientURLs });
 }
 
 async function confirmRecovery(
-  { flags, host }: CommandContext,
+  { flags, io }: CommandContext,
   recoverable: RecoverableData,
 ): Promise<void> {
   if (flags.bool("yes")) return;
-  if (!isInteractive(host)) {
+  if (!isInteractive(io)) {
     throw new CtlError(
       ExitCode.badArgs,
       "nothing was changed: pass --yes to continue without a prompt",
     );
   }
-  const name = sanitize(nameOf(recoverable.survivors[0].own));
+  const name = sanitize(displayName(recoverable.survivors[0].self));
   if (
-    await promptYesNo(host, `Continue with ${name} as the only member? All others must rejoin.`)
+    await promptYesNo(io, `Continue with ${name} as the only member? All others must rejoin.`)
   ) {
     return;
   }
@@ -109,16 +109,16 @@ export async function rescueDirectories(
     walDir: walDir || `${dataDir}/member/wal`,
   }));
   const tls = await tlsOptions(flags);
-  const { remains: recoverable, execute }: Rescue = await withOffline((offline) =>
+  const { recoverable, execute }: Rescue = await withOffline((offline) =>
     offline.openRescue(paths, tls),
   );
   const isDryRun = flags.bool("dry-run");
-  const show = (rescued: boolean): Promise<void> =>
+  const printReport = (rescued: boolean): Promise<void> =>
     print(
       rescueReport(
         {
           survivors: recoverable.survivors.map(toSurvivingMember),
-          lost: recoverable.lost.map(nameOf).sort(),
+          lost: recoverable.lost.map(displayName).sort(),
           remarks: remarks(recoverable),
           details: {
             mayLackWrites: recoverable.mayLackWrites,
@@ -129,13 +129,13 @@ export async function rescueDirectories(
         Date.now(),
       ),
     );
-  if (isText || isDryRun) await show(false);
+  if (isText || isDryRun) await printReport(false);
   if (isDryRun) return undefined;
-  if (!isDone(recoverable)) {
+  if (!isAlreadyRecovered(recoverable)) {
     await confirmRecovery(context, recoverable);
     await withOffline(() => execute());
   }
-  if (!isText) await show(true);
+  if (!isText) await printReport(true);
   else
     await print({
       kind: "listing",

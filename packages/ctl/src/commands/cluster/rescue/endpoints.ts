@@ -2,7 +2,7 @@
  * Compares members that are still running without a quorum, and prints the recovery steps. Recovery cannot be done
  * remotely: a member must be stopped and restarted from its data directory as a single-member cluster.
  */
-import { quorumOf } from "@kvorum/proto";
+import { quorumSize } from "@kvorum/proto";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError, SilentExit } from "../../../ctl-error.ts";
 import { Collector } from "../../../diagnosis/collect.ts";
@@ -13,13 +13,13 @@ import { shellQuote } from "../../../host/shell-quote.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import type { Session } from "../../../session/session.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
-import { joinNames, verdictLines } from "./verdict.ts";
+import { joinNames, formatSummary } from "./verdict.ts";
 
 function withEndpoints(session: Session, endpoints: readonly string[]): Session {
   return {
     ...session,
     endpoints,
-    createExtraClient: (more) => session.createExtraClient({ endpoints, ...more }),
+    createExtraClient: (overrides) => session.createExtraClient({ endpoints, ...overrides }),
   };
 }
 
@@ -61,7 +61,7 @@ function checkRecoveryApplies(state: ClusterState, running: readonly SurvivingMe
   );
 }
 
-function steps([newest, ...others]: readonly SurvivingMember[]): readonly string[] {
+function formatRecoverySteps([newest, ...others]: readonly SurvivingMember[]): readonly string[] {
   if (newest === undefined) return [];
   const names = [newest, ...others].map(({ name }) => name);
   return [
@@ -84,12 +84,12 @@ export async function rescueEndpoints(
   const [newest] = running;
   const voters = state.members.filter(({ isLearner }) => !isLearner);
   const lost = voters.filter(({ status }) => "missing" in status).map(({ name }) => name);
-  const mayLackWrites = lost.length >= quorumOf(voters.length);
-  const verdict = newest && verdictLines({ newest, lost, mayLackWrites });
+  const mayLackWrites = lost.length >= quorumSize(voters.length);
+  const summary = newest && formatSummary({ newest, lost, mayLackWrites });
   const report = {
     survivors: running,
     lost,
-    remarks: [...(verdict ?? []), ...steps(running)],
+    remarks: [...(summary ?? []), ...formatRecoverySteps(running)],
     details: { mayLackWrites, rescued: false },
   };
   await context.print(rescueReport(report, Date.now()));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unstyled } from "../../../host/style.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
-import { nextStepLines, verdictLines } from "./verdict.ts";
+import { formatNextSteps, formatSummary } from "./verdict.ts";
 
 const NOW = Date.UTC(2026, 0, 31, 12);
 const survivors: readonly SurvivingMember[] = [
@@ -27,9 +27,9 @@ const survivors: readonly SurvivingMember[] = [
 ];
 
 test("surviving members are listed in a table, followed by the possible data loss", () => {
-  const verdict = { newest: survivors[0]!, lost: ["m3", "m4", "m5"], mayLackWrites: true };
+  const summary = { newest: survivors[0]!, lost: ["m3", "m4", "m5"], mayLackWrites: true };
   const report = rescueReport(
-    { survivors, lost: verdict.lost, remarks: verdictLines(verdict), details: { rescued: false } },
+    { survivors, lost: summary.lost, remarks: formatSummary(summary), details: { rescued: false } },
     NOW,
   );
   assert.equal(
@@ -57,12 +57,12 @@ Writes after revision 981 may be missing if only the lost members had acknowledg
 
 test("no write is missing when the lost members are fewer than a quorum", () => {
   const [newest] = survivors;
-  const lines = verdictLines({ newest: newest!, lost: ["m2"], mayLackWrites: false });
+  const lines = formatSummary({ newest: newest!, lost: ["m2"], mayLackWrites: false });
   assert.deepEqual(lines, ["m1 has the newest data. Lost: m2.", "No committed write is missing."]);
 });
 
 test("the follow-up commands can be pasted into a shell", () => {
-  const lines = nextStepLines({
+  const lines = formatNextSteps({
     name: "m1",
     dataDir: "/var/lib/my data",
     clientUrls: ["http://10.0.0.1:2379"],

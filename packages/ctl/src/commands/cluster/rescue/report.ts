@@ -1,8 +1,8 @@
 import { sanitize } from "../../../diagnosis/findings-text.ts";
 import type { Style } from "../../../host/style.ts";
-import { alignedLines } from "../../../printers/columns.ts";
+import { alignLines } from "../../../printers/columns.ts";
 import type { Listing } from "../../../report.ts";
-import { ageText } from "../../../printers/age-text.ts";
+import { formatAge } from "../../../printers/age-text.ts";
 
 /** A surviving member. Unknown values are undefined. */
 export interface SurvivingMember {
@@ -34,7 +34,7 @@ export interface RescueReport {
 const HEADER = ["member", "term", "last", "applied", "revision", "written", "place"];
 const TEXT_COLUMNS = new Set([0, HEADER.length - 1]);
 
-function cells(member: SurvivingMember, now: number): readonly string[] {
+function toRow(member: SurvivingMember, nowMs: number): readonly string[] {
   const { name, term, lastIndex, appliedIndex, revision, writtenMs } = member;
   return [
     sanitize(name),
@@ -42,14 +42,14 @@ function cells(member: SurvivingMember, now: number): readonly string[] {
     String(lastIndex ?? "-"),
     String(appliedIndex),
     String(revision),
-    writtenMs === undefined ? "-" : ageText(writtenMs, now),
+    writtenMs === undefined ? "-" : formatAge(writtenMs, nowMs),
     sanitize(member.endpoint ?? member.dataDir ?? "-"),
   ];
 }
 
 function tableLines(rows: readonly (readonly string[])[], { strong }: Style): readonly string[] {
   const all = [HEADER.map((name) => name.toUpperCase()), ...rows];
-  const lines = alignedLines(all, (column) => !TEXT_COLUMNS.has(column));
+  const lines = alignLines(all, (column) => !TEXT_COLUMNS.has(column));
   return lines.map((line, i) => (i <= 1 ? strong(line) : line));
 }
 
@@ -60,9 +60,9 @@ function memberJson({ writtenMs, ...member }: SurvivingMember): Readonly<Record<
 
 export function rescueReport(
   { survivors, lost, remarks, details }: RescueReport,
-  now: number,
+  nowMs: number,
 ): Listing {
-  const rows = survivors.map((member) => cells(member, now));
+  const rows = survivors.map((member) => toRow(member, nowMs));
   return {
     kind: "listing",
     lines: (style) => [...tableLines(rows, style), "", ...remarks],

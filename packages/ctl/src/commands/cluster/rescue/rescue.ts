@@ -12,7 +12,7 @@ const ENDPOINT = /^(?:https?|unixs?):\/\/.|^[^/]+:\d+$/;
 const isDirectory = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
 
 /** Returns the directories as absolute paths, or undefined if the arguments are endpoints. */
-function directoriesOf(args: readonly string[]): readonly string[] | undefined {
+function parseDirectories(args: readonly string[]): readonly string[] | undefined {
   const directories = args.filter(isDirectory);
   const others = args.filter((argument) => !directories.includes(argument));
   const unknown = others.find((argument) => !ENDPOINT.test(argument));
@@ -34,13 +34,13 @@ function directoriesOf(args: readonly string[]): readonly string[] | undefined {
  */
 function checkOwner(directory: string): void {
   const currentUid = process.getuid?.();
-  const ownerOf = (path: string): number | undefined =>
+  const getOwnerUid = (path: string): number | undefined =>
     statSync(join(directory, path), { throwIfNoEntry: false })?.uid;
-  const uid = ownerOf("member") ?? currentUid;
+  const uid = getOwnerUid("member") ?? currentUid;
   if (currentUid === undefined || currentUid === 0 || currentUid === uid) return;
   // The member may access the directory through group permissions. The STORE file is owned by the user who last ran the
   // member.
-  if (existsSync(join(directory, "member/STORE")) && ownerOf("member/STORE") === currentUid) return;
+  if (existsSync(join(directory, "member/STORE")) && getOwnerUid("member/STORE") === currentUid) return;
   throw new CtlError(
     ExitCode.error,
     `${directory} is owned by user ${uid}: run this command as that user or as root`,
@@ -54,7 +54,7 @@ export const clusterRescue: Command = async (context) => {
       "cluster rescue requires the data directories or the endpoints of all surviving members",
     );
   }
-  const directories = directoriesOf(args);
+  const directories = parseDirectories(args);
   const walDir = flags.string("wal-dir");
   if (walDir !== "" && directories?.length !== 1) {
     throw badArguments("--wal-dir requires a single data directory");

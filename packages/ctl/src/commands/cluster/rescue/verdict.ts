@@ -9,7 +9,7 @@ export function joinNames(names: readonly string[]): string {
   return all.length === 0 ? last : `${all.join(", ")} and ${last}`;
 }
 
-export interface Verdict {
+export interface RescueSummary {
   readonly newest: { readonly name: string; readonly revision: number };
   /** The voters whose data is unavailable. */
   readonly lost: readonly string[];
@@ -17,7 +17,7 @@ export interface Verdict {
   readonly mayLackWrites: boolean;
 }
 
-export function verdictLines({ newest, lost, mayLackWrites }: Verdict): readonly string[] {
+export function formatSummary({ newest, lost, mayLackWrites }: RescueSummary): readonly string[] {
   const name = sanitize(newest.name);
   if (lost.length === 0) return [`${name} has the newest data, and no member is lost.`];
   return [
@@ -35,7 +35,7 @@ export interface RecoveredMember {
 }
 
 /** Returns the commands to run after a recovery. */
-export function nextStepLines({ name, dataDir, clientUrls }: RecoveredMember): readonly string[] {
+export function formatNextSteps({ name, dataDir, clientUrls }: RecoveredMember): readonly string[] {
   const endpoints =
     clientUrls.length === 0 ? "" : ` --endpoints=${shellQuote(clientUrls.join(","))}`;
   return [

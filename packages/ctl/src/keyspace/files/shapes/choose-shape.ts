@@ -5,13 +5,13 @@
  */
 import type { InputFormat } from "../formats.ts";
 import { InputError } from "../input-error.ts";
-import { memberOf, PAIRS, type Fragment } from "../syntax/tree.ts";
+import { findMember, KVS_FIELD, type Fragment } from "../syntax/tree.ts";
 import { consulShape } from "./consul.ts";
 import { exportedShape } from "./exported.ts";
-import { dialectOf, LISTING_FIELDS, ListingShape } from "./listing.ts";
+import { detectDialect, LISTING_FIELDS, ListingShape } from "./listing.ts";
 import { nestedMapShape } from "./nested-map.ts";
 import { requirePrefix } from "./relative-keys.ts";
-import { MAP_ADVICE, type Shape } from "./shape.ts";
+import { MAP_HINT, type Shape } from "./shape.ts";
 
 export interface ReadOptions {
   /** The `--format` flag. If undefined, the format is detected. */
@@ -27,13 +27,13 @@ const ENTRY_FIELDS = /^(?:(?:key|value|prefix)(?:Base64)?|lease)$/i;
 /** Top-level fields of error messages, of other commands' output, and of etcd v2 API responses. */
 const RESPONSE_FIELDS = /^(?:error|errorCode|header|action)$/i;
 
-function detect({ kind, node }: Fragment): "exported" | "listing" | "consul" | "map" {
-  if (kind === "pair" || dialectOf(node) !== undefined) return "listing";
+function detectShape({ kind, node }: Fragment): "exported" | "listing" | "consul" | "map" {
+  if (kind === "pair" || detectDialect(node) !== undefined) return "listing";
   if (node.kind !== "map") {
     if (kind === "item") return "exported";
-    const text =
+    const message =
       'expected a list of entries ("- key: …"), JSON, a YAML map, or lines of NAME=value';
-    throw new InputError(node.line, text);
+    throw new InputError(node.line, message);
   }
   const names = node.members.map(({ name }) => name);
   if (names.includes("flags") && names.includes("key")) return "consul";
@@ -41,17 +41,17 @@ function detect({ kind, node }: Fragment): "exported" | "listing" | "consul" | "
   if (kind === "item" || names.length === 0 || isEntry) return "exported";
   const isResponse = names.includes("header") || names.includes("revision");
   if (isResponse && names.every((name) => LISTING_FIELDS.has(name))) return "listing";
-  if (memberOf(node.members, PAIRS)?.kind === "list") return "listing";
+  if (findMember(node.members, KVS_FIELD)?.kind === "list") return "listing";
   if (!names.some((name) => RESPONSE_FIELDS.test(name)) && names[0] !== "revision") return "map";
   throw new InputError(
     node.line,
-    `this looks like an error or the output of another command${MAP_ADVICE}`,
+    `this looks like an error or the output of another command${MAP_HINT}`,
   );
 }
 
 export function chooseShape(first: Fragment, { format, prefix }: ReadOptions): Shape {
-  const isOnlySyntax = format === undefined || ["jsonl", "json", "yaml"].includes(format);
-  switch (isOnlySyntax ? detect(first) : format) {
+  const shouldDetect = format === undefined || ["jsonl", "json", "yaml"].includes(format);
+  switch (shouldDetect ? detectShape(first) : format) {
     case "exported":
       return exportedShape();
     case "consul":

@@ -12,11 +12,11 @@ const FIELDS: ReadonlySet<string> = new Set(["key", "flags", "value", "namespace
 function checkFlags(fields: EntryFields): void {
   const flags = fields.get("flags");
   if (flags !== undefined && isScalar(flags) && flags.text === "0") return;
-  const text =
+  const message =
     flags === undefined
       ? "this entry lacks the flags field of a Consul export; if its value is also base64, use --format consul"
       : "Consul flags cannot be stored; use --format consul to write the keys without them";
-  throw new InputError(fields.line, text);
+  throw new InputError(fields.line, message);
 }
 
 export function consulShape(isExplicit: boolean): Shape {
@@ -25,8 +25,8 @@ export function consulShape(isExplicit: boolean): Shape {
       const fields = new EntryFields(node);
       fields.allowOnly(FIELDS);
       if (!isExplicit) checkFlags(fields);
-      const given = fields.get("value");
-      const value = given !== undefined && isNull(given) ? Buffer.alloc(0) : fields.base64("value");
+      const valueNode = fields.get("value");
+      const value = valueNode !== undefined && isNull(valueNode) ? Buffer.alloc(0) : fields.base64("value");
       return [{ line: fields.line, key: fields.bytes("key"), value, lease: 0n }];
     },
   };

@@ -1,13 +1,13 @@
 /** The fields of one entry, in any of the formats that list keys. */
 import { parseInt64, parseUint64 } from "../../../go/strconv.ts";
-import { plainJson } from "../../../plain-json.ts";
+import { toSafeJson } from "../../../plain-json.ts";
 import { InputError } from "../input-error.ts";
-import { isScalar, type Member, memberOf, type Node } from "../syntax/tree.ts";
+import { isScalar, type Member, findMember, type Node } from "../syntax/tree.ts";
 
 const MAX_DISPLAYED_NAME_LENGTH = 40;
 
 /** Returns undefined if the text has a lone surrogate, which UTF-8 cannot encode. */
-export function utf8Of(text: string): Buffer | undefined {
+export function encodeUtf8(text: string): Buffer | undefined {
   return /\p{Surrogate}/u.test(text) ? undefined : Buffer.from(text);
 }
 
@@ -29,7 +29,7 @@ export class EntryFields {
   }
 
   get(name: string): Node | undefined {
-    return memberOf(this.#members, name);
+    return findMember(this.#members, name);
   }
 
   has(name: string): boolean {
@@ -37,11 +37,11 @@ export class EntryFields {
   }
 
   /** Rejects unknown and duplicate fields. `hint` is appended to the message for an unknown field. */
-  allowOnly(known: ReadonlySet<string>, advice = ""): void {
+  allowOnly(known: ReadonlySet<string>, hint = ""): void {
     for (const { name, value } of this.#members) {
       if (!known.has(name)) {
         throw this.error(
-          `unknown field ${plainJson(name.slice(0, MAX_DISPLAYED_NAME_LENGTH))}${advice}`,
+          `unknown field ${toSafeJson(name.slice(0, MAX_DISPLAYED_NAME_LENGTH))}${hint}`,
         );
       }
       if (this.get(name) !== value) throw this.error(`duplicate field "${name}"; remove one`);
@@ -76,7 +76,7 @@ export class EntryFields {
       if (this.has(name)) throw this.error(`${name} and ${encoded} are mutually exclusive`);
       return this.base64(encoded, name);
     }
-    const bytes = utf8Of(this.text(name));
+    const bytes = encodeUtf8(this.text(name));
     if (bytes !== undefined) return bytes;
     throw this.error(`${name} is not valid text; specify it in base64 as ${encoded}`);
   }

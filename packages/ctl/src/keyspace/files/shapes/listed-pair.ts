@@ -4,10 +4,10 @@ import type { LocatedRecord } from "../record.ts";
 import { compactJson, isScalar, type Node } from "../syntax/tree.ts";
 import type { EntryFields } from "./entry-fields.ts";
 
-const COMMON = ["key", "value", "lease", "version", "createRevision", "modRevision"];
-const ETCDCTL_FIELDS: ReadonlySet<string> = new Set([...COMMON, "create_revision", "mod_revision"]);
+const COMMON_FIELDS = ["key", "value", "lease", "version", "createRevision", "modRevision"];
+const ETCDCTL_FIELDS: ReadonlySet<string> = new Set([...COMMON_FIELDS, "create_revision", "mod_revision"]);
 const GET_FIELDS: ReadonlySet<string> = new Set([
-  ...COMMON,
+  ...COMMON_FIELDS,
   "keyBase64",
   "valueBase64",
   "valueText",
@@ -15,7 +15,7 @@ const GET_FIELDS: ReadonlySet<string> = new Set([
 ]);
 
 /** Keys and values are base64, even with `--hex`. An empty value is omitted. */
-export function etcdctlPair(fields: EntryFields): LocatedRecord {
+export function parseEtcdctlPair(fields: EntryFields): LocatedRecord {
   fields.allowOnly(ETCDCTL_FIELDS);
   const value = fields.has("value") ? fields.base64("value") : Buffer.alloc(0);
   return { line: fields.line, key: fields.base64("key"), value, lease: fields.integer("lease") };
@@ -36,37 +36,37 @@ function isSameJson(left: string, right: string): boolean {
  * `get` prints a JSON value as nested JSON, which loses its whitespace and escapes. If `valueText` is present, it holds
  * the exact bytes.
  */
-function embeddedValue(fields: EntryFields, value: Node): Buffer {
+function parseEmbeddedValue(fields: EntryFields, value: Node): Buffer {
   const compact = compactJson(value);
   if (!fields.has("valueText")) return Buffer.from(compact);
   if (isSameJson(compact, fields.text("valueText"))) return fields.bytes("valueText");
   throw fields.error("value and valueText differ; remove the one that is out of date");
 }
 
-function valueOf(fields: EntryFields): Buffer {
+function parseValue(fields: EntryFields): Buffer {
   const value = fields.get("value");
-  const forms = ["value", "valueBase64", "valueText"].filter((name) => fields.has(name));
-  if (forms.length === 0) {
+  const valueFields = ["value", "valueBase64", "valueText"].filter((name) => fields.has(name));
+  if (valueFields.length === 0) {
     throw fields.error(
       "value is missing, as with get --keys-only; list the keys with their values",
     );
   }
-  if (forms.length === 1 && forms[0] === "valueText") return fields.bytes("valueText");
-  if (value !== undefined && !isScalar(value) && !forms.includes("valueBase64")) {
-    return embeddedValue(fields, value);
+  if (valueFields.length === 1 && valueFields[0] === "valueText") return fields.bytes("valueText");
+  if (value !== undefined && !isScalar(value) && !valueFields.includes("valueBase64")) {
+    return parseEmbeddedValue(fields, value);
   }
-  if (forms.includes("valueText")) {
-    throw fields.error(`${forms[0]} and valueText are mutually exclusive`);
+  if (valueFields.includes("valueText")) {
+    throw fields.error(`${valueFields[0]} and valueText are mutually exclusive`);
   }
   return fields.bytes("value");
 }
 
-export function getPair(fields: EntryFields): LocatedRecord {
+export function parseGetPair(fields: EntryFields): LocatedRecord {
   fields.allowOnly(GET_FIELDS);
   return {
     line: fields.line,
     key: fields.bytes("key"),
-    value: valueOf(fields),
+    value: parseValue(fields),
     lease: fields.hexLease(),
   };
 }

@@ -9,29 +9,29 @@ import {
   compactJson,
   type MapNode,
   type Member,
-  memberOf,
+  findMember,
   type Node,
-  PAIRS,
+  KVS_FIELD,
   type Fragment,
 } from "../syntax/tree.ts";
 import { EntryFields } from "./entry-fields.ts";
-import { etcdctlPair, getPair } from "./listed-pair.ts";
-import { MAP_ADVICE, type Shape } from "./shape.ts";
+import { parseEtcdctlPair, parseGetPair } from "./listed-pair.ts";
+import { MAP_HINT, type Shape } from "./shape.ts";
 
 export const LISTING_FIELDS: ReadonlySet<string> = new Set([
   "header",
   "revision",
   "count",
   "more",
-  PAIRS,
+  KVS_FIELD,
 ]);
 
 type Dialect = "etcdctl" | "get";
 
 /** Detects which CLI printed a pair, from the names of its revision fields. */
-export function dialectOf(node: Node): Dialect | undefined {
+export function detectDialect(node: Node): Dialect | undefined {
   if (node.kind !== "map") return undefined;
-  const has = (name: string): boolean => memberOf(node.members, name) !== undefined;
+  const has = (name: string): boolean => findMember(node.members, name) !== undefined;
   if (has("mod_revision") || has("create_revision")) return "etcdctl";
   return has("modRevision") || has("createRevision") ? "get" : undefined;
 }
@@ -40,9 +40,9 @@ export class ListingShape implements Shape {
   readonly #format: InputFormat | undefined;
   /** State of the current response. A file may contain several. */
   #dialect: Dialect | undefined;
-  #pairs = 0;
+  #pairCount = 0;
   #hasValues = false;
-  #last: Node | undefined;
+  #lastPair: Node | undefined;
 
   constructor(format: InputFormat | undefined) {
     this.#format = format;
@@ -50,61 +50,61 @@ export class ListingShape implements Shape {
 
   *read(fragment: Fragment): Generator<FileEntry> {
     const { node } = fragment;
-    if (fragment.kind === "pair") yield this.#pair(node, fragment.head);
-    else if (fragment.kind === "item" || node.kind !== "map" || memberOf(node.members, "key")) {
-      yield this.#pair(node, []);
-    } else yield* this.#response(node);
+    if (fragment.kind === "pair") yield this.#readPair(node, fragment.head);
+    else if (fragment.kind === "item" || node.kind !== "map" || findMember(node.members, "key")) {
+      yield this.#readPair(node, []);
+    } else yield* this.#readResponse(node);
   }
 
   end(): void {
-    if (this.#last === undefined || this.#hasValues || this.#format === "etcdctl-keys") return;
-    const text =
+    if (this.#lastPair === undefined || this.#hasValues || this.#format === "etcdctl-keys") return;
+    const message =
       "no key has a value, as with get --keys-only; if all values are really empty, use --format etcdctl-keys";
-    throw new InputError(this.#last.line, text);
+    throw new InputError(this.#lastPair.line, message);
   }
 
   #chooseDialect(node: Node, head: readonly Member[]): Dialect {
     if (this.#format === "get") return "get";
     const isEtcdctl = this.#format === "etcdctl" || this.#format === "etcdctl-keys";
-    if (isEtcdctl || memberOf(head, "header") !== undefined) return "etcdctl";
-    const dialect = dialectOf(node) ?? (memberOf(head, "revision") && "get");
+    if (isEtcdctl || findMember(head, "header") !== undefined) return "etcdctl";
+    const dialect = detectDialect(node) ?? (findMember(head, "revision") && "get");
     if (dialect !== undefined) return dialect;
-    const text = `use --format etcdctl if the keys and values of kvs are base64, or --format get if they are text${MAP_ADVICE}`;
-    throw new InputError(node.line, text);
+    const message = `use --format etcdctl if the keys and values of kvs are base64, or --format get if they are text${MAP_HINT}`;
+    throw new InputError(node.line, message);
   }
 
-  #pair(node: Node, head: readonly Member[]): LocatedRecord {
+  #readPair(node: Node, head: readonly Member[]): LocatedRecord {
     this.#dialect ??= this.#chooseDialect(node, head);
     const fields = new EntryFields(node);
-    this.#pairs++;
-    this.#last = node;
+    this.#pairCount++;
+    this.#lastPair = node;
     this.#hasValues ||= this.#dialect === "get" || fields.has("value");
-    return this.#dialect === "get" ? getPair(fields) : etcdctlPair(fields);
+    return this.#dialect === "get" ? parseGetPair(fields) : parseEtcdctlPair(fields);
   }
 
-  *#response(node: MapNode): Generator<FileEntry> {
+  *#readResponse(node: MapNode): Generator<FileEntry> {
     const fields = new EntryFields(node);
-    fields.allowOnly(LISTING_FIELDS, MAP_ADVICE);
-    const list = fields.get(PAIRS);
+    fields.allowOnly(LISTING_FIELDS, MAP_HINT);
+    const list = fields.get(KVS_FIELD);
     const count = Number(fields.integer("count"));
     // etcdctl omits an empty list.
     if (list === undefined ? count > 0 || !fields.has("header") : list.kind !== "list") {
       throw fields.error(
-        `this output lists no keys, as with get --count-only; list the keys with their values${MAP_ADVICE}`,
+        `this output lists no keys, as with get --count-only; list the keys with their values${MAP_HINT}`,
       );
     }
-    if (list?.kind === "list") for (const item of list.items) yield this.#pair(item, node.members);
+    if (list?.kind === "list") for (const item of list.items) yield this.#readPair(item, node.members);
     this.end();
     const more = fields.get("more");
     const hasMore = more !== undefined && compactJson(more) !== "false";
     // Truncated YAML is still valid. Detect truncation by checking for the revision fields, which follow the value.
-    const last = this.#dialect === "get" && count >= this.#pairs ? this.#last : undefined;
-    if (last !== undefined && dialectOf(last) === undefined && this.#format !== "get") {
-      const text =
+    const last = this.#dialect === "get" && count >= this.#pairCount ? this.#lastPair : undefined;
+    if (last !== undefined && detectDialect(last) === undefined && this.#format !== "get") {
+      const message =
         "the last entry lacks its revisions, so the file may be truncated; if it is complete, use --format get";
-      throw new InputError(last.line, text);
+      throw new InputError(last.line, message);
     }
-    if (hasMore || count > this.#pairs) yield { isPartial: true };
-    [this.#dialect, this.#pairs, this.#hasValues, this.#last] = [undefined, 0, false, undefined];
+    if (hasMore || count > this.#pairCount) yield { isPartial: true };
+    [this.#dialect, this.#pairCount, this.#hasValues, this.#lastPair] = [undefined, 0, false, undefined];
   }
 }

@@ -1,24 +1,24 @@
 /** Flattens nested maps: the path to a value, joined with "/", is its key. */
 import { formatKey } from "../../../printers/key-text.ts";
 import { InputError } from "../input-error.ts";
-import { ENTRY_BYTES_MAX, sizeText } from "../limits.ts";
+import { ENTRY_BYTES_MAX, formatSizeLimit } from "../limits.ts";
 import type { LocatedRecord } from "../record.ts";
 import { compactJson, isNull, isScalar, type MapNode, type Node } from "../syntax/tree.ts";
 import { relativeRecord } from "./relative-keys.ts";
 import type { Shape } from "./shape.ts";
 
 /** Returns the total length of all strings. With aliases, it can far exceed the file size. */
-function lengthOf(node: Node): number {
+function expandedLength(node: Node): number {
   if (isScalar(node)) return node.text.length;
-  if (node.kind === "list") return node.items.reduce((sum, item) => sum + lengthOf(item), 0);
-  return node.members.reduce((sum, { name, value }) => sum + name.length + lengthOf(value), 0);
+  if (node.kind === "list") return node.items.reduce((sum, item) => sum + expandedLength(item), 0);
+  return node.members.reduce((sum, { name, value }) => sum + name.length + expandedLength(value), 0);
 }
 
 /** A list or an empty map is stored as a single JSON value, so that order and empty maps are preserved. */
-function valueText(node: Node, line: number): string {
+function serializeValue(node: Node, line: number): string {
   if (isScalar(node)) return node.text;
-  if (lengthOf(node) <= ENTRY_BYTES_MAX) return compactJson(node);
-  throw new InputError(line, `a list is larger than ${sizeText(ENTRY_BYTES_MAX)}; split it`);
+  if (expandedLength(node) <= ENTRY_BYTES_MAX) return compactJson(node);
+  throw new InputError(line, `a list is larger than ${formatSizeLimit(ENTRY_BYTES_MAX)}; split it`);
 }
 
 function* flatten(prefix: Buffer, path: string, { members }: MapNode): Generator<LocatedRecord> {
@@ -36,7 +36,7 @@ function* flatten(prefix: Buffer, path: string, { members }: MapNode): Generator
     }
     if (value.kind === "map" && value.members.length > 0) {
       yield* flatten(prefix, `${path}${name}/`, value);
-    } else yield relativeRecord(prefix, path + name, valueText(value, line), line);
+    } else yield relativeRecord(prefix, path + name, serializeValue(value, line), line);
   }
 }
 

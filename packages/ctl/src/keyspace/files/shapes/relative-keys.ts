@@ -2,7 +2,7 @@
 import { formatKey } from "../../../printers/key-text.ts";
 import { InputError } from "../input-error.ts";
 import type { LocatedRecord } from "../record.ts";
-import { utf8Of } from "./entry-fields.ts";
+import { encodeUtf8 } from "./entry-fields.ts";
 
 export function requirePrefix(prefix: Uint8Array | undefined, fileKind: string): Buffer {
   if (prefix === undefined) {
@@ -31,7 +31,7 @@ export function relativeRecord(
     const problem = `a name that starts with "/" would produce a key with "//"; if the names are full keys, use --prefix ""`;
     throw new InputError(line, problem);
   }
-  const [path, value] = [utf8Of(name), utf8Of(text)];
+  const [path, value] = [encodeUtf8(name), encodeUtf8(text)];
   if (path === undefined || value === undefined) {
     throw new InputError(line, "a lone surrogate is not valid text; remove the escape");
   }

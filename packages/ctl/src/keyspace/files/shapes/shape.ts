@@ -8,4 +8,4 @@ export interface Shape {
   end?(): void;
 }
 
-export const MAP_ADVICE = "; if the file is a nested map, use --format map and --prefix";
+export const MAP_HINT = "; if the file is a nested map, use --format map and --prefix";

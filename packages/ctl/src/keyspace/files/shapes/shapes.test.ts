@@ -3,16 +3,16 @@ import { test } from "node:test";
 import { assertKeys, assertRejected, readInput } from "../testing/read-input.ts";
 
 const HEADER = '"header":{"cluster_id":14841639068965178418,"revision":4}';
-const FULL = '{"key":"YQ==","mod_revision":2,"value":"eA==","lease":7587899820116905989}';
-const EMPTY = '{"key":"Yg==","mod_revision":3}';
-const listed = (fields: string): string =>
+const KV_WITH_VALUE = '{"key":"YQ==","mod_revision":2,"value":"eA==","lease":7587899820116905989}';
+const KV_WITHOUT_VALUE = '{"key":"Yg==","mod_revision":3}';
+const getOutput = (fields: string): string =>
   `{"revision":2,"count":1,"more":false,"kvs":[{"key":"a",${fields}"modRevision":2}]}`;
 
 test("etcdctl JSON is read without losing lease ID precision", async () => {
-  const text = `{${HEADER},"kvs":[${FULL},${EMPTY}],"count":2}`;
+  const text = `{${HEADER},"kvs":[${KV_WITH_VALUE},${KV_WITHOUT_VALUE}],"count":2}`;
   await assertKeys(text, { a: "x", b: "" });
-  await assertKeys(`[${FULL},${EMPTY}]`, { a: "x", b: "" });
-  await assertKeys(`${FULL}\n${EMPTY}`, { a: "x", b: "" });
+  await assertKeys(`[${KV_WITH_VALUE},${KV_WITHOUT_VALUE}]`, { a: "x", b: "" });
+  await assertKeys(`${KV_WITH_VALUE}\n${KV_WITHOUT_VALUE}`, { a: "x", b: "" });
   await assertKeys(`{${HEADER}}`, {});
   const { leases, isPartial, prefix } = await readInput(text, { prefix: "/p/" });
   assert.deepEqual([[...leases], isPartial, prefix], [[7587899820116905989n], false, undefined]);
@@ -20,17 +20,17 @@ test("etcdctl JSON is read without losing lease ID precision", async () => {
 
 test("a listing that omits keys is partial", async () => {
   for (const tail of ['"more":true,"count":2', '"count":2']) {
-    assert.equal((await readInput(`{${HEADER},"kvs":[${FULL}],${tail}}`)).isPartial, true);
+    assert.equal((await readInput(`{${HEADER},"kvs":[${KV_WITH_VALUE}],${tail}}`)).isPartial, true);
   }
 });
 
 test("a keys-only or count-only listing is rejected", async () => {
-  const keysOnly = `{${HEADER},"kvs":[${EMPTY}],"count":1}`;
+  const keysOnly = `{${HEADER},"kvs":[${KV_WITHOUT_VALUE}],"count":1}`;
   await assertRejected(keysOnly, /--keys-only.*--format etcdctl-keys$/);
   await assertRejected(keysOnly, /--keys-only/, { format: "etcdctl" });
-  await assertRejected(`[${EMPTY}]`, /--keys-only/);
+  await assertRejected(`[${KV_WITHOUT_VALUE}]`, /--keys-only/);
   await assertKeys(keysOnly, { b: "" }, { format: "etcdctl-keys" });
-  await assertRejected(listed(""), /--keys-only/);
+  await assertRejected(getOutput(""), /--keys-only/);
   for (const countOnly of [
     `{${HEADER},"count":2}`,
     '{"revision":6,"count":5}',
@@ -48,9 +48,9 @@ test("a truncated YAML listing is rejected", async () => {
 });
 
 test("an embedded JSON value yields its exact bytes or is rejected", async () => {
-  await assertKeys(listed('"value":{"b": 1},'), { a: '{"b":1}' });
-  await assertKeys(listed('"value":[1],"valueText":"[ 1.0 ]",'), { a: "[ 1.0 ]" });
-  await assertRejected(listed('"value":[2],"valueText":"[ 1 ]",'), /value and valueText differ/);
+  await assertKeys(getOutput('"value":{"b": 1},'), { a: '{"b":1}' });
+  await assertKeys(getOutput('"value":[1],"valueText":"[ 1.0 ]",'), { a: "[ 1.0 ]" });
+  await assertRejected(getOutput('"value":[2],"valueText":"[ 1 ]",'), /value and valueText differ/);
   const yaml = 'revision: 2\nkvs:\n  - key: a\n    value:\n      b: [1, "1", x, null]\n';
   await assertKeys(yaml, { a: '{"b":[1,"1","x",null]}' });
 });

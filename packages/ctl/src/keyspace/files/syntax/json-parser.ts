@@ -3,54 +3,54 @@
  */
 import { InputError } from "../input-error.ts";
 import { DEPTH_MAX, JSON_VALUES_MAX } from "../limits.ts";
-import { isJsonLiteral, type Member, type Node, tooDeep, tooManyElements } from "./tree.ts";
+import { isJsonLiteral, type Member, type Node, tooDeepError, tooManyElementsError } from "./tree.ts";
 
 /** Thrown when the parser reaches the end of the window before the end of the input. */
 export const INCOMPLETE: Error = new Error("more input is needed");
 
 const WORD = /[\w.+-]*/y;
 /** Matches backslashes and control characters. */
-const NOT_VERBATIM = /[^ -[\]-\uffff]/;
+const NEEDS_DECODING = /[^ -[\]-\uffff]/;
 
 export class JsonParser {
   text = "";
-  at = 0;
+  pos = 0;
   line = 1;
   /** True if the window extends to the end of the input. */
-  isLast = false;
-  #values = 0;
+  isLastWindow = false;
+  #valueCount = 0;
   /** The line to report in errors while a single-line entry is being parsed. */
   #entryLine: number | undefined;
 
   /** A truncated JSON Lines entry is detected only on a later line, so this records its starting line for the error. */
   startEntry(): void {
-    this.#values = 0;
+    this.#valueCount = 0;
     this.#entryLine = undefined;
-    if (this.peek() === "{" && this.text[this.at + 1] === '"') this.#entryLine = this.line;
+    if (this.peek() === "{" && this.text[this.pos + 1] === '"') this.#entryLine = this.line;
   }
 
   endEntry(): void {
     this.#entryLine = undefined;
   }
 
-  invalid(): InputError {
+  syntaxError(): InputError {
     return new InputError(this.#entryLine ?? this.line, "not valid JSON");
   }
 
   /** Skips white space and returns the next character, or "" at the end of the input. */
   peek(): string {
-    for (; this.at < this.text.length; this.at++) {
-      const character = this.text[this.at]!;
+    for (; this.pos < this.text.length; this.pos++) {
+      const character = this.text[this.pos]!;
       if (character === "\n") this.line++;
       else if (character !== " " && character !== "\r" && character !== "\t") return character;
     }
-    if (this.isLast) return "";
+    if (this.isLastWindow) return "";
     throw INCOMPLETE;
   }
 
   consume(character: string): boolean {
     if (this.peek() !== character) return false;
-    this.at++;
+    this.pos++;
     return true;
   }
 
@@ -58,21 +58,21 @@ export class JsonParser {
   hasNext(end: string, isFirst: boolean): boolean {
     if (this.consume(end)) return false;
     if (isFirst || this.consume(",")) return true;
-    throw this.invalid();
+    throw this.syntaxError();
   }
 
   value(depth: number): Node {
     const first = this.peek();
     const { line } = this;
-    if (depth > DEPTH_MAX) throw tooDeep(line);
-    if (++this.#values > JSON_VALUES_MAX) throw tooManyElements(line, JSON_VALUES_MAX);
-    if (first === '"') return { kind: "string", line, text: this.#string() };
+    if (depth > DEPTH_MAX) throw tooDeepError(line);
+    if (++this.#valueCount > JSON_VALUES_MAX) throw tooManyElementsError(line, JSON_VALUES_MAX);
+    if (first === '"') return { kind: "string", line, text: this.#parseString() };
     if (this.consume("{")) {
       const members: Member[] = [];
       this.members(members, depth);
       return { kind: "map", line, members };
     }
-    if (!this.consume("[")) return { kind: "literal", line, text: this.#literal() };
+    if (!this.consume("[")) return { kind: "literal", line, text: this.#parseLiteral() };
     const items: Node[] = [];
     while (this.hasNext("]", items.length === 0)) items.push(this.value(depth + 1));
     return { kind: "list", line, items };
@@ -81,41 +81,41 @@ export class JsonParser {
   /** Appends the remaining members of a map. Returns true if it stopped inside the list named `stopAt`. */
   members(members: Member[], depth: number, stopAt?: string): boolean {
     while (this.hasNext("}", members.length === 0)) {
-      if (this.peek() !== '"') throw this.invalid();
+      if (this.peek() !== '"') throw this.syntaxError();
       const { line } = this;
-      const name = this.#string();
-      if (!this.consume(":")) throw this.invalid();
+      const name = this.#parseString();
+      if (!this.consume(":")) throw this.syntaxError();
       if (name === stopAt && this.consume("[")) return true;
       members.push({ name, line, value: this.value(depth + 1) });
     }
     return false;
   }
 
-  #literal(): string {
-    WORD.lastIndex = this.at;
+  #parseLiteral(): string {
+    WORD.lastIndex = this.pos;
     const [word = ""] = WORD.exec(this.text) ?? [];
-    this.at += word.length;
-    if (this.at === this.text.length && !this.isLast) throw INCOMPLETE;
-    if (!isJsonLiteral(word)) throw this.invalid();
+    this.pos += word.length;
+    if (this.pos === this.text.length && !this.isLastWindow) throw INCOMPLETE;
+    if (!isJsonLiteral(word)) throw this.syntaxError();
     return word;
   }
 
-  #string(): string {
-    const start = this.at;
-    this.at = this.#closingQuote() + 1;
-    const content = this.text.slice(start + 1, this.at - 1);
-    if (!NOT_VERBATIM.test(content)) return content;
+  #parseString(): string {
+    const start = this.pos;
+    this.pos = this.#findClosingQuote() + 1;
+    const content = this.text.slice(start + 1, this.pos - 1);
+    if (!NEEDS_DECODING.test(content)) return content;
     try {
-      return JSON.parse(this.text.slice(start, this.at)) as string;
+      return JSON.parse(this.text.slice(start, this.pos)) as string;
     } catch {
-      throw this.invalid();
+      throw this.syntaxError();
     }
   }
 
-  #closingQuote(): number {
-    for (let end = this.at; ; ) {
+  #findClosingQuote(): number {
+    for (let end = this.pos; ; ) {
       end = this.text.indexOf('"', end + 1);
-      if (end < 0) throw this.isLast ? this.invalid() : INCOMPLETE;
+      if (end < 0) throw this.isLastWindow ? this.syntaxError() : INCOMPLETE;
       let backslashes = 0;
       while (this.text[end - 1 - backslashes] === "\\") backslashes++;
       if (backslashes % 2 === 0) return end;

@@ -8,7 +8,7 @@ const NUMBER_OR_BOOLEAN = /^(?:true|false|-?\d+(?:\.\d+)?)$/;
 /** `rest` is the text after the value, including the whitespace before the "#". */
 export function checkTrailingComment(value: string, rest: string, line: number): void {
   if (SPACED_COMMENT.test(rest) || (/^ #[ \t]/.test(rest) && NUMBER_OR_BOOLEAN.test(value))) return;
-  const text =
+  const message =
     '" #" would truncate an unquoted value; quote the value, or start a comment with two spaces and "# "';
-  throw new InputError(line, text);
+  throw new InputError(line, message);
 }

@@ -3,7 +3,7 @@
  * duplicate keys and line numbers.
  */
 import { InputError } from "../input-error.ts";
-import { countText, DEPTH_MAX } from "../limits.ts";
+import { formatCount, DEPTH_MAX } from "../limits.ts";
 
 export interface ScalarNode {
   /** "literal" is a JSON number, boolean or null; "plain" is an unquoted YAML scalar. */
@@ -33,7 +33,7 @@ export interface MapNode {
 export type Node = ScalarNode | ListNode | MapNode;
 
 /** The field that holds the key-value pairs in the output of `kvorumctl get` and `etcdctl get`. */
-export const PAIRS = "kvs";
+export const KVS_FIELD = "kvs";
 
 /**
  * A part of the input that is parsed as a unit. Top-level lists and `kvs` lists grow with the number of keys, so they
@@ -50,15 +50,15 @@ export type Fragment =
    */
   | { readonly kind: "document"; readonly node: Node };
 
-export const pairsPlaceholder = (line: number): Member => ({
-  name: PAIRS,
+export const kvsPlaceholder = (line: number): Member => ({
+  name: KVS_FIELD,
   line,
   value: { kind: "list", line, items: [] },
 });
 
 export const isScalar = (node: Node): node is ScalarNode => "text" in node;
 
-export const memberOf = (members: readonly Member[], memberName: string): Node | undefined =>
+export const findMember = (members: readonly Member[], memberName: string): Node | undefined =>
   members.find(({ name }) => name === memberName)?.value;
 
 export function isNull(node: Node): boolean {
@@ -83,11 +83,11 @@ export function compactJson(node: Node): string {
   return isJsonLiteral(node.text) ? node.text : JSON.stringify(node.text);
 }
 
-export const tooDeep = (line: number): InputError =>
+export const tooDeepError = (line: number): InputError =>
   new InputError(line, `nested more than ${DEPTH_MAX} levels deep; put such a value in quotes`);
 
-export const tooManyElements = (line: number, limit: number): InputError =>
+export const tooManyElementsError = (line: number, limit: number): InputError =>
   new InputError(
     line,
-    `more than ${countText(limit)} elements in one entry or map; split it, or list the keys in the format of export`,
+    `more than ${formatCount(limit)} elements in one entry or map; split it, or list the keys in the format of export`,
   );

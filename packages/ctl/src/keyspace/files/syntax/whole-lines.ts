@@ -1,5 +1,5 @@
 /** Regroups chunks of text so that none ends within a line, except the last. */
-export async function* wholeLines(chunks: AsyncIterable<string>): AsyncGenerator<string> {
+export async function* alignToLines(chunks: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = "";
   for await (const chunk of chunks) {
     const end = chunk.lastIndexOf("\n") + 1;

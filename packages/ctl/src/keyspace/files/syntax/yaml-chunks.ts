@@ -1,13 +1,13 @@
 /** Reads YAML documents incrementally. */
 import { InputError } from "../input-error.ts";
-import { countText, EMPTY_DOCUMENTS_MAX } from "../limits.ts";
-import { pairsPlaceholder, type MapNode, type Node, type Fragment } from "./tree.ts";
+import { formatCount, EMPTY_DOCUMENTS_MAX } from "../limits.ts";
+import { kvsPlaceholder, type MapNode, type Node, type Fragment } from "./tree.ts";
 import { Anchors } from "./yaml-anchors.ts";
 import { parseYaml } from "./yaml-parser.ts";
 import { type Section, yamlSections } from "./yaml-sections.ts";
 import { TreeBuilder } from "./yaml-tree.ts";
 
-function treeOf({ text, line }: Section, anchors: Anchors): Node | undefined {
+function parseSection({ text, line }: Section, anchors: Anchors): Node | undefined {
   const yaml = parseYaml(text, line);
   return yaml.root && new TreeBuilder(yaml, anchors).build(yaml.root, 0);
 }
@@ -33,26 +33,26 @@ export async function* yamlFragments(
 ): AsyncGenerator<Fragment> {
   const anchors = new Anchors();
   /** The top-level map whose `kvs` list is being streamed. */
-  let outer: MapNode | undefined;
+  let outerMap: MapNode | undefined;
   let startsDocument = true;
   let emptyDocuments = 0;
   for await (const section of yamlSections(chunks, splitsPairs)) {
-    const node = treeOf(section, anchors);
+    const node = parseSection(section, anchors);
     const isEmpty = node === undefined || (node.kind === "list" && node.items.length === 0);
     emptyDocuments = isEmpty ? emptyDocuments + 1 : 0;
     if (emptyDocuments > EMPTY_DOCUMENTS_MAX) {
-      const text = `more than ${countText(EMPTY_DOCUMENTS_MAX)} empty documents in a row; is this a key file?`;
+      const text = `more than ${formatCount(EMPTY_DOCUMENTS_MAX)} empty documents in a row; is this a key file?`;
       throw new InputError(section.line, text);
     }
     if (section.kind === "head") {
       const { line, members } = asMap(node, section);
-      outer = { kind: "map", line, members: [...members.slice(0, -1), pairsPlaceholder(line)] };
-    } else if (section.kind === "tail" && outer !== undefined) {
-      outer = { ...outer, members: outer.members.concat(asMap(node, section).members) };
+      outerMap = { kind: "map", line, members: [...members.slice(0, -1), kvsPlaceholder(line)] };
+    } else if (section.kind === "tail" && outerMap !== undefined) {
+      outerMap = { ...outerMap, members: outerMap.members.concat(asMap(node, section).members) };
     } else if (node?.kind === "list") {
       for (const item of node.items) {
-        if (outer === undefined) yield { kind: "item", node: item, startsDocument };
-        else yield { kind: "pair", node: item, head: outer.members };
+        if (outerMap === undefined) yield { kind: "item", node: item, startsDocument };
+        else yield { kind: "pair", node: item, head: outerMap.members };
         startsDocument = false;
       }
     } else if (node !== undefined) {
@@ -60,8 +60,8 @@ export async function* yamlFragments(
     }
     if (!section.endsDocument) continue;
     anchors.endDocument();
-    if (outer !== undefined) yield { kind: "document", node: outer };
-    outer = undefined;
+    if (outerMap !== undefined) yield { kind: "document", node: outerMap };
+    outerMap = undefined;
     startsDocument = true;
   }
 }

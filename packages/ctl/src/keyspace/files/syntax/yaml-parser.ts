@@ -2,7 +2,7 @@
 import { Composer, CST, Lexer, LineCounter, type ParsedNode, Parser, type YAMLError } from "yaml";
 import { InputError } from "../input-error.ts";
 import { DEPTH_MAX, YAML_SCALARS_MAX } from "../limits.ts";
-import { tooDeep, tooManyElements } from "./tree.ts";
+import { tooDeepError, tooManyElementsError } from "./tree.ts";
 
 export interface ParsedYaml {
   readonly text: string;
@@ -28,11 +28,11 @@ const MESSAGES: Readonly<Record<string, string>> = {
   BAD_DIRECTIVE: "unsupported directive",
 };
 
-function problemText({ code, message }: YAMLError): string {
+function formatYamlError({ code, message }: YAMLError): string {
   return `not valid YAML: ${MESSAGES[code] ?? message.split(/(?<=\w): |\n/)[0]}`;
 }
 
-function* tokensOf(
+function* tokenize(
   text: string,
   lines: LineCounter,
   lineAt: ParsedYaml["lineAt"],
@@ -44,7 +44,7 @@ function* tokensOf(
   for (const lexeme of new Lexer().lex(text)) {
     if (lexeme === CST.SCALAR || lexeme[0] === '"' || lexeme[0] === "'") scalars++;
     if (++tokens > TOKENS_MAX || scalars > YAML_SCALARS_MAX) {
-      throw tooManyElements(lineAt(parser.offset), YAML_SCALARS_MAX);
+      throw tooManyElementsError(lineAt(parser.offset), YAML_SCALARS_MAX);
     }
     // The library does not treat a lone CR as a line break, so a comment would swallow the following lines.
     if (lexeme[0] === "#" && /\r[^\r\n]/.test(lexeme)) {
@@ -54,7 +54,7 @@ function* tokensOf(
       );
     }
     // The stack also holds the document and the current scalar.
-    if (parser.stack.length > DEPTH_MAX + 2) throw tooDeep(lineAt(parser.offset));
+    if (parser.stack.length > DEPTH_MAX + 2) throw tooDeepError(lineAt(parser.offset));
     yield* parser.next(lexeme);
   }
   yield* parser.end();
@@ -70,12 +70,12 @@ export function parseYaml(text: string, firstLine: number): ParsedYaml {
   const lineAt = (offset: number): number =>
     firstLine - 1 + Math.max(1, lines.linePos(offset).line);
   let root: ParsedNode | undefined;
-  const tokens = tokensOf(text, lines, lineAt);
+  const tokens = tokenize(text, lines, lineAt);
   for (const { errors, contents } of new Composer(OPTIONS).compose(tokens, true, text.length)) {
     const [error] = errors;
     // An error at the very end belongs to this section's last line, not to the next section.
     if (error) {
-      throw new InputError(lineAt(Math.min(error.pos[0], text.length - 1)), problemText(error));
+      throw new InputError(lineAt(Math.min(error.pos[0], text.length - 1)), formatYamlError(error));
     }
     if (contents === null || isEmpty(contents, text)) continue;
     if (root !== undefined) {

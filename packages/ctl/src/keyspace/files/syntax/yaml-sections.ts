@@ -3,8 +3,8 @@
  * size in memory. A line-based scan is sufficient: the content of a block list item is always indented
  * further than its dash, and document markers are context-independent.
  */
-import { PAIRS } from "./tree.ts";
-import { wholeLines } from "./whole-lines.ts";
+import { KVS_FIELD } from "./tree.ts";
+import { alignToLines } from "./whole-lines.ts";
 
 export interface Section {
   /**
@@ -24,23 +24,23 @@ type Boundary = Pick<Section, "kind" | "endsDocument">;
 /** Small enough that the parser's temporary objects are collected in the young generation. */
 const SECTION_LENGTH = 8 * 1024;
 
-const MARKER = /(?:---|\.\.\.)(?=[ \t\r\n]|$)/y;
-const NO_CONTENT = /[ \t\r]*(?:[#\n]|$)/y;
+const DOCUMENT_MARKER = /(?:---|\.\.\.)(?=[ \t\r\n]|$)/y;
+const BLANK_OR_COMMENT = /[ \t\r]*(?:[#\n]|$)/y;
 const DASH = /-(?:[ \t\r\n]|$)/y;
-const PAIRS_LINE = new RegExp(`${PAIRS}:[ \\t\\r]*\\n`, "y");
+const KVS_LINE = new RegExp(`${KVS_FIELD}:[ \\t\\r]*\\n`, "y");
 
-function matches(pattern: RegExp, text: string, at: number): boolean {
-  pattern.lastIndex = at;
+function matchesAt(pattern: RegExp, text: string, offset: number): boolean {
+  pattern.lastIndex = offset;
   return pattern.test(text);
 }
 
-class Splitter {
+class SectionSplitter {
   /** Undefined until the document has content. */
   kind: Section["kind"] | undefined;
   readonly #splitsPairs: boolean;
-  #hasMarker = false;
+  #hasStartMarker = false;
   #listIndent = 0;
-  #followsPairsLine = false;
+  #followsKvsLine = false;
 
   constructor(splitsPairs: boolean) {
     this.#splitsPairs = splitsPairs;
@@ -50,20 +50,20 @@ class Splitter {
    * Returns a boundary if the current section ends before the line at `offset`. `length` is the section's length so
    * far.
    */
-  boundaryBefore(text: string, at: number, length: number): Boundary | undefined {
+  boundaryBefore(text: string, offset: number, length: number): Boundary | undefined {
     let indent = 0;
-    while (text[at + indent] === " ") indent++;
+    while (text[offset + indent] === " ") indent++;
     const isInList = this.kind === "items" || this.kind === "pairs";
     if (isInList && indent > this.#listIndent) return undefined;
-    if (matches(MARKER, text, at)) return this.#atMarker(text, at);
-    if (matches(NO_CONTENT, text, at + indent)) return undefined;
-    const isItem = matches(DASH, text, at + indent);
+    if (matchesAt(DOCUMENT_MARKER, text, offset)) return this.#boundaryAtMarker(text, offset);
+    if (matchesAt(BLANK_OR_COMMENT, text, offset + indent)) return undefined;
+    const isItem = matchesAt(DASH, text, offset + indent);
     if (this.kind === undefined) {
-      if (text[at] === "%") return undefined;
+      if (text[offset] === "%") return undefined;
       this.kind = isItem ? "items" : "whole";
       this.#listIndent = indent;
     }
-    if (this.kind === "whole") return this.#inWhole(text, at, isItem ? indent : undefined);
+    if (this.kind === "whole") return this.#boundaryAtKvsList(text, offset, isItem ? indent : undefined);
     const boundary = { kind: this.kind, endsDocument: false };
     if (!isInList) return undefined;
     if (isItem) {
@@ -74,20 +74,20 @@ class Splitter {
     return boundary;
   }
 
-  #atMarker(text: string, at: number): Boundary | undefined {
-    const isStarted = this.kind !== undefined || this.#hasMarker;
+  #boundaryAtMarker(text: string, offset: number): Boundary | undefined {
+    const isStarted = this.kind !== undefined || this.#hasStartMarker;
     const boundary = { kind: this.kind ?? "whole", endsDocument: true };
-    this.kind = matches(NO_CONTENT, text, at + 3) ? undefined : "whole";
+    this.kind = matchesAt(BLANK_OR_COMMENT, text, offset + 3) ? undefined : "whole";
     // Directives after an end marker ("...") belong to the next document, so only "---" counts as a start.
-    this.#hasMarker = text[at] === "-";
-    this.#followsPairsLine = false;
+    this.#hasStartMarker = text[offset] === "-";
+    this.#followsKvsLine = false;
     return isStarted ? boundary : undefined;
   }
 
-  #inWhole(text: string, at: number, itemIndent: number | undefined): Boundary | undefined {
-    const followsPairsLine = this.#followsPairsLine;
-    this.#followsPairsLine = this.#splitsPairs && matches(PAIRS_LINE, text, at);
-    if (!followsPairsLine || itemIndent === undefined) return undefined;
+  #boundaryAtKvsList(text: string, offset: number, itemIndent: number | undefined): Boundary | undefined {
+    const followsKvsLine = this.#followsKvsLine;
+    this.#followsKvsLine = this.#splitsPairs && matchesAt(KVS_LINE, text, offset);
+    if (!followsKvsLine || itemIndent === undefined) return undefined;
     this.kind = "pairs";
     this.#listIndent = itemIndent;
     return { kind: "head", endsDocument: false };
@@ -98,17 +98,17 @@ export async function* yamlSections(
   chunks: AsyncIterable<string>,
   splitsPairs: boolean,
 ): AsyncGenerator<Section> {
-  const splitter = new Splitter(splitsPairs);
+  const splitter = new SectionSplitter(splitsPairs);
   let pending = "";
   let firstLine = 1;
   let line = 1;
-  for await (const text of wholeLines(chunks)) {
+  for await (const text of alignToLines(chunks)) {
     let from = 0;
-    for (let at = 0; at < text.length; at = text.indexOf("\n", at) + 1 || text.length, line++) {
-      const boundary = splitter.boundaryBefore(text, at, pending.length + at - from);
+    for (let offset = 0; offset < text.length; offset = text.indexOf("\n", offset) + 1 || text.length, line++) {
+      const boundary = splitter.boundaryBefore(text, offset, pending.length + offset - from);
       if (boundary === undefined) continue;
-      yield { ...boundary, text: pending + text.slice(from, at), line: firstLine };
-      [pending, from, firstLine] = ["", at, line];
+      yield { ...boundary, text: pending + text.slice(from, offset), line: firstLine };
+      [pending, from, firstLine] = ["", offset, line];
     }
     pending += text.slice(from);
   }

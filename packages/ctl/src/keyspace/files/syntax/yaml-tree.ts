@@ -41,8 +41,8 @@ export class TreeBuilder {
     // A scalar-only document is rejected later, with a message that also suits files in other formats.
     if (depth === 0 && isScalar(source)) return { kind: "string", line, text: source.source };
     let node: Node;
-    if (isMap(source)) node = { kind: "map", line, members: this.#members(source, depth + 1) };
-    else if (isScalar(source)) node = this.#scalar(source, line);
+    if (isMap(source)) node = { kind: "map", line, members: this.#buildMembers(source, depth + 1) };
+    else if (isScalar(source)) node = this.#buildScalar(source, line);
     else
       node = { kind: "list", line, items: source.items.map((item) => this.build(item, depth + 1)) };
     if (source.anchor !== undefined) {
@@ -51,7 +51,7 @@ export class TreeBuilder {
     return node;
   }
 
-  #scalar(
+  #buildScalar(
     { type, source: text, range: [start, end], tag }: Scalar.Parsed,
     line: number,
   ): ScalarNode {
@@ -62,16 +62,16 @@ export class TreeBuilder {
       throw new InputError(line, problem);
     }
     // An empty scalar is positioned after the whitespace that precedes its comment.
-    let blanks = end;
-    while (/[ \t]/.test(this.#yaml.text[blanks - 1] ?? "")) blanks--;
-    this.#checkComment(COMMENT, blanks, text);
+    let whitespaceStart = end;
+    while (/[ \t]/.test(this.#yaml.text[whitespaceStart - 1] ?? "")) whitespaceStart--;
+    this.#checkComment(COMMENT, whitespaceStart, text);
     return { kind: tag?.endsWith(":str") === true ? "string" : "plain", line, text };
   }
 
-  #checkComment(pattern: RegExp, at: number, value: string): void {
-    pattern.lastIndex = at;
+  #checkComment(pattern: RegExp, offset: number, value: string): void {
+    pattern.lastIndex = offset;
     const comment = pattern.exec(this.#yaml.text)?.[1];
-    if (comment !== undefined) checkTrailingComment(value, comment, this.#yaml.lineAt(at));
+    if (comment !== undefined) checkTrailingComment(value, comment, this.#yaml.lineAt(offset));
   }
 
   /** Rejects a "#" line that is indented under its key, because it looks like part of the value. */
@@ -93,13 +93,13 @@ export class TreeBuilder {
     }
   }
 
-  #members({ items }: YAMLMap.Parsed, depth: number): Member[] {
+  #buildMembers({ items }: YAMLMap.Parsed, depth: number): Member[] {
     const members: Member[] = [];
     let merged: Member[] = [];
     for (const pair of items) {
       const sources = mergeSources(pair);
-      if (sources === undefined) members.push(this.#member(pair, depth));
-      else merged = merged.concat(this.#merged(sources, pair.key, depth));
+      if (sources === undefined) members.push(this.#buildMember(pair, depth));
+      else merged = merged.concat(this.#buildMergedMembers(sources, pair.key, depth));
     }
     if (merged.length === 0) return members;
     // The map's own members override merged ones, and earlier sources override later ones.
@@ -107,7 +107,7 @@ export class TreeBuilder {
     return members.concat(merged.filter(({ name }) => !names.has(name) && names.add(name)));
   }
 
-  #merged(sources: readonly ParsedNode[], key: ParsedNode, depth: number): Member[] {
+  #buildMergedMembers(sources: readonly ParsedNode[], key: ParsedNode, depth: number): Member[] {
     const maps = sources.map((source) => this.build(source, depth));
     if (maps.length > 0 && maps.every((map) => map.kind === "map")) {
       return maps.flatMap(({ members }) => members);
@@ -116,7 +116,7 @@ export class TreeBuilder {
     throw new InputError(this.#yaml.lineAt(key.range[0]), text);
   }
 
-  #member({ key, value }: YamlPair, depth: number): Member {
+  #buildMember({ key, value }: YamlPair, depth: number): Member {
     const name = isMap(key) || isSeq(key) ? undefined : this.build(key, depth, false);
     const line = this.#yaml.lineAt(key.range[0]);
     if (name === undefined || !("text" in name)) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assertKeys, assertRejected, readInput, recordsOf } from "../testing/read-input.ts";
+import { assertKeys, assertRejected, readInput, collectRecords } from "../testing/read-input.ts";
 
 const withValue = (value: string): string => `- key: a\n  value: ${value}\n`;
 /** Enough entries to span several sections. */
@@ -64,7 +64,7 @@ test("syntax that drops nothing is accepted", async () => {
 
 test("aliases and line numbers work across sections", async () => {
   const text = `${withValue("&shared b")}${filler()}- key: z\n  value: *shared\n`;
-  const last = (await recordsOf(await readInput(text))).at(-1);
+  const last = (await collectRecords(await readInput(text))).at(-1);
   assert.deepEqual([last?.value.toString(), last?.line], ["b", 1203]);
   await assertRejected(`${filler("  ")}- key: z\n  value: b\n`, /:1201: not valid YAML/);
 });

@@ -8,7 +8,7 @@ const PARTS = [
   "a text that is long enough to be folded in quotes",
 ];
 
-export const awkwardText: fc.Arbitrary<string> = fc.oneof(
+export const edgeCaseText: fc.Arbitrary<string> = fc.oneof(
   fc.string({ unit: fc.constantFrom(...PARTS) }),
   fc.string({ unit: fc.constantFrom("\n", " ", "\t", "a", PARTS.at(-1)!) }),
   fc.string({ unit: "binary" }),
@@ -18,17 +18,17 @@ const jsonText = fc
   .tuple(
     fc.oneof(
       fc.jsonValue({ maxDepth: 2 }),
-      fc.dictionary(awkwardText, awkwardText, { maxKeys: 2 }),
+      fc.dictionary(edgeCaseText, edgeCaseText, { maxKeys: 2 }),
     ),
     fc.nat(1),
   )
   .map(([value, indent]) => JSON.stringify([value], undefined, indent));
 
-export const awkwardBytes: fc.Arbitrary<Buffer> = fc.oneof(
-  { weight: 4, arbitrary: awkwardText.map((text) => Buffer.from(text)) },
+export const edgeCaseBytes: fc.Arbitrary<Buffer> = fc.oneof(
+  { weight: 4, arbitrary: edgeCaseText.map((text) => Buffer.from(text)) },
   jsonText.map((text) => Buffer.from(text)),
   fc
     .constantFrom('{"a":1.10,"a":-0,"b":1E5}', '[12345678901234567890,"\\u0041\\/"]')
     .map((text) => Buffer.from(text)),
-  fc.uint8Array({ maxLength: 9 }).map((all) => Buffer.from(all)),
+  fc.uint8Array({ maxLength: 9 }).map((bytes) => Buffer.from(bytes)),
 );

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { MemoryHost } from "../../../testing/memory-host.ts";
+import { MemoryIo } from "../../../testing/memory-host.ts";
 import type { InputFormat } from "../formats.ts";
 import { type KeyFile, readKeyFile } from "../key-file.ts";
 import type { LocatedRecord } from "../record.ts";
@@ -15,26 +15,26 @@ export interface Flags {
   readonly chunkBytes?: number;
 }
 
-function* chunksOf(input: Input, size: number): Generator<Buffer> {
+function* splitIntoChunks(input: Input, size: number): Generator<Buffer> {
   if (typeof input !== "string" && !Buffer.isBuffer(input)) return yield* input;
   const bytes = Buffer.from(input);
-  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
+  for (let offset = 0; offset < bytes.length; offset += size) yield bytes.subarray(offset, offset + size);
 }
 
 export function readInput(
   input: Input,
   { format, prefix, chunkBytes = 65_536 }: Flags = {},
 ): Promise<KeyFile> {
-  const host = Object.assign(new MemoryHost([]), {
-    stdin: Readable.from(chunksOf(input, chunkBytes)),
+  const io = Object.assign(new MemoryIo([]), {
+    stdin: Readable.from(splitIntoChunks(input, chunkBytes)),
   });
-  return readKeyFile("-", host, {
+  return readKeyFile("-", io, {
     format,
     prefix: prefix === undefined ? undefined : Buffer.from(prefix),
   });
 }
 
-export async function recordsOf(file: KeyFile): Promise<LocatedRecord[]> {
+export async function collectRecords(file: KeyFile): Promise<LocatedRecord[]> {
   const records: LocatedRecord[] = [];
   for await (const batch of file.records()) records.push(...batch);
   return records;
@@ -45,7 +45,7 @@ export async function assertKeys(
   expected: Record<string, string>,
   flags?: Flags,
 ): Promise<void> {
-  const records = await recordsOf(await readInput(input, flags));
+  const records = await collectRecords(await readInput(input, flags));
   const pairs = records.map(({ key, value }) => [key.toString(), value.toString()]);
   assert.deepEqual(Object.fromEntries(pairs), expected);
 }

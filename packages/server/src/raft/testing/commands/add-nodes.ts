@@ -21,14 +21,14 @@ export function addNodes(env: InteractionEnv, command: ScriptCommand): void {
     },
     data: Buffer.from(value(command, "content") ?? ""),
   };
-  env.addNodes(Number(firstId(command)), configOf(command, index), snapshot);
+  env.addNodes(Number(firstId(command)), parseConfig(command, index), snapshot);
 }
 
-function configOf(
+function parseConfig(
   command: ScriptCommand,
   applied: number,
 ): Omit<Config, "id" | "storage" | "random"> {
-  const isOn = (key: string): boolean => value(command, key) === "true";
+  const isEnabled = (key: string): boolean => value(command, key) === "true";
   const leaseBased = value(command, "read-only") === "lease-based";
   return {
     electionTick: 3,
@@ -36,11 +36,11 @@ function configOf(
     applied,
     maxInflightMsgs: Number(value(command, "inflight") ?? 0x7fff_ffff),
     maxCommittedSizePerReady: Number(value(command, "max-committed-size-per-ready") ?? NO_LIMIT),
-    asyncStorageWrites: isOn("async-storage-writes"),
-    preVote: isOn("prevote"),
-    checkQuorum: isOn("checkquorum"),
-    disableConfChangeValidation: isOn("disable-conf-change-validation"),
+    asyncStorageWrites: isEnabled("async-storage-writes"),
+    preVote: isEnabled("prevote"),
+    checkQuorum: isEnabled("checkquorum"),
+    disableConfChangeValidation: isEnabled("disable-conf-change-validation"),
     readOnlyOption: leaseBased ? "ReadOnlyLeaseBased" : "ReadOnlySafe",
-    stepDownOnRemoval: isOn("step-down-on-removal"),
+    stepDownOnRemoval: isEnabled("step-down-on-removal"),
   };
 }

@@ -13,10 +13,10 @@ const TRANSITIONS: ReadonlyMap<string, ConfChangeTransition> = new Map([
 
 /** `propose-conf-change <id> v1=true transition=explicit`, with the changes as input. */
 export function proposeConfChange(env: InteractionEnv, command: ScriptCommand): void {
-  env.node(firstId(command)).raw.proposeConfChange(changeOf(command));
+  env.node(firstId(command)).raw.proposeConfChange(parseConfChange(command));
 }
 
-function changeOf(command: ScriptCommand): AnyConfChange {
+function parseConfChange(command: ScriptCommand): AnyConfChange {
   const changes = parseConfChanges(command.input);
   if (value(command, "v1") === "true") return { ...changes[0]!, context: EMPTY_BYTES, id: 0n };
   const transition = TRANSITIONS.get(value(command, "transition") ?? "auto")!;

@@ -19,7 +19,7 @@ export function stabilize(env: InteractionEnv, command: ScriptCommand): void {
 
 function stabilizeOnce(env: InteractionEnv, nodes: readonly TestNode[]): boolean {
   let worked = false;
-  const round = (title: string, hasWork: (node: TestNode) => boolean, work: Work): void => {
+  const runPhase = (title: string, hasWork: (node: TestNode) => boolean, work: Work): void => {
     for (const node of nodes) {
       if (hasWork(node)) {
         env.writeLine(`> ${node.id} ${title}`);
@@ -28,22 +28,22 @@ function stabilizeOnce(env: InteractionEnv, nodes: readonly TestNode[]): boolean
       }
     }
   };
-  round(
+  runPhase(
     "handling Ready",
     (node) => node.raw.hasReady(),
     (node) => env.indented(() => handleReady(env, node)),
   );
-  round(
+  runPhase(
     "receiving messages",
     (node) => hasMessages(env, node.id),
     (node) => env.indented(() => deliver(env, takeMessages(env, node.id, undefined, false))),
   );
-  round(
+  runPhase(
     "processing append thread",
     (node) => node.appendWork.length > 0,
     (node) => drain(env, node.appendWork, () => processAppendWork(env, node)),
   );
-  round(
+  runPhase(
     "processing apply thread",
     (node) => node.applyWork.length > 0,
     (node) => drain(env, node.applyWork, () => processApplyWork(env, node)),

@@ -22,7 +22,7 @@ export class HpackDecoder {
   /** The limit set by our SETTINGS_HEADER_TABLE_SIZE. */
   readonly #tableBytesMax: number;
   #bytes: Buffer = Buffer.alloc(0);
-  #at = 0;
+  #offset = 0;
   #end = 0;
 
   constructor(tableBytesMax: number) {
@@ -41,16 +41,16 @@ export class HpackDecoder {
    */
   decode(bytes: Buffer, start: number, end: number, sink: FieldSink): void {
     this.#bytes = bytes;
-    this.#at = start;
+    this.#offset = start;
     this.#end = end;
-    this.#tableSizes();
-    while (this.#at < this.#end) sink.add(this.#field());
+    this.#readTableSizeUpdates();
+    while (this.#offset < this.#end) sink.add(this.#readField());
   }
 
   /** Dynamic table size updates are allowed only at the start of a block. */
-  #tableSizes(): void {
-    while (this.#at < this.#end && (this.#bytes[this.#at]! & 0xe0) === 0x20) {
-      const size = this.#integer(5);
+  #readTableSizeUpdates(): void {
+    while (this.#offset < this.#end && (this.#bytes[this.#offset]! & 0xe0) === 0x20) {
+      const size = this.#readInteger(5);
       if (size > this.#tableBytesMax) {
         throw compressionError(`table size ${size} is over the limit`);
       }
@@ -58,24 +58,24 @@ export class HpackDecoder {
     }
   }
 
-  #field(): HeaderField {
-    const first = this.#bytes[this.#at]!;
-    if ((first & 0x80) !== 0) return this.#entry(this.#integer(7));
+  #readField(): HeaderField {
+    const first = this.#bytes[this.#offset]!;
+    if ((first & 0x80) !== 0) return this.#lookUpEntry(this.#readInteger(7));
     if ((first & 0x40) !== 0) {
-      const field = this.#literal(this.#integer(6));
+      const field = this.#readLiteral(this.#readInteger(6));
       this.#table.add(field);
       return field;
     }
     if ((first & 0x20) !== 0) throw compressionError("table size update in the middle of a block");
-    return this.#literal(this.#integer(4));
+    return this.#readLiteral(this.#readInteger(4));
   }
 
-  #literal(nameIndex: number): HeaderField {
-    const name = nameIndex === 0 ? this.#string() : this.#entry(nameIndex).name;
-    return new HeaderField(name, this.#string());
+  #readLiteral(nameIndex: number): HeaderField {
+    const name = nameIndex === 0 ? this.#readString() : this.#lookUpEntry(nameIndex).name;
+    return new HeaderField(name, this.#readString());
   }
 
-  #entry(index: number): HeaderField {
+  #lookUpEntry(index: number): HeaderField {
     const field =
       index <= STATIC_LENGTH ? STATIC_TABLE[index - 1] : this.#table.at(index - STATIC_LENGTH - 1);
     if (field === undefined) throw compressionError(`no entry at index ${index}`);
@@ -83,15 +83,15 @@ export class HpackDecoder {
   }
 
   /** RFC 7541, section 5.1. */
-  #integer(prefixBits: number): number {
+  #readInteger(prefixBits: number): number {
     const mask = (1 << prefixBits) - 1;
-    const prefix = this.#bytes[this.#at++]! & mask;
+    const prefix = this.#bytes[this.#offset++]! & mask;
     if (prefix < mask) return prefix;
     let value = prefix;
     let factor = 1;
     for (;;) {
-      if (this.#at >= this.#end) throw compressionError("truncated integer");
-      const byte = this.#bytes[this.#at++]!;
+      if (this.#offset >= this.#end) throw compressionError("truncated integer");
+      const byte = this.#bytes[this.#offset++]!;
       value += (byte & 0x7f) * factor;
       if (value > INTEGER_MAX || factor > INTEGER_MAX) throw compressionError("integer overflow");
       if ((byte & 0x80) === 0) return value;
@@ -99,14 +99,14 @@ export class HpackDecoder {
     }
   }
 
-  #string(): string {
-    if (this.#at >= this.#end) throw compressionError("truncated string");
-    const isHuffman = (this.#bytes[this.#at]! & 0x80) !== 0;
-    const length = this.#integer(7);
-    const start = this.#at;
+  #readString(): string {
+    if (this.#offset >= this.#end) throw compressionError("truncated string");
+    const isHuffman = (this.#bytes[this.#offset]! & 0x80) !== 0;
+    const length = this.#readInteger(7);
+    const start = this.#offset;
     const end = start + length;
     if (end > this.#end) throw compressionError("truncated string");
-    this.#at = end;
+    this.#offset = end;
     if (!isHuffman) return this.#bytes.toString("latin1", start, end);
     const text = decodeHuffman(this.#bytes, start, end);
     if (text === undefined) throw compressionError("malformed Huffman code");

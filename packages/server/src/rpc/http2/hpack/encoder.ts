@@ -12,7 +12,7 @@ const ENTRY_OVERHEAD_BYTES = 32;
 /** The protocol's initial table size, which is also the most that we use. */
 const TABLE_BYTES_MAX = 4096;
 
-function integer(value: number, prefixBits: number, flags: number): number[] {
+function encodeInteger(value: number, prefixBits: number, flags: number): number[] {
   const mask = (1 << prefixBits) - 1;
   if (value < mask) return [flags | value];
   const bytes = [flags | mask];
@@ -25,11 +25,11 @@ function integer(value: number, prefixBits: number, flags: number): number[] {
   return bytes;
 }
 
-function string(text: string): Buffer {
+function encodeString(text: string): Buffer {
   const raw = Buffer.from(text, "latin1");
-  const short = huffmanLength(raw);
-  if (short >= raw.length) return Buffer.concat([Buffer.from(integer(raw.length, 7, 0)), raw]);
-  return Buffer.concat([Buffer.from(integer(short, 7, 0x80)), encodeHuffman(raw)]);
+  const huffmanBytes = huffmanLength(raw);
+  if (huffmanBytes >= raw.length) return Buffer.concat([Buffer.from(encodeInteger(raw.length, 7, 0)), raw]);
+  return Buffer.concat([Buffer.from(encodeInteger(huffmanBytes, 7, 0x80)), encodeHuffman(raw)]);
 }
 
 /** An outgoing field with precomputed encodings. Names are lowercase, and strings are Latin-1. */
@@ -52,9 +52,9 @@ export class OutgoingField {
     this.size = name.length + value.length + ENTRY_OVERHEAD_BYTES;
     this.staticIndex = staticIndex(name, value);
     const nameIndex = staticNameIndex(name);
-    const rest = nameIndex === 0 ? [string(name), string(value)] : [string(value)];
-    this.indexing = Buffer.concat([Buffer.from(integer(nameIndex, 6, 0x40)), ...rest]);
-    this.plain = Buffer.concat([Buffer.from(integer(nameIndex, 4, 0)), ...rest]);
+    const rest = nameIndex === 0 ? [encodeString(name), encodeString(value)] : [encodeString(value)];
+    this.indexing = Buffer.concat([Buffer.from(encodeInteger(nameIndex, 6, 0x40)), ...rest]);
+    this.plain = Buffer.concat([Buffer.from(encodeInteger(nameIndex, 4, 0)), ...rest]);
   }
 }
 
@@ -68,7 +68,7 @@ export class HpackEncoder {
   #bytes = 0;
   #bytesMax = TABLE_BYTES_MAX;
   #isPinning = true;
-  #announced = TABLE_BYTES_MAX;
+  #announcedBytesMax = TABLE_BYTES_MAX;
 
   /**
    * Applies the peer's SETTINGS_HEADER_TABLE_SIZE. If the current entries exceed it, the encoder permanently
@@ -84,45 +84,45 @@ export class HpackEncoder {
   }
 
   /** Returns an upper bound on the bytes that `write` needs. */
-  bound(fields: readonly OutgoingField[]): number {
+  maxEncodedBytes(fields: readonly OutgoingField[]): number {
     let bytes = 8;
     for (const field of fields) bytes += field.plain.length + 1;
     return bytes;
   }
 
-  /** Writes one block at offset `at` and returns the end offset. */
-  write(output: Buffer, at: number, fields: readonly OutgoingField[]): number {
-    let end = at;
-    if (this.#announced !== this.#bytesMax) end = this.#announce(output, end);
+  /** Writes one block at offset `offset` and returns the end offset. */
+  write(output: Buffer, offset: number, fields: readonly OutgoingField[]): number {
+    let end = offset;
+    if (this.#announcedBytesMax !== this.#bytesMax) end = this.#writeTableSizeUpdate(output, end);
     for (let index = 0; index < fields.length; index++) {
-      end = this.#field(output, end, fields[index]!);
+      end = this.#writeField(output, end, fields[index]!);
     }
     return end;
   }
 
-  #announce(output: Buffer, at: number): number {
-    this.#announced = this.#bytesMax;
-    const bytes = integer(this.#bytesMax, 5, 0x20);
-    output.set(bytes, at);
-    return at + bytes.length;
+  #writeTableSizeUpdate(output: Buffer, offset: number): number {
+    this.#announcedBytesMax = this.#bytesMax;
+    const bytes = encodeInteger(this.#bytesMax, 5, 0x20);
+    output.set(bytes, offset);
+    return offset + bytes.length;
   }
 
-  #field(output: Buffer, at: number, field: OutgoingField): number {
+  #writeField(output: Buffer, offset: number, field: OutgoingField): number {
     if (field.staticIndex !== 0) {
-      output[at] = 0x80 | field.staticIndex;
-      return at + 1;
+      output[offset] = 0x80 | field.staticIndex;
+      return offset + 1;
     }
     const position = field.pin < 0 ? 0 : this.#positions[field.pin]!;
     if (position !== 0) {
-      output[at] = 0x80 | (STATIC_LENGTH + 1 + this.#count - position);
-      return at + 1;
+      output[offset] = 0x80 | (STATIC_LENGTH + 1 + this.#count - position);
+      return offset + 1;
     }
-    const literal = this.#pin(field) ? field.indexing : field.plain;
-    output.set(literal, at);
-    return at + literal.length;
+    const literal = this.#tryPin(field) ? field.indexing : field.plain;
+    output.set(literal, offset);
+    return offset + literal.length;
   }
 
-  #pin(field: OutgoingField): boolean {
+  #tryPin(field: OutgoingField): boolean {
     const fits = this.#bytes + field.size <= this.#bytesMax && this.#count < PINS_MAX;
     if (field.pin < 0 || !this.#isPinning || !fits) return false;
     this.#count += 1;

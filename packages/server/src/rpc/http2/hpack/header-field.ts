@@ -36,7 +36,7 @@ const BAD_VALUE = /[\0\r\n]|^[ \t]|[ \t]$/;
 /** RFC 7541, section 4.1. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
-function kindOf(name: string, value: string): number {
+function classifyField(name: string, value: string): number {
   if (BAD_VALUE.test(value)) return FieldKind.Malformed;
   const kind = KINDS.get(name);
   if (kind !== undefined) return kind;
@@ -54,7 +54,7 @@ export class HeaderField {
   constructor(name: string, value: string) {
     this.name = name;
     this.value = value;
-    this.kind = kindOf(name, value);
+    this.kind = classifyField(name, value);
     this.size = name.length + value.length + ENTRY_OVERHEAD_BYTES;
   }
 }

@@ -176,7 +176,7 @@ test("encoded fields round-trip for any peer table size", () => {
           encoder.setTableBytesMax(one);
           continue;
         }
-        const output = Buffer.alloc(encoder.bound(one));
+        const output = Buffer.alloc(encoder.maxEncodedBytes(one));
         const end = encoder.write(output, 0, one);
         assert.ok(end <= output.length);
         const expected = one.map(({ name, value }) => [name, value]);

@@ -53,12 +53,12 @@ function buildTree(codes: Uint32Array): number[] {
   for (const [symbol, length] of LENGTHS.entries()) {
     let node = 0;
     for (let bit = length - 1; bit > 0; bit--) {
-      const at = 2 * node + ((codes[symbol]! >>> bit) & 1);
-      if (tree[at] === 0) {
-        tree[at] = tree.length / 2;
+      const index = 2 * node + ((codes[symbol]! >>> bit) & 1);
+      if (tree[index] === 0) {
+        tree[index] = tree.length / 2;
         tree.push(0, 0);
       }
-      node = tree[at]!;
+      node = tree[index]!;
     }
     tree[2 * node + (codes[symbol]! & 1)] = ~symbol;
   }
@@ -110,12 +110,12 @@ const scratch = Buffer.allocUnsafeSlow(2 * SHORT_BYTES_MAX);
 
 /** Decodes `bytes[start, end)` to a Latin-1 string. Returns `undefined` if it is malformed. */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string | undefined {
-  const short = end - start <= SHORT_BYTES_MAX;
-  const output = short ? scratch : Buffer.allocUnsafe(Math.ceil(((end - start) * 8) / 5));
+  const isShort = end - start <= SHORT_BYTES_MAX;
+  const output = isShort ? scratch : Buffer.allocUnsafe(Math.ceil(((end - start) * 8) / 5));
   let length = 0;
   let node = 0;
-  for (let at = start; at < end; at++) {
-    const byte = bytes[at]!;
+  for (let index = start; index < end; index++) {
+    const byte = bytes[index]!;
     const high = TABLE[node * 16 + (byte >>> 4)]!;
     if ((high & EMITS) !== 0) output[length++] = high >>> SYMBOL_SHIFT;
     const low = TABLE[(high & NODE_MASK) * 16 + (byte & 15)]!;
@@ -134,7 +134,7 @@ export function huffmanLength(text: Uint8Array): number {
 
 export function encodeHuffman(text: Uint8Array): Buffer {
   const output = Buffer.alloc(huffmanLength(text));
-  let at = 0;
+  let index = 0;
   let pending = 0;
   let bits = 0;
   for (const byte of text) {
@@ -142,11 +142,11 @@ export function encodeHuffman(text: Uint8Array): Buffer {
       pending = (pending << 1) | ((CODES[byte]! >>> bit) & 1);
       bits += 1;
       if (bits < 8) continue;
-      output[at++] = pending;
+      output[index++] = pending;
       pending = 0;
       bits = 0;
     }
   }
-  if (bits > 0) output[at] = (pending << (8 - bits)) | (0xff >>> bits);
+  if (bits > 0) output[index] = (pending << (8 - bits)) | (0xff >>> bits);
   return output;
 }

@@ -1,6 +1,6 @@
 /** A member with real users and roles but no cluster. Requests are applied immediately. */
 import assert from "node:assert/strict";
-import { type PasswordHashing, Passwords } from "../../../auth/passwords.ts";
+import { type PasswordHasher, Passwords } from "../../../auth/passwords.ts";
 import { MemoryFileSystem } from "../../../env/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../../../env/node-env.ts";
 import { applyAuthChange } from "../../../member/apply/apply-auth.ts";
@@ -8,7 +8,7 @@ import { authorize } from "../../../member/apply/authorize.ts";
 import { StateMachine } from "../../../member/apply/state-machine.ts";
 import { MemberApi } from "../../../member/member-api.ts";
 import type { Member } from "../../../member/member.ts";
-import type { MemberPort } from "../../../member/ports.ts";
+import type { MemberInterface } from "../../../member/ports.ts";
 import type { RaftRequest } from "../../../member/raft-request.ts";
 import { AuthService, type AuthServiceOptions } from "../../../member/services/auth-service.ts";
 import {
@@ -19,9 +19,9 @@ import { MemoryEngines } from "../../../storage/memory.ts";
 import { openBackend } from "../../../storage/open-backend.ts";
 
 export interface MemberWithUsers {
-  readonly member: MemberPort;
+  readonly member: MemberInterface;
   readonly state: StateMachine;
-  readonly compared: () => number;
+  readonly comparisons: () => number;
 }
 
 export async function openMemberWithUsers(): Promise<MemberWithUsers> {
@@ -34,11 +34,11 @@ export async function openMemberWithUsers(): Promise<MemberWithUsers> {
     leaseTtlSecondsMin: 1,
     onFatal: assert.ifError,
   });
-  let compared = 0;
-  const hashing: PasswordHashing = {
+  let comparisons = 0;
+  const hashing: PasswordHasher = {
     hash: async (password) => `hash of ${password}`,
     matches: async (password, hash) => {
-      compared += 1;
+      comparisons += 1;
       return hash === `hash of ${password}`;
     },
   };
@@ -62,5 +62,5 @@ export async function openMemberWithUsers(): Promise<MemberWithUsers> {
   const tokens = new SimpleTokenProvider(parts as unknown as SimpleTokenProviderOptions);
   const auth = new AuthService({ ...parts, tokens } as unknown as AuthServiceOptions);
   const member = MemberApi.forClients({ auth } as unknown as Member);
-  return { member, state, compared: () => compared };
+  return { member, state, comparisons: () => comparisons };
 }
