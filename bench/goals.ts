@@ -1,5 +1,5 @@
 /** Checks results against their performance goals. Goals appear in terminal output only, not in the docs. */
-import { type Metric, type Goal, emptySamples } from "./row.ts";
+import { type Metric, type Goal, emptySamples } from "./benchmark.ts";
 import { getTypicalValue } from "./summary.ts";
 
 const METRIC_PREFIXES = {

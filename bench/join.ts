@@ -5,7 +5,7 @@ import type { Cluster } from "../test/harness/cluster.ts";
 import { Member } from "../test/harness/member.ts";
 import { serverCommand } from "../test/harness/server-kind.ts";
 import { asBackground, makeRamDiskDir, restoreNormalPriority } from "./scheduling.ts";
-import { backgroundEtcdctl } from "./control.ts";
+import { backgroundEtcdctl } from "./setup.ts";
 
 const NAME = "joiner";
 const RETRY_MS = 300;

@@ -15,8 +15,8 @@ import { parseArgs } from "node:util";
 import { publish } from "./publish.ts";
 import { terminalTable } from "./report.ts";
 import { describeSetup, type BenchmarkResult, Results } from "./results.ts";
-import type { RunConfig, Benchmark } from "./row.ts";
-import { benchmarks } from "./rows.ts";
+import type { RunConfig, Benchmark } from "./benchmark.ts";
+import { benchmarks } from "./all-benchmarks.ts";
 
 const QUICK: RunConfig = { runs: 3, seconds: 2 };
 const FULL: RunConfig = { runs: 5, seconds: 6 };

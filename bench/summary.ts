@@ -1,6 +1,6 @@
 /** Reduces the samples of a metric to the values that the tables and the chart display. */
 import type { ServerKind } from "../test/harness/server-kind.ts";
-import type { Metric, Sample } from "./row.ts";
+import type { Metric, Sample } from "./benchmark.ts";
 import { type Spread, computeSpread } from "./statistics.ts";
 
 /** The metrics that a sample may have in addition to its main value. */

@@ -11,7 +11,7 @@ import { TreeIndex } from "../../packages/server/src/mvcc/index/tree-index.ts";
 import { encodeRevision } from "../../packages/server/src/mvcc/revision.ts";
 import { blockSlabs } from "../../packages/server/src/storage/blocks/appended-blocks.ts";
 import { PendingChanges } from "../../packages/server/src/storage/write-behind/pending-changes.ts";
-import { WriteGroup } from "../../packages/server/src/wal/group.ts";
+import { WriteGroup } from "../../packages/server/src/wal/write-group.ts";
 import { createUnaryCaller } from "./unary-call.ts";
 
 const ROUNDS = 5;

@@ -2,8 +2,8 @@
 import { rmSync } from "node:fs";
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
-import { fill, KEY_BYTES } from "../control.ts";
-import { measureLoad } from "../load-row.ts";
+import { fill, KEY_BYTES } from "../setup.ts";
+import { measureLoad } from "../load-benchmark.ts";
 import { type Load, runLoad } from "../load.ts";
 import {
   type Metric,
@@ -12,7 +12,7 @@ import {
   type RunConfig,
   type Benchmark,
   type Samples,
-} from "../row.ts";
+} from "../benchmark.ts";
 
 const SIZES = [10_000, 100_000, 1_000_000];
 const VALUE_BYTES = 64;

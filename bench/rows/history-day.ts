@@ -7,7 +7,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, createClient } from "@kvorum/client";
 import { Cluster } from "../../test/harness/cluster.ts";
-import { type Metric, emptySamples, type Benchmark } from "../row.ts";
+import { type Metric, emptySamples, type Benchmark } from "../benchmark.ts";
 
 const WRITES_PER_SECOND = 100;
 const PERIOD_SECONDS = 5 * 60;

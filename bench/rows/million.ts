@@ -19,7 +19,7 @@ import {
   type RunConfig,
   type Benchmark,
   type Sample,
-} from "../row.ts";
+} from "../benchmark.ts";
 
 const KEYS = 1_000_000;
 const RESTARTS = 3;

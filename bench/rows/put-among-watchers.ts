@@ -2,7 +2,7 @@
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { IdleWatchers } from "../idle-watchers.ts";
-import { measureLoad } from "../load-row.ts";
+import { measureLoad } from "../load-benchmark.ts";
 import { type Load, runLoad } from "../load.ts";
 import {
   type Metric,
@@ -12,7 +12,7 @@ import {
   type Benchmark,
   type Sample,
   type Samples,
-} from "../row.ts";
+} from "../benchmark.ts";
 
 const WATCHER_COUNTS = [1, 100, 1000, 10_000, 100_000];
 const STREAMS = 100;

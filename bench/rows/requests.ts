@@ -1,7 +1,7 @@
 /** Request throughput benchmarks. Most use etcd's `benchmarkToolLoad` tool as the load generator. */
-import { type LoadBenchmarkOptions, createLoadBenchmark } from "../load-row.ts";
+import { type LoadBenchmarkOptions, createLoadBenchmark } from "../load-benchmark.ts";
 import { type Load, runLoad } from "../load.ts";
-import type { Benchmark } from "../row.ts";
+import type { Benchmark } from "../benchmark.ts";
 
 const KEY_FLAGS = ["--key-size=16", "--val-size=64", "--key-space-size=10000"];
 

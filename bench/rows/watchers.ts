@@ -7,7 +7,7 @@ import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { IdleWatchers } from "../idle-watchers.ts";
 import { peakMiB, residentMiB, resetPeak } from "../process-usage.ts";
-import { type Metric, type Goal, SERVER_KINDS, emptySamples, type RunConfig, type Benchmark } from "../row.ts";
+import { type Metric, type Goal, SERVER_KINDS, emptySamples, type RunConfig, type Benchmark } from "../benchmark.ts";
 import { withStallProbe, stallsSince } from "../stalls.ts";
 
 const WATCHERS = 100_000;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
-import { runCorruptionCases } from "./corruption-rounds.ts";
+import { runCorruptionCases } from "./corruption-cases.ts";
 import { truncations, bitFlips, removals } from "./corruptions.ts";
 import { prepareStore } from "./prepared-store.ts";
 

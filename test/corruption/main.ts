@@ -5,7 +5,7 @@
  * Usage: `pnpm test:damage [--keys 600] [--flips 300] [--seed 1] [--at-once 2] [--flips-only]`
  */
 import { parseArgs } from "node:util";
-import { runCorruptionCases } from "./corruption-rounds.ts";
+import { runCorruptionCases } from "./corruption-cases.ts";
 import { truncations, bitFlips, removals } from "./corruptions.ts";
 import { MANY_KEYS, prepareStore } from "./prepared-store.ts";
 

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { after } from "node:test";
 import { type Client, createClient, prefixRange, toText } from "@kvorum/client";
 import { run } from "../../packages/ctl/src/run.ts";
-import { MemoryIo } from "../../packages/ctl/src/testing/memory-host.ts";
+import { MemoryIo } from "../../packages/ctl/src/testing/memory-io.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { createSecureCluster } from "../harness/secure-cluster.ts";
 import { launcher } from "../harness/server-kind.ts";

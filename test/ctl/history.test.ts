@@ -8,7 +8,7 @@ import { Plan } from "../../packages/ctl/src/bulk/plan.ts";
 import { planUndo } from "../../packages/ctl/src/bulk/plan-undo.ts";
 import { writePlan } from "../../packages/ctl/src/bulk/write-plan.ts";
 import type { Store } from "../../packages/ctl/src/keyspace/pages.ts";
-import { findUndoTarget } from "../../packages/ctl/src/history/last-change.ts";
+import { findUndoTarget } from "../../packages/ctl/src/history/undo-target.ts";
 import { openHistory } from "../../packages/ctl/src/history/open-history.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import { runCommand, type RunOptions } from "../harness/run-command.ts";

@@ -17,7 +17,7 @@ import type { ServerKind } from "../harness/server-kind.ts";
 import { formatDifference, runSeed, type SeedOptions } from "./differential.ts";
 import { generateSequence } from "./generate/sequence.ts";
 import { transportSequence } from "./generate/transport.ts";
-import { compareJsonBodies } from "./json-texts.ts";
+import { compareJsonBodies } from "./json-bodies.ts";
 import { type Difference, runSequence } from "./run-sequence.ts";
 import { ServerPair } from "./v2/differential.ts";
 

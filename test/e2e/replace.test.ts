@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Prng } from "../../packages/server/src/lib/prng.ts";
 import { Cluster } from "../harness/cluster.ts";
-import { killAndReplace } from "./replace-rounds.ts";
+import { killAndReplace } from "./replace-workload.ts";
 
 const SEED = 1;
 const random = new Prng(SEED);

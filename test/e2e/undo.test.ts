@@ -1,6 +1,6 @@
 import { test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
-import { runUndoWorkload } from "./undo-rounds.ts";
+import { runUndoWorkload } from "./undo-workload.ts";
 
 const skip = serverKind() === "etcd" && "etcd keeps no history after compaction";
 

@@ -4,7 +4,7 @@
  * Usage: `node --conditions=source --import tsx test/e2e/undo.ts [--seed 1] [--edits 1000] [--undos 10]`
  */
 import { parseArgs } from "node:util";
-import { runUndoWorkload } from "./undo-rounds.ts";
+import { runUndoWorkload } from "./undo-workload.ts";
 
 const { values } = parseArgs({
   options: {

@@ -1,8 +1,8 @@
 /** Runs the two CLIs as subprocesses. kvorumctl can also run in-process, which is much faster. */
 import type { ChildProcess } from "node:child_process";
 import { Readable } from "node:stream";
-import type { Io } from "../../packages/ctl/src/host/host.ts";
-import { unstyled } from "../../packages/ctl/src/host/style.ts";
+import type { Io } from "../../packages/ctl/src/io/io.ts";
+import { unstyled } from "../../packages/ctl/src/io/style.ts";
 import { run } from "../../packages/ctl/src/run.ts";
 import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";

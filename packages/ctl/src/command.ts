@@ -1,6 +1,6 @@
 import type { CommandPath } from "./grammar/command-spec.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
-import type { Io } from "./host/host.ts";
+import type { Io } from "./io/io.ts";
 import type { Report } from "./report.ts";
 import type { Session } from "./session/session.ts";
 

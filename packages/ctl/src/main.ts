@@ -1,4 +1,4 @@
-import { processIo } from "./host/host.ts";
+import { processIo } from "./io/io.ts";
 import { run } from "./run.ts";
 
 // Node's deprecation warnings are for library authors, not operators, and extra output breaks scripts.

@@ -28,7 +28,7 @@ import type {
   TxnResponse,
   WatchResponse,
 } from "@kvorum/proto";
-import type { Style } from "./host/style.ts";
+import type { Style } from "./io/style.ts";
 
 export interface EndpointHealth {
   readonly endpoint: string;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { run } from "./run.ts";
-import { MemoryIo } from "./testing/memory-host.ts";
+import { MemoryIo } from "./testing/memory-io.ts";
 
 interface Outcome {
   readonly code: number;

@@ -3,7 +3,7 @@ import { DecodeError, EtcdError } from "@kvorum/proto";
 import type { Command, CommandContext } from "./command.ts";
 import { ROOT } from "./commands/root.ts";
 import { CtlError, SilentExit } from "./ctl-error.ts";
-import { formatError } from "./error-text.ts";
+import { formatError } from "./format-error.ts";
 import { ExitCode } from "./exit-codes.ts";
 import {
   allFlags,
@@ -18,9 +18,9 @@ import { findCommand } from "./grammar/find-command.ts";
 import { type ScannedArguments, toFlagValues } from "./grammar/flag-scan.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
 import { scanCommand } from "./grammar/scan-command.ts";
-import { markLineBreaks } from "./host/escape.ts";
-import { type EscapePolicy, escapingIo } from "./host/escaping-host.ts";
-import type { Io } from "./host/host.ts";
+import { markLineBreaks } from "./io/escape.ts";
+import { type EscapePolicy, escapingIo } from "./io/escaping-io.ts";
+import type { Io } from "./io/io.ts";
 import { Output } from "./printers/output.ts";
 import type { Printer } from "./printers/printer.ts";
 import type { Report } from "./report.ts";

@@ -9,7 +9,7 @@ import type { ConfigNotice } from "./config/notice.ts";
 import { type ConfigInput, parseConfig } from "./config/parse-config.ts";
 import type { Daemon } from "./daemon/daemon.ts";
 import { openLogOutput } from "./daemon/log/log-output.ts";
-import type { ServiceNotifier } from "./daemon/service-reports.ts";
+import type { ServiceNotifier } from "./daemon/service-notifier.ts";
 import { loadConfigInput } from "./embed/config-input.ts";
 import type { Env, LogFormat, LogLevel } from "./env/env.ts";
 import { notifyLauncher } from "./env/launcher.ts";
@@ -77,7 +77,7 @@ async function openServiceNotifier(daemon: Daemon, env: Env): Promise<ServiceNot
   try {
     const manager = await findServiceManager(process.env);
     if (manager === undefined) return undefined;
-    const { ServiceNotifier } = await import("./daemon/service-reports.ts");
+    const { ServiceNotifier } = await import("./daemon/service-notifier.ts");
     return new ServiceNotifier(manager, env.clock, () => daemon.describe());
   } catch (error) {
     env.log.warn("cannot notify the service manager of readiness", { error });

@@ -6,7 +6,7 @@ import { compare } from "@kvorum/client";
 import { type KeyValue, type RequestOp, TxnRequest } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { formatKey } from "../printers/key-text.ts";
+import { formatKey } from "../printers/format-key.ts";
 import type { Store } from "../keyspace/pages.ts";
 import { readKeys } from "./read-keys.ts";
 import { BYTES_MAX, sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";

@@ -1,7 +1,7 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { formatKey } from "../printers/key-text.ts";
+import { formatKey } from "../printers/format-key.ts";
 
 export const isPermissionDenied = (error: unknown): boolean =>
   error instanceof EtcdError && error.is(EtcdErrors.permissionDenied);

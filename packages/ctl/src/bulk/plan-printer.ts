@@ -4,10 +4,10 @@
  * all changes in memory.
  */
 import type { CommandContext } from "../command.ts";
-import type { Style } from "../host/style.ts";
-import { formatKey, textField } from "../printers/key-text.ts";
+import type { Style } from "../io/style.ts";
+import { formatKey, textField } from "../printers/format-key.ts";
 import { loadValueDiff, type ValueDiff } from "../history/value-diff.ts";
-import { colorizeDiffLine } from "../history/value-text.ts";
+import { colorizeDiffLine } from "../history/format-value.ts";
 import { printStreamed } from "../printers/streamed-list.ts";
 import type { Listing } from "../report.ts";
 import type { Edit, Plan } from "./plan.ts";

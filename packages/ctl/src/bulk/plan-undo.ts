@@ -1,6 +1,6 @@
 /** Plans the changes that restore a key range to its state at a revision. */
 import type { KeyValue } from "@kvorum/proto";
-import type { ProgressBar } from "../host/progress.ts";
+import type { ProgressBar } from "../io/progress.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { readPages, type Store } from "../keyspace/pages.ts";
 import { diffRanges, hasSameValue } from "../history/range-diff.ts";
@@ -8,7 +8,7 @@ import type { History } from "../history/history.ts";
 import { IncompleteRanges } from "../history/incomplete-ranges.ts";
 import { ConcurrentModificationError } from "./guarded-writer.ts";
 import { type Plan, putEdit } from "./plan.ts";
-import { formatKeyCount, formatKey } from "../printers/key-text.ts";
+import { formatKeyCount, formatKey } from "../printers/format-key.ts";
 
 /** Counts keys and retains the first, to summarize any number of keys in a message. */
 class KeySample {

@@ -7,7 +7,7 @@ import { EMPTY_BYTES, type KeyValue, type RequestOp } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { Spool } from "../input/spool.ts";
-import { formatKey } from "../printers/key-text.ts";
+import { formatKey } from "../printers/format-key.ts";
 import type { Step } from "./guarded-writer.ts";
 
 /** A "keep" edit writes nothing. It only guards that the key has not changed. */

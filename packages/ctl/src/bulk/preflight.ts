@@ -7,7 +7,7 @@ import { compare, deleteOp } from "@kvorum/client";
 import { type Compare, EtcdError, type RequestOp, TxnRequest } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { formatKey } from "../printers/key-text.ts";
+import { formatKey } from "../printers/format-key.ts";
 import { nextKey, type Store } from "../keyspace/pages.ts";
 import { permissionDeniedError, isPermissionDenied } from "./permission-denied.ts";
 import { buildTxnRequest } from "./guarded-writer.ts";

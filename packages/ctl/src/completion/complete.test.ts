@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ROOT } from "../commands/root.ts";
-import { MemoryIo } from "../testing/memory-host.ts";
+import { MemoryIo } from "../testing/memory-io.ts";
 import { complete as completions } from "./complete.ts";
 
 const complete = (line: string, env: NodeJS.ProcessEnv = {}): Promise<readonly string[]> =>

@@ -14,7 +14,7 @@ import {
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
 import { scanArguments, toFlagValues } from "../grammar/flag-scan.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import { openSession, type OpenSession } from "../session/session.ts";
 import { isPrintable } from "./shell-line.ts";
 

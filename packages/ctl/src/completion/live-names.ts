@@ -3,11 +3,11 @@ import { Auth, CLUSTER_SETTINGS } from "@kvorum/proto";
 import { contextsPath, readContexts } from "../contexts/context-file.ts";
 import { fromBytes } from "../go/byte-string.ts";
 import type { ResourceKind } from "../grammar/command-spec.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import { type KeyRange, prefixEnd, prefixRange } from "../input/key-range.ts";
 import { DirectorySplitter } from "../keyspace/directories.ts";
 import { nextKey, PinnedReader } from "../keyspace/pages.ts";
-import { hexId, leaseId } from "../printers/rows.ts";
+import { hexId, leaseId } from "../printers/table-data.ts";
 import type { Session } from "../session/session.ts";
 import { isPrintable } from "./shell-line.ts";
 

@@ -1,5 +1,5 @@
 /** Splits an unfinished command line of bash or zsh into words. Nothing is expanded or evaluated: `$x` is text. */
-import { escapeCell } from "../host/escape.ts";
+import { escapeCell } from "../io/escape.ts";
 
 /** The kind of quote that is open at a position in the line. */
 export type Quote = "" | "'" | '"' | "$'";

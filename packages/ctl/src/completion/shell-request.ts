@@ -1,6 +1,6 @@
 /** Handles the hidden command that completion scripts call. Its first argument selects the input format. */
 import type { CommandSpec } from "../grammar/command-spec.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import { complete } from "./complete.ts";
 import { bashReply, splitLine } from "./shell-line.ts";
 

@@ -3,7 +3,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import { WaitNotice } from "./wait-notice.ts";
 
 /** Rejects empty file names. Runs before any other check. */
@@ -42,7 +42,7 @@ export async function authTokenSource(
 /** Returns the client's RPC logger for `--debug`. */
 async function createDebugLog(flags: FlagValues, io: Io): Promise<ClientOptions["log"]> {
   if (!flags.bool("debug")) return undefined;
-  const { logLine } = await import("../host/log.ts");
+  const { logLine } = await import("../io/log.ts");
   return (level, message, fields) => {
     const entries = Object.entries(fields).map(([name, value]) => [name, String(value)]);
     const stringFields = Object.fromEntries(entries) as Record<string, string>;

@@ -2,7 +2,7 @@
 import { lookUpService } from "@kvorum/client";
 import { quote } from "../go/quote.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 
 interface LookupResult {
   readonly endpoints: readonly string[];

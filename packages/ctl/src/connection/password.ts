@@ -1,7 +1,7 @@
 /** Prompts for passwords without echoing them on a terminal. */
 import { SilentExit } from "../ctl-error.ts";
-import type { Io } from "../host/host.ts";
-import { StdinLines } from "../host/stdin-lines.ts";
+import type { Io } from "../io/io.ts";
+import { StdinLines } from "../io/stdin-lines.ts";
 
 const CTRL_C = "\u0003";
 const CTRL_D = "\u0004";

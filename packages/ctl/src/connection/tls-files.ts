@@ -5,7 +5,7 @@ import type { TlsOptions } from "@kvorum/client";
 import { CtlError, Explanation } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import { formatOpenError } from "../host/os-error.ts";
+import { formatOpenError } from "../io/os-error.ts";
 
 interface TlsFile {
   readonly path: string;

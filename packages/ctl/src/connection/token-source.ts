@@ -4,7 +4,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import { promptPasswords } from "./password.ts";
 
 /**

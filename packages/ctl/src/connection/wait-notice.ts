@@ -3,7 +3,7 @@
  * after `--command-timeout` elapses.
  */
 import type { NoLeaderError, UnreachableError } from "@kvorum/client";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 
 type Cause = UnreachableError | NoLeaderError;
 
@@ -36,7 +36,7 @@ export class WaitNotice {
     const { message = "" } = this.#cause ?? {};
     this.#notified = true;
     if (this.#io.stderrIsTTY) return this.#io.err(`${message}; retrying\n`);
-    const { logLine } = await import("../host/log.ts");
+    const { logLine } = await import("../io/log.ts");
     return logLine(this.#io, "warn", "waiting for the cluster", { error: message });
   }
 }

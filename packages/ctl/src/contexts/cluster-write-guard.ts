@@ -7,7 +7,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import { type ClusterMatch, ContextCluster, type Target } from "./context-cluster.ts";
 import type { Context } from "./context-file.ts";
 import { Probe } from "./probe.ts";

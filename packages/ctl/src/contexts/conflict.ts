@@ -9,17 +9,17 @@
 import type { ClientOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
-import { formatError } from "../error-text.ts";
+import { formatError } from "../format-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import { toEnvName } from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import { clientOptions } from "../connection/client-options.ts";
 import { hasAddress, isLocal } from "./address.ts";
 import { withContextEndpoints, contextEndpoints, ENDPOINT_FLAGS } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
-import { readCachedId } from "./known-ids.ts";
+import { readCachedId } from "./cluster-id-cache.ts";
 import { Probe } from "./probe.ts";
 
 export interface Conflict {

@@ -4,12 +4,12 @@
  */
 import type { Identity } from "@kvorum/client";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import { clientOptions } from "../connection/client-options.ts";
 import { hasAddress } from "./address.ts";
 import { contextEndpoints, withContextConnectionFlags } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
-import { readCachedId, cacheClusterId } from "./known-ids.ts";
+import { readCachedId, cacheClusterId } from "./cluster-id-cache.ts";
 import { Probe } from "./probe.ts";
 
 /**

@@ -9,7 +9,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagKind, FlagValue } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
-import { formatOpenError, formatOsError } from "../host/os-error.ts";
+import { formatOpenError, formatOsError } from "../io/os-error.ts";
 
 export interface Context {
   readonly name: string;
@@ -153,7 +153,7 @@ export function getContext(contexts: Contexts | undefined, name: string): Contex
 
 /** Replaces the file atomically, readable only by its owner. */
 export async function writeContexts(path: string, { current, all }: Contexts): Promise<void> {
-  const { AtomicFile } = await import("../host/atomic-file.ts");
+  const { AtomicFile } = await import("../io/atomic-file.ts");
   const contexts = [...all.values()].map(({ name, flags, isReadOnly }) => {
     const fields = { ...Object.fromEntries(flags), ...(isReadOnly && { [READ_ONLY]: true }) };
     return [name, fields] as const;

@@ -1,12 +1,12 @@
 /** Formats the members of a cluster as a table, at most 80 columns wide. */
 import { humanizeBytes } from "../go/humanize.ts";
-import type { Style } from "../host/style.ts";
+import type { Style } from "../io/style.ts";
 import { alignCells, COLUMN_GAP, measureColumns } from "../printers/columns.ts";
 import { truncate } from "../printers/display-width.ts";
-import { formatAge } from "../printers/age-text.ts";
+import { formatAge } from "../printers/format-age.ts";
 import { applyLagByMember } from "./checks/apply-lag.ts";
 import { type ClusterState, type MemberState, formatRelease, valueOf } from "./observations.ts";
-import { sanitize } from "./findings-text.ts";
+import { sanitize } from "./format-findings.ts";
 import { processStartTime } from "./metrics.ts";
 import type { Diagnosis } from "./run-checks.ts";
 

@@ -1,7 +1,7 @@
 /** Tracks key ranges whose state at a revision is unknown because versions were purged or are corrupt. */
 import type { KeyValue } from "@kvorum/proto";
 import { type KeyRange, prefixEnd } from "../input/key-range.ts";
-import { formatKey } from "../printers/key-text.ts";
+import { formatKey } from "../printers/format-key.ts";
 import type { HistoryPage } from "./history.ts";
 
 const isOpenEnded = ({ rangeEnd }: KeyRange): boolean => rangeEnd.length === 1 && rangeEnd[0] === 0;

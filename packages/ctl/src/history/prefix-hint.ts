@@ -4,7 +4,7 @@ import { ExitCode } from "../exit-codes.ts";
 import { EtcdError } from "@kvorum/proto";
 import { toBytes } from "../go/byte-string.ts";
 import { singleKeyRange, prefixRange } from "../input/key-range.ts";
-import { formatKey } from "../printers/key-text.ts";
+import { formatKey } from "../printers/format-key.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
 import type { History } from "./history.ts";
 

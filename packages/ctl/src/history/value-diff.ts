@@ -2,11 +2,11 @@
 import type { structuredPatch } from "diff";
 import type { KeyValue } from "@kvorum/proto";
 import { fromBytes } from "../go/byte-string.ts";
-import type { Style } from "../host/style.ts";
-import { formatKey } from "../printers/key-text.ts";
+import type { Style } from "../io/style.ts";
+import { formatKey } from "../printers/format-key.ts";
 import type { Difference } from "./range-diff.ts";
 import { prettyJsonLines } from "./pretty-json.ts";
-import { colorizeDiffLine, toDisplayLines } from "./value-text.ts";
+import { colorizeDiffLine, toDisplayLines } from "./format-value.ts";
 
 /** One side of the diff, undefined if the key does not exist. */
 type Value = Uint8Array | undefined;

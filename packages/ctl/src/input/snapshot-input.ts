@@ -9,9 +9,9 @@ import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { isSameFile } from "../host/file-identity.ts";
-import type { Io } from "../host/host.ts";
-import { formatOsError } from "../host/os-error.ts";
+import { isSameFile } from "../io/file-identity.ts";
+import type { Io } from "../io/io.ts";
+import { formatOsError } from "../io/os-error.ts";
 import { createSpoolFile } from "./spool-file.ts";
 
 export interface SnapshotArgument {

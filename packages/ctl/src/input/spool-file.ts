@@ -3,9 +3,9 @@ import { randomBytes } from "node:crypto";
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isSameFile, tryStat } from "../host/file-identity.ts";
-import { formatOsError } from "../host/os-error.ts";
-import { removeOnExit } from "../host/remove-on-exit.ts";
+import { isSameFile, tryStat } from "../io/file-identity.ts";
+import { formatOsError } from "../io/os-error.ts";
+import { removeOnExit } from "../io/remove-on-exit.ts";
 
 export interface SpoolFile {
   /** Valid only in this process, and only until `close`. */

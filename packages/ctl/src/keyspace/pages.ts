@@ -13,7 +13,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Session } from "../session/session.ts";
-import { PageSizer } from "./page-size.ts";
+import { PageSizer } from "./page-sizer.ts";
 
 /** The subset of a session that is needed to read and write keys. */
 export type Store = Pick<Session, "client" | "call">;

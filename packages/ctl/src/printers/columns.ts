@@ -1,5 +1,5 @@
 /** Borderless tables: aligned columns separated by two spaces. */
-import { escapeCell } from "../host/escape.ts";
+import { escapeCell } from "../io/escape.ts";
 import { alignLeft, alignRight, displayWidth } from "./display-width.ts";
 
 export const COLUMN_GAP = "  ";

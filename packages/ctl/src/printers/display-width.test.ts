@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { colored } from "../host/style.ts";
+import { colored } from "../io/style.ts";
 import { codePointsWidth, displayWidth, splitGraphemes, truncate } from "./display-width.ts";
 
 const FAMILY = "👨\u200d👩\u200d👧";

@@ -3,7 +3,7 @@
  * expressions, so `put` and `get` must not import this module statically.
  */
 import stringWidth from "string-width";
-import { withoutStyles } from "../host/escape.ts";
+import { withoutStyles } from "../io/escape.ts";
 
 /** True for printable ASCII, where every character is one column wide and no segmentation is needed. */
 export const isPrintableAscii = (text: string): boolean => /^[ -~]*$/.test(text);

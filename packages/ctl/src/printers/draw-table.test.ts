@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fitTable } from "./draw-table.ts";
-import type { TableData } from "./rows.ts";
+import type { TableData } from "./table-data.ts";
 
 const rows: TableData = {
   header: ["name", "is the leader", "address"],

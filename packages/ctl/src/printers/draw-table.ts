@@ -1,10 +1,10 @@
 /** Draws tables that fit the terminal. Redirected output always gets the full table, as with etcdctl. */
-import { escapeCell } from "../host/escape.ts";
+import { escapeCell } from "../io/escape.ts";
 import { displayWidth, truncate } from "./display-width.ts";
 import { renderEtcdctlTable } from "./etcdctl-table.ts";
 import type { Output } from "./output.ts";
 import { columnWidths, type Grid, toGrid, renderGrid } from "./render-table.ts";
-import type { TableData } from "./rows.ts";
+import type { TableData } from "./table-data.ts";
 
 /** If a column would have to be narrower than this, the table is printed vertically instead. */
 const TRUNCATED_WIDTH_MIN = 12;

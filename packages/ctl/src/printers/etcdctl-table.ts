@@ -4,7 +4,7 @@
  */
 import { codePointsWidth } from "./display-width.ts";
 import { toGrid, renderGrid } from "./render-table.ts";
-import type { TableData } from "./rows.ts";
+import type { TableData } from "./table-data.ts";
 
 /**
  * tablewriter's default tab width. It may also infer other widths from the environment and the working

@@ -14,7 +14,7 @@ import { quote } from "../go/quote.ts";
 import type { ReportOf } from "../report.ts";
 import type { Output } from "./output.ts";
 import { createPrinter, type Printer } from "./printer.ts";
-import { hexId } from "./rows.ts";
+import { hexId } from "./table-data.ts";
 
 const PERMISSION_NAMES: readonly string[] = ["READ", "WRITE", "READWRITE"];
 

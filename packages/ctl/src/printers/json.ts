@@ -37,7 +37,7 @@ import type { EndpointHealth, FileHash, SnapshotStatus } from "../report.ts";
 import type { Output } from "./output.ts";
 import { valuesAsText } from "./plain/stored-value.ts";
 import { createPrinter, type Formatters, type Printer } from "./printer.ts";
-import { hexId } from "./rows.ts";
+import { hexId } from "./table-data.ts";
 
 /** Returns undefined for 0 and false, which omits the field. */
 const omitEmpty = (value: number | boolean): string | undefined =>

@@ -1,7 +1,7 @@
 /** Buffers a printed report: arbitrary bytes for stdout, and lines for stderr. */
 import { fromBytes } from "../go/byte-string.ts";
-import { escapeLine, renderMarkers } from "../host/escape.ts";
-import { type Style, unstyled } from "../host/style.ts";
+import { escapeLine, renderMarkers } from "../io/escape.ts";
+import { type Style, unstyled } from "../io/style.ts";
 
 export type Part = string | Uint8Array;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toGrid, renderGrid } from "./render-table.ts";
-import type { TableData } from "./rows.ts";
+import type { TableData } from "./table-data.ts";
 
 const renderTable = (rows: TableData): string => renderGrid(toGrid(rows));
 

@@ -1,7 +1,7 @@
 /** Draws a table like Go's tablewriter: centered uppercase titles and right-aligned cells. */
-import { escapeCell } from "../host/escape.ts";
+import { escapeCell } from "../io/escape.ts";
 import { displayWidth } from "./display-width.ts";
-import type { TableData } from "./rows.ts";
+import type { TableData } from "./table-data.ts";
 
 /** A table whose titles are split into lines that fit their columns. */
 export interface Grid {

@@ -28,7 +28,7 @@ import {
   memberListRows,
   type TableData,
   snapshotStatusRows,
-} from "./rows.ts";
+} from "./table-data.ts";
 import { prefixEnd } from "../input/key-range.ts";
 
 const formatPaddedId = (id: bigint): string => hexId(id).padStart(16, " ");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryIo } from "../testing/memory-host.ts";
+import { MemoryIo } from "../testing/memory-io.ts";
 import { Output } from "./output.ts";
 import { loadPlainPrinter } from "./plain/plain-printer.ts";
 import { printStreamed } from "./streamed-list.ts";

@@ -1,5 +1,5 @@
 /** Prints a document whose last field is an arbitrarily long list, without holding the list in memory. */
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import { toSafeJson } from "../plain-json.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -23,7 +23,7 @@ async function* jsonParts({ head, name, batches }: StreamedList): AsyncGenerator
 }
 
 async function* yamlParts({ head, name, batches }: StreamedList): AsyncGenerator<string> {
-  const { formatYaml } = await import("./plain/yaml-text.ts");
+  const { formatYaml } = await import("./plain/format-yaml.ts");
   yield formatYaml(head);
   let isFirst = true;
   for await (const batch of batches) {

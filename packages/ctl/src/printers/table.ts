@@ -1,7 +1,7 @@
 /** The table format. It supports only reports that consist of rows. */
 import { drawTable } from "./draw-table.ts";
 import { unsupportedFormatError, type Printer, SIMPLE_ONLY } from "./printer.ts";
-import { reportRows } from "./rows.ts";
+import { reportRows } from "./table-data.ts";
 
 export function createTablePrinter(): Printer {
   return {

@@ -4,7 +4,7 @@
  */
 import { NoLeaderError, UnreachableError, type UnreachableReason } from "@kvorum/client";
 import { Explanation } from "../ctl-error.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 
 const ADVICE: Partial<Record<UnreachableReason, string>> = {
   authorityUnknown: "specify the CA certificate with --cacert",

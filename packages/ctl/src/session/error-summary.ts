@@ -1,7 +1,7 @@
 /** Describes errors in one line, for the UI and for diagnostic reports. */
 import { NoLeaderError, UnreachableError } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
-import { formatError } from "../error-text.ts";
+import { formatError } from "../format-error.ts";
 import { hintFor } from "./hints.ts";
 
 const isConnectionError = (error: unknown): error is UnreachableError | NoLeaderError =>

@@ -9,7 +9,7 @@ import {
   targetsOtherCluster,
 } from "../contexts/choose-context.ts";
 import { CtlError, SilentExit } from "../ctl-error.ts";
-import { formatError } from "../error-text.ts";
+import { formatError } from "../format-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import {
@@ -20,7 +20,7 @@ import {
 } from "../grammar/command-spec.ts";
 import { flagsFromEnvironment, toEnvName } from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 import type { Printer } from "../printers/printer.ts";
 import { choosePrinter } from "./choose-printer.ts";
 import {
@@ -78,7 +78,7 @@ export async function withEnvironment(
   if (fromEnv.conflict === undefined ? fromEnv.unrecognized.length === 0 : isExtension) {
     return flags.with(fromEnv.values);
   }
-  const { logLine } = await import("../host/log.ts");
+  const { logLine } = await import("../io/log.ts");
   if (fromEnv.conflict !== undefined) {
     if (io.stderrIsTTY) {
       const text = `both ${fromEnv.conflict} and its flag are set; remove one of them`;

@@ -7,7 +7,7 @@ import type { ContextSelection } from "../contexts/choose-context.ts";
 import type { Context } from "../contexts/context-file.ts";
 import type { WriteGuard } from "../contexts/read-only.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import type { Io } from "../host/host.ts";
+import type { Io } from "../io/io.ts";
 
 const UNGUARDED: WriteGuard = {
   guard: undefined,
@@ -58,7 +58,7 @@ const IDENTIFY_TIMEOUT_MS = 1000;
  * may have been down when the context was added, or restored from a snapshot since.
  */
 export async function recordClusterId(context: Context, client: Client, io: Io): Promise<void> {
-  const { cacheClusterId } = await import("../contexts/known-ids.ts");
+  const { cacheClusterId } = await import("../contexts/cluster-id-cache.ts");
   void client.cluster.identify({ timeoutMs: IDENTIFY_TIMEOUT_MS }).then(
     ({ clusterId }) => cacheClusterId(io.env, context, clusterId),
     () => undefined, // The command itself reports an unreachable cluster.

@@ -1,5 +1,5 @@
 /** The screen contents as plain data. Pages build it, and `terminal/ink-renderer.tsx` renders it. */
-import { escapeCell, renderMarkers } from "../host/escape.ts";
+import { escapeCell, renderMarkers } from "../io/escape.ts";
 
 export type CellStyle = "good" | "bad" | "strong" | "dim";
 

@@ -1,7 +1,7 @@
 /** The leases page: leases with their remaining TTL and attached keys. */
-import { formatKey } from "../printers/key-text.ts";
-import { formatKeyCount } from "../printers/key-text.ts";
-import { leaseId } from "../printers/rows.ts";
+import { formatKey } from "../printers/format-key.ts";
+import { formatKeyCount } from "../printers/format-key.ts";
+import { leaseId } from "../printers/table-data.ts";
 import { SelectList } from "./select-list.ts";
 import { type Hint, type Page, READ_ONLY_MESSAGE, type UiContext } from "./context.ts";
 import { LatestTaskRunner } from "./latest-task-runner.ts";

@@ -1,7 +1,7 @@
 /** The users page: users with their roles and permissions. */
 import { Auth, EtcdError, GrpcCode, type Permission, Permission_Type } from "@kvorum/proto";
 import { prefixEnd } from "../input/key-range.ts";
-import { formatKey } from "../printers/key-text.ts";
+import { formatKey } from "../printers/format-key.ts";
 import { normalizeWidth } from "./keys/value-lines.ts";
 import { SelectList } from "./select-list.ts";
 import type { Hint, Page, UiContext } from "./context.ts";

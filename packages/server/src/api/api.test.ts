@@ -25,7 +25,7 @@ import {
 import { InvariantError } from "../lib/assert.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { Reply } from "../lib/reply.ts";
-import type { Credentials } from "../member/ports.ts";
+import type { Credentials } from "../member/interfaces.ts";
 import { type ApiClient, type ServeOptions, serveApi } from "./testing/api-client.ts";
 import {
   CLUSTER_ID,

@@ -2,7 +2,7 @@
 import { type MemberDetails, EtcdErrors } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
 import type { InvariantError } from "../lib/assert.ts";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
@@ -19,7 +19,7 @@ import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
 import { requestLog } from "./request-log.ts";
 import { settingsMethods } from "./settings.ts";
-import { createStatusConverter } from "./to-status.ts";
+import { createStatusConverter } from "./status-converter.ts";
 import { watchMethods } from "./watch.ts";
 
 export interface ApiOptions {

@@ -1,7 +1,7 @@
 import { Auth } from "@kvorum/proto";
-import type { AuthChangeKind, AuthChanges, MemberInterface } from "../member/ports.ts";
+import type { AuthChangeKind, AuthChanges, MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
-import { ResponseHeaders } from "./header.ts";
+import { ResponseHeaders } from "./response-headers.ts";
 import { scopedUnary } from "./caller-scope.ts";
 
 type Change<K extends AuthChangeKind> = UnaryMethod<

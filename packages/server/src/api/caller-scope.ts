@@ -3,7 +3,7 @@
  * disabled, all requests on a connection share one scoped member, which keeps the overhead low.
  */
 import type { AsyncResult } from "../lib/reply.ts";
-import type { Credentials, MemberInterface } from "../member/ports.ts";
+import type { Credentials, MemberInterface } from "../member/interfaces.ts";
 import {
   type Call,
   type MethodRegistration,

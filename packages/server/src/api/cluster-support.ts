@@ -6,7 +6,7 @@ import {
   type MemberInterface,
   type MemberRelease,
   type NewRequestKind,
-} from "../member/ports.ts";
+} from "../member/interfaces.ts";
 
 /**
  * Rejects a request if any member, connected or not, runs a release that would ignore its log entry.

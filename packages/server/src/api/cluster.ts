@@ -6,9 +6,9 @@ import {
   MemberRemoveResponse,
   MemberUpdateResponse,
 } from "@kvorum/proto";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
-import { ResponseHeaders } from "./header.ts";
+import { ResponseHeaders } from "./response-headers.ts";
 import { scopedUnary } from "./caller-scope.ts";
 import { normalizePeerUrls } from "./validate.ts";
 

@@ -1,11 +1,11 @@
 import { History } from "@kvorum/proto";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
-import { ResponseHeaders } from "./header.ts";
+import { ResponseHeaders } from "./response-headers.ts";
 import { admitScan } from "./admission.ts";
 import { type ResponseStream, scopedServerStream, scopedUnary } from "./caller-scope.ts";
 import { requireClusterSupport } from "./cluster-support.ts";
-import { waitForWritable } from "./until-writable.ts";
+import { waitForWritable } from "./wait-for-writable.ts";
 
 /** The `kvorumpb.History` service, a Kvorum extension. */
 export function historyMethods(member: MemberInterface): MethodRegistration[] {

@@ -1,5 +1,5 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { Call } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";

@@ -6,9 +6,9 @@ import {
   type SettingFile,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import type { IssueCredentials, MemberInterface } from "../member/ports.ts";
+import type { IssueCredentials, MemberInterface } from "../member/interfaces.ts";
 import { type MethodRegistration, unary } from "../rpc/service.ts";
-import { ResponseHeaders } from "./header.ts";
+import { ResponseHeaders } from "./response-headers.ts";
 import { scopedUnary } from "./caller-scope.ts";
 import { requireClusterSupport } from "./cluster-support.ts";
 

@@ -6,9 +6,9 @@ import {
   type ResponseHeader,
 } from "@kvorum/proto";
 import { type AsyncResult, listenTo, Reply, type ReplyListener } from "../lib/reply.ts";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import type { RequestReceiver, ResponseSink } from "../rpc/service.ts";
-import type { ResponseHeaders } from "./header.ts";
+import type { ResponseHeaders } from "./response-headers.ts";
 
 /** The TTL returned for a lease that does not exist. */
 const UNKNOWN_TTL = 0;

@@ -10,11 +10,11 @@ import { WrappedMessage, type LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
 import type { AsyncResult } from "../lib/reply.ts";
-import type { EncodedRangeResponse, MemberInterface } from "../member/ports.ts";
+import type { EncodedRangeResponse, MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
-import { ResponseHeaders } from "./header.ts";
+import { ResponseHeaders } from "./response-headers.ts";
 import { type ResponseStream, scopedServerStream, scopedUnary } from "./caller-scope.ts";
-import { waitForWritable } from "./until-writable.ts";
+import { waitForWritable } from "./wait-for-writable.ts";
 
 const RANGE: UnaryMethod<RangeRequest, RangeResponse> = {
   ...KV.range,

@@ -5,9 +5,9 @@ import {
   LeaseTimeToLiveResponse,
   type LeaseTimeToLiveRequest,
 } from "@kvorum/proto";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import { bidi, type MethodRegistration } from "../rpc/service.ts";
-import { ResponseHeaders } from "./header.ts";
+import { ResponseHeaders } from "./response-headers.ts";
 import { KeepAliveStream } from "./keep-alive-stream.ts";
 import { getCredentials, scopedUnary } from "./caller-scope.ts";
 

@@ -13,10 +13,10 @@ import {
 } from "@kvorum/proto";
 import type { Log } from "../env/env.ts";
 import { CLUSTER_VERSION } from "../lib/version.ts";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { RpcError, StatusCode } from "../rpc/status.ts";
-import { ResponseHeaders } from "./header.ts";
+import { ResponseHeaders } from "./response-headers.ts";
 import { admitScan } from "./admission.ts";
 import { scopedServerStream, scopedUnary } from "./caller-scope.ts";
 import { sendSnapshot } from "./snapshot.ts";

@@ -1,7 +1,7 @@
 import { Settings } from "@kvorum/proto";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
-import { ResponseHeaders } from "./header.ts";
+import { ResponseHeaders } from "./response-headers.ts";
 import { scopedUnary } from "./caller-scope.ts";
 import { requireClusterSupport } from "./cluster-support.ts";
 

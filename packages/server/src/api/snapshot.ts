@@ -4,10 +4,10 @@ import type { Log } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
-import type { BackupStream, MemberInterface } from "../member/ports.ts";
+import type { BackupStream, MemberInterface } from "../member/interfaces.ts";
 import { admitBackup } from "./admission.ts";
 import type { ResponseStream } from "./caller-scope.ts";
-import { waitForWritable } from "./until-writable.ts";
+import { waitForWritable } from "./wait-for-writable.ts";
 
 /** etcd sends 32 KiB. Larger blobs are faster, because per-message overhead dominates on the client. */
 const BLOB_BYTES = 128 * 1024;

@@ -12,7 +12,7 @@ import {
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
-import type { MemberInterface, WatchStreamInterface } from "../member/ports.ts";
+import type { MemberInterface, WatchStreamInterface } from "../member/interfaces.ts";
 import {
   bidi,
   type Call,
@@ -20,7 +20,7 @@ import {
   type RequestReceiver,
   type ResponseSink,
 } from "../rpc/service.ts";
-import { ResponseHeaders } from "./header.ts";
+import { ResponseHeaders } from "./response-headers.ts";
 import { getCredentials } from "./caller-scope.ts";
 import { TimeBudget } from "./time-budget.ts";
 

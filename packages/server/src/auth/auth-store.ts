@@ -13,7 +13,7 @@ import {
   User,
 } from "@kvorum/proto";
 import { compareBytes } from "../lib/bytes.ts";
-import { type KeyInterval, toKeyInterval } from "../mvcc/key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../mvcc/key-interval.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type KeyInterval, toKeyInterval } from "../mvcc/key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../mvcc/key-interval.ts";
 import { GrantedKeys } from "./granted-keys.ts";
 
 const ALPHABET = ["a", "b", "c"] as const;

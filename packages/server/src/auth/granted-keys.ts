@@ -1,4 +1,4 @@
-import type { KeyInterval } from "../mvcc/key-range.ts";
+import type { KeyInterval } from "../mvcc/key-interval.ts";
 
 interface Span {
   readonly start: string;

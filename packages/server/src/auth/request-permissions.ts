@@ -10,7 +10,7 @@ import type {
   RequestOp,
   TxnRequest,
 } from "@kvorum/proto";
-import { toKeyInterval } from "../mvcc/key-range.ts";
+import { toKeyInterval } from "../mvcc/key-interval.ts";
 import type { AuthStore, KeyAccess } from "./auth-store.ts";
 import type { Caller } from "./caller.ts";
 

@@ -7,7 +7,7 @@ import { applyConfigFile, FileUrlError } from "./config-file.ts";
 import { buildConfig, type Config } from "./config.ts";
 import { applyEnvironment, type Environment, ShadowedVariableError } from "./environment.ts";
 import { ExitCode } from "./exit-codes.ts";
-import { decodeFile } from "./file-text.ts";
+import { decodeFile } from "./decode-file.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { quote, ValueError } from "../lib/value-error.ts";

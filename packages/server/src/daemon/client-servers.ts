@@ -10,7 +10,7 @@ import { RpcServer, type RpcServerOptions } from "../rpc/server.ts";
 import { ClientPorts } from "./client-ports.ts";
 import type { ClientService } from "./client-service.ts";
 import { listenAddresses, type ListenOptions } from "./listen-addresses.ts";
-import type { ResourceLimits } from "./overload.ts";
+import type { ResourceLimits } from "./resource-limits.ts";
 
 /** A group of ports that serve the same protocols. */
 interface PortGroup {

@@ -12,13 +12,13 @@ import { Gateway } from "../json-gateway/gateway.ts";
 import type { InvariantError } from "../lib/assert.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { Member } from "../member/member.ts";
-import { type MetricFamily, gauge, labels } from "../metrics/family.ts";
+import { type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { PeerStatistics } from "../v2/http/stats-route.ts";
-import { memberDetailsMetrics } from "./about-member.ts";
-import { createDebugEndpoints } from "./debugging.ts";
-import type { ResourceLimits } from "./overload.ts";
+import { memberDetailsMetrics } from "./member-details.ts";
+import { createDebugEndpoints } from "./debug-endpoints.ts";
+import type { ResourceLimits } from "./resource-limits.ts";
 import { processMetrics } from "./process-metrics.ts";
 import { RpcMetrics } from "./rpc-metrics.ts";
 

@@ -16,7 +16,7 @@ import {
   requestTimeoutMs,
 } from "../member/member-options.ts";
 import { Member } from "../member/member.ts";
-import type { PeerHandler, Transport } from "../member/ports.ts";
+import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
 import { Dialer } from "../peer/dialer.ts";
 import { fetchRemoteCluster } from "../peer/remote-cluster.ts";
@@ -24,18 +24,18 @@ import { PeerServer } from "../peer/server.ts";
 import { PeerTransport } from "../peer/transport.ts";
 import { createLevelEngines } from "../storage/level/clone.ts";
 import { openStoreDir } from "../storage/store-dir.ts";
-import { getMemberDetails } from "./about-member.ts";
+import { getMemberDetails } from "./member-details.ts";
 import { BackupThreads } from "./backup-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
 import { createClientService } from "./client-service.ts";
-import { createJoinConfig } from "./joiner-support.ts";
+import { createJoinConfig } from "./join-config.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { bootstrapOptions, memberSettings } from "./member-settings.ts";
 import { MetricsPorts } from "./metrics-ports.ts";
-import { ResourceLimits } from "./overload.ts";
-import { loadTlsConfigs, type TlsConfigs } from "./tls-sides.ts";
+import { ResourceLimits } from "./resource-limits.ts";
+import { loadTlsConfigs, type TlsConfigs } from "./tls-configs.ts";
 import type { Tracing } from "./tracing/tracing.ts";
 
 const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;

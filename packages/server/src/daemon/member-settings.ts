@@ -7,7 +7,7 @@ import { assert } from "../lib/assert.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import type { BootstrapOptions } from "../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../member/member-options.ts";
-import { memoryBudgets } from "./overload.ts";
+import { memoryBudgets } from "./resource-limits.ts";
 import { UrlResolver } from "./url-resolver.ts";
 
 export function memberSettings(config: Config, walDirectory: string): MemberSettings {

@@ -7,7 +7,7 @@ import {
   type Labels,
   labels,
   type Samples,
-} from "../metrics/family.ts";
+} from "../metrics/metric-family.ts";
 import { Histogram } from "../metrics/histogram.ts";
 import type { MethodCounts } from "../rpc/method-counts.ts";
 import type { MethodRegistration } from "../rpc/service.ts";

@@ -21,7 +21,7 @@ import { V2Http } from "../v2/http/v2-http.ts";
 import { KeyTree } from "../v2/keys/key-tree.ts";
 import { SequenceNumbers } from "../v2/keys/sequence-numbers.ts";
 import { waitForEvents } from "../v2/watch/wait-for-events.ts";
-import type { ResourceLimits } from "./overload.ts";
+import type { ResourceLimits } from "./resource-limits.ts";
 
 /** URL encoding expands a byte to at most three. */
 const FORM_SIZE_FACTOR = 3;

@@ -11,7 +11,7 @@ import {
   RangeResponse,
 } from "@kvorum/proto";
 import { JsonLog } from "../env/json-log.ts";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
 import { createClientHttp, createMonitoringHttp } from "./client-http.ts";
 import { HealthCounts } from "./health-counts.ts";

@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Log } from "../env/env.ts";
 import { formatVersionResponse } from "../lib/version.ts";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import { PROMETHEUS_CONTENT_TYPE } from "../metrics/text-format.ts";
 import type { HealthCounts } from "./health-counts.ts";
 import { sendResponse } from "../rpc/http1-response.ts";

@@ -52,7 +52,7 @@ import type {
   SettingsInterface,
   WatchSink,
   WatchStreamInterface,
-} from "./ports.ts";
+} from "./interfaces.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "./raft-request.ts";
 import { CheckedWatchStream } from "./services/checked-watch-stream.ts";
 

@@ -25,7 +25,7 @@ import {
   requestTimeoutMs,
 } from "./member-options.ts";
 import type { OpenedMember } from "./open-member.ts";
-import type { PeerHandler, Transport } from "./ports.ts";
+import type { PeerHandler, Transport } from "./interfaces.ts";
 import { Checkpointer } from "./snapshots/checkpointer.ts";
 import { installSnapshot, SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
 

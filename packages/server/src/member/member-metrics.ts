@@ -5,7 +5,7 @@
 import { AlarmType } from "@kvorum/proto";
 import { ETCD_VERSION } from "../lib/version.ts";
 import { formatId } from "../membership/member.ts";
-import { counter, type MetricFamily, gauge, histogram, labels } from "../metrics/family.ts";
+import { counter, type MetricFamily, gauge, histogram, labels } from "../metrics/metric-family.ts";
 import type { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { NONE } from "../raft/messages.ts";
 import type { MemberCore } from "./member-core.ts";

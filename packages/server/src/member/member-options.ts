@@ -8,7 +8,7 @@ import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
 import type { BootstrapOptions } from "./bootstrap/bootstrap.ts";
-import type { PeerHandler, Transport } from "./ports.ts";
+import type { PeerHandler, Transport } from "./interfaces.ts";
 import type { AutoCompaction } from "../config/auto-compaction.ts";
 
 export interface MemberSettings {

@@ -6,7 +6,7 @@ import { EtcdErrors } from "@kvorum/proto";
 import { isOutOfSpace } from "../env/out-of-space.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId } from "../membership/member.ts";
-import type { MetricFamily } from "../metrics/family.ts";
+import type { MetricFamily } from "../metrics/metric-family.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { LostEntriesError } from "../raft/errors.ts";
 import { NONE } from "../raft/messages.ts";
@@ -33,12 +33,12 @@ import {
   createSettings,
 } from "./member-services.ts";
 import { type OpenedMember, openMember } from "./open-member.ts";
-import type { HeaderFields } from "./ports.ts";
+import type { HeaderFields } from "./interfaces.ts";
 import { AutoCompactor } from "./routines/auto-compactor.ts";
 import type { CorruptionCheck } from "./routines/corruption-check.ts";
 import { maybeDefragment } from "./routines/maybe-defragment.ts";
 import { HistoryBackfill } from "./routines/history-backfill.ts";
-import { LeaderLossMonitor } from "./routines/leader-loss.ts";
+import { LeaderLossMonitor } from "./routines/leader-loss-monitor.ts";
 import type { LeaderRoutine } from "./routines/leader-routine.ts";
 import { createCorruptionCheck, createLeaderRoutines } from "./routines/leader-routines.ts";
 import { LeaseExpiry } from "./routines/lease-expiry.ts";

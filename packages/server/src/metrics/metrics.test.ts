@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { counter, gauge, histogram, labels } from "./family.ts";
+import { counter, gauge, histogram, labels } from "./metric-family.ts";
 import { exponentialBounds, Histogram } from "./histogram.ts";
 import { formatFamilies } from "./text-format.ts";
 

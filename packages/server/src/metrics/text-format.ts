@@ -1,4 +1,4 @@
-import type { MetricFamily, Labels } from "./family.ts";
+import type { MetricFamily, Labels } from "./metric-family.ts";
 import type { Histogram } from "./histogram.ts";
 
 export const PROMETHEUS_CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";

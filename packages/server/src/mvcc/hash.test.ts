@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { EtcdError } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { etcdRecordLengths, etcdRecords, importEtcdRecord } from "./records/etcd-records.ts";
-import { toKeyInterval } from "./key-range.ts";
+import { toKeyInterval } from "./key-interval.ts";
 import { createHistoryTarget } from "./testing/history-target.ts";
 import { alwaysYieldClock, TestStore } from "./testing/test-store.ts";
 

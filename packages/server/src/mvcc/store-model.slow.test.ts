@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { toKeyInterval } from "./key-range.ts";
+import { toKeyInterval } from "./key-interval.ts";
 import { MvccModel, type ModelVersion, type ModelWrite } from "./testing/mvcc-model.ts";
 import { formatKvs, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
 

@@ -33,7 +33,7 @@ import type { CorruptRecords } from "./records/corrupt-records.ts";
 import { KeyMetaBuffer } from "./txn/key-meta-buffer.ts";
 import { type IndexImageOptions, saveImage } from "./index/image-policy.ts";
 import type { KeyIndex } from "./index/key-index.ts";
-import type { KeyInterval } from "./key-range.ts";
+import type { KeyInterval } from "./key-interval.ts";
 import {
   type CompactionHash,
   hashKeyValues,

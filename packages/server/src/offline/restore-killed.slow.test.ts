@@ -5,7 +5,7 @@ import { Prng } from "../lib/prng.ts";
 import { checkNoUnfinishedRestore } from "../member/bootstrap/unfinished-restore.ts";
 import { MemoryEngines } from "../storage/memory.ts";
 import { hasWal, openWal } from "../wal/open-wal.ts";
-import { etcdSnapshot, RestoreHost, createRestoreDeps } from "./testing/restore-machine.ts";
+import { etcdSnapshot, RestoreHost, createRestoreDeps } from "./testing/restore-host.ts";
 
 /** Yields one host per file system mutation, each with a restore that was killed at that mutation. */
 async function* killedRestores(walDir: string): AsyncGenerator<RestoreHost> {

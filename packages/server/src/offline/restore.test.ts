@@ -13,7 +13,7 @@ import { type HashResult } from "../mvcc/store.ts";
 import { buckets } from "../storage/buckets.ts";
 import { type RestoreOptions } from "./restore.ts";
 import { readStatus } from "./status.ts";
-import { etcdSnapshot, RestoreHost, type RestoredMember, createRestoreDeps } from "./testing/restore-machine.ts";
+import { etcdSnapshot, RestoreHost, type RestoredMember, createRestoreDeps } from "./testing/restore-host.ts";
 
 function range(state: RestoredMember, key: string): RangeResponse {
   const all = { key: Buffer.from(key), rangeEnd: Buffer.from([0]) };

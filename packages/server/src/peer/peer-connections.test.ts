@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { test } from "node:test";
 import { ManualClock } from "../env/testing/manual-clock.ts";
-import type { PeerRequests } from "../member/ports.ts";
+import type { PeerRequests } from "../member/interfaces.ts";
 import { Dialer } from "./dialer.ts";
 import type { PeerCall } from "./peer-client.ts";
 import { PeerConnections } from "./peer-connections.ts";

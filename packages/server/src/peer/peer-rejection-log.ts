@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import type { Clock, Log } from "../env/env.ts";
-import type { PeerHandler } from "../member/ports.ts";
+import type { PeerHandler } from "../member/interfaces.ts";
 import { formatHex, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { HEADERS, STATUS_REMOVED, STATUS_TOO_OLD } from "./protocol.ts";
 import { parsePeerUrls, parseRelease } from "./peer-headers.ts";

@@ -7,7 +7,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
-import type { OfferedSegment, PeerRequests } from "../member/ports.ts";
+import type { OfferedSegment, PeerRequests } from "../member/interfaces.ts";
 import type { Dialer } from "./dialer.ts";
 import type { PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall, type PeerReply } from "./peer-client.ts";

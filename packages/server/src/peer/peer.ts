@@ -1,6 +1,6 @@
 /** One remote member: its URLs, our Raft stream to it, and the connection pool for requests. */
 import type { Clock, Log } from "../env/env.ts";
-import type { PeerRequests } from "../member/ports.ts";
+import type { PeerRequests } from "../member/interfaces.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import { formatHex, type PeerIdentity } from "./identity.ts";

@@ -8,7 +8,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
-import type { EraseStep, PeerHandler, SegmentChunkRequest } from "../member/ports.ts";
+import type { EraseStep, PeerHandler, SegmentChunkRequest } from "../member/interfaces.ts";
 import { encodeMember } from "../membership/member-codec.ts";
 import { parseHex } from "./identity.ts";
 import { encodePeerError } from "./peer-error.ts";

@@ -5,7 +5,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock, Log, Timer } from "../env/env.ts";
-import type { PeerHandler } from "../member/ports.ts";
+import type { PeerHandler } from "../member/interfaces.ts";
 import { isReleaseBefore } from "../lib/version.ts";
 import { trackRequest, getConnectionUsage } from "../rpc/connection-limit.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";

@@ -1,5 +1,5 @@
 /** Traffic statistics for one peer, used for metrics. */
-import { counter, type MetricFamily, gauge, histogram, labels } from "../metrics/family.ts";
+import { counter, type MetricFamily, gauge, histogram, labels } from "../metrics/metric-family.ts";
 import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
 import { formatHex } from "./identity.ts";
 

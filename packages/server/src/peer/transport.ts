@@ -2,9 +2,9 @@
 import type { Socket } from "node:net";
 import type { RejectedMember } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
-import type { PeerHandler, PeerRequests, Transport } from "../member/ports.ts";
+import type { PeerHandler, PeerRequests, Transport } from "../member/interfaces.ts";
 import { encodeMessage } from "../raft/codec.ts";
-import type { MetricFamily } from "../metrics/family.ts";
+import type { MetricFamily } from "../metrics/metric-family.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import { frameHeader } from "./framing.ts";

@@ -1,6 +1,6 @@
 /** Every route of the etcd v2 API takes a fully read request and returns a response. */
 import type { ReadMemory } from "../lib/read-memory.ts";
-import type { MemberInterface } from "../member/ports.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 
 export interface V2Request {
   readonly method: string;

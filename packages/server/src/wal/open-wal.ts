@@ -5,7 +5,7 @@ import { ensurePrivateDirectory } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
 import type { HardState } from "../raft/messages.ts";
 import { withPathInError, WalError } from "./errors.ts";
-import type { LogHead } from "./group.ts";
+import type { LogHead } from "./write-group.ts";
 import { PREALLOCATED_NAME } from "./segment-allocator.ts";
 import { SegmentChain } from "./segment-chain.ts";
 import type { SegmentChainOptions } from "./segment-chain.ts";

@@ -5,7 +5,7 @@
 import type { Env } from "../env/env.ts";
 import type { File } from "../env/file-system.ts";
 import { writeFully } from "../env/file-io.ts";
-import type { LogHead } from "./group.ts";
+import type { LogHead } from "./write-group.ts";
 import { SegmentAllocator } from "./segment-allocator.ts";
 import { BROKEN_SUFFIX } from "./segment-files.ts";
 import { encodeHeader, HEADER_BYTES, segmentName } from "./segment-header.ts";

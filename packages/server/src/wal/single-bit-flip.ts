@@ -1,6 +1,6 @@
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import { type Crc32cRanges, combineCrc32c } from "../lib/crc32c-parts.ts";
+import { type Crc32cRanges, combineCrc32c } from "../lib/crc32c-ranges.ts";
 import { findFlippedBit } from "../lib/flipped-bit.ts";
 import { isZero, alignTo8, RECORD_HEADER_BYTES } from "./record.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";

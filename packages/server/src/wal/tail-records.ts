@@ -1,7 +1,7 @@
 /** Examines the records after the offset at which reading stopped, independently of the earlier records. */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import type { crc32c } from "../lib/crc32c.ts";
-import { Crc32cRanges, combineCrc32c } from "../lib/crc32c-parts.ts";
+import { Crc32cRanges, combineCrc32c } from "../lib/crc32c-ranges.ts";
 import { readSeal, type Seal, SEALED_BYTES } from "./header-seal.ts";
 import { isSingleBitFlip } from "./single-bit-flip.ts";
 import { alignTo8, PAYLOAD_BYTES_MIN, RECORD_HEADER_BYTES, recordKinds } from "./record.ts";

@@ -15,8 +15,8 @@ import { createDeferred } from "../lib/deferred.ts";
 import { toError } from "../lib/error-code.ts";
 import type { Entry, HardState } from "../raft/messages.ts";
 import { WalError } from "./errors.ts";
-import { WriteGroup } from "./group.ts";
-import type { LogHead } from "./group.ts";
+import { WriteGroup } from "./write-group.ts";
+import type { LogHead } from "./write-group.ts";
 import type { SegmentChain } from "./segment-chain.ts";
 import type { LogPosition } from "./segment-header.ts";
 

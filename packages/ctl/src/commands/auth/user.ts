@@ -1,8 +1,8 @@
 import { Auth, UserAddOptions } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import type { Io } from "../../host/host.ts";
-import { StdinLines } from "../../host/stdin-lines.ts";
+import type { Io } from "../../io/io.ts";
+import { StdinLines } from "../../io/stdin-lines.ts";
 import { promptPasswords } from "../../connection/password.ts";
 import { badArguments } from "../shared/arguments.ts";
 

@@ -5,8 +5,8 @@ import { valueOf } from "../../diagnosis/observations.ts";
 import { parseMetrics, readPage } from "../../diagnosis/member-http.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { MILLISECOND } from "../../go/duration.ts";
-import { openSpinner } from "../../host/progress.ts";
-import { trapSignals } from "../../host/signals.ts";
+import { openSpinner } from "../../io/progress.ts";
+import { trapSignals } from "../../io/signals.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import {
   compactAt,

@@ -2,10 +2,10 @@
 import type { Client } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { openSpinner } from "../../host/progress.ts";
-import { trapSignals } from "../../host/signals.ts";
+import { openSpinner } from "../../io/progress.ts";
+import { trapSignals } from "../../io/signals.ts";
 import {
   compactAt,
   defragmentAll,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Client } from "@kvorum/client";
-import { trapSignals } from "../../host/signals.ts";
+import { trapSignals } from "../../io/signals.ts";
 import { runWriteLoad } from "./write-load.ts";
 
 test("many waiting clients do not trigger a Node warning", async (t) => {

@@ -3,7 +3,7 @@ import { setMaxListeners } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { PutRequest } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 import { toBytes } from "../../go/byte-string.ts";
 
 export interface WriteLoad {

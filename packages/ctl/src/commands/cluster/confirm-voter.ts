@@ -1,10 +1,10 @@
 /** Prompts before adding a voter that would cost the cluster its fault tolerance. Scripts are never prompted. */
 import { quorumSize } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
-import { sanitize } from "../../diagnosis/findings-text.ts";
+import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import type { Io } from "../../host/host.ts";
-import { isInteractive, promptYesNo } from "../../host/confirm.ts";
+import type { Io } from "../../io/io.ts";
+import { isInteractive, promptYesNo } from "../../io/confirm.ts";
 import type { Session } from "../../session/session.ts";
 import { ClusterView } from "./replacement/cluster-view.ts";
 import { countVoters, type VoterCounts } from "./replacement/plan.ts";

@@ -6,12 +6,12 @@
 import { EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
 import { CtlError, Explanation } from "../../ctl-error.ts";
 import type { Observation } from "../../diagnosis/observations.ts";
-import { sanitize } from "../../diagnosis/findings-text.ts";
+import { sanitize } from "../../diagnosis/format-findings.ts";
 import { Prober } from "../../diagnosis/prober.ts";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { parseUint64 } from "../../go/strconv.ts";
-import { hexId } from "../../printers/rows.ts";
+import { hexId } from "../../printers/table-data.ts";
 import type { Session } from "../../session/session.ts";
 
 export interface MemberChange<T> {

@@ -1,12 +1,12 @@
 /** `member replace`: replaces a member without cluster downtime. */
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { sanitize } from "../../diagnosis/findings-text.ts";
+import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { LINE_BREAK } from "../../host/escape.ts";
-import { shellQuote } from "../../host/shell-quote.ts";
+import { LINE_BREAK } from "../../io/escape.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
-import { promptYesNo } from "../../host/confirm.ts";
+import { promptYesNo } from "../../io/confirm.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import {
   type Replacement,

@@ -3,8 +3,8 @@ import { Group, type Membership } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
-import { runProgram } from "../../host/run-program.ts";
-import { type SignalTrap, trapSignals } from "../../host/signals.ts";
+import { runProgram } from "../../io/run-program.ts";
+import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 interface Arguments {

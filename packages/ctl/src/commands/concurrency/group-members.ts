@@ -2,8 +2,8 @@
 import { Group, type GroupMember } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { formatKey, textField } from "../../printers/key-text.ts";
-import { trapSignals } from "../../host/signals.ts";
+import { formatKey, textField } from "../../printers/format-key.ts";
+import { trapSignals } from "../../io/signals.ts";
 import { alignLines } from "../../printers/columns.ts";
 import { badArguments } from "../shared/arguments.ts";
 

@@ -1,6 +1,6 @@
 /** Lease handling for commands such as `lock` and `elect`, which hold a resource until interrupted. */
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
-import { type SignalTrap, trapSignals } from "../../host/signals.ts";
+import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import type { Session } from "../../session/session.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -3,7 +3,7 @@ import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
-import { runProgram } from "../../host/run-program.ts";
+import { runProgram } from "../../io/run-program.ts";
 import { type HeldLease, withLease, leaseTimingFromFlags } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { LOST, runWhileHeld } from "./run-while-held.ts";

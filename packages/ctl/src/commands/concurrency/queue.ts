@@ -4,7 +4,7 @@ import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { runUntilAborted } from "../../host/run-until.ts";
+import { runUntilAborted } from "../../io/run-until-aborted.ts";
 import { withLease, leaseTimingFromFlags } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 
@@ -16,7 +16,7 @@ const LOST_MESSAGE =
 async function readValue({ args, io }: CommandContext): Promise<Uint8Array> {
   const [, argument] = args;
   if (argument !== undefined) return toBytes(argument);
-  const { readAll } = await import("../../host/stdin-lines.ts");
+  const { readAll } = await import("../../io/stdin-lines.ts");
   const input = await readAll(io.stdin);
   if (input.length === 0) {
     throw badArguments("queue add requires a value as an argument or on stdin");

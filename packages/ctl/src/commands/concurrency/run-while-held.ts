@@ -1,6 +1,6 @@
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import type { ProgramFailure } from "../../host/run-program.ts";
-import { runUntilAborted } from "../../host/run-until.ts";
+import type { ProgramFailure } from "../../io/run-program.ts";
+import { runUntilAborted } from "../../io/run-until-aborted.ts";
 
 /** The outcome of a program that was terminated because the resource it depends on was lost. */
 export const LOST: unique symbol = Symbol("lost");

@@ -12,7 +12,7 @@ import {
   writeContexts,
 } from "../../contexts/context-file.ts";
 import { chooseContexts } from "../../contexts/choose-context.ts";
-import { pruneCachedIds } from "../../contexts/known-ids.ts";
+import { pruneCachedIds } from "../../contexts/cluster-id-cache.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { MILLISECOND } from "../../go/duration.ts";

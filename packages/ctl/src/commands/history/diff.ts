@@ -7,7 +7,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
-import { textField } from "../../printers/key-text.ts";
+import { textField } from "../../printers/format-key.ts";
 import { readPages, type Store } from "../../keyspace/pages.ts";
 import { withOffline } from "../../offline.ts";
 import { type Difference, diffRanges } from "../../history/range-diff.ts";
@@ -26,7 +26,7 @@ import {
   contextsPath,
   readContexts,
 } from "../../contexts/context-file.ts";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 import { Output } from "../../printers/output.ts";
 
 type ChangeKind = "added" | "removed" | "changed";

@@ -1,13 +1,13 @@
 /** `history`: lists the changes to a key or a prefix, newest first. */
 import type { Command, CommandContext } from "../../command.ts";
-import type { Style } from "../../host/style.ts";
+import type { Style } from "../../io/style.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 import {
   HistoryUnavailableError,
   formatHistoryPoint,
   NoTimestampsError,
 } from "../../history/errors.ts";
-import { changeJson, changeLine, changePatch } from "../../history/change-text.ts";
+import { changeJson, changeLine, changePatch } from "../../history/format-change.ts";
 import { rejectIfPrefix } from "../../history/prefix-hint.ts";
 import type { Change, HistoryPoint, History } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";

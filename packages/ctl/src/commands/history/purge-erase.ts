@@ -1,7 +1,7 @@
 /** Asks the members to erase purged values from their files. */
 import type { Client } from "@kvorum/client";
 import { EtcdError, EtcdErrors, type EraseRequest, GrpcCode } from "@kvorum/proto";
-import { formatKey } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/format-key.ts";
 
 const ROOT_REQUIRED_MESSAGE =
   "erasing values from the members' files requires the root role; authenticate as a user that has it";

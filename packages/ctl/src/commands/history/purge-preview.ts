@@ -1,7 +1,7 @@
 /** `history purge --dry-run`: lists the keys that have historical versions. */
 import { Event_EventType } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
-import { formatKey, textField } from "../../printers/key-text.ts";
+import { formatKey, textField } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
 import type { PurgeScope } from "./purge-scope.ts";
 

@@ -3,9 +3,9 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import type { Io } from "../../host/host.ts";
+import type { Io } from "../../io/io.ts";
 import { type KeyRange, singleKeyRange, prefixRange } from "../../input/key-range.ts";
-import { formatKey } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/format-key.ts";
 import type { Session } from "../../session/session.ts";
 
 export interface PurgeScope {

@@ -3,7 +3,7 @@ import type { PurgeResponse } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { promptYesNo } from "../../host/confirm.ts";
+import { promptYesNo } from "../../io/confirm.ts";
 import { type Erasure, eraseFiles, isComplete, erasureErrors } from "./purge-erase.ts";
 import { pluralize, previewPurge } from "./purge-preview.ts";
 import { inferScope, knownKeyScope, prefixScope, type PurgeScope } from "./purge-scope.ts";

@@ -1,13 +1,13 @@
 /** `undo`: reverts a key, or all keys under a prefix, to an earlier state. */
 import { planUndo, type SkippedKeys, type UndoRequest } from "../../bulk/plan-undo.ts";
-import { checkPreviewFlags, runBulkChange } from "../../bulk/run-change.ts";
+import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { rejectIfPrefix } from "../../history/prefix-hint.ts";
-import { findUndoTarget } from "../../history/last-change.ts";
+import { findUndoTarget } from "../../history/undo-target.ts";
 import type { History } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";

@@ -1,10 +1,10 @@
 import { planCopy } from "./plan-copy.ts";
-import { checkPreviewFlags, runBulkChange } from "../../bulk/run-change.ts";
+import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { formatKeyCount, formatKey } from "../../printers/key-text.ts";
+import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import { rejectIfPrefix } from "../../history/prefix-hint.ts";
 import { badArguments } from "../shared/arguments.ts";
 

@@ -1,8 +1,8 @@
 /** `du`: reports space usage by key prefix. */
 import type { Command } from "../../command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
-import { openSpinner } from "../../host/progress.ts";
-import { formatKeyCount, formatKey, textField } from "../../printers/key-text.ts";
+import { openSpinner } from "../../io/progress.ts";
+import { formatKeyCount, formatKey, textField } from "../../printers/format-key.ts";
 import { retryOnCompaction } from "../../keyspace/pages.ts";
 import { readUsage, type Usage, type UsageSummary } from "./usage.ts";
 import { alignLines } from "../../printers/columns.ts";

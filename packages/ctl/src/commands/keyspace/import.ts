@@ -1,15 +1,15 @@
 /** `import` and `apply`: write keys from a file. */
-import { planFileSync } from "./plan-file.ts";
+import { planFileSync } from "./plan-file-sync.ts";
 import { resolvePruneScope } from "./prune-scope.ts";
-import { checkPreviewFlags, runBulkChange, type Totals } from "../../bulk/run-change.ts";
+import { checkPreviewFlags, runBulkChange, type Totals } from "../../bulk/run-bulk-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import { quote } from "../../go/quote.ts";
-import { withProgressBar } from "../../host/progress.ts";
+import { withProgressBar } from "../../io/progress.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import { type KeyFile, readKeyFile } from "../../keyspace/files/key-file.ts";
-import { formatKeyCount, formatKey } from "../../printers/key-text.ts";
+import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import type { Report } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 

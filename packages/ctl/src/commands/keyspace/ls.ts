@@ -1,6 +1,6 @@
 /** `ls`: lists the keys and directories directly under a prefix. */
 import type { Command } from "../../command.ts";
-import { formatKeyCount, formatKey, textField } from "../../printers/key-text.ts";
+import { formatKeyCount, formatKey, textField } from "../../printers/format-key.ts";
 import { type Entry, readEntries } from "../../keyspace/directories.ts";
 import { retryOnCompaction } from "../../keyspace/pages.ts";
 import { alignLines } from "../../printers/columns.ts";

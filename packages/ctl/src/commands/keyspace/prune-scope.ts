@@ -6,7 +6,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { startsWith } from "../../input/key-range.ts";
 import type { KeyFile } from "../../keyspace/files/key-file.ts";
-import { formatKey } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/format-key.ts";
 
 export interface PruneScope {
   readonly prefix: Uint8Array;

@@ -1,8 +1,8 @@
 /** `tree`: prints the keys under a prefix as a tree. */
 import type { Command } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import type { Style } from "../../host/style.ts";
-import { formatKeyCount, formatKey, textField } from "../../printers/key-text.ts";
+import type { Style } from "../../io/style.ts";
+import { formatKeyCount, formatKey, textField } from "../../printers/format-key.ts";
 import { readEntries, type Entry } from "../../keyspace/directories.ts";
 import { retryOnCompaction } from "../../keyspace/pages.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";

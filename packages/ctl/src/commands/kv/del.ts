@@ -3,7 +3,7 @@ import { DeleteRangeRequest } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { quote } from "../../go/quote.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import type { Io } from "../../host/host.ts";
+import type { Io } from "../../io/io.ts";
 import { fromKeyRange, type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
 import { badArguments, TOO_MANY_ARGUMENTS, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
 
@@ -52,7 +52,7 @@ export async function buildDeleteRequest(
 }
 
 async function dryRun(context: CommandContext, range: KeyRange): Promise<undefined> {
-  const { runBulkChange } = await import("../../bulk/run-change.ts");
+  const { runBulkChange } = await import("../../bulk/run-bulk-change.ts");
   const { planDeletion } = await import("./delete-range.ts");
   await runBulkChange(context, { plan: (plan, store) => planDeletion(plan, store, range) });
   return undefined;
@@ -64,7 +64,7 @@ export const del: Command = async (context) => {
   const isDryRun = flags.bool("dry-run");
   const isConfirmed = isDryRun || flags.bool("yes");
   const skipWarning = (): Promise<void> => Promise.resolve();
-  if (flags.bool("diff")) (await import("../../bulk/run-change.ts")).checkPreviewFlags(context);
+  if (flags.bool("diff")) (await import("../../bulk/run-bulk-change.ts")).checkPreviewFlags(context);
   const request = await buildDeleteRequest(args, flags, io, isConfirmed ? skipWarning : warnAndWait);
   if (isDryRun) return dryRun(context, request);
   const store = await session();

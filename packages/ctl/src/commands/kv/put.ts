@@ -40,7 +40,7 @@ export async function buildPutRequest(
 
 export const put: Command = async ({ args, flags, io, session }) => {
   const readValue = async (): Promise<Uint8Array> => {
-    const { readAll } = await import("../../host/stdin-lines.ts");
+    const { readAll } = await import("../../io/stdin-lines.ts");
     return readAll(io.stdin);
   };
   const request = await buildPutRequest(args, flags, readValue);

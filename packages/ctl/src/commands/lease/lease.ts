@@ -5,7 +5,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import { parseInt64, toSafeNumber } from "../../go/strconv.ts";
 import { toSeconds } from "../../grammar/flag-units.ts";
 import { badArguments, parseLeaseId, unwrapParsed } from "../shared/arguments.ts";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 
 function singleArgument(args: readonly string[], message: string): string {
   const [argument] = args;

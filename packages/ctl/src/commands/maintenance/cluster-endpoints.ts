@@ -1,5 +1,5 @@
 import { CtlError } from "../../ctl-error.ts";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Session } from "../../session/session.ts";
 

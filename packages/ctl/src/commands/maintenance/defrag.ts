@@ -3,9 +3,9 @@ import { SilentExit, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { clusterEndpoints } from "./cluster-endpoints.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
-import { logLine } from "../../host/log.ts";
+import { logLine } from "../../io/log.ts";
 import { withOffline } from "../../offline.ts";
 
 /** Defragments the data directory of a stopped member, like `etcdutl defrag`. */

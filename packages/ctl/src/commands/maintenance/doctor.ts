@@ -2,10 +2,10 @@
 import type { Command } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
-import { diagnosisJson, diagnosisLines } from "../../diagnosis/findings-text.ts";
+import { diagnosisJson, diagnosisLines } from "../../diagnosis/format-findings.ts";
 import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { openSpinner } from "../../host/progress.ts";
+import { openSpinner } from "../../io/progress.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 

@@ -1,7 +1,7 @@
 import { type MemberDetails, AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { EndpointHealth } from "../../report.ts";
 import type { Session } from "../../session/session.ts";

@@ -1,7 +1,7 @@
 /** `status --watch`: keeps the status on screen and refreshes it. */
 import type { Diagnosis } from "../../diagnosis/run-checks.ts";
-import type { Io } from "../../host/host.ts";
-import { requireTerminal } from "../../host/require-terminal.ts";
+import type { Io } from "../../io/io.ts";
+import { requireTerminal } from "../../io/require-terminal.ts";
 import { displayWidth } from "../../printers/display-width.ts";
 import { singlePaneFrame, textLine } from "../../ui/frame.ts";
 import { isDumbTerminal, Terminal, terminalSize } from "../../ui/terminal/terminal.ts";

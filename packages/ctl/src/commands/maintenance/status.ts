@@ -3,7 +3,7 @@ import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { type Collector, openCollector } from "../../diagnosis/collect.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
-import { diagnosisJson, diagnosisLines } from "../../diagnosis/findings-text.ts";
+import { diagnosisJson, diagnosisLines } from "../../diagnosis/format-findings.ts";
 import {
   HEADER,
   memberJson,

@@ -15,12 +15,12 @@ import {
 import { type Client, putOp } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { formatWatchError } from "../../error-text.ts";
+import { formatWatchError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { prefixRange, startsWith } from "../../input/key-range.ts";
-import { formatKeyCount } from "../../printers/key-text.ts";
+import { formatKeyCount } from "../../printers/format-key.ts";
 import { GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
 import { retryOnCompaction, readPages, type Store } from "../../keyspace/pages.ts";
 import type { Report } from "../../report.ts";

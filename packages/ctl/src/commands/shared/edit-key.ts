@@ -3,19 +3,19 @@ import { isUtf8 } from "node:buffer";
 import { putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { DraftFile, editorCommand, openEditor } from "../../host/editor.ts";
+import { DraftFile, editorCommand, openEditor } from "../../io/editor.ts";
 import {
   ConcurrentModificationError,
   GuardedWriter,
   type Step,
 } from "../../bulk/guarded-writer.ts";
-import { formatKey, textField } from "../../printers/key-text.ts";
+import { formatKey, textField } from "../../printers/format-key.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";
-import type { Io } from "../../host/host.ts";
+import type { Io } from "../../io/io.ts";
 import type { Session } from "../../session/session.ts";
 
 const NEWLINE = 0x0a;

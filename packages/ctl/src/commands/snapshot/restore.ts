@@ -3,7 +3,7 @@ import { readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { RestoreOptions } from "@kvorum/server/offline";
 import type { Command } from "../../command.ts";
-import { logLine } from "../../host/log.ts";
+import { logLine } from "../../io/log.ts";
 import { hasDigest } from "./digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";

@@ -1,6 +1,6 @@
 import { stat } from "node:fs/promises";
 import type { Command } from "../../command.ts";
-import { logLine } from "../../host/log.ts";
+import { logLine } from "../../io/log.ts";
 import { hasDigest } from "./digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";

@@ -2,14 +2,14 @@
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
-import { requireTerminal } from "../../host/require-terminal.ts";
-import { unstyled } from "../../host/style.ts";
+import { requireTerminal } from "../../io/require-terminal.ts";
+import { unstyled } from "../../io/style.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import type { EditKey } from "../../ui/keys/key-writer.ts";
 import { runUi } from "../../ui/run.ts";
 import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
-import type { Io } from "../../host/host.ts";
+import type { Io } from "../../io/io.ts";
 
 function createEditor(io: Io, session: Session): EditKey {
   return async (key) => {

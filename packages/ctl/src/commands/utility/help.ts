@@ -2,7 +2,7 @@ import type { Command } from "../../command.ts";
 import { quote } from "../../go/quote.ts";
 import { findCommand } from "../../grammar/find-command.ts";
 import { formatHelp, formatUsage, flagUsages, EXTENSION_FLAGS_HEADING } from "../../grammar/help-text.ts";
-import { markLineBreaks } from "../../host/escape.ts";
+import { markLineBreaks } from "../../io/escape.ts";
 import { getExamples } from "../examples.ts";
 
 /** Quotes like Go's `%#q`: in backquotes where possible. */

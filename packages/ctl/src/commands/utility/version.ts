@@ -1,5 +1,5 @@
 import type { Command } from "../../command.ts";
-import { markLineBreaks } from "../../host/escape.ts";
+import { markLineBreaks } from "../../io/escape.ts";
 import { API_VERSION, ETCD_VERSION, VERSION } from "../../version.ts";
 import { printResult } from "../shared/print-result.ts";
 

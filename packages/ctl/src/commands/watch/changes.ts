@@ -2,7 +2,7 @@
 import { type Event, Origin, type WatchResponse, EtcdError } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import type { Store } from "../../keyspace/pages.ts";
-import { changeJson, changeLine, changePatch } from "../../history/change-text.ts";
+import { changeJson, changeLine, changePatch } from "../../history/format-change.ts";
 import { type Change, eventToChange } from "../../history/history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
 

@@ -4,11 +4,11 @@ import { WatchCompactedError, type Watcher } from "@kvorum/client";
 import { SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { quote } from "../../go/quote.ts";
-import type { Io } from "../../host/host.ts";
-import { runProgram } from "../../host/run-program.ts";
+import type { Io } from "../../io/io.ts";
+import { runProgram } from "../../io/run-program.ts";
 import type { CommandContext } from "../../command.ts";
 import type { ResponsePrinter } from "./changes.ts";
-import { formatWatchError } from "../../error-text.ts";
+import { formatWatchError } from "../../format-error.ts";
 
 function eventEnv(io: Io, response: WatchResponse, event: Event): NodeJS.ProcessEnv {
   return {

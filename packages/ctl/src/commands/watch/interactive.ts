@@ -4,7 +4,7 @@ import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { scanArguments, toFlagValues } from "../../grammar/flag-scan.ts";
-import { StdinLines } from "../../host/stdin-lines.ts";
+import { StdinLines } from "../../io/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { buildWatchOptions, type WatchTarget, parseWatchTarget } from "./arguments.ts";

@@ -1,7 +1,7 @@
 /** `watch --live PREFIX`: shows the keys in a table that updates as they change. */
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { formatError } from "../../error-text.ts";
+import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import { LiveRows } from "../../ui/live/live-rows.ts";

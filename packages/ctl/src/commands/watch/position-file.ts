@@ -1,7 +1,7 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { formatOpenError, formatOsError } from "../../host/os-error.ts";
+import { formatOpenError, formatOsError } from "../../io/os-error.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");

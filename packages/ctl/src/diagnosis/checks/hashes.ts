@@ -1,5 +1,5 @@
 /** Detects members whose data differs. Hashes are comparable only if they have the same compact revision. */
-import { shellQuote } from "../../host/shell-quote.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
 import type { ClusterState, HistoryHash } from "../observations.ts";
 import { type Check, type Finding, type Gap, checkEachMember } from "../finding.ts";
 

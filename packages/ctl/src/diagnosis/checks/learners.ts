@@ -1,5 +1,5 @@
 /** Detects learners that have caught up but have not been promoted. */
-import { hexId } from "../../printers/rows.ts";
+import { hexId } from "../../printers/table-data.ts";
 import { valueOf } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";

@@ -1,5 +1,5 @@
 /** Detects leases that clients grant but never use, and a single lease that holds most keys. */
-import { leaseId } from "../../printers/rows.ts";
+import { leaseId } from "../../printers/table-data.ts";
 import type { LeaseSample } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 

@@ -1,7 +1,7 @@
 /** Detects unresponsive members, and reports how many more failures the cluster can tolerate. */
 import { quorumSize } from "@kvorum/proto";
-import { shellQuote } from "../../host/shell-quote.ts";
-import { hexId } from "../../printers/rows.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
+import { hexId } from "../../printers/table-data.ts";
 import type { ClusterState, MemberState } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
 import { findRejection } from "./rejected-members.ts";

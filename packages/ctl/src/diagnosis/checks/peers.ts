@@ -1,5 +1,5 @@
 /** Detects high latency between members, from the round-trip times that they report. */
-import { hexId } from "../../printers/rows.ts";
+import { hexId } from "../../printers/table-data.ts";
 import type { ClusterState, MemberState } from "../observations.ts";
 import { type Check, type Finding, checkEachMember } from "../finding.ts";
 import { slowSeries } from "../histogram.ts";

@@ -1,6 +1,6 @@
 /** Detects members that their peers reject because their release would skip part of the log. */
 import type { RejectedMember } from "@kvorum/proto";
-import { hexId } from "../../printers/rows.ts";
+import { hexId } from "../../printers/table-data.ts";
 import { responsiveMembers, type ClusterState, type MemberState } from "../observations.ts";
 import type { Check } from "../finding.ts";
 

@@ -1,5 +1,5 @@
 /** Validates the constraints that span entries, and collects file-level metadata. */
-import { formatKey } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/format-key.ts";
 import { InputError } from "./input-error.ts";
 import { KeyIndex } from "./key-index.ts";
 import { formatCount, KEY_NAME_BYTES_MAX, KEYS_MAX, LEASES_MAX, formatSizeLimit } from "./limits.ts";

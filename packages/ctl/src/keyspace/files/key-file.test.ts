@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { ExitCode } from "../../exit-codes.ts";
-import { MemoryIo } from "../../testing/memory-host.ts";
+import { MemoryIo } from "../../testing/memory-io.ts";
 import { readKeyFile } from "./key-file.ts";
 import { assertKeys, assertRejected, readInput, collectRecords } from "./testing/read-input.ts";
 

@@ -1,7 +1,7 @@
 /** Reads a key file exactly once, validates all of it, and spools its records for any number of passes. */
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import type { Io } from "../../host/host.ts";
+import type { Io } from "../../io/io.ts";
 import { Spool } from "../../input/spool.ts";
 import { decodeText, countLines } from "./decode.ts";
 import { parseEntries, type EntryOptions } from "./entries.ts";

@@ -3,8 +3,8 @@
  * key-value pair. JSON and YAML use the same fields: text is stored as is, and binary data as base64 in a separate
  * field.
  */
-import { hexId } from "../../printers/rows.ts";
-import { textField } from "../../printers/key-text.ts";
+import { hexId } from "../../printers/table-data.ts";
+import { textField } from "../../printers/format-key.ts";
 import type { Fields } from "../../plain-json.ts";
 
 export interface KeyRecord {

@@ -1,5 +1,5 @@
 /** A response as plain data, from which all `--output` formats are rendered. */
-import { textField } from "../key-text.ts";
+import { textField } from "../format-key.ts";
 import { parseKubernetesObject } from "./kubernetes.ts";
 import { JsonText, formatJson } from "./json-text.ts";
 import { StoredValue } from "./stored-value.ts";

@@ -28,7 +28,7 @@ function jsonPrinter(): Printer {
 }
 
 async function yamlPrinter(): Promise<Printer> {
-  const { formatYaml } = await import("./yaml-text.ts");
+  const { formatYaml } = await import("./format-yaml.ts");
   let isFirst = true;
   return plainPrinter((report, output) => {
     for (const { fields } of toDocuments(report)) {

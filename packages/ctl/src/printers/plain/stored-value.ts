@@ -3,7 +3,7 @@
  * data.
  */
 import { isUtf8 } from "node:buffer";
-import { textField } from "../key-text.ts";
+import { textField } from "../format-key.ts";
 import { JsonText } from "./json-text.ts";
 
 const [BRACE, BRACKET] = [0x7b, 0x5b];

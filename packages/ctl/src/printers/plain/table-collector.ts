@@ -1,10 +1,10 @@
 /** Implements `--output=table`, which also handles reports that `--write-out=table` does not support. */
-import { formatKey } from "../key-text.ts";
+import { formatKey } from "../format-key.ts";
 import type { Report } from "../../report.ts";
 import { truncate } from "../display-width.ts";
 import type { Output } from "../output.ts";
 import { drawTable } from "../draw-table.ts";
-import { reportRows, type TableData } from "../rows.ts";
+import { reportRows, type TableData } from "../table-data.ts";
 import { getEntries, type Fields, formatInline } from "./document.ts";
 import { toDocuments } from "./documents.ts";
 import { parseKubernetesObject } from "./kubernetes.ts";

@@ -1,10 +1,10 @@
 /** The cluster page: members, health findings and the request rate. */
 import { type ClusterState, valueOf } from "../../diagnosis/observations.ts";
-import { diagnosisLines, sanitize } from "../../diagnosis/findings-text.ts";
+import { diagnosisLines, sanitize } from "../../diagnosis/format-findings.ts";
 import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
 import { CHECKS, type Diagnosis, diagnose } from "../../diagnosis/run-checks.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
-import { unstyled } from "../../host/style.ts";
+import { unstyled } from "../../io/style.ts";
 import type { Hint, Page } from "../context.ts";
 import {
   type Cell,

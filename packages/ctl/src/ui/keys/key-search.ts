@@ -1,5 +1,5 @@
 /** Scans key names for a substring, page by page, and lists the matches found so far. */
-import { formatKey } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/format-key.ts";
 import { retryOnCompaction, readPages, type Store } from "../../keyspace/pages.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import { summarizeError } from "../../session/error-summary.ts";

@@ -1,7 +1,7 @@
 /** The keys as a tree of expandable directories. Only visible rows are loaded. */
 import { toBytes } from "../../go/byte-string.ts";
 import { startsWith, prefixRange } from "../../input/key-range.ts";
-import { formatKey } from "../../printers/key-text.ts";
+import { formatKey } from "../../printers/format-key.ts";
 import type { UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";

@@ -3,7 +3,7 @@ import { deleteOp, putOp } from "@kvorum/client";
 import type { RequestOp } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
 import { singleKeyRange, prefixRange } from "../../input/key-range.ts";
-import { formatKeyCount, formatKey } from "../../printers/key-text.ts";
+import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import {
   ConcurrentModificationError,
   type Guard,
@@ -14,9 +14,9 @@ import { Plan } from "../../bulk/plan.ts";
 import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { writePlan } from "../../bulk/write-plan.ts";
 import type { Store } from "../../keyspace/pages.ts";
-import { findUndoTarget } from "../../history/last-change.ts";
+import { findUndoTarget } from "../../history/undo-target.ts";
 import { openHistory } from "../../history/open-history.ts";
-import { summarizeValue } from "../../history/value-text.ts";
+import { summarizeValue } from "../../history/format-value.ts";
 import type { SuspendFor } from "../context.ts";
 import type { SelectedKey } from "./key-list.ts";
 

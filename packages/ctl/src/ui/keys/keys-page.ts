@@ -1,8 +1,8 @@
 /** The keys page: a tree of keys, next to the selected key's value or history. */
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { startsWith } from "../../input/key-range.ts";
-import { formatKeyCount } from "../../printers/key-text.ts";
-import { formatKey } from "../../printers/key-text.ts";
+import { formatKeyCount } from "../../printers/format-key.ts";
+import { formatKey } from "../../printers/format-key.ts";
 import { type Hint, type Page, READ_ONLY_MESSAGE, type UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";

@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { fromBytes } from "../../go/byte-string.ts";
 import { prettyJsonLines } from "../../history/pretty-json.ts";
-import { toDisplayLines } from "../../history/value-text.ts";
+import { toDisplayLines } from "../../history/format-value.ts";
 
 const BYTES_PER_LINE = 8;
 /** Hex dumps are truncated to this many bytes. */

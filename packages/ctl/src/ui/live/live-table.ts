@@ -1,7 +1,7 @@
 /** The table of `watch --live`. It is drawn below the shell prompt and stays on screen after the command exits. */
 import type { WatchResponse } from "@kvorum/proto";
-import { escapeCell } from "../../host/escape.ts";
-import { formatAge } from "../../printers/age-text.ts";
+import { escapeCell } from "../../io/escape.ts";
+import { formatAge } from "../../printers/format-age.ts";
 import { displayWidth } from "../../printers/display-width.ts";
 import { type CellStyle, escapeFrame, type Frame, singlePaneFrame, type Line, textLine } from "../frame.ts";
 import { terminalSize } from "../terminal/terminal.ts";

@@ -11,11 +11,11 @@ import {
   ResignResponse,
   updateInQueue,
 } from "@kvorum/proto";
-import type { KvInterface, MemberInterface } from "../../member/ports.ts";
+import type { KvInterface, MemberInterface } from "../../member/interfaces.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
-import { ResponseHeaders } from "../header.ts";
+import { ResponseHeaders } from "../response-headers.ts";
 import { type ResponseStream, scopedServerStream, scopedUnary } from "../caller-scope.ts";
-import { waitForWritable } from "../until-writable.ts";
+import { waitForWritable } from "../wait-for-writable.ts";
 import { findLeader, type ObservedLeader, observeLeader } from "./leaders.ts";
 import { type HeldKey, WaitQueue } from "./wait-queue.ts";
 import { throwWithoutCode, withoutErrorCodes } from "./without-error-codes.ts";

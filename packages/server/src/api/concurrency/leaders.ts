@@ -8,7 +8,7 @@ import {
   RequestOp,
   TxnRequest,
 } from "@kvorum/proto";
-import type { KvInterface, MemberInterface } from "../../member/ports.ts";
+import type { KvInterface, MemberInterface } from "../../member/interfaces.ts";
 import { watchKeys } from "./watch-keys.ts";
 
 /** The revision argument that selects the latest revision. */

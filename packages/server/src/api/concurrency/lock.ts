@@ -7,9 +7,9 @@ import {
   type UnlockRequest,
   UnlockResponse,
 } from "@kvorum/proto";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
-import { ResponseHeaders } from "../header.ts";
+import { ResponseHeaders } from "../response-headers.ts";
 import { scopedUnary } from "../caller-scope.ts";
 import { WaitQueue } from "./wait-queue.ts";
 import { withoutErrorCodes } from "./without-error-codes.ts";

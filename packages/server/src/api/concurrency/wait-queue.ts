@@ -26,7 +26,7 @@ import {
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { watchKeys } from "./watch-keys.ts";
 
 /** TTL of the lease granted for a call that has none. Only the client can keep it alive. */

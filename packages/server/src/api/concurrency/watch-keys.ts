@@ -1,6 +1,6 @@
 import { WatchCreateRequest, type WatchResponse } from "@kvorum/proto";
 import { createDeferred } from "../../lib/deferred.ts";
-import type { WatchInterface } from "../../member/ports.ts";
+import type { WatchInterface } from "../../member/interfaces.ts";
 
 /**
  * Yields events for the given watchers, one response at a time. The member sends the next response only after

@@ -1,5 +1,5 @@
 import { EtcdError } from "@kvorum/proto";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import type { Call } from "../../rpc/service.ts";
 import { RpcError, StatusCode } from "../../rpc/status.ts";
 import type { ClientHandler } from "../caller-scope.ts";

@@ -11,7 +11,7 @@ import type { MemberDetails, MethodDefinition } from "@kvorum/proto";
 import type { Clock, Log } from "../../env/env.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import type { InvariantError } from "../../lib/assert.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { RpcServer } from "../../rpc/server.ts";
 import { createApi } from "../api.ts";
 import type { JoinConfig } from "../invitations.ts";

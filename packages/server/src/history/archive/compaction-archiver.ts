@@ -7,7 +7,7 @@ import type {
   CompactionJob,
   DroppedRevisionSink,
 } from "../../mvcc/compaction/compaction.ts";
-import { sortRevisions } from "../../mvcc/compaction/sorted-revisions.ts";
+import { sortRevisions } from "../../mvcc/compaction/sort-revisions.ts";
 import type { DropRevision } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";

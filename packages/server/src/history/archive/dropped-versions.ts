@@ -1,6 +1,6 @@
 /** The versions that a compaction drops from the index, ordered by key and revision. */
 import { ChunkedList, ChunkedNumberList } from "../../lib/chunked-list.ts";
-import { sortRevisions } from "../../mvcc/compaction/sorted-revisions.ts";
+import { sortRevisions } from "../../mvcc/compaction/sort-revisions.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { type Gap, extendGap } from "./gaps.ts";

@@ -7,7 +7,7 @@ import type { MaybeYield } from "../../lib/key-order.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { RecordBuffer, createRecordSlabPool } from "../../mvcc/records/record-buffer.ts";
-import { sortAllPositions } from "../../mvcc/range/read-order.ts";
+import { sortAllPositions } from "../../mvcc/range/sort-by-revision.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 
 /** Maximum record bytes per part. */

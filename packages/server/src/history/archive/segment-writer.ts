@@ -4,7 +4,7 @@ import type { File, FileSystem } from "../../env/file-system.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import { encodePutMeta, encodeTombstoneMeta, type PutMeta } from "../../mvcc/records/key-meta.ts";
-import { RecordHeader } from "../../mvcc/records/record-head.ts";
+import { RecordHeader } from "../../mvcc/records/record-header.ts";
 import type { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import { coalesceGaps, type Gap } from "./gaps.ts";
 import {

@@ -25,7 +25,7 @@ import {
 } from "@kvorum/proto";
 import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
 import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
-import { toKeyInterval } from "../../mvcc/key-range.ts";
+import { toKeyInterval } from "../../mvcc/key-interval.ts";
 import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import type {
   ApplyResponse,

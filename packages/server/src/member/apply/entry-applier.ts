@@ -14,7 +14,7 @@ import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry } from "../../raft/messages.ts";
 import type { PendingProposal, Proposals } from "../log/proposals.ts";
-import type { Transport } from "../ports.ts";
+import type { Transport } from "../interfaces.ts";
 import { type ApplyResponse, decodeRaftRequest, type RaftRequest } from "../raft-request.ts";
 import { getMinRelease } from "../supported-since.ts";
 import { type LongApply, afterFinish } from "./apply-queue.ts";

@@ -1,5 +1,5 @@
 /** Ranks the other members as targets for a leader transfer. */
-import type { Transport } from "../ports.ts";
+import type { Transport } from "../interfaces.ts";
 import type { FollowerLagTracker } from "./follower-lag-tracker.ts";
 
 export interface Candidate {

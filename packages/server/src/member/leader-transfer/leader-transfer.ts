@@ -8,7 +8,7 @@ import { formatId } from "../../membership/member.ts";
 import { NONE } from "../../raft/messages.ts";
 import type { Wal } from "../../wal/wal.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
-import type { Transport } from "../ports.ts";
+import type { Transport } from "../interfaces.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import { Candidates } from "./candidates.ts";
 import { DiskStallTransfer } from "./disk-stall-transfer.ts";

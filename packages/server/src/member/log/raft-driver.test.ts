@@ -10,7 +10,7 @@ import { createWal } from "../../wal/open-wal.ts";
 import { createTestEnv } from "../../wal/testing/wal-fixture.ts";
 import type { Wal } from "../../wal/wal.ts";
 import type { MemberSettings } from "../member-options.ts";
-import type { Transport } from "../ports.ts";
+import type { Transport } from "../interfaces.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { Proposals } from "./proposals.ts";
 import { RaftDriver } from "./raft-driver.ts";

@@ -27,7 +27,7 @@ import type { RawNode } from "../../raft/raw-node.ts";
 import type { SoftState } from "../../raft/ready.ts";
 import type { BasicStatus } from "../../raft/status.ts";
 import type { Wal } from "../../wal/wal.ts";
-import type { Transport } from "../ports.ts";
+import type { Transport } from "../interfaces.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
 import type { PendingProposal, Proposals } from "./proposals.ts";

@@ -10,7 +10,7 @@ import type { SegmentSource } from "../../history/archive/backfill.ts";
 import { formatId } from "../../membership/member.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
-import type { OfferedSegment, PeerRequests, SegmentChunkRequest, Transport } from "../ports.ts";
+import type { OfferedSegment, PeerRequests, SegmentChunkRequest, Transport } from "../interfaces.ts";
 
 export interface HistoryBackfillOptions {
   readonly state: StateMachine;

@@ -12,7 +12,7 @@ import { FIRST_VERSION, KVORUM_VERSION, lowestVersion } from "../../lib/version.
 import { formatId } from "../../membership/member.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
-import type { MemberRelease, Transport } from "../ports.ts";
+import type { MemberRelease, Transport } from "../interfaces.ts";
 
 export interface ReleaseTrackerOptions {
   readonly memberId: bigint;

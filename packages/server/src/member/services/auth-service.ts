@@ -20,7 +20,7 @@ import type { AsyncResult } from "../../lib/reply.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
-import type { Credentials } from "../ports.ts";
+import type { Credentials } from "../interfaces.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../raft-request.ts";
 
 export interface AuthServiceOptions {

@@ -1,5 +1,5 @@
 import type { WatchCreateRequest } from "@kvorum/proto";
-import type { WatchStreamInterface } from "../ports.ts";
+import type { WatchStreamInterface } from "../interfaces.ts";
 
 /** The start key for a watcher that specifies none. */
 const SMALLEST_KEY = Buffer.of(0);

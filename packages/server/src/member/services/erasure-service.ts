@@ -23,7 +23,7 @@ import type { Member } from "../../membership/member.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
-import type { EraseStep, Transport } from "../ports.ts";
+import type { EraseStep, Transport } from "../interfaces.ts";
 import type { Eraser } from "../space/eraser.ts";
 
 export interface ErasureServiceOptions {

@@ -26,7 +26,7 @@ import { type KeyChange, LargeQuerySlots } from "../../history/query/change-read
 import { HistoryReader } from "../../history/query/history-reader.ts";
 import { assert } from "../../lib/assert.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
-import { toKeyInterval } from "../../mvcc/key-range.ts";
+import { toKeyInterval } from "../../mvcc/key-interval.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";

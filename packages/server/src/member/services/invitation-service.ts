@@ -27,7 +27,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { Identity } from "../member-options.ts";
-import type { IssueCredentials } from "../ports.ts";
+import type { IssueCredentials } from "../interfaces.ts";
 import { findUnstartedLearner, withLearnerLimitHint } from "./unstarted-learners.ts";
 import type { MembershipService } from "./membership-service.ts";
 

@@ -26,7 +26,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
-import type { PeerRequests, Transport } from "../ports.ts";
+import type { PeerRequests, Transport } from "../interfaces.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
 export interface LeaseServiceOptions {

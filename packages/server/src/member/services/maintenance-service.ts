@@ -32,7 +32,7 @@ import type { Proposals } from "../log/proposals.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { SnapshotFile } from "../member-options.ts";
-import type { BackupStream } from "../ports.ts";
+import type { BackupStream } from "../interfaces.ts";
 import { etcdBuckets, hashBuckets } from "../snapshots/etcd-buckets.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";

@@ -9,7 +9,7 @@ import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { RequestIds } from "../log/request-ids.ts";
-import type { ClusterInterface, Transport } from "../ports.ts";
+import type { ClusterInterface, Transport } from "../interfaces.ts";
 import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 
 /** A learner can be promoted once it has this fraction of the leader's log, as in etcd. */

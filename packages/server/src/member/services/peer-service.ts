@@ -20,7 +20,7 @@ import type { StableLog } from "../log/stable-log.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { Identity } from "../member-options.ts";
-import type { EraseStep, OfferedSegment, PeerHandler, SegmentChunkRequest } from "../ports.ts";
+import type { EraseStep, OfferedSegment, PeerHandler, SegmentChunkRequest } from "../interfaces.ts";
 import type { HistoryBackfill } from "../routines/history-backfill.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { ErasureService } from "./erasure-service.ts";

@@ -7,7 +7,7 @@ import { EtcdError, EtcdErrors, quorumSize } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import type { Cluster } from "../../membership/cluster.ts";
 import type { Member } from "../../membership/member.ts";
-import type { Transport } from "../ports.ts";
+import type { Transport } from "../interfaces.ts";
 
 /** A member counts as connected once it has been active for this long. */
 const HEALTH_INTERVAL_MS = 5_000;

@@ -14,7 +14,7 @@ import type { Wal } from "../../wal/wal.ts";
 import { decodeApplied, encodeApplied } from "../apply/applied.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { StableLog } from "../log/stable-log.ts";
-import type { Transport } from "../ports.ts";
+import type { Transport } from "../interfaces.ts";
 import { encodeSnapshot, SnapshotReader } from "./snapshot-stream.ts";
 
 export interface SnapshotTransferOptions {

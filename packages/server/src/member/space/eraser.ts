@@ -14,7 +14,7 @@ import { Mutex } from "../../lib/mutex.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { OpenedMember } from "../open-member.ts";
-import type { EraseStep } from "../ports.ts";
+import type { EraseStep } from "../interfaces.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 
 export interface EraserOptions {

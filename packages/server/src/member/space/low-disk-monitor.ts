@@ -7,7 +7,7 @@ import { quorumSize } from "@kvorum/proto";
 import type { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
 import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
-import type { Transport } from "../ports.ts";
+import type { Transport } from "../interfaces.ts";
 
 export interface LowDiskMonitorOptions {
   readonly memberId: bigint;

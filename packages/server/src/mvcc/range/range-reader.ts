@@ -11,7 +11,7 @@ import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import { encodeLargeRange, finishLargeRange } from "./large-range.ts";
 import { decodedBytes, finishRange, planRange, type RangePlan, Selection } from "./range.ts";
-import { sortByRevision } from "./read-order.ts";
+import { sortByRevision } from "./sort-by-revision.ts";
 import type { StoreState } from "../store-state.ts";
 import { type Foreground, TimeSlicer } from "../time-slicer.ts";
 

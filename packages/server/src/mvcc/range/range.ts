@@ -22,7 +22,7 @@ import type { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
-import { type KeyInterval, toKeyInterval } from "../key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../key-interval.ts";
 import { RecordBuffer } from "../records/record-buffer.ts";
 import type { RecordCache } from "../records/record-cache.ts";
 import type { StoreState } from "../store-state.ts";

@@ -14,7 +14,7 @@ import { readCompactRevision, bumpedRevisionKey } from "../compaction/compact-ma
 import { CorruptRecordError, type VersionId } from "./corrupt-records.ts";
 import { encodePutMeta, encodeTombstoneMeta, KeyMetaReader } from "./key-meta.ts";
 import { OrderedRecords } from "./ordered-records.ts";
-import { RecordHeader } from "./record-head.ts";
+import { RecordHeader } from "./record-header.ts";
 import {
   encodeRevision,
   encodeTombstone,

@@ -13,7 +13,7 @@ import { entryBatches } from "../../storage/entry-batches.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import type { IndexImageOptions } from "../index/image-policy.ts";
-import { toKeyInterval } from "../key-range.ts";
+import { toKeyInterval } from "../key-interval.ts";
 import { encodeRevision, REVISION_BYTES } from "../revision.ts";
 import { Store, type StoreOptions } from "../store.ts";
 

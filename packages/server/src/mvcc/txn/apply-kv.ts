@@ -13,7 +13,7 @@ import {
   ResponseHeader,
 } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
-import { toKeyInterval } from "../key-range.ts";
+import { toKeyInterval } from "../key-interval.ts";
 import type { Store } from "../store.ts";
 import type { WriteTxn } from "./write-txn.ts";
 

@@ -22,7 +22,7 @@ import {
 import { bytesToKey, compareBytes, EMPTY } from "../../lib/bytes.ts";
 import { checkPut, deleteRangeInTxn, type LeaseTable, putInTxn } from "./apply-kv.ts";
 import type { KeyIndex } from "../index/key-index.ts";
-import { toKeyInterval } from "../key-range.ts";
+import { toKeyInterval } from "../key-interval.ts";
 import type { Store } from "../store.ts";
 import type { WriteTxn } from "./write-txn.ts";
 

@@ -15,7 +15,7 @@ import type { Clock } from "../../env/env.ts";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { assert } from "../../lib/assert.ts";
 import { CorruptRecordError, ResponseUnavailableError } from "../records/corrupt-records.ts";
-import { type KeyInterval, toKeyInterval } from "../key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../key-interval.ts";
 import type { Store } from "../store.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import type { WriteTxn } from "./write-txn.ts";

@@ -17,7 +17,7 @@ import { CorruptRecordError, ResponseUnavailableError } from "../records/corrupt
 import type { KeyMetaBuffer } from "./key-meta-buffer.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "../records/key-meta.ts";
-import type { KeyInterval } from "../key-range.ts";
+import type { KeyInterval } from "../key-interval.ts";
 import { planRange } from "../range/range.ts";
 import { readRangeSync, recordAt } from "../range/range-reader.ts";
 import { encodeRevision } from "../revision.ts";

@@ -10,7 +10,7 @@ import { test } from "node:test";
 import type { WatchResponse } from "@kvorum/proto";
 import fc from "fast-check";
 import type { Clock } from "../../env/env.ts";
-import { toKeyInterval } from "../key-range.ts";
+import { toKeyInterval } from "../key-interval.ts";
 import { MvccModel } from "../testing/mvcc-model.ts";
 import { alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 import { formatEvent, type TestClient, TestWatch } from "../testing/test-watch.ts";

@@ -7,7 +7,7 @@ import { crc32c } from "../../lib/crc32c.ts";
 import { checkNotFenced } from "../../member/bootstrap/rescue-fence.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { readWal } from "../../wal/wal-reader.ts";
-import { etcdSnapshot, RestoreHost } from "../testing/restore-machine.ts";
+import { etcdSnapshot, RestoreHost } from "../testing/restore-host.ts";
 import type { ProbePeer, ProbeResult } from "./require-members-stopped.ts";
 import { findSurvivors, type RecoverableData } from "./find-survivors.ts";
 import type { RescueDeps } from "./opened-directory.ts";

@@ -3,11 +3,11 @@ import { type KeyValue, RangeAtRequest, RangeRequest } from "@kvorum/proto";
 import { hasKey } from "../../history/archive/key-ranges.ts";
 import { findPurge, purgesForKey } from "../../history/archive/purges.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { decodeRaftRequest } from "../../member/raft-request.ts";
-import { type KeyInterval, toKeyInterval } from "../../mvcc/key-range.ts";
+import { type KeyInterval, toKeyInterval } from "../../mvcc/key-interval.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
-import type { ReferenceModel } from "./shadow.ts";
+import type { ReferenceModel } from "./reference-model.ts";
 
 const ALL_KEYS = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const SAMPLES = 8;

@@ -5,7 +5,7 @@
 import { type KeyValue, RangeRequest } from "@kvorum/proto";
 import { Violation } from "./commit-record.ts";
 import type { CompletedRead, History, SeenEvent, WatchRecord } from "./history.ts";
-import type { ReferenceModel } from "./shadow.ts";
+import type { ReferenceModel } from "./reference-model.ts";
 
 /** Checks that every acknowledged write is present, at the revision reported to the client. */
 export function checkWrites(history: History, model: ReferenceModel): void {

@@ -22,7 +22,7 @@ import { History } from "./history.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 import { type JoinCluster, Replacement } from "./replacement.ts";
-import { buildReferenceModel, type ReferenceModel } from "./shadow.ts";
+import { buildReferenceModel, type ReferenceModel } from "./reference-model.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import { SimMember } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";

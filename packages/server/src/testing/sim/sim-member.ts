@@ -11,7 +11,7 @@ import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootst
 import { MemberApi } from "../../member/member-api.ts";
 import type { MemberSettings, MemberDeps } from "../../member/member-options.ts";
 import { Member } from "../../member/member.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommitRecorder } from "./commit-record.ts";

@@ -10,7 +10,7 @@ import type {
 } from "@kvorum/proto";
 import type { Prng } from "../../lib/prng.ts";
 import { KVORUM_VERSION } from "../../lib/version.ts";
-import type { PeerHandler, PeerRequests, Transport } from "../../member/ports.ts";
+import type { PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
 import { decodeMessage, encodeMessage } from "../../raft/codec.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
 import type { SimClock } from "./sim-clock.ts";

@@ -22,7 +22,7 @@ import {
 } from "@kvorum/proto";
 import type { Prng } from "../../lib/prng.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { MemberInterface, WatchStreamInterface } from "../../member/ports.ts";
+import type { MemberInterface, WatchStreamInterface } from "../../member/interfaces.ts";
 import type { History, WatchRecord } from "./history.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";

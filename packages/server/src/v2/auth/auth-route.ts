@@ -1,6 +1,6 @@
 /** `/v2/auth`: v3 users and roles, exposed through the v2 API. */
 import { AuthDisableRequest, AuthEnableRequest, EtcdErrors } from "@kvorum/proto";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { notAllowed } from "../not-allowed.ts";
 import type { V2Response, V2Request, V2Route } from "../route.ts";
 import { readRole, readUser } from "./auth-json.ts";

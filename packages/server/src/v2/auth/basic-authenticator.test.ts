@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeRandom } from "../../env/node-env.ts";
-import type { ClientConnection, MemberInterface } from "../../member/ports.ts";
+import type { ClientConnection, MemberInterface } from "../../member/interfaces.ts";
 import { ROOT } from "../../auth/auth-store.ts";
 import { BasicAuthenticator } from "./basic-authenticator.ts";
 import { openMemberWithUsers } from "./testing/member-with-users.ts";

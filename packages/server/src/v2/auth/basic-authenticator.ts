@@ -6,7 +6,7 @@
 import { createHmac } from "node:crypto";
 import { AuthenticateRequest, EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import type { Random } from "../../env/env.ts";
-import type { ClientConnection, MemberInterface } from "../../member/ports.ts";
+import type { ClientConnection, MemberInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
 import { INSUFFICIENT_CREDENTIALS } from "./v2-auth-error.ts";
 

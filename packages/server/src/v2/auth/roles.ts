@@ -11,7 +11,7 @@ import {
   prefixRange,
   toKeyRange,
 } from "@kvorum/proto";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { mapError, V2AuthError } from "./v2-auth-error.ts";
 
 /** The name of both the root role and the root user. */

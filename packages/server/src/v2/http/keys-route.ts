@@ -1,6 +1,6 @@
 /** `/v2/keys`: reads, writes and watches the tree. */
 import type { ReadMemory } from "../../lib/read-memory.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { notAllowed } from "../not-allowed.ts";
 import type { EventSource, V2Response, V2Request, V2Route } from "../route.ts";
 import type { Tree, TreeResult } from "../tree.ts";

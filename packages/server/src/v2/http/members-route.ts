@@ -2,7 +2,7 @@
 import { EtcdError, EtcdErrors, type EtcdStatus, type Member } from "@kvorum/proto";
 import { parseUrl } from "../../lib/member-url.ts";
 import { ValueError } from "../../lib/value-error.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import type { V2Response, V2Request, V2Route } from "../route.ts";
 import { notAllowed } from "../not-allowed.ts";
 

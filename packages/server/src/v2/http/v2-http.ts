@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../../env/env.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
-import type { ClientConnection, MemberInterface } from "../../member/ports.ts";
+import type { ClientConnection, MemberInterface } from "../../member/interfaces.ts";
 import { getClient } from "../../rpc/client.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
 import { sendResponse } from "../../rpc/http1-response.ts";

@@ -7,7 +7,7 @@ import {
   toText as toValue,
 } from "@kvorum/proto";
 import type { Action, TreeNode } from "../tree.ts";
-import type { TtlFields, NodeTtls } from "./lifetimes.ts";
+import type { TtlFields, NodeTtls } from "./node-ttls.ts";
 import { toText } from "./paths.ts";
 import type { RequestLease } from "./request-lease.ts";
 import type { Snapshot } from "./snapshot.ts";

@@ -7,7 +7,7 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import type { TreeResult } from "../tree.ts";
 import type { Change } from "./change.ts";
 import { ignorePermissionDenied } from "./member-errors.ts";

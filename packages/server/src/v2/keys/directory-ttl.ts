@@ -15,7 +15,7 @@ import { keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
 import type { SetOptions } from "../tree.ts";
 import { type Change, revisionsAfterWrite, directoryNode, type SetContext } from "./change.ts";
-import type { NodeTtls } from "./lifetimes.ts";
+import type { NodeTtls } from "./node-ttls.ts";
 import type { Parents } from "./parents.ts";
 import { rangeUnder, markerKey, directoryPrefixes, toText } from "./paths.ts";
 import type { NodeLease } from "./request-lease.ts";

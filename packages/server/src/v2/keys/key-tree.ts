@@ -1,7 +1,7 @@
 /** The etcd v2 tree on top of the v3 keyspace, for one caller. Every change is one transaction. */
 import type { Clock } from "../../env/env.ts";
 import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
 import type { DeleteOptions, GetOptions, SetOptions, Tree, TreeNode, TreeResult } from "../tree.ts";
 import {
@@ -14,7 +14,7 @@ import {
 import { commit, type WriteBackend } from "./commit.ts";
 import { createInOrder } from "./create-in-order.ts";
 import { deleteNode } from "./delete-node.ts";
-import { type LeaseBackend, NodeTtls } from "./lifetimes.ts";
+import { type LeaseBackend, NodeTtls } from "./node-ttls.ts";
 import { listDirectory } from "./listing.ts";
 import { isConflict, isOutcomeUnknown, toTreeError } from "./member-errors.ts";
 import { notFoundError, resolveParents } from "./parents.ts";

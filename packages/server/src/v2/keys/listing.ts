@@ -3,7 +3,7 @@ import type { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { TreeNode } from "../tree.ts";
 import { directoryNode, type TreeContext, fileNode } from "./change.ts";
-import type { TtlFields } from "./lifetimes.ts";
+import type { TtlFields } from "./node-ttls.ts";
 import { isHidden, isValidName } from "./paths.ts";
 import { isMarkerOf, readablePrefixes } from "./stored-node.ts";
 

@@ -2,7 +2,7 @@
  * The lease for one request's node. It is granted only once the request is certain to write, and is reused
  * across retries.
  */
-import type { TtlFields, NodeTtls } from "./lifetimes.ts";
+import type { TtlFields, NodeTtls } from "./node-ttls.ts";
 
 export interface NodeLease {
   readonly id: bigint;

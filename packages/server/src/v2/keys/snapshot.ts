@@ -3,7 +3,7 @@ import { type KeyTarget, type KeyValue, toKeyRange, toRangeRequest } from "@kvor
 import type { Clock } from "../../env/env.ts";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { type ReadMemory, ReadQueued } from "../../lib/read-memory.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { ignorePermissionDenied } from "./member-errors.ts";
 import { rangeUnder } from "./paths.ts";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { PutRequest, RangeRequest, toText } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { CommitRecorder } from "../../testing/sim/commit-record.ts";
 import { type SimClock, SimTime } from "../../testing/sim/sim-clock.ts";
 import { SimMember } from "../../testing/sim/sim-member.ts";

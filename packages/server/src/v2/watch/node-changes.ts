@@ -1,8 +1,8 @@
 /** Converts the key changes of a revision into changes of the nodes that a client watches. */
 import { Event_EventType, type KeyValue } from "@kvorum/proto";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import { isTtlChange, isLeaseOnlyChange } from "../keys/lease-id.ts";
-import { DirectorySnapshot } from "./directories-at.ts";
+import { DirectorySnapshot } from "./directory-snapshot.ts";
 import type { KeyChange } from "./range-changes.ts";
 import { keyToNode, type WatchedPath } from "./watched-path.ts";
 

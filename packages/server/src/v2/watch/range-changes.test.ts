@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Event, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
-import type { MemberInterface, WatchSink } from "../../member/ports.ts";
+import type { MemberInterface, WatchSink } from "../../member/interfaces.ts";
 import { RangeChanges } from "./range-changes.ts";
 
 test("a watch pauses once a megabyte of changes is unread", () => {

@@ -16,7 +16,7 @@ import {
 } from "@kvorum/proto";
 import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
-import type { MemberInterface, WatchStreamInterface } from "../../member/ports.ts";
+import type { MemberInterface, WatchStreamInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
 import type { WatchedRange } from "./watched-path.ts";
 

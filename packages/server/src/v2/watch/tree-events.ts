@@ -1,7 +1,7 @@
 /** Converts node changes into the events of the etcd v2 API. */
 import type { KeyValue } from "@kvorum/proto";
 import { revisionsAfterWrite, directoryNode, toIndexFields, fileNode } from "../keys/change.ts";
-import type { TtlFields } from "../keys/lifetimes.ts";
+import type { TtlFields } from "../keys/node-ttls.ts";
 import { toText } from "../keys/paths.ts";
 import type { Action, TreeEvent, TreeNode } from "../tree.ts";
 import type { NodeChange } from "./node-changes.ts";

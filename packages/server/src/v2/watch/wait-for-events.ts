@@ -1,8 +1,8 @@
 /** Implements `wait=true`, which returns the next change of a node, or all changes with `stream=true`. */
 import { EtcdError } from "@kvorum/proto";
-import type { MemberInterface } from "../../member/ports.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 import type { TreeClock } from "../keys/key-tree.ts";
-import { NodeTtls } from "../keys/lifetimes.ts";
+import { NodeTtls } from "../keys/node-ttls.ts";
 import type { EventSource } from "../route.ts";
 import type { TreeEvent } from "../tree.ts";
 import { MergedChanges } from "./merged-changes.ts";

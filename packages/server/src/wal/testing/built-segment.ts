@@ -1,7 +1,7 @@
 /** Builds in-memory segments in the current format or in that of the first release. */
 import { putUint32 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import { WriteGroup, type LogHead } from "../group.ts";
+import { WriteGroup, type LogHead } from "../write-group.ts";
 import { readFrame } from "../record.ts";
 import { encodeHeader, HEADER_BYTES } from "../segment-header.ts";
 

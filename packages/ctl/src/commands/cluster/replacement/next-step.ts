@@ -6,10 +6,10 @@
  * while a voter is down. A running member remains a voter until the new member is promoted.
  */
 import { CtlError } from "../../../ctl-error.ts";
-import { sanitize } from "../../../diagnosis/findings-text.ts";
+import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { parseUint64 } from "../../../go/strconv.ts";
-import { hexId } from "../../../printers/rows.ts";
+import { hexId } from "../../../printers/table-data.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 
 export interface Replacement {

@@ -1,8 +1,8 @@
 import { quorumSize } from "@kvorum/proto";
-import type { Style } from "../../../host/style.ts";
-import { sanitize } from "../../../diagnosis/findings-text.ts";
+import type { Style } from "../../../io/style.ts";
+import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { alignLines } from "../../../printers/columns.ts";
-import { hexId } from "../../../printers/rows.ts";
+import { hexId } from "../../../printers/table-data.ts";
 import type { Listing } from "../../../report.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 import { displayName, nextStep, replacementError, type Replacement, type Step } from "./next-step.ts";

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode, type InvitationCreateResponse } from "@kvorum/proto";
-import { hexId } from "../../../printers/rows.ts";
+import { hexId } from "../../../printers/table-data.ts";
 import type { Session } from "../../../session/session.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { ClusterView, MemberInfo } from "./cluster-view.ts";

@@ -1,5 +1,5 @@
 import type { InvitationCreateResponse } from "@kvorum/proto";
-import { shellQuote } from "../../../host/shell-quote.ts";
+import { shellQuote } from "../../../io/shell-quote.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 import type { Replacement } from "./next-step.ts";
 

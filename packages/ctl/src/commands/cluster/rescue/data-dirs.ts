@@ -2,15 +2,15 @@
 import type { RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
-import { sanitize } from "../../../diagnosis/findings-text.ts";
+import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { isInteractive, promptYesNo } from "../../../host/confirm.ts";
+import { isInteractive, promptYesNo } from "../../../io/confirm.ts";
 import { withOffline } from "../../../offline.ts";
-import { hexId } from "../../../printers/rows.ts";
+import { hexId } from "../../../printers/table-data.ts";
 import { choosePrinter } from "../../../session/choose-printer.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
-import { formatNextSteps, formatSummary } from "./verdict.ts";
+import { formatNextSteps, formatSummary } from "./summary.ts";
 
 const displayName = ({ name, id }: Survivor["self"]): string => name || hexId(id);
 

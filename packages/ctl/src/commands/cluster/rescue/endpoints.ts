@@ -7,13 +7,13 @@ import type { CommandContext } from "../../../command.ts";
 import { CtlError, SilentExit } from "../../../ctl-error.ts";
 import { Collector } from "../../../diagnosis/collect.ts";
 import { responsiveMembers, type ClusterState } from "../../../diagnosis/observations.ts";
-import { sanitize } from "../../../diagnosis/findings-text.ts";
+import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { shellQuote } from "../../../host/shell-quote.ts";
+import { shellQuote } from "../../../io/shell-quote.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import type { Session } from "../../../session/session.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
-import { joinNames, formatSummary } from "./verdict.ts";
+import { joinNames, formatSummary } from "./summary.ts";
 
 function withEndpoints(session: Session, endpoints: readonly string[]): Session {
   return {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { unstyled } from "../../../host/style.ts";
+import { unstyled } from "../../../io/style.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
-import { formatNextSteps, formatSummary } from "./verdict.ts";
+import { formatNextSteps, formatSummary } from "./summary.ts";
 
 const NOW = Date.UTC(2026, 0, 31, 12);
 const survivors: readonly SurvivingMember[] = [

@@ -1,8 +1,8 @@
-import { sanitize } from "../../../diagnosis/findings-text.ts";
-import type { Style } from "../../../host/style.ts";
+import { sanitize } from "../../../diagnosis/format-findings.ts";
+import type { Style } from "../../../io/style.ts";
 import { alignLines } from "../../../printers/columns.ts";
 import type { Listing } from "../../../report.ts";
-import { formatAge } from "../../../printers/age-text.ts";
+import { formatAge } from "../../../printers/format-age.ts";
 
 /** A surviving member. Unknown values are undefined. */
 export interface SurvivingMember {

@@ -1,5 +1,5 @@
 /** Flattens nested maps: the path to a value, joined with "/", is its key. */
-import { formatKey } from "../../../printers/key-text.ts";
+import { formatKey } from "../../../printers/format-key.ts";
 import { InputError } from "../input-error.ts";
 import { ENTRY_BYTES_MAX, formatSizeLimit } from "../limits.ts";
 import type { LocatedRecord } from "../record.ts";

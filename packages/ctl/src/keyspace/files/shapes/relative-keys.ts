@@ -1,5 +1,5 @@
 /** Nested maps and .env files name their keys relative to `--prefix`. */
-import { formatKey } from "../../../printers/key-text.ts";
+import { formatKey } from "../../../printers/format-key.ts";
 import { InputError } from "../input-error.ts";
 import type { LocatedRecord } from "../record.ts";
 import { encodeUtf8 } from "./entry-fields.ts";

@@ -4,7 +4,7 @@
  */
 import { InputError } from "../input-error.ts";
 import { checkTrailingComment } from "./trailing-comment.ts";
-import { alignToLines } from "./whole-lines.ts";
+import { alignToLines } from "./align-to-lines.ts";
 
 export interface Variable {
   readonly name: string;

@@ -4,7 +4,7 @@
  * further than its dash, and document markers are context-independent.
  */
 import { KVS_FIELD } from "./tree.ts";
-import { alignToLines } from "./whole-lines.ts";
+import { alignToLines } from "./align-to-lines.ts";
 
 export interface Section {
   /**

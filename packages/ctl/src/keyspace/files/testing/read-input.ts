@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { MemoryIo } from "../../../testing/memory-host.ts";
+import { MemoryIo } from "../../../testing/memory-io.ts";
 import type { InputFormat } from "../formats.ts";
 import { type KeyFile, readKeyFile } from "../key-file.ts";
 import type { LocatedRecord } from "../record.ts";

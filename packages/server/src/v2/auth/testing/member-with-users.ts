@@ -8,7 +8,7 @@ import { authorize } from "../../../member/apply/authorize.ts";
 import { StateMachine } from "../../../member/apply/state-machine.ts";
 import { MemberApi } from "../../../member/member-api.ts";
 import type { Member } from "../../../member/member.ts";
-import type { MemberInterface } from "../../../member/ports.ts";
+import type { MemberInterface } from "../../../member/interfaces.ts";
 import type { RaftRequest } from "../../../member/raft-request.ts";
 import { AuthService, type AuthServiceOptions } from "../../../member/services/auth-service.ts";
 import {

@@ -1,0 +1,26 @@
+import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
+import { disturbancesBenchmark } from "./rows/disturbances.ts";
+import { storeSizeBenchmark } from "./rows/growth.ts";
+import { historyDayBenchmark } from "./rows/history-day.ts";
+import { kubernetesBenchmark, listBenchmarks } from "./rows/lists.ts";
+import { manyKeysBenchmark } from "./rows/many-keys.ts";
+import { millionKeysBenchmark } from "./rows/million.ts";
+import { putAmongWatchersBenchmark } from "./rows/put-among-watchers.ts";
+import { requestBenchmarks } from "./rows/requests.ts";
+import { watchersBenchmark } from "./rows/watchers.ts";
+import type { Benchmark } from "./benchmark.ts";
+
+/** All benchmarks, in report order. */
+export const benchmarks: readonly Benchmark[] = [
+  ...requestBenchmarks,
+  ...listBenchmarks,
+  kubernetesBenchmark,
+  watchersBenchmark,
+  putAmongWatchersBenchmark,
+  storeSizeBenchmark,
+  historyDayBenchmark,
+  millionKeysBenchmark,
+  manyKeysBenchmark,
+  bulkCommandsBenchmark,
+  disturbancesBenchmark,
+];

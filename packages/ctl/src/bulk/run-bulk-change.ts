@@ -1,0 +1,136 @@
+/**
+ * The shared flow of commands that change many keys: plan, validate, preview or confirm, write with guards,
+ * report. A dry run follows the same flow up to the first write. Nothing is printed while keys are written,
+ * so that a slow or closed stdout cannot stop a change halfway.
+ */
+import type { CommandContext } from "../command.ts";
+import { CtlError } from "../ctl-error.ts";
+import { formatError } from "../format-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { type ProgressBar, withProgressBar } from "../io/progress.ts";
+import { trapSignals } from "../io/signals.ts";
+import { confirmDeletion } from "../io/confirm.ts";
+import { formatKeyCount } from "../printers/format-key.ts";
+import { retryOnCompaction, type Store } from "../keyspace/pages.ts";
+import { Output } from "../printers/output.ts";
+import type { Report } from "../report.ts";
+import { choosePrinter } from "../session/choose-printer.ts";
+import { ConcurrentModificationError } from "./guarded-writer.ts";
+import { Plan } from "./plan.ts";
+import { planReport, printPlan } from "./plan-printer.ts";
+import { checkPermissions, checkSize } from "./preflight.ts";
+import { isTransient, withRetries } from "./retry.ts";
+import { writePlan } from "./write-plan.ts";
+
+export interface BulkChange {
+  /** Builds the plan and must not write. It is called again with a new plan if its read revision is compacted. */
+  readonly plan: (plan: Plan, store: Store, bar: ProgressBar) => Promise<void>;
+  /** True if the deleted values are preserved under other keys, so no confirmation is needed. */
+  readonly isMove?: boolean;
+  /** Returns advice on how to finish after an interruption. Default: run the command again. */
+  readonly resumeHint?: () => string;
+  /** Returns the report to print instead of the list of changes. Not used in a dry run. */
+  readonly summary?: (totals: Totals) => Report;
+}
+
+export interface Totals {
+  readonly changes: number;
+  readonly unchanged: number;
+  /** The revision of the last change; 0 if there was none. */
+  readonly revision: number;
+}
+
+/** Rejects `--diff` without `--dry-run`, because a user could mistake the real run for a preview. */
+export function checkPreviewFlags({ flags }: CommandContext): void {
+  if (flags.bool("diff") && !flags.bool("dry-run")) {
+    throw new CtlError(ExitCode.badArgs, "--diff requires --dry-run");
+  }
+}
+
+export async function runBulkChange(context: CommandContext, change: BulkChange): Promise<void> {
+  const { flags, io } = context;
+  const session = await context.session();
+  const store = withRetries(session);
+  const isDryRun = flags.bool("dry-run");
+  if (!isDryRun) await checkOutputFormat(context, change);
+  let plan = new Plan();
+  try {
+    await withProgressBar(io, { title: "Comparing", unit: "keys" }, (bar) =>
+      retryOnCompaction(async () => {
+        await plan.close();
+        plan = new Plan(flags.bool("diff"));
+        await change.plan(plan, store, bar);
+      }),
+    );
+    if (isDryRun) {
+      // The probe never writes, so it bypasses the write guard of a read-only context.
+      await checkSize(
+        { ...session, client: session.createExtraClient({ guard: undefined }) },
+        plan,
+      );
+      return await printPlan(context, plan);
+    }
+    if (plan.length > 0) await session.checkWritable();
+    await checkSize(store, plan);
+    await checkPermissions(store, plan);
+    const isConfirmed = flags.bool("yes") || change.isMove === true;
+    if (!isConfirmed) await confirmDeletion(io, plan.counts.delete);
+    await write(context, change, { plan, store });
+  } finally {
+    await plan.close();
+  }
+}
+
+/** Fails before any write if the output format cannot render the result. */
+async function checkOutputFormat(context: CommandContext, { summary }: BulkChange): Promise<void> {
+  const { path, flags, session } = context;
+  const printer = await choosePrinter(path, flags, (await session()).flags);
+  const sample =
+    summary?.({ changes: 1, unchanged: 0, revision: 1 }) ?? planReport(new Plan(), 1, []);
+  printer.print(sample, new Output());
+}
+
+async function write(
+  context: CommandContext,
+  { summary, resumeHint = () => "run the command again" }: BulkChange,
+  { plan, store }: { readonly plan: Plan; readonly store: Store },
+): Promise<void> {
+  const { io, print } = context;
+  io.ignoreClosedPipes?.();
+  const interruption = trapSignals();
+  const { signal } = interruption;
+  // A second signal terminates the process immediately.
+  void interruption.interrupted.then(() => interruption.release());
+  const outcome = await withProgressBar(io, { title: "Writing", unit: "keys" }, (bar) =>
+    writePlan(store, plan, { signal, onProgress: (count) => bar.advance(count, plan.length) }),
+  );
+  interruption.release();
+  const { count, revision, failure } = outcome;
+  if (summary === undefined) await printPlan(context, plan, outcome);
+  else if (!failure) await print(summary({ changes: count, unchanged: plan.unchanged, revision }));
+  const error = failure && partialWriteError(failure.error, { count, total: plan.length, resumeHint });
+  if (signal.aborted) {
+    if (error !== undefined) io.err(`Error: ${formatError(error)}\n`);
+    await io.flush();
+    // A shell aborts its script only if the command was terminated by the signal itself.
+    process.kill(process.pid, signal.reason as NodeJS.Signals);
+  }
+  if (error !== undefined) throw error;
+}
+
+function partialWriteError(
+  error: unknown,
+  { count, total, resumeHint }: { count: number; total: number; resumeHint: () => string },
+): CtlError {
+  const isConflict = error instanceof ConcurrentModificationError;
+  const isSignal = typeof error === "string";
+  const reason = isSignal ? "interrupted" : isConflict ? error.reason : formatError(error);
+  const done = `${count} of ${formatKeyCount(total)} changed`;
+  const state = isTransient(error)
+    ? `at least ${done}`
+    : count === 0
+      ? "nothing was changed"
+      : done;
+  const code = isSignal ? ExitCode.interrupted : ExitCode.error;
+  return new CtlError(code, `${reason}; ${state}; ${resumeHint()}`, { cause: error });
+}

@@ -1,0 +1,47 @@
+/** Describes which member is most up to date, which writes may be missing, and what to do next. */
+import { sanitize } from "../../../diagnosis/format-findings.ts";
+import { shellQuote } from "../../../io/shell-quote.ts";
+
+/** "m1", "m1 and m2", "m1, m2 and m3". */
+export function joinNames(names: readonly string[]): string {
+  const all = names.map(sanitize);
+  const last = all.pop() ?? "";
+  return all.length === 0 ? last : `${all.join(", ")} and ${last}`;
+}
+
+export interface RescueSummary {
+  readonly newest: { readonly name: string; readonly revision: number };
+  /** The voters whose data is unavailable. */
+  readonly lost: readonly string[];
+  /** True if the lost members form a quorum, so they could have committed writes that no surviving member has. */
+  readonly mayLackWrites: boolean;
+}
+
+export function formatSummary({ newest, lost, mayLackWrites }: RescueSummary): readonly string[] {
+  const name = sanitize(newest.name);
+  if (lost.length === 0) return [`${name} has the newest data, and no member is lost.`];
+  return [
+    `${name} has the newest data. Lost: ${joinNames(lost)}.`,
+    mayLackWrites
+      ? `Writes after revision ${newest.revision} may be missing if only the lost members had acknowledged them.`
+      : "No committed write is missing.",
+  ];
+}
+
+export interface RecoveredMember {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly clientUrls: readonly string[];
+}
+
+/** Returns the commands to run after a recovery. */
+export function formatNextSteps({ name, dataDir, clientUrls }: RecoveredMember): readonly string[] {
+  const endpoints =
+    clientUrls.length === 0 ? "" : ` --endpoints=${shellQuote(clientUrls.join(","))}`;
+  return [
+    `Start ${sanitize(name)} with its usual flags or service:`,
+    `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)} …`,
+    "Then add new members one at a time. This prints the command that starts a member on its host:",
+    `  kvorumctl${endpoints} member invite`,
+  ];
+}

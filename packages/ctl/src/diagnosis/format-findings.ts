@@ -1,0 +1,75 @@
+/** Formats findings as text, at most 80 columns wide, and as JSON. */
+import type { Style } from "../io/style.ts";
+import { formatKey } from "../printers/format-key.ts";
+import { formatTime } from "../printers/wall-time.ts";
+import { displayWidth } from "../printers/display-width.ts";
+import { groupBy } from "./group-by.ts";
+import type { Diagnosis } from "./run-checks.ts";
+
+const COLUMNS = 80;
+const STEP_INDENT = "    ";
+
+/** Escapes control characters and line breaks, because names and addresses come from the cluster. */
+export const sanitize = (text: string): string => formatKey(Buffer.from(text));
+
+/** Wraps text at spaces. Continuation lines start with `indent`. */
+function wrapText(text: string, indent: string, first = ""): string[] {
+  const lines: string[] = [];
+  let line = first;
+  for (const word of text.split(" ")) {
+    const extended = line.trim() === "" ? line + word : `${line} ${word}`;
+    const fits = displayWidth(extended) <= COLUMNS || line.trim() === "";
+    if (!fits) lines.push(line);
+    line = fits ? extended : indent + word;
+  }
+  return [...lines, line];
+}
+
+function findingLines(
+  { where, severity, problem, since, next }: Diagnosis["findings"][number],
+  { bad, strong }: Style,
+): readonly string[] {
+  const name = sanitize(where);
+  const time = since === undefined ? "" : ` (since ${formatTime(since)})`;
+  const [first = "", ...rest] = wrapText(`${name}: ${sanitize(problem)}${time}`, "  ");
+  const highlight = severity === "critical" ? bad : strong;
+  const steps = next.flatMap((step) => wrapText(sanitize(step), STEP_INDENT, STEP_INDENT));
+  return [highlight(name) + first.slice(name.length), ...rest, ...steps];
+}
+
+/** Groups the gaps, so that members and checks that share a reason share a line. */
+function gapLines({ gaps }: Diagnosis, { dim }: Style): readonly string[] {
+  const byMemberAndReason = groupBy(
+    gaps,
+    ({ where, reason }) => `${sanitize(where)}\n${sanitize(reason)}`,
+  );
+  const merged = groupBy(byMemberAndReason, ([groupKey, group]) => {
+    const names = group.map(({ check }) => check).join(", ");
+    return `(${groupKey.split("\n")[1]}): ${names}`;
+  });
+  return [...merged].flatMap(([suffix, all]) => {
+    const names = all.map(([groupKey]) => groupKey.split("\n")[0]).join(", ");
+    return wrapText(`Not checked on ${names} ${suffix}`, "  ").map(dim);
+  });
+}
+
+export function diagnosisLines(diagnosis: Diagnosis, style: Style): readonly string[] {
+  const found = diagnosis.findings.flatMap((finding) => findingLines(finding, style));
+  const isHealthy = diagnosis.findings.length === 0;
+  return [...(isHealthy ? [style.good("All is well.")] : found), ...gapLines(diagnosis, style)];
+}
+
+export function diagnosisJson({ findings, gaps }: Diagnosis): Readonly<Record<string, unknown>> {
+  return {
+    healthy: findings.length === 0,
+    findings: findings.map(({ check, where, severity, problem, since, next }) => ({
+      check,
+      where,
+      severity,
+      problem,
+      ...(since === undefined ? {} : { since: new Date(since).toISOString() }),
+      next,
+    })),
+    notChecked: gaps.map(({ check, where, reason }) => ({ check, where, reason })),
+  };
+}

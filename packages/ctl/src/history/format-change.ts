@@ -1,0 +1,73 @@
+/** Formats key changes as text and as JSON. */
+import type { Style } from "../io/style.ts";
+import { formatKey, textField } from "../printers/format-key.ts";
+import type { Change } from "./history.ts";
+import { StoredValue } from "../printers/plain/stored-value.ts";
+import { formatPatch, type ValueDiff } from "./value-diff.ts";
+import { summarizeValue } from "./format-value.ts";
+import { formatTimestamp } from "../printers/wall-time.ts";
+
+export type ChangeKind = "created" | "changed" | "deleted" | "expired";
+
+export function getChangeKind({ before, after, origin }: Change): ChangeKind {
+  if (after === undefined) return origin?.leaseExpired === true ? "expired" : "deleted";
+  return before === undefined && after.version === 1 ? "created" : "changed";
+}
+
+/** Formats the author as `alice, 10.0.0.3`. Empty if unknown. */
+export function formatAuthor({ origin }: Change): string {
+  return [origin?.user, origin?.address]
+    .filter((part) => part !== undefined && part !== "")
+    .map((part = "") => formatKey(Buffer.from(part)))
+    .join(", ");
+}
+
+function formatRevision({ revision, origin }: Change, width: number): string {
+  const time = origin?.time ?? 0;
+  return `${String(revision).padStart(width)}${time === 0 ? "" : `  ${formatTimestamp(time)}`}`;
+}
+
+function formatValues({ before, after }: Change): string {
+  const [old, now] = [before, after].map((kv) => kv && summarizeValue(kv.value));
+  return old === undefined || now === undefined ? (now ?? old ?? "") : `${old} → ${now}`;
+}
+
+/** Formats a change as one line. */
+export function changeLine(change: Change, width: number, style: Style): string {
+  const kind = getChangeKind(change);
+  const color = { created: style.good, changed: String, deleted: style.bad, expired: style.bad };
+  const author = formatAuthor(change);
+  const parts = [
+    formatRevision(change, width),
+    color[kind](kind),
+    formatKey(change.key),
+    formatValues(change),
+    ...(author === "" ? [] : [style.dim(`(${author})`)]),
+  ];
+  return parts.join("  ").trimEnd();
+}
+
+/** Formats a change with its patch, like `git log`. */
+export function changePatch(change: Change, diffValues: ValueDiff, style: Style): readonly string[] {
+  const author = formatAuthor(change);
+  const details = author === "" ? getChangeKind(change) : `${getChangeKind(change)}  (${author})`;
+  const isBeforeUnknown = change.before === undefined && getChangeKind(change) !== "created";
+  const patch = formatPatch(change, diffValues, style, isBeforeUnknown);
+  return [`revision ${formatRevision(change, 0)}  ${details}`, ...patch, ""];
+}
+
+/** Returns the JSON form of a change, which is printed one per line. */
+export function changeJson(change: Change): unknown {
+  const { revision, key, before, after, origin } = change;
+  const { time = 0, user = "", address = "" } = origin ?? {};
+  return {
+    revision,
+    time: time === 0 ? undefined : new Date(time).toISOString(),
+    user: user === "" ? undefined : user,
+    address: address === "" ? undefined : address,
+    change: getChangeKind(change),
+    ...textField("key", key),
+    before: before && new StoredValue(before.value),
+    after: after && new StoredValue(after.value),
+  };
+}

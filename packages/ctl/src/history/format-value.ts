@@ -1,0 +1,43 @@
+/** Formats values as readable lines for display and diffing. */
+import { createHash } from "node:crypto";
+import { isUtf8 } from "node:buffer";
+import { quote } from "../go/quote.ts";
+import type { Style } from "../io/style.ts";
+import { formatKey } from "../printers/format-key.ts";
+
+const ESCAPED_BYTES_MAX = 32;
+const SUMMARY_MAX = 60;
+/** Matches characters that can move the cursor, change colors or hide text, except tab. */
+const CONTROL_CHARS = /[^\P{C}\t]/gu;
+
+const asBuffer = (value: Uint8Array): Buffer =>
+  Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+
+const escapeChar = (character: string): string => quote(character).slice(1, -1);
+
+/** Formats binary data: escaped if short, otherwise as its size and a hash prefix. */
+function formatBinary(value: Uint8Array): string {
+  if (value.length <= ESCAPED_BYTES_MAX) return quote(value);
+  const hash = createHash("sha256").update(value).digest("hex").slice(0, 12);
+  return `${value.length} bytes that are no text, sha256 ${hash}`;
+}
+
+/** Splits a value into lines and escapes control characters. A trailing newline produces an empty last line. */
+export function toDisplayLines(value: Uint8Array): readonly string[] {
+  const buffer = asBuffer(value);
+  if (!isUtf8(buffer)) return [formatBinary(value)];
+  const lines = buffer.toString("utf8").split("\n");
+  return lines.map((line) => line.replaceAll(CONTROL_CHARS, escapeChar));
+}
+
+export function summarizeValue(value: Uint8Array): string {
+  if (value.length === 0) return '""';
+  if (value.length > SUMMARY_MAX) return `${value.length} bytes`;
+  return formatKey(value);
+}
+
+export function colorizeDiffLine(line: string, { good, bad, dim }: Style): string {
+  if (line.startsWith("+")) return good(line);
+  if (line.startsWith("-")) return bad(line);
+  return line.startsWith("@@") ? dim(line) : line;
+}

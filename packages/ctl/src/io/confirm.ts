@@ -1,0 +1,28 @@
+/** Prompts for confirmation before deleting many keys. Non-interactive runs are never prompted. */
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import type { Io } from "./io.ts";
+import { StdinLines } from "./stdin-lines.ts";
+
+export const CONFIRM_THRESHOLD = 100;
+
+export function isInteractive(io: Io): boolean {
+  return io.stdinIsTerminal && io.stdoutIsTerminal && io.stderrIsTTY;
+}
+
+/** Prompts the user and returns true on confirmation. Always true in a non-interactive run. */
+export async function promptYesNo(io: Io, prompt: string): Promise<boolean> {
+  if (!isInteractive(io)) return true;
+  io.err(`${prompt} [y/N] `);
+  const lines = new StdinLines(io.stdin);
+  const response = await lines.readLineOrRemainder();
+  await lines.close();
+  return /^\s*y(?:es)?\s*$/i.test(response);
+}
+
+/** Prompts if more than `CONFIRM_THRESHOLD` keys would be deleted, and throws if the user declines. */
+export async function confirmDeletion(io: Io, keyCount: number): Promise<void> {
+  if (keyCount <= CONFIRM_THRESHOLD) return;
+  if (await promptYesNo(io, `This deletes ${keyCount} keys. Continue?`)) return;
+  throw new CtlError(ExitCode.interrupted, "nothing was deleted");
+}

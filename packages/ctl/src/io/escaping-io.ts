@@ -1,0 +1,34 @@
+/** Wraps a command's stdout and stderr so that all text passes through `escapeLine`. */
+import { escapeLine, renderMarkers } from "./escape.ts";
+import type { Io } from "./io.ts";
+
+export interface EscapePolicy {
+  /**
+   * False for etcdctl-compatible commands, whose output is escaped only on a terminal. Pipes get etcdctl's
+   * exact bytes.
+   */
+  escapesInPipes: boolean;
+}
+
+/** A string is treated as one line, with an optional trailing newline. Use `multiline` for multi-line text. */
+function finalize(text: string, shouldEscape: boolean): string {
+  if (!shouldEscape) return renderMarkers(text);
+  const end = text.endsWith("\n") ? "\n" : "";
+  // The trailing newline may belong to a `LINE_BREAK` marker, so it is restored before rendering.
+  return renderMarkers(escapeLine(end === "" ? text : text.slice(0, -1)) + end);
+}
+
+/** Byte arrays pass through unchanged: they are values, exports, or reports that `Output` has already escaped. */
+export function escapingIo(io: Io, policy: Readonly<EscapePolicy>): Io {
+  const out: Io["out"] = (data) => {
+    if (typeof data !== "string") return io.out(data);
+    io.out(finalize(data, policy.escapesInPipes || io.columns !== undefined));
+  };
+  const err: Io["err"] = (text) =>
+    io.err(finalize(text, policy.escapesInPipes || io.stderrIsTTY));
+  // Copy property descriptors, because a spread would invoke the `stdin` getter and open the stream.
+  return Object.create(Object.getPrototypeOf(io) as object, {
+    ...Object.getOwnPropertyDescriptors(io),
+    ...Object.getOwnPropertyDescriptors({ out, err }),
+  }) as Io;
+}

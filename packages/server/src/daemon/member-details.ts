@@ -1,0 +1,45 @@
+/** Member details beyond etcd's status: its release, its certificates, and how recent its data is. */
+import type { MemberDetails, RejectedMember } from "@kvorum/proto";
+import { KVORUM_VERSION } from "../lib/version.ts";
+import type { Member } from "../member/member.ts";
+import { type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
+import type { TlsConfigs } from "./tls-configs.ts";
+
+type DescribedMember = Pick<Member, "dataDirectory" | "lastEntry" | "lastWriteMs" | "releases">;
+
+export function getMemberDetails(
+  { dataDirectory: dataDir, lastEntry, lastWriteMs, releases }: DescribedMember,
+  { clients, peers }: TlsConfigs,
+  refused: readonly RejectedMember[],
+): MemberDetails {
+  return {
+    version: KVORUM_VERSION,
+    clusterVersion: releases.lowestRelease,
+    certificates: [clients, peers].flatMap((side) => side?.certificateExpiries() ?? []),
+    lastLogTerm: lastEntry.term,
+    lastLogIndex: lastEntry.index,
+    ...(lastWriteMs !== undefined && { lastWriteMs }),
+    dataDir,
+    ...(refused.length > 0 && { refused }),
+  };
+}
+
+export function memberDetailsMetrics({ version, clusterVersion, certificates }: MemberDetails): MetricFamily[] {
+  return [
+    gauge(
+      "kvorum_server_version",
+      "The Kvorum release that this member runs, as a label with the value 1.",
+      [[labels({ server_version: version }), 1]],
+    ),
+    gauge(
+      "kvorum_cluster_version",
+      "The lowest Kvorum release among the members, as a label with the value 1.",
+      [[labels({ cluster_version: clusterVersion }), 1]],
+    ),
+    gauge(
+      "kvorum_certificate_days_left",
+      "Whole days until a certificate in use expires; negative once it has expired.",
+      certificates.map(({ side, use, daysLeft }) => [labels({ side, use }), daysLeft]),
+    ),
+  ];
+}

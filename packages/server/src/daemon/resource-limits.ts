@@ -1,0 +1,96 @@
+/** Budgets the process's file descriptors and memory among its clients, and reports their usage. */
+import type { Env } from "../env/env.ts";
+import { openFilesMax } from "../env/open-files.ts";
+import { memoryBytesMax } from "../env/process-usage.ts";
+import { LOG_BYTES_MAX } from "../member/snapshots/checkpointer.ts";
+import { counter, type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
+import { CONNECTIONS_MAX as PEER_CONNECTIONS_MAX } from "../peer/protocol.ts";
+import { ConnectionLimit } from "../rpc/connection-limit.ts";
+import { SERVER_BYTES_MAX } from "../rpc/http2/limits.ts";
+import type { ListenAddress } from "../rpc/listener.ts";
+import { ReadAdmission } from "../rpc/read-admission.ts";
+import { type OnRejection, Rejections } from "../rpc/rejections.ts";
+import { heldFilesMax } from "../storage/level/held-files.ts";
+
+const MIB = 1024 * 1024;
+/** Assumed if the system does not report a limit: macOS allows at least this many, and Windows has no limit. */
+const UNREPORTED_OPEN_FILES = 10_240;
+/** Used if the descriptor limit is unlimited. */
+const OPEN_FILES_MAX = 2 ** 30;
+
+const LISTENER_KINDS = ["client", "peer", "metrics"] as const;
+type ListenerKind = (typeof LISTENER_KINDS)[number];
+
+function clamp(value: number, min: number, max: number): number {
+  return Math.floor(Math.min(Math.max(value, min), max));
+}
+
+/** Returns the connection limit for each kind of port. Clients get the descriptors that are left over. */
+export function connectionLimits(openFiles: number): Record<ListenerKind, number> {
+  // LevelDB uses up to a fifth of the process's limit for open tables.
+  const storage = Math.ceil(openFiles / 5) + heldFilesMax(openFiles);
+  // Reserved for the runtime, the WAL, backups and outgoing peer connections.
+  const internal = clamp(openFiles / 8, 64, 1024);
+  const peer = clamp(openFiles / 8, 16, PEER_CONNECTIONS_MAX);
+  const metrics = clamp(openFiles / 32, 4, 128);
+  return { client: Math.max(8, openFiles - storage - internal - peer - metrics), peer, metrics };
+}
+
+/** The budgets leave most of the memory to the index, the caches, and buffers awaiting garbage collection. */
+export function memoryBudgets(
+  availableBytes: number,
+): Record<"reads" | "singleRead" | "connections" | "raftLog", number> {
+  return {
+    singleRead: availableBytes / 2,
+    raftLog: clamp(availableBytes / 8, 32 * MIB, LOG_BYTES_MAX),
+    reads: clamp(availableBytes / 8, 16 * MIB, 1024 * MIB),
+    connections: clamp(availableBytes / 4, 128 * MIB, SERVER_BYTES_MAX),
+  };
+}
+
+export class ResourceLimits {
+  readonly budgets: ReturnType<typeof memoryBudgets> = memoryBudgets(memoryBytesMax());
+  readonly reads: ReadAdmission;
+  readonly onRejection: OnRejection;
+  readonly #rejections: Rejections;
+  readonly #limits: Record<ListenerKind, ConnectionLimit>;
+
+  constructor({ clock, log }: Env) {
+    this.#rejections = new Rejections(clock, log);
+    const onRejection = this.#rejections.add;
+    this.onRejection = onRejection;
+    this.reads = new ReadAdmission({
+      bytesMax: this.budgets.reads,
+      readBytesMax: this.budgets.singleRead,
+      clock,
+      onRejection,
+    });
+    const max = connectionLimits(Math.min(openFilesMax(UNREPORTED_OPEN_FILES), OPEN_FILES_MAX));
+    const limit = (port: ListenerKind): ConnectionLimit =>
+      new ConnectionLimit(max[port], (address) => onRejection(`${port}_connections`, address));
+    this.#limits = { client: limit("client"), peer: limit("peer"), metrics: limit("metrics") };
+  }
+
+  /** Returns the address with the connection limit that all ports of its kind share. */
+  withConnectionLimit(port: ListenerKind, address: ListenAddress): ListenAddress {
+    return { ...address, limit: this.#limits[port], onRejection: this.onRejection };
+  }
+
+  metrics(): MetricFamily[] {
+    const { reads, budgets } = this;
+    const byPort = (field: "size" | "max") =>
+      LISTENER_KINDS.map((port) => [labels({ port }), this.#limits[port][field]] as const);
+    return [
+      counter(
+        "kvorum_overload_rejections_total",
+        "The total number of connections and RPCs closed, rejected or canceled because of overload.",
+        [...this.#rejections.totals].map(([reason, total]) => [labels({ reason }), total]),
+      ),
+      gauge("kvorum_connections", "Open incoming connections.", byPort("size")),
+      gauge("kvorum_connections_limit", "Maximum number of incoming connections.", byPort("max")),
+      gauge("kvorum_read_memory_bytes", "Memory reserved for reads.", reads.reservedBytes),
+      gauge("kvorum_read_memory_limit_bytes", "Memory budget for reads.", budgets.reads),
+      gauge("kvorum_reads_queued", "The number of RPCs waiting for memory.", reads.queued),
+    ];
+  }
+}

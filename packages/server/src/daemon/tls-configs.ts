@@ -1,0 +1,43 @@
+/** Loads the client and peer TLS configurations, where TLS is enabled. */
+import { join, resolve } from "node:path";
+import { clientListenUrls, type Config } from "../config/config.ts";
+import type { TlsSettings } from "../config/tls-settings.ts";
+import type { Env } from "../env/env.ts";
+import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
+import type { TlsConfig } from "../tls/tls-config.ts";
+
+export interface TlsConfigs {
+  readonly clients: TlsConfig | undefined;
+  readonly peers: TlsConfig | undefined;
+}
+
+async function loadTlsConfig(
+  settings: TlsSettings,
+  urls: readonly MemberUrl[],
+  { config, env }: { readonly config: Config; readonly env: Env },
+): Promise<TlsConfig> {
+  // Loaded lazily to keep startup fast for members without TLS.
+  const { TlsConfig } = await import("../tls/tls-config.ts");
+  const { isSelfSigned, side, selfSignedYears: validityYears } = settings;
+  if (!isSelfSigned) return TlsConfig.open(settings, env);
+  const { ensureSelfSigned } = await import("../tls/self-signed.ts");
+  const directory = join(resolve(config.dataDir), "fixtures", side);
+  const hosts = [...new Set(urls.map(({ hostname }) => hostname).filter((host) => host !== ""))];
+  const pair = await ensureSelfSigned({ directory, hosts, validityYears }, env);
+  return TlsConfig.open({ ...settings, ...pair }, env);
+}
+
+function isTlsConfigured({ isSelfSigned, certFile, dialCertFile, trustedCaFile }: TlsSettings): boolean {
+  return isSelfSigned || [certFile, dialCertFile, trustedCaFile].some((file) => file !== "");
+}
+
+/** Rejects with `CertificateError`. Without TLS no files are read. */
+export async function loadTlsConfigs(config: Config, env: Env): Promise<TlsConfigs> {
+  const { clientTls, listenPeerUrls, peerTls } = config;
+  const clientUrls = clientListenUrls(config);
+  const context = { config, env };
+  return {
+    clients: clientUrls.some(isSecureUrl) ? await loadTlsConfig(clientTls, clientUrls, context) : undefined,
+    peers: isTlsConfigured(peerTls) ? await loadTlsConfig(peerTls, listenPeerUrls, context) : undefined,
+  };
+}
