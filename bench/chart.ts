@@ -89,7 +89,9 @@ function drawBar({ label, winner, factor }: Bar, top: number, scale: number): st
 }
 
 export function renderChart(getSummaries: (benchmark: string) => readonly Summary[]): string {
-  const bars = SELECTED.map((selection) => toBar(getSummaries(selection[0])[selection[1]], selection));
+  const bars = SELECTED.map((selection) =>
+    toBar(getSummaries(selection[0])[selection[1]], selection),
+  );
   const scale = Math.min(...bars.map((bar) => BAR_LENGTH_MAX[bar.winner] / Math.log(bar.factor)));
   const height = HEADER_HEIGHT + bars.length * LINE_HEIGHT + MARGIN / 2;
   return [

@@ -19,9 +19,13 @@ const WARM_UP = 2;
 const TIME_SCRIPT = `TIMEFORMAT="%3U %3S"; time "$@" >/dev/null`;
 
 async function measureCpuMs(command: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
-  const { code, stderr } = await runCommand("bash", ["--norc", "-c", TIME_SCRIPT, "bash", ...command], {
-    env,
-  });
+  const { code, stderr } = await runCommand(
+    "bash",
+    ["--norc", "-c", TIME_SCRIPT, "bash", ...command],
+    {
+      env,
+    },
+  );
   if (code !== 0) throw new Error(`${command.join(" ")}: ${stderr}`);
   const [user = 0, system = 0] = stderr.trim().split(" ").map(Number);
   return (user + system) * 1000;

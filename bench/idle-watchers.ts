@@ -15,9 +15,7 @@ export class IdleWatchers {
     child.stderr?.on("data", (chunk: Buffer) => (this.#stderr += String(chunk)));
   }
 
-  /**
-   * Resolves when all watchers exist. They are spread over `streams` streams, each with its own connection.
-   */
+  /** Resolves when all watchers exist. They are spread over `streams` streams, each with its own connection. */
   static async create(endpoints: string, watchers: number, streams: number): Promise<IdleWatchers> {
     const tools = await goTools("load");
     if (tools.skip !== false) throw new Error(tools.skip);

@@ -6,7 +6,14 @@ import { Cluster } from "../test/harness/cluster.ts";
 import type { ServerKind } from "../test/harness/server-kind.ts";
 import { type Load, runLoad } from "./load.ts";
 import { cpuSeconds, exitedChildrenCpuSeconds, peakMiB, resetPeak } from "./process-usage.ts";
-import { type Goal, SERVER_KINDS, emptySamples, type RunConfig, type Benchmark, type Sample } from "./benchmark.ts";
+import {
+  type Goal,
+  SERVER_KINDS,
+  emptySamples,
+  type RunConfig,
+  type Benchmark,
+  type Sample,
+} from "./benchmark.ts";
 
 export interface LoadBenchmarkOptions {
   readonly name: string;

@@ -59,10 +59,11 @@ export function parseReport(text: string): LoadReport {
   const last = <T>(list: T[]): T[] => (isSplit ? list : list.slice(-1));
   const seconds = last(numbersAfter(text, /Total:\s*([\d.e+-]+) secs/g));
   const rates = last(numbersAfter(text, /Requests\/sec:\s*([\d.e+-]+)/g));
-  const maxLatencyMs = (label: RegExp): number => Math.max(...last(numbersAfter(text, label))) * 1000;
+  const maxLatencyMs = (label: RegExp): number =>
+    Math.max(...last(numbersAfter(text, label))) * 1000;
   if (seconds.length === 0) throw new Error(`no report in:\n${text.slice(-2000)}`);
   return {
-    operations: seconds.reduce((sum, each, i) => sum + each * (rates[i] ?? 0), 0),
+    operations: seconds.reduce((sum, second, i) => sum + second * (rates[i] ?? 0), 0),
     seconds: Math.max(...seconds),
     p50Ms: maxLatencyMs(/\b50% in ([\d.e+-]+) secs/g),
     p99Ms: maxLatencyMs(/\b99% in ([\d.e+-]+) secs/g),

@@ -35,9 +35,13 @@ const mode = options.quick ? "quick" : "full";
 const config = options.quick ? QUICK : FULL;
 
 function selectBenchmarks(): readonly Benchmark[] {
-  const unknown = options.row.filter((name) => !benchmarks.some((benchmark) => benchmark.name === name));
+  const unknown = options.row.filter(
+    (name) => !benchmarks.some((benchmark) => benchmark.name === name),
+  );
   if (unknown.length > 0) throw new Error(`no such benchmark: ${unknown.join(", ")}; see --list`);
-  if (options.row.length > 0) return benchmarks.filter((benchmark) => options.row.includes(benchmark.name));
+  if (options.row.length > 0) {
+    return benchmarks.filter((benchmark) => options.row.includes(benchmark.name));
+  }
   return benchmarks.filter((benchmark) => !options.quick || benchmark.isSlow !== true);
 }
 
@@ -69,12 +73,16 @@ async function measureAll(selected: readonly Benchmark[]): Promise<void> {
     results.set(result);
     console.error(terminalTable([result]));
   }
-  console.log(terminalTable(selected.map((benchmark) => results.get(benchmark.name)).filter(isPresent)));
+  console.log(
+    terminalTable(selected.map((benchmark) => results.get(benchmark.name)).filter(isPresent)),
+  );
   if (!options.quick && options.row.length === 0) writeReport();
 }
 
 if (options.list) {
-  for (const benchmark of benchmarks) console.log(`${benchmark.name}${benchmark.isSlow === true ? " (full only)" : ""}`);
+  for (const benchmark of benchmarks) {
+    console.log(`${benchmark.name}${benchmark.isSlow === true ? " (full only)" : ""}`);
+  }
 } else if (options.report) {
   writeReport();
 } else {

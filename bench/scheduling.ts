@@ -35,7 +35,10 @@ function findUsableWrapper(...wrappers: readonly (readonly string[])[]): readonl
   return wrappers.find(isAllowed) ?? [];
 }
 
-const backgroundWrapper = findUsableWrapper([...UPPER_HALF_CPUS, ...IDLE_POLICY], ["nice", "-n", "19"]);
+const backgroundWrapper = findUsableWrapper(
+  [...UPPER_HALF_CPUS, ...IDLE_POLICY],
+  ["nice", "-n", "19"],
+);
 const realtimeWrapper = findUsableWrapper([...UPPER_HALF_CPUS, ...REALTIME_POLICY]);
 
 /** Wraps a command so that it runs only when a CPU is free. */

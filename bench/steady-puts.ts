@@ -67,5 +67,5 @@ function parseLatencies(report: string): number[] {
   return micros
     .trim()
     .split(" ")
-    .map((each) => Number(each) / 1000);
+    .map((item) => Number(item) / 1000);
 }

@@ -46,7 +46,9 @@ export function summarize(metric: Metric): Summary {
     if (field === "p99Ms" && metric.unit === "ms") continue;
     const etcdValue = getTypicalValue(metric, "etcd", field);
     const kvorumValue = getTypicalValue(metric, "kvorum", field);
-    if (etcdValue !== undefined && kvorumValue !== undefined) details[field] = [etcdValue, kvorumValue];
+    if (etcdValue !== undefined && kvorumValue !== undefined) {
+      details[field] = [etcdValue, kvorumValue];
+    }
   }
   const { title, unit } = metric;
   return {

@@ -1,9 +1,8 @@
 /**
- * Generates one packages/proto/src/gen/*.ts file for each packages/proto/proto/*.proto file. Run it after
- * changing a .proto file, and commit the result.
+ * Generates one packages/proto/src/gen/*.ts file for each packages/proto/proto/*.proto file. Run it after changing a
+ * .proto file, and commit the result.
  *
- * protobufjs is used only to parse the schema. The generated code is static and imports only
- * packages/proto/src/wire.
+ * protobufjs is used only to parse the schema. The generated code is static and imports only packages/proto/src/wire.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -276,7 +275,9 @@ function emitMessage(type: protobuf.Type): string {
     `  encode: (message) => encodeWith(message, write${name}),\n` +
     `  decode: (bytes) => decodeWith(bytes, read${name}),\n` +
     `  fields: () => [\n${fieldsInOrder(type).map(fieldInfo).join("")}  ],\n};\n`;
-  return [emitInterface(type), constant, emitCreate(type), emitWrite(type), emitRead(type)].join("\n");
+  return [emitInterface(type), constant, emitCreate(type), emitWrite(type), emitRead(type)].join(
+    "\n",
+  );
 }
 
 function emitEnum(object: protobuf.Enum): string {
@@ -332,7 +333,9 @@ function findDefinitions(
 
 function emit(object: protobuf.ReflectionObject): string {
   if (object instanceof protobuf.Type) return emitMessage(object);
-  return object instanceof protobuf.Enum ? emitEnum(object) : emitService(object as protobuf.Service);
+  return object instanceof protobuf.Enum
+    ? emitEnum(object)
+    : emitService(object as protobuf.Service);
 }
 
 /** Returns the imports for the names that `code` uses from other generated files. */

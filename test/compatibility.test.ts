@@ -1,7 +1,4 @@
-/**
- * Checks docs/compatibility.md against the code: every flag is in the right section, and every service is
- * listed.
- */
+/** Checks docs/compatibility.md against the code: every flag is in the right section, and every service is listed. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -29,7 +26,9 @@ test("every flag is listed only in the section for its support level", () => {
   for (const { name, support } of FLAG_SECTIONS.flatMap(({ flags }) => flags)) {
     for (const [kind, body] of Object.entries(sections)) {
       const listed = new RegExp(`^- .*\`${name}\``, "m").test(body);
-      if (listed !== (kind === support)) mismatches.push(`${name}: ${support}, see section ${kind}`);
+      if (listed !== (kind === support)) {
+        mismatches.push(`${name}: ${support}, see section ${kind}`);
+      }
     }
   }
   assert.deepEqual(mismatches, []);

@@ -1,12 +1,13 @@
 /**
- * Runs the suites of one or more tiers (see suites.ts), each in its own process. The last line is
- * `N passed, N failed`, followed by `, N skipped` if something could not be tested on this machine.
+ * Runs the suites of one or more tiers (see suites.ts), each in its own process. The last line is `N passed, N failed`,
+ * followed by `, N skipped` if something could not be tested on this machine.
  *
- * A part of a path selects suites from any tier. The extended tier repeats a few suites on the other supported
- * Node.js releases, where a deprecation warning fails the test. `--node 24` runs the selection on that release
- * only. With the long tier, randomized tests try more cases.
+ * A part of a path selects suites from any tier. The extended tier repeats a few suites on the other supported Node.js
+ * releases, where a deprecation warning fails the test. `--node 24` runs the selection on that release only. With the
+ * long tier, randomized tests try more cases.
  *
- * Usage: `node --conditions=source --import tsx test/run.ts [--tiers core,extended,long] [--node MAJOR] [part-of-a-path …]`
+ * Usage: `node --conditions=source --import tsx test/run.ts [--tiers core,extended,long] [--node MAJOR] [part-of-a-path
+ * …]`
  */
 import { parseArgs } from "node:util";
 import { bundlePrograms } from "./harness/bundled-programs.ts";
@@ -101,7 +102,7 @@ const sum = (select: (outcome: Outcome) => number): number =>
 const failed = sum((outcome) => outcome.failed);
 const skipped = sum((outcome) => outcome.skipped.length);
 console.log(`all suites took ${(performance.now() / 1000).toFixed(0)} s`);
-for (const outcome of outcomes.filter((one) => one.failed > 0)) {
+for (const outcome of outcomes.filter((outcome) => outcome.failed > 0)) {
   console.log(`failed: ${outcome.suite.name}`);
 }
 console.log(

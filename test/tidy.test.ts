@@ -63,7 +63,7 @@ function parseImportTables(): Map<string, ImportTable> {
     const [name = "", ...lines] = subsection.replaceAll("`", "").split("\n");
     const table = new Map<string, string[]>();
     // The first two rows are the header and its separator.
-    for (const line of lines.filter((one) => one.startsWith("|")).slice(2)) {
+    for (const line of lines.filter((line) => line.startsWith("|")).slice(2)) {
       const [, paths = [], allowed = []] = line.split("|").map((cell) => cell.trim().split(/, */));
       for (const path of paths) table.set(path, allowed);
     }
@@ -90,14 +90,14 @@ function forbiddenImports(sourceDir: string, table: ImportTable, file: string): 
   const path = relative(sourceDir, file);
   const rowOf = (one: string): readonly string[] | undefined =>
     table.get(one) ?? table.get(`${dirname(one)}/*`);
-  const unit = withParents(path).find((one) => rowOf(one) !== undefined);
+  const unit = withParents(path).find((parent) => rowOf(parent) !== undefined);
   if (unit === undefined) {
     return path === "index.ts" ? [] : [`${relativePath(file)}: the import table has no row for it`];
   }
   const allowed = [unit, ...(rowOf(unit) ?? []), ...(table.get("*") ?? [])];
   if (allowed.includes("everything")) return [];
   return importsOf(file)
-    .filter((one) => !tableNames(sourceDir, file, one).some((name) => allowed.includes(name)))
+    .filter((item) => !tableNames(sourceDir, file, item).some((name) => allowed.includes(name)))
     .map(
       (specifier) =>
         `${relativePath(file)}: ${unit} may not import ${specifier}; allowed: ${allowed.join(", ")}. ` +
@@ -129,7 +129,7 @@ test("files form no import cycle", () => {
     if (start >= 0) cycles.push([...stack.slice(start), file].map(relativePath).join(" -> "));
     if (visited.has(file)) return;
     visited.add(file);
-    for (const specifier of importsOf(file).filter((one) => one.startsWith("."))) {
+    for (const specifier of importsOf(file).filter((item) => item.startsWith("."))) {
       visit(resolve(dirname(file), specifier), [...stack, file]);
     }
   };
@@ -153,7 +153,9 @@ test("packages import only the public entry points of lower layers", () => {
           relative(join(root, "packages", name), resolve(dirname(file), specifier)).startsWith(
             "..",
           );
-        if (escapesPackage) violations.push(`${relativePath(file)}: ${specifier} reaches into another package`);
+        if (escapesPackage) {
+          violations.push(`${relativePath(file)}: ${specifier} reaches into another package`);
+        }
         if (!specifier.startsWith("@kvorum/") || allowed[name].test(specifier)) continue;
         if (isTesting(file) && /^@kvorum\/[\w-]+$/.test(specifier)) continue;
         violations.push(`${relativePath(file)}: ${name} may not import ${specifier}`);
@@ -177,7 +179,8 @@ const BANS: readonly Ban[] = [
   {
     pattern: /\bfrom "\.\.\/(?:services|routines|snapshots|bootstrap)\//,
     message: "what brings entries to the log and applies them knows nothing of who asks for it",
-    appliesTo: (file) => inServer(file) && /\/member\/(?:log|apply)\/(?!.*\.test\.)/.test(relativePath(file)),
+    appliesTo: (file) =>
+      inServer(file) && /\/member\/(?:log|apply)\/(?!.*\.test\.)/.test(relativePath(file)),
   },
   {
     pattern: /\bMath\.random\(|\bcrypto\.random|\brandomBytes\(|\brandomUUID\(/,
@@ -215,8 +218,11 @@ test("an `if` body is on the same line if it fits, and in braces otherwise", () 
       const [, indent = "", head = ""] = /^(\s*)(if \(.*\)) \{$/.exec(line) ?? [];
       const isShort = SIMPLE_STATEMENT.test(body) && lines[index + 2] === `${indent}}`;
       const fits = isShort && head !== "" && `${indent}${head} ${body}`.length <= LINE_WIDTH;
-      const lacksBraces = /^\s*(?:(?:else )?(?:if|for|while) \(.*\))$/.test(line) && /^\w/.test(body);
-      if (fits || lacksBraces) violations.push(`${relativePath(file)}:${index + 1}: ${line.trim()}`);
+      const lacksBraces =
+        /^\s*(?:(?:else )?(?:if|for|while) \(.*\))$/.test(line) && /^\w/.test(body);
+      if (fits || lacksBraces) {
+        violations.push(`${relativePath(file)}:${index + 1}: ${line.trim()}`);
+      }
     }
   }
   assert.deepEqual(violations, []);
@@ -224,16 +230,18 @@ test("an `if` body is on the same line if it fits, and in braces otherwise", () 
 
 test("no file uses a banned API or pattern", () => {
   const violations: string[] = [];
-  const files = ["packages", "test", "scripts"].flatMap((one) =>
-    listFiles(join(root, one), /\.tsx?$/),
+  const files = ["packages", "test", "scripts"].flatMap((item) =>
+    listFiles(join(root, item), /\.tsx?$/),
   );
-  for (const file of files.filter((one) => basename(one) !== "tidy.test.ts")) {
+  for (const file of files.filter((file) => basename(file) !== "tidy.test.ts")) {
     const code = readCode(file).split("\n");
     const text = readFileSync(file, "utf8").split("\n");
     const bans = BANS.filter(({ appliesTo }) => appliesTo(file));
     for (const [index, line] of text.entries()) {
       if (/\b(?:FIXME|TODO|XXX)\b/.test(line)) {
-        violations.push(`${relativePath(file)}:${index + 1}: finish it or write it down as an issue`);
+        violations.push(
+          `${relativePath(file)}:${index + 1}: finish it or write it down as an issue`,
+        );
       }
       for (const ban of bans) {
         if (!ban.pattern.test(code[index] ?? "")) continue;
@@ -256,14 +264,14 @@ test("unit test hooks are inside a `describe`, because top-level hooks run for e
 });
 
 test("every file is imported or is an entry point", () => {
-  const files = ["packages", "test", "scripts"].flatMap((one) =>
-    listFiles(join(root, one), /\.tsx?$/),
+  const files = ["packages", "test", "scripts"].flatMap((item) =>
+    listFiles(join(root, item), /\.tsx?$/),
   );
   // Code that only its own test imports is dead. Files in testing/ are exempt, because they exist for tests.
   const imported = new Set<string>();
   for (const file of files) {
     const own = isTest(file) && !relativePath(file).startsWith("test/");
-    for (const specifier of importsOf(file).filter((one) => one.startsWith("."))) {
+    for (const specifier of importsOf(file).filter((item) => item.startsWith("."))) {
       const target = resolve(dirname(file), specifier);
       if (!own || isTesting(target)) imported.add(target);
     }

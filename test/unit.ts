@@ -1,10 +1,9 @@
 /**
- * Runs all unit tests in one process by importing every `*.test.ts` file next to the source. A process per
- * file would cost a second each, and these tests have no global state.
+ * Runs all unit tests in one process by importing every `*.test.ts` file next to the source. A process per file would
+ * cost a second each, and these tests have no global state.
  *
- * `*.slow.test.ts` files take seconds (long property-based searches, simulations, crash injection at every
- * write). `pnpm test:extended` runs them with `--slow`. `pnpm test:unit` runs them only if a path filter
- * matches them.
+ * `*.slow.test.ts` files take seconds (long property-based searches, simulations, crash injection at every write).
+ * `pnpm test:extended` runs them with `--slow`. `pnpm test:unit` runs them only if a path filter matches them.
  *
  * Usage: `pnpm test:unit [--slow] [path-substring …]`.
  */

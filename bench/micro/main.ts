@@ -33,7 +33,10 @@ const head = {
 };
 
 /** 100,000 pregenerated keys in random order. */
-const keys = Array.from({ length: 100_000 }, (_none, cursor) => `k/${(cursor * 2_654_435_761) % 2 ** 32}`);
+const keys = Array.from(
+  { length: 100_000 },
+  (_none, cursor) => `k/${(cursor * 2_654_435_761) % 2 ** 32}`,
+);
 
 const index = new TreeIndex();
 for (const [position, each] of keys.entries()) index.getOrCreate(each).put(position + 2, 0);

@@ -11,7 +11,13 @@ import { Cluster } from "../../test/harness/cluster.ts";
 import { runCommand } from "../../test/harness/run-command.ts";
 import { launcher, type ServerKind } from "../../test/harness/server-kind.ts";
 import { cpuSeconds, exitedChildrenCpuSeconds } from "../process-usage.ts";
-import { type Metric, SERVER_KINDS, emptySamples, type Benchmark, type Sample } from "../benchmark.ts";
+import {
+  type Metric,
+  SERVER_KINDS,
+  emptySamples,
+  type Benchmark,
+  type Sample,
+} from "../benchmark.ts";
 
 const [FEW, MANY] = [20_000, 200_000];
 const VALUE_BYTES = 1024;

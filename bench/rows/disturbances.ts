@@ -55,7 +55,8 @@ const DISTURBANCES: readonly Disturbance[] = [
   },
   {
     name: "compaction of 1 M revisions",
-    prepare: (cluster) => fill(cluster, { keys: KEYS, puts: COMPACTED_REVISIONS, valueBytes: VALUE_BYTES }),
+    prepare: (cluster) =>
+      fill(cluster, { keys: KEYS, puts: COMPACTED_REVISIONS, valueBytes: VALUE_BYTES }),
     disturb: async (cluster) => {
       const { revision } = await cluster.statusOf(cluster.member(0));
       await backgroundEtcdctl(cluster.endpoints, "compaction", String(revision), "--physical");
@@ -157,7 +158,9 @@ function p99Metrics(results: Measurements): Metric[] {
       runs.map(({ p99Ms, p50Ms }) => ({ value: p99Ms, p50Ms })),
     );
     const metric = { title, unit: "ms", samples, pooled: perServer(name, p99) };
-    return isControl ? { ...metric, goals: [] } : { ...metric, goals, base, baseName: "when quiet" };
+    return isControl
+      ? { ...metric, goals: [] }
+      : { ...metric, goals, base, baseName: "when quiet" };
   });
 }
 
@@ -172,7 +175,9 @@ function stallMetrics(results: Measurements): Metric[] {
 
 function faultMetric(results: Measurements): Metric {
   const samplesFor = (kind: ServerKind) =>
-    [...results.values()].flatMap((byServer) => byServer[kind].map(({ faults }) => ({ value: faults })));
+    [...results.values()].flatMap((byServer) =>
+      byServer[kind].map(({ faults }) => ({ value: faults })),
+    );
   return {
     title: "… leader changes, rejected or lost puts, watchers with missed events",
     unit: "",

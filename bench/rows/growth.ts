@@ -18,7 +18,8 @@ const SIZES = [10_000, 100_000, 1_000_000];
 const VALUE_BYTES = 64;
 const WARM_UP = 20_000;
 
-const formatKeyCount = (keys: number): string => (keys < 1e6 ? `${keys / 1000} k` : `${keys / 1e6} M`);
+const formatKeyCount = (keys: number): string =>
+  keys < 1e6 ? `${keys / 1000} k` : `${keys / 1e6} M`;
 
 interface Target {
   readonly kind: ServerKind;

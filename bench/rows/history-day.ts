@@ -34,7 +34,10 @@ async function writePeriod(client: Client, generateValue: ValueGenerator): Promi
   const write = async (): Promise<void> => {
     while (remaining > 0) {
       const number = remaining--;
-      await client.kv.put({ key: Buffer.from(`/day/${number % KEYS}`), value: generateValue(number) });
+      await client.kv.put({
+        key: Buffer.from(`/day/${number % KEYS}`),
+        value: generateValue(number),
+      });
     }
   };
   await Promise.all(Array.from({ length: CLIENTS }, write));

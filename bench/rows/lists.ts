@@ -5,7 +5,14 @@ import { runCommand } from "../../test/harness/run-command.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { createLoadBenchmark, measureLoad } from "../load-benchmark.ts";
 import type { Load } from "../load.ts";
-import { type Metric, type Goal, SERVER_KINDS, emptySamples, type RunConfig, type Benchmark } from "../benchmark.ts";
+import {
+  type Metric,
+  type Goal,
+  SERVER_KINDS,
+  emptySamples,
+  type RunConfig,
+  type Benchmark,
+} from "../benchmark.ts";
 
 const KEYS = 10_000;
 const PAGE_KEYS = 500;

@@ -9,7 +9,13 @@ import { minimalEnv, runCommand } from "../../test/harness/run-command.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { runLoad } from "../load.ts";
 import { cpuSeconds, peakMiB } from "../process-usage.ts";
-import { type Metric, type Goal, SERVER_KINDS, emptySamples, type Benchmark } from "../benchmark.ts";
+import {
+  type Metric,
+  type Goal,
+  SERVER_KINDS,
+  emptySamples,
+  type Benchmark,
+} from "../benchmark.ts";
 
 const KEYS = Number(process.env["KVORUM_BENCH_KEYS"] ?? 10_000_000);
 const TXN_KEYS = 100;

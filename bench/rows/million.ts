@@ -47,7 +47,10 @@ class MetricSet {
   readonly #byTitle = new Map<string, Metric>();
 
   add(kind: ServerKind, definition: Omit<Metric, "samples">, sample: Sample): void {
-    const metric = this.#byTitle.get(definition.title) ?? { ...definition, samples: emptySamples() };
+    const metric = this.#byTitle.get(definition.title) ?? {
+      ...definition,
+      samples: emptySamples(),
+    };
     metric.samples[kind].push(sample);
     this.#byTitle.set(definition.title, metric);
   }

@@ -71,7 +71,9 @@ export const putAmongWatchersBenchmark: Benchmark = {
   isSlow: true,
   async run(config: RunConfig): Promise<Metric[]> {
     const base = emptySamples();
-    const metrics = new Map(WATCHER_COUNTS.map((watchers) => [watchers, createMetric(watchers, base)]));
+    const metrics = new Map(
+      WATCHER_COUNTS.map((watchers) => [watchers, createMetric(watchers, base)]),
+    );
     const targets = new Map<ServerKind, Target>();
     try {
       for (const kind of SERVER_KINDS) targets.set(kind, await start(kind, config.seconds / 2));

@@ -5,7 +5,12 @@ import type { Benchmark } from "../benchmark.ts";
 
 const KEY_FLAGS = ["--key-size=16", "--val-size=64", "--key-space-size=10000"];
 
-function benchmarkToolLoad(conns: number, clients: number, command: string, ...flags: string[]): Load {
+function benchmarkToolLoad(
+  conns: number,
+  clients: number,
+  command: string,
+  ...flags: string[]
+): Load {
   const args = (total: number) => [command, ...flags, `--total=${total}`];
   return { tool: "benchmark", conns, clients, args };
 }
@@ -26,7 +31,14 @@ function range(consistency: "l" | "s"): Load {
 
 /** Writes the ten keys that the mixed load reads. */
 async function prepareKeys(endpoints: string): Promise<void> {
-  const load = benchmarkToolLoad(1, 10, "put", "--key-space-size=10", "--sequential-keys", "--val-size=64");
+  const load = benchmarkToolLoad(
+    1,
+    10,
+    "put",
+    "--key-space-size=10",
+    "--sequential-keys",
+    "--val-size=64",
+  );
   await runLoad(load, endpoints, 100);
 }
 
@@ -105,7 +117,14 @@ const OPTIONS: readonly LoadBenchmarkOptions[] = [
   {
     name: "txn-mixed",
     title: "transactions, half reads half writes",
-    load: benchmarkToolLoad(100, 1000, "txn-mixed", "--key-space-size=10", "--limit=1", "--val-size=64"),
+    load: benchmarkToolLoad(
+      100,
+      1000,
+      "txn-mixed",
+      "--key-space-size=10",
+      "--limit=1",
+      "--val-size=64",
+    ),
     goals: [atLeast(2), MEMORY_GOAL],
     prepare: prepareKeys,
   },

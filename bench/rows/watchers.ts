@@ -7,7 +7,14 @@ import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { IdleWatchers } from "../idle-watchers.ts";
 import { peakMiB, residentMiB, resetPeak } from "../process-usage.ts";
-import { type Metric, type Goal, SERVER_KINDS, emptySamples, type RunConfig, type Benchmark } from "../benchmark.ts";
+import {
+  type Metric,
+  type Goal,
+  SERVER_KINDS,
+  emptySamples,
+  type RunConfig,
+  type Benchmark,
+} from "../benchmark.ts";
 import { withStallProbe, stallsSince } from "../stalls.ts";
 
 const WATCHERS = 100_000;
@@ -56,7 +63,10 @@ async function measureMemory(kind: ServerKind): Promise<Memory> {
 }
 
 /** Measures the stalls with all watchers on one stream. */
-async function measureStalls(): Promise<{ readonly createStallMs: number; readonly dropStallMs: number }> {
+async function measureStalls(): Promise<{
+  readonly createStallMs: number;
+  readonly dropStallMs: number;
+}> {
   const cluster = await start("kvorum");
   try {
     const member = cluster.member(0);

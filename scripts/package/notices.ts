@@ -32,8 +32,7 @@ export function thirdPartyNotices(root: string, inputs: ReadonlySet<string>): st
 }
 
 /**
- * Returns the directory of the package that contains a file. For a scoped package, it is two levels below
- * node_modules.
+ * Returns the directory of the package that contains a file. For a scoped package, it is two levels below node_modules.
  */
 function packageDir(path: string): string {
   const end = path.lastIndexOf("node_modules/") + "node_modules/".length;

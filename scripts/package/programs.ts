@@ -75,9 +75,8 @@ export async function buildCli(root: string, target: string): Promise<string[]> 
 }
 
 /**
- * V8 validates cached code only by source length, so the cache is keyed by a content hash. Non-ASCII
- * characters are escaped because the launcher reads the file as latin1, and esbuild does not escape them in
- * regular expressions.
+ * V8 validates cached code only by source length, so the cache is keyed by a content hash. Non-ASCII characters are
+ * escaped because the launcher reads the file as latin1, and esbuild does not escape them in regular expressions.
  */
 function writeProgram(file: string, text: string): Layout {
   const escape = (code: string): string => code.replaceAll(/[^\0-\x7f]/g, escapeCodeUnit);

@@ -28,7 +28,8 @@ async function seed(client: Client): Promise<void> {
 /** Generates a varying write load for the request rate chart. */
 async function load(client: Client, deadline: number): Promise<void> {
   while (performance.now() < deadline) {
-    const intensity = 1 + Math.sin(performance.now() / 6000) + Math.sin(performance.now() / 2500) / 3;
+    const intensity =
+      1 + Math.sin(performance.now() / 6000) + Math.sin(performance.now() / 2500) / 3;
     const order = 1 + Math.floor(performance.now() % 1204);
     await client.kv.put({ key: `/shop/orders/${order}`, value: "packed" });
     await sleep(8 / (0.2 + Math.max(intensity, 0)));

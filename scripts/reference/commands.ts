@@ -10,7 +10,11 @@ import {
   fullCommandName,
 } from "../../packages/ctl/src/grammar/command-spec.ts";
 import { toEnvName } from "../../packages/ctl/src/grammar/environment.ts";
-import { defaultValue, isDefaultZero, formatFlagValue } from "../../packages/ctl/src/grammar/flag-values.ts";
+import {
+  defaultValue,
+  isDefaultZero,
+  formatFlagValue,
+} from "../../packages/ctl/src/grammar/flag-values.ts";
 import { byName, code, codeBlock, escapeText, table } from "./markdown.ts";
 
 const EXTENSION = " †";
@@ -57,7 +61,10 @@ function renderIndex(heading: string, paths: readonly CommandPath[]): string {
   const rows = paths.map((path) => {
     const name = shortName(path);
     const link = `[${code(name)}](#${name.replaceAll(" ", "-")})`;
-    return [link + (isExtensionCommand(path) ? EXTENSION : ""), escapeText(leafCommand(path).short)];
+    return [
+      link + (isExtensionCommand(path) ? EXTENSION : ""),
+      escapeText(leafCommand(path).short),
+    ];
   });
   return table([heading, "Description"], rows);
 }

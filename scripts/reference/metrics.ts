@@ -71,7 +71,9 @@ export async function metricsPage(): Promise<string[]> {
 
 function definitions(): Metric[] {
   const concatenate = (literals: string): string =>
-    (literals.match(new RegExp(STRING, "g")) ?? []).map((one) => String(JSON.parse(one))).join("");
+    (literals.match(new RegExp(STRING, "g")) ?? [])
+      .map((item) => String(JSON.parse(item)))
+      .join("");
   return readdirSync(SOURCE, { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".ts") && !/\.test\.ts$|\btesting\b/.test(file))
     .flatMap((file) => [...readFileSync(join(SOURCE, file), "utf8").matchAll(DEFINITION)])

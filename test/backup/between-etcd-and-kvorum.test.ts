@@ -80,7 +80,11 @@ async function restoreAll(cluster: Cluster, file: string, bumpRevision = 0n): Pr
   }
 }
 
-async function restoreWithEtcdutl(member: Member, file: string, ...extraArgs: string[]): Promise<void> {
+async function restoreWithEtcdutl(
+  member: Member,
+  file: string,
+  ...extraArgs: string[]
+): Promise<void> {
   await etcdutl(
     ...["snapshot", "restore", file, "--data-dir", member.dataDir, "--name", member.name],
     ...["--initial-cluster", String(member.flags["initial-cluster"])],

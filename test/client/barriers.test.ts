@@ -93,13 +93,22 @@ describe("a double barrier", () => {
     );
     assert.ok(first !== undefined && second !== undefined && third !== undefined);
     const entering = first.barrier.enter();
-    await waitFor(async () => (await countKeys("swap/")) === 1, "the first participant to register");
+    await waitFor(
+      async () => (await countKeys("swap/")) === 1,
+      "the first participant to register",
+    );
     const resumeSecond = second.delay(2); // Paused after it registers and sees that it is the last participant.
     const last = second.barrier.enter();
-    await waitFor(async () => (await countKeys("swap/")) === 2, "the second participant to register");
+    await waitFor(
+      async () => (await countKeys("swap/")) === 2,
+      "the second participant to register",
+    );
     const resumeThird = third.delay(1); // Paused after it registers.
     const late = third.barrier.enter();
-    await waitFor(async () => (await countKeys("swap/")) === 3, "the third participant to register");
+    await waitFor(
+      async () => (await countKeys("swap/")) === 3,
+      "the third participant to register",
+    );
     resumeSecond();
     await Promise.all([entering, last]);
     const leaving = first.barrier.leave();
@@ -138,7 +147,10 @@ describe("a double barrier", () => {
     const dead = await client.session({ ttlSeconds: 5 });
     const waiting = await join("room", 2);
     const first = waiting.enter();
-    await waitFor(async () => (await countKeys("room/")) === 1, "the first participant to register");
+    await waitFor(
+      async () => (await countKeys("room/")) === 1,
+      "the first participant to register",
+    );
     // The key of a process that crashed before it could signal that all participants had arrived.
     await client.kv.put({ key: "room/waiters/dead", lease: dead.leaseId });
     const replacement = (await join("room", 2)).enter();

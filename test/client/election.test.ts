@@ -123,7 +123,7 @@ describe("elections", () => {
     await a.campaign("m");
     assert.equal(await nextValue(leaders), "m");
     for (const member of cluster.members) {
-      const [next] = elections.filter((each) => each !== leading) as [Election];
+      const [next] = elections.filter((election) => election !== leading) as [Election];
       const waiting = retryUnavailable(() => next.campaign(member.name));
       await waitForCandidates(client, 2);
       await member.kill();

@@ -75,7 +75,7 @@ describe("endpoints", () => {
     const watcher = client.watch({ key: "k" });
     await watcher.next();
     await client.syncEndpoints();
-    const known = client.endpoints.map((each) => each.replace(/^(?!http)/, "http://"));
+    const known = client.endpoints.map((endpoint) => endpoint.replace(/^(?!http)/, "http://"));
     assert.deepEqual(new Set(known), new Set(clientUrls(cluster)));
     await waitForResponders(client, 3);
     client.setEndpoints([cluster.member(2).endpoint]);

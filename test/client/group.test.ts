@@ -86,7 +86,10 @@ describe("groups", () => {
     assert.equal(formatChange(await nextChange(changes)), "changed a=2");
     assert.equal(formatChange(await nextChange(changes)), "joined b=");
     const { members, ...change } = await nextChange(changes);
-    assert.deepEqual([formatChange({ members, ...change }), formatMembers(members)], ["left a=2", ["b="]]);
+    assert.deepEqual(
+      [formatChange({ members, ...change }), formatMembers(members)],
+      ["left a=2", ["b="]],
+    );
     const { ID: lease } = await client.lease.grant({ TTL: 60 });
     const puts = [putOp("news/c", "3", { lease }), putOp("news/d", "4", { lease })];
     await client

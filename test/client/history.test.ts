@@ -1,6 +1,5 @@
 /**
- * Tests the history API end to end: authorization, responses, and that the etcd API does not expose compacted
- * history.
+ * Tests the history API end to end: authorization, responses, and that the etcd API does not expose compacted history.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -53,7 +52,10 @@ test("all members serve history after a compaction, but the etcd API does not", 
     const { revision, time } = await history.revisionAt({ time: result.time }, { endpoint });
     assert.deepEqual([revision, time], [first, result.time]);
     const limited = history.changes({ ...allKeys(), newestFirst: true, limit: 2 }, { endpoint });
-    assert.deepEqual(await collectChanges(limited), [`${first + 3} b three `, `${first + 2} a/1  `]);
+    assert.deepEqual(await collectChanges(limited), [
+      `${first + 3} b three `,
+      `${first + 2} a/1  `,
+    ]);
   }
   await history.purge(prefixRange("a/"));
   assert.deepEqual(await collectChanges(history.changes(allKeys())), [`${first + 3} b three `]);

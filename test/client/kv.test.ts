@@ -211,7 +211,9 @@ describe("keys and values", () => {
     const value = (index: number): Buffer => Buffer.alloc(20_000, `${key(index)} `);
     for (let start = 0; start < count; start += 100) {
       const indexes = Array.from({ length: 100 }, (_, index) => start + index);
-      await Promise.all(indexes.map((index) => client.kv.put({ key: bytes(key(index)), value: value(index) })));
+      await Promise.all(
+        indexes.map((index) => client.kv.put({ key: bytes(key(index)), value: value(index) })),
+      );
     }
     const list = async (pauseMs: number): Promise<void> => {
       let index = 0;

@@ -31,7 +31,9 @@ describe("leader latches", () => {
     const observed: boolean[] = [];
     third.onChange((isLeader) => observed.push(isLeader));
     const timedOut = third.lead({ timeoutMs: 50 });
-    await assert.rejects(timedOut, (error: EtcdError) => error.is(EtcdErrors.contextDeadlineExceeded));
+    await assert.rejects(timedOut, (error: EtcdError) =>
+      error.is(EtcdErrors.contextDeadlineExceeded),
+    );
     assert.deepEqual([first.isLeader, third.isLeader, leadership.aborted], [true, false, false]);
     assert.equal(toText((await third.leader())?.value), "first");
     await first.close();

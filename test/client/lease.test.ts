@@ -28,7 +28,10 @@ describe("leases", () => {
     await client.lease.grant({ TTL: 60, ID: 7n });
     const isError = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
     await assert.rejects(client.lease.grant({ TTL: 60, ID: 7n }), isError(EtcdErrors.leaseExists));
-    await assert.rejects(client.lease.grant({ TTL: 9e9 + 1 }), isError(EtcdErrors.leaseTtlTooLarge));
+    await assert.rejects(
+      client.lease.grant({ TTL: 9e9 + 1 }),
+      isError(EtcdErrors.leaseTtlTooLarge),
+    );
     await assert.rejects(client.lease.revoke(8n), isError(EtcdErrors.leaseNotFound));
     await assert.rejects(client.lease.keepAliveOnce(8n), isError(EtcdErrors.leaseNotFound));
   });

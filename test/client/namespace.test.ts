@@ -58,7 +58,7 @@ describe("namespaces", () => {
     const seen: string[] = [];
     for await (const { changes } of history.changes({ ...allKeys(), prevKv: true })) {
       for (const { event } of changes) {
-        seen.push([event!.kv!, event!.prevKv].map((one) => text(one?.key)).join(" "));
+        seen.push([event!.kv!, event!.prevKv].map((item) => text(item?.key)).join(" "));
       }
     }
     assert.deepEqual(seen, ["a ", "a a"]);

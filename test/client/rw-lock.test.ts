@@ -19,12 +19,9 @@ function waitForLockKeys(name: string, count: number): Promise<boolean> {
 }
 
 test("many readers or one writer hold the lock, in FIFO order", async () => {
-  const [reader1, reader2, writer, late] = (await Promise.all([1, 2, 3, 4].map(() => createLock("rw")))) as [
-    RwLock,
-    RwLock,
-    RwLock,
-    RwLock,
-  ];
+  const [reader1, reader2, writer, late] = (await Promise.all(
+    [1, 2, 3, 4].map(() => createLock("rw")),
+  )) as [RwLock, RwLock, RwLock, RwLock];
   await reader1.read.lock();
   await reader2.read.lock();
   assert.equal(await writer.write.tryLock(), false);

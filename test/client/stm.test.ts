@@ -88,9 +88,15 @@ describe("software transactional memory", () => {
         const seen = (await transaction.get("read"))?.toString();
         transaction.put("written", `${seen} in attempt ${attempt}`);
       };
-      assert.equal(await runWithInterference(client, { isolation }, change("written"), write), afterWrite);
+      assert.equal(
+        await runWithInterference(client, { isolation }, change("written"), write),
+        afterWrite,
+      );
       assert.equal(await read(client, "written"), `0 in attempt ${afterWrite}`);
-      assert.equal(await runWithInterference(client, { isolation }, change("read"), write), afterRead);
+      assert.equal(
+        await runWithInterference(client, { isolation }, change("read"), write),
+        afterRead,
+      );
       const seen = afterRead === 1 ? "0" : "changed";
       assert.equal(await read(client, "written"), `${seen} in attempt ${afterRead}`);
     });
@@ -166,11 +172,11 @@ describe("software transactional memory", () => {
     const accounts = ["a", "b", "c", "d"];
     for (const key of accounts) await client.kv.put({ key, value: "100" });
     const state = { transfers: 0, isDone: false };
-    const workers = clients.map(async (each, i) => {
+    const workers = clients.map(async (client, i) => {
       for (let n = i; !state.isDone; n++) {
         const from = accounts[n % 4] ?? "";
         const to = accounts[(n + 1 + (n % 3)) % 4] ?? "";
-        if (await tryTransfer(each, from, to, 1 + (n % 5))) state.transfers++;
+        if (await tryTransfer(client, from, to, 1 + (n % 5))) state.transfers++;
       }
     });
     for (const member of cluster.members) {
@@ -201,7 +207,10 @@ async function tryTransfer(
 ): Promise<boolean> {
   try {
     await client.stm(async (transaction) => {
-      const [source, target] = [await getNumber(transaction, from), await getNumber(transaction, to)];
+      const [source, target] = [
+        await getNumber(transaction, from),
+        await getNumber(transaction, to),
+      ];
       transaction.put(from, String(source - amount));
       transaction.put(to, String(target + amount));
     });

@@ -13,7 +13,7 @@ const ca = new TestCa();
 const EMPTY_GRPC_MESSAGE = Buffer.alloc(5);
 const hasIpv6 = Object.values(networkInterfaces())
   .flat()
-  .some((one) => one?.address === "::1");
+  .some((item) => item?.address === "::1");
 
 const CASES = [
   { host: "127.0.0.1", san: "127.0.0.1", isValid: true },

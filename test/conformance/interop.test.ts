@@ -34,7 +34,11 @@ const SOAK_FLAGS = [
 const tools = await goTools("interop");
 const certificate = createCertificate();
 
-async function runInteropCase(port: number, name: string, extraArgs: readonly string[] = []): Promise<void> {
+async function runInteropCase(
+  port: number,
+  name: string,
+  extraArgs: readonly string[] = [],
+): Promise<void> {
   assert.ok(tools.skip === false);
   const args = ["-server_host=127.0.0.1", `-server_port=${port}`, `-test_case=${name}`];
   const result = await runCommand(tools.path.interop, [...args, ...SOAK_FLAGS, ...extraArgs], {

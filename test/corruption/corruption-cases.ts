@@ -92,7 +92,11 @@ function expectedNameInError(file: string): string {
   return file.endsWith(".wal") ? "member/wal" : basename(file);
 }
 
-async function checkServed(member: Member, content: Content, revisionsBack: number): Promise<Outcome> {
+async function checkServed(
+  member: Member,
+  content: Content,
+  revisionsBack: number,
+): Promise<Outcome> {
   const isIntact = await withClient(member, async (client) => {
     const lost = await findCorruptKeys(
       readContent(client, revisionsBack).then((all) => assert.deepEqual(all, content)),
@@ -108,10 +112,7 @@ async function checkServed(member: Member, content: Content, revisionsBack: numb
   return isIntact ? "served" : "read refused";
 }
 
-/**
- * Uses a new client each time, because a client rejects calls for a while after a connection failure or an
- * error.
- */
+/** Uses a new client each time, because a client rejects calls for a while after a connection failure or an error. */
 async function withClient<T>(member: Member, use: (client: Etcd3) => Promise<T>): Promise<T> {
   const client = new Etcd3({ hosts: member.clientUrl });
   try {

@@ -22,7 +22,10 @@ test("a corrupt data directory is either served correctly, or rejected and left 
   ];
   const log = (line: string): void => t.diagnostic(line);
   const outcomes = await runCorruptionCases(store, corruptions, { concurrency: 2, log });
-  assert.ok((outcomes.get("refused") ?? 0) >= requiredFiles.length, "missing files went undetected");
+  assert.ok(
+    (outcomes.get("refused") ?? 0) >= requiredFiles.length,
+    "missing files went undetected",
+  );
   assert.ok((outcomes.get("served") ?? 0) > 0, "the member served none of the corrupted copies");
 });
 

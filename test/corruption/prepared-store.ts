@@ -82,13 +82,19 @@ interface WriteOptions {
   readonly deleted: number;
 }
 
-async function write(client: Etcd3, { round, keys, valueBytes, deleted }: WriteOptions): Promise<void> {
+async function write(
+  client: Etcd3,
+  { round, keys, valueBytes, deleted }: WriteOptions,
+): Promise<void> {
   const toPutOp = (key: string, index: number): { request_put: IPutRequest } => {
     const letter = String.fromCharCode(97 + (index % 26));
     const value = Buffer.from(`${round} of ${index} `.padEnd(valueBytes, letter));
     return { request_put: { key: Buffer.from(key), value } };
   };
-  const names = Array.from({ length: keys }, (_none, index) => `key/${String(index).padStart(6, "0")}`);
+  const names = Array.from(
+    { length: keys },
+    (_none, index) => `key/${String(index).padStart(6, "0")}`,
+  );
   const puts = [
     ...names.map(toPutOp),
     ...Array.from({ length: deleted }, (_none, index) => toPutOp(`gone/${index}`, index)),
@@ -96,8 +102,10 @@ async function write(client: Etcd3, { round, keys, valueBytes, deleted }: WriteO
   const perRevision = keys > MANY_KEYS ? 100 : 1;
   for (let start = 0; start < puts.length; start += BATCH * perRevision) {
     const batch = puts.slice(start, start + BATCH * perRevision);
-    const revisions = Array.from({ length: Math.ceil(batch.length / perRevision) }, (_none, index) =>
-      client.kv.txn({ success: batch.slice(index * perRevision, (index + 1) * perRevision) }),
+    const revisions = Array.from(
+      { length: Math.ceil(batch.length / perRevision) },
+      (_none, index) =>
+        client.kv.txn({ success: batch.slice(index * perRevision, (index + 1) * perRevision) }),
     );
     await Promise.all(revisions);
   }

@@ -1,6 +1,9 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const step = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
+const step = (text: string, options: Partial<Step> = {}): Step => ({
+  args: text.split(" "),
+  ...options,
+});
 const rootFlag = "--user=root:secret";
 
 compare("credentials while auth is off are ignored", [
@@ -16,7 +19,8 @@ compare("credentials while auth is off are ignored", [
 ]);
 
 const formats = ["simple", "json", "fields", "table", "protobuf"];
-const inAllFormats = (text: string): Step[] => formats.map((format) => step(`${text} -w ${format}`));
+const inAllFormats = (text: string): Step[] =>
+  formats.map((format) => step(`${text} -w ${format}`));
 
 compare(
   "users, roles and permissions",

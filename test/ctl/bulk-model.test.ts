@@ -79,8 +79,7 @@ async function runAndVerify(model: Model, next: Command): Promise<void> {
   const { changes = [] } = preview.code === 0 ? JSON.parse(preview.stdout) : {};
   const planned = changes.map(({ action, key }: Record<string, string>) => `${action} ${key}`);
   const result = await execute(model, next, planned.length);
-  // An interrupted undo may already have restored every restorable key. The rerun then fails on the remaining
-  // ones.
+  // An interrupted undo may already have restored every restorable key. The rerun then fails on the remaining ones.
   if (!(planned.length > 300 && mayBeUnchanged !== undefined && preview.stderr !== "")) {
     assert.deepEqual([result.code, result.stderr], [preview.code, preview.stderr]);
   }

@@ -74,7 +74,9 @@ export class Model {
 
   #randomFile(prefix: string): Keys {
     const names = NAMES.filter(() => !this.oneIn(3));
-    if (this.oneIn(3)) names.push(...Array.from({ length: MULTI_TXN_KEY_COUNT }, (_, i) => `n${i}`));
+    if (this.oneIn(3)) {
+      names.push(...Array.from({ length: MULTI_TXN_KEY_COUNT }, (_, i) => `n${i}`));
+    }
     const randomValue = (key: string): string =>
       (this.oneIn(2) ? this.keys.get(key) : undefined) ?? this.pick(VALUES);
     return new Map(names.map((name) => [prefix + name, randomValue(prefix + name)]));

@@ -38,13 +38,19 @@ test("an oversized value is rejected before any write, even with --dry-run", asy
     [1_600_000, "the members"],
     [3_000_000, "kvorumctl and the members"],
   ] as const) {
-    const input = jsonLines([...numberedEntries("/size/", 300), ["/size/large", "x".repeat(bytes)]]);
+    const input = jsonLines([
+      ...numberedEntries("/size/", 300),
+      ["/size/large", "x".repeat(bytes)],
+    ]);
     const message = new RegExp(`/size/large is too large.*--max-request-bytes on ${components}`);
     for (const flags of [[], ["--dry-run"]]) {
       await assertRejected(["import", "-", ...flags], message, input);
     }
   }
-  const withinLimit = await ctl(["import", "-"], jsonLines([["/size/large", "x".repeat(1_570_000)]]));
+  const withinLimit = await ctl(
+    ["import", "-"],
+    jsonLines([["/size/large", "x".repeat(1_570_000)]]),
+  );
   assert.equal(withinLimit.stdout, "1 key imported\n");
 });
 
@@ -81,7 +87,10 @@ test("a key without write permission is reported before anything is written", as
 
 test("a mistyped --prefix never widens a prune", async () => {
   for (const key of ["/app/a", "/app/old", "/apple/a", "/other"]) await put(key);
-  const [withHeader, withoutHeader] = [jsonLines([["/app/a", "v"]], "/app/"), jsonLines([["/app/a", "v"]])];
+  const [withHeader, withoutHeader] = [
+    jsonLines([["/app/a", "v"]], "/app/"),
+    jsonLines([["/app/a", "v"]]),
+  ];
   const prune = (prefix: string): string[] => ["apply", "-", "--prune", "--prefix", prefix];
   for (const prefix of ["", "/", "/app", "/apple/", "/app//"]) {
     if (prefix !== "/app//") {
@@ -99,7 +108,10 @@ test("a mistyped --prefix never widens a prune", async () => {
     /\/app\/a is not under --prefix/,
     withoutHeader,
   );
-  assert.equal((await ctl(prune("/app/"), withoutHeader)).stdout, "- /app/old\n1 deleted, 1 unchanged\n");
+  assert.equal(
+    (await ctl(prune("/app/"), withoutHeader)).stdout,
+    "- /app/old\n1 deleted, 1 unchanged\n",
+  );
 });
 
 test("pruning a prefix broader than the file's keys requires --force", async () => {

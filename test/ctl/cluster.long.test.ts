@@ -1,8 +1,12 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
+const line = (text: string, options: Partial<Step> = {}): Step => ({
+  args: text.split(" "),
+  ...options,
+});
 const formats = ["simple", "json", "fields", "table", "protobuf"];
-const inAllFormats = (text: string): Step[] => formats.map((format) => line(`${text} -w ${format}`));
+const inAllFormats = (text: string): Step[] =>
+  formats.map((format) => line(`${text} -w ${format}`));
 const healthMasks = [
   [/│ +[\d.]+[mµ]?s │/, "│ DURATION │"],
   [/─+┬/g, "─┬"],
@@ -35,18 +39,32 @@ compare("endpoints, members and maintenance", [
   line("endpoint hashkv --rev=1000"),
   line("endpoint health --cluster"),
   line("endpoint health", { pty: true }),
-  line(`endpoint health --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),
-  line(`endpoint health --command-timeout=500ms --endpoints=${deadEndpoint} -w json`, { omitEndpoints: true }),
+  line(`endpoint health --command-timeout=500ms --endpoints=${deadEndpoint}`, {
+    omitEndpoints: true,
+  }),
+  line(`endpoint health --command-timeout=500ms --endpoints=${deadEndpoint} -w json`, {
+    omitEndpoints: true,
+  }),
   line(`endpoint status --command-timeout=500ms --endpoints=${deadEndpoint},{endpoint}`, {
     omitEndpoints: true,
     masks: sizeMasks,
   }),
-  line(`endpoint status --command-timeout=500ms --endpoints=${deadEndpoint} -w table`, { omitEndpoints: true }),
-  line(`endpoint status --command-timeout=500ms --endpoints=${deadEndpoint} -w json`, { omitEndpoints: true }),
-  line(`endpoint hashkv --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),
-  line(`endpoint status --cluster --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),
+  line(`endpoint status --command-timeout=500ms --endpoints=${deadEndpoint} -w table`, {
+    omitEndpoints: true,
+  }),
+  line(`endpoint status --command-timeout=500ms --endpoints=${deadEndpoint} -w json`, {
+    omitEndpoints: true,
+  }),
+  line(`endpoint hashkv --command-timeout=500ms --endpoints=${deadEndpoint}`, {
+    omitEndpoints: true,
+  }),
+  line(`endpoint status --cluster --command-timeout=500ms --endpoints=${deadEndpoint}`, {
+    omitEndpoints: true,
+  }),
   line(`get foo --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),
-  line(`get foo --command-timeout=2s --endpoints=${deadEndpoint},{endpoint}`, { omitEndpoints: true }),
+  line(`get foo --command-timeout=2s --endpoints=${deadEndpoint},{endpoint}`, {
+    omitEndpoints: true,
+  }),
   line("get foo --endpoints=http://{endpoint}", { omitEndpoints: true }),
   line("get foo --endpoints=", { omitEndpoints: true }),
   line(`defrag --command-timeout=500ms --endpoints=${deadEndpoint}`, { omitEndpoints: true }),

@@ -8,12 +8,7 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { CAUSE_LINES, type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
 import { toHelpStructure } from "../harness/help-structure.ts";
-import {
-  minimalEnv,
-  runCommand,
-  type RunOptions,
-  type RunResult,
-} from "../harness/run-command.ts";
+import { minimalEnv, runCommand, type RunOptions, type RunResult } from "../harness/run-command.ts";
 
 export interface Step {
   /** The arguments. Placeholders such as `{lease}` and `{member}` are replaced by captured values. */

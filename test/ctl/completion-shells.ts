@@ -1,6 +1,5 @@
 /**
- * Tests the completion scripts in real shells: types, completes and runs a line, then checks the resulting
- * arguments.
+ * Tests the completion scripts in real shells: types, completes and runs a line, then checks the resulting arguments.
  */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -10,14 +10,20 @@ import { waitFor } from "../harness/wait-for.ts";
 import { type BackgroundCommand, runInBackground } from "./background.ts";
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
+const line = (text: string, options: Partial<Step> = {}): Step => ({
+  args: text.split(" "),
+  ...options,
+});
 const leaseMasks = [[/\/[0-9a-f]{10,16}\b/g, "/LEASE"]] as const;
 
 compare("locks and elections", [
   line("lock"),
   line("lock a -- true"),
   line("lock a --ttl=5 -- sh -c exit\t7"),
-  { args: ["lock", "a", "--", "sh", "-c", "env | grep ^ETCD_LOCK | sort; exit 7"], masks: leaseMasks },
+  {
+    args: ["lock", "a", "--", "sh", "-c", "env | grep ^ETCD_LOCK | sort; exit 7"],
+    masks: leaseMasks,
+  },
   { args: ["lock", "a", "--", "sh", "-c", "kill -9 $$"] },
   line("lock a -- no-such-program-anywhere"),
   line("lock a --ttl=x"),

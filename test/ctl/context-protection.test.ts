@@ -172,15 +172,12 @@ test("an explicit context sends nothing to endpoints outside its cluster", async
   await ctl.out(`context add down --endpoints=${(await openTunnel(t, "refuse")).endpoint}`);
   const env = { ETCDCTL_ENDPOINTS: unrelated.endpoint };
   for (const name of ["up", "down"]) {
-    await ctl.assertRejects(
-      `del a --context=${name}`,
-      /ETCDCTL_ENDPOINTS and --context=/,
-      env,
-    );
+    await ctl.assertRejects(`del a --context=${name}`, /ETCDCTL_ENDPOINTS and --context=/, env);
   }
   assert.equal(unrelated.connections, 0);
   const flag = `${endpointsFlag(prod)},${other.endpoints} --allow-changes`;
-  const conflictError = /^Error: --endpoints and KVORUMCTL_CONTEXT=up conflict: .* no member at [^\n]*\n$/;
+  const conflictError =
+    /^Error: --endpoints and KVORUMCTL_CONTEXT=up conflict: .* no member at [^\n]*\n$/;
   await ctl.assertRejects(`del a ${flag}`, conflictError, { KVORUMCTL_CONTEXT: "up" });
   await ctl.out(`get a --context=up --endpoints=http://${prod.endpoints}/`);
 });
@@ -198,9 +195,15 @@ test("--context accepts a tunnel in --endpoints, but cannot bypass a read-only c
 test("a re-added context stays read-only", async () => {
   const ctl = new ContextRunner();
   await ctl.useProd(endpointsFlag(prod));
-  assert.match(await ctl.out(`context add prod ${endpointsFlag(prod)}`), /stays read-only.*--read-only=false/);
+  assert.match(
+    await ctl.out(`context add prod ${endpointsFlag(prod)}`),
+    /stays read-only.*--read-only=false/,
+  );
   await ctl.assertRejects("put a 1", READ_ONLY);
-  assert.match(await ctl.out(`context add prod ${endpointsFlag(prod)} --read-only=false`), /no longer/);
+  assert.match(
+    await ctl.out(`context add prod ${endpointsFlag(prod)} --read-only=false`),
+    /no longer/,
+  );
   await ctl.out("put a 1");
 });
 

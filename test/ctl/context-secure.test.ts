@@ -17,7 +17,8 @@ function tlsFlags(user: string): string {
   return `--cacert=${caFile} --cert=${certFile} --key=${keyFile} --dial-timeout=20s`;
 }
 
-const endpointFlag = (index: number): string => `--endpoints=https://${cluster.member(index).endpoint}`;
+const endpointFlag = (index: number): string =>
+  `--endpoints=https://${cluster.member(index).endpoint}`;
 // The certificate matches no user, so permissions come only from the password.
 const tls = tlsFlags("nobody");
 const root = `${tls} --user=root:secret`;
@@ -29,7 +30,9 @@ test("a read-only context without a saved password blocks writes to all members"
   const ctl = new ContextRunner();
   await ctl.useProd(`${endpointFlag(0)} ${tls} --user=root`);
   rmSync(`${ctl.file}.ids`);
-  for (const index of [1, 2]) await ctl.assertRejects(`put a 1 ${endpointFlag(index)} ${root}`, READ_ONLY);
+  for (const index of [1, 2]) {
+    await ctl.assertRejects(`put a 1 ${endpointFlag(index)} ${root}`, READ_ONLY);
+  }
   const alias = endpointFlag(0).replace("127.0.0.1", "localhost");
   await ctl.assertRejects(`defrag --cluster ${alias} ${root}`, READ_ONLY);
   await ctl.out(`put a 1 ${endpointFlag(1)} ${root} --allow-changes`);
@@ -50,8 +53,14 @@ test("diff --against uses only the named context's user and certificates", async
   await ctl.out(`context add no-user ${endpointFlag(1)} ${tls}`);
   await ctl.out(`context add no-certificate ${endpointFlag(1)} --cacert=${caFile}`);
   await ctl.out(`diff a --against full --exit-code ${endpointFlag(0)} ${tlsFlags("root")}`);
-  await ctl.assertRejects(`diff a --against no-user ${endpointFlag(0)} ${root}`, /permission denied/);
-  await ctl.assertRejects(`diff a --against no-certificate ${endpointFlag(0)} ${root}`, /certificate/);
+  await ctl.assertRejects(
+    `diff a --against no-user ${endpointFlag(0)} ${root}`,
+    /permission denied/,
+  );
+  await ctl.assertRejects(
+    `diff a --against no-certificate ${endpointFlag(0)} ${root}`,
+    /certificate/,
+  );
 });
 
 test("writes to other members stay blocked while the context's endpoint is down", async () => {
@@ -59,5 +68,7 @@ test("writes to other members stay blocked while the context's endpoint is down"
   await addedWhileUp.useProd(`${endpointFlag(0)} ${tls}`);
   await cluster.member(0).stop();
   await addedWhileDown.useProd(`${endpointFlag(0)} ${tls}`);
-  for (const ctl of [addedWhileUp, addedWhileDown]) await ctl.assertRejects(`put a 4 ${endpointFlag(1)} ${root}`, READ_ONLY);
+  for (const ctl of [addedWhileUp, addedWhileDown]) {
+    await ctl.assertRejects(`put a 4 ${endpointFlag(1)} ${root}`, READ_ONLY);
+  }
 });

@@ -41,7 +41,9 @@ export async function getDoctorReport(
 }
 
 /** Returns each finding as "<where> <check>". */
-export async function listFindings(...args: Parameters<typeof getDoctorReport>): Promise<readonly string[]> {
+export async function listFindings(
+  ...args: Parameters<typeof getDoctorReport>
+): Promise<readonly string[]> {
   return (await getDoctorReport(...args)).findings.map(({ where, check }) => `${where} ${check}`);
 }
 

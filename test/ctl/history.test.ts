@@ -81,7 +81,10 @@ test("purging a prefix's history requires confirmation on a terminal", {
   await put("secret/a", "password");
   const revision = await put("secret/a", "x");
   const beforeCompaction = await ctl(["history", "purge", "secret/"]);
-  assert.match(beforeCompaction, new RegExp(`can still be read.*:\n {2}kvorumctl compaction ${revision}\n`));
+  assert.match(
+    beforeCompaction,
+    new RegExp(`can still be read.*:\n {2}kvorumctl compaction ${revision}\n`),
+  );
   await store.client.kv.compact({ revision, physical: true });
   const shell = [
     "-c",
@@ -141,7 +144,10 @@ test("a large undo is written in batches", async () => {
   await writePlan(store, plan, { onProgress: (count) => void progress.push(count) });
   const batchSizes = progress.slice(1).map((count, i) => count - progress[i]!);
   assert.deepEqual(await readPrefix("large/"), expected);
-  assert.ok(batchSizes.length > 1 && batchSizes.every((length) => length <= 128), String(batchSizes));
+  assert.ok(
+    batchSizes.length > 1 && batchSizes.every((length) => length <= 128),
+    String(batchSizes),
+  );
 });
 
 test("a concurrently modified key is reported, and its batch is not written", async () => {

@@ -1,7 +1,4 @@
-/**
- * Runs every command that prints names against a cluster whose names contain terminal escapes and forged
- * lines.
- */
+/** Runs every command that prints names against a cluster whose names contain terminal escapes and forged lines. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -158,7 +155,9 @@ test("every command escapes names on a terminal and in kvorumctl-only formats", 
 
 test("every screen escapes names", async (t) => {
   const open = (...args: string[]): Screen => {
-    const screen = new Screen([...launcher("kvorumctl"), ...endpointArgs, ...args], { columns: 200 });
+    const screen = new Screen([...launcher("kvorumctl"), ...endpointArgs, ...args], {
+      columns: 200,
+    });
     t.after(() => screen.close());
     return screen;
   };
@@ -179,6 +178,9 @@ test("every screen escapes names", async (t) => {
   }
   for (const screen of screens) {
     await screen.waitForText(String.raw`evil\x1b[5m`);
-    assert.doesNotMatch(screen.rawOutput, /\p{Cc}\[5m|\p{Cc}\]0;|\nforged|\u009b|\p{Bidi_Control}/u);
+    assert.doesNotMatch(
+      screen.rawOutput,
+      /\p{Cc}\[5m|\p{Cc}\]0;|\nforged|\u009b|\p{Bidi_Control}/u,
+    );
   }
 });

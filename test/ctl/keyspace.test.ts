@@ -189,7 +189,10 @@ for (const kind of ["kvorum", "etcd"] as const) {
         "/e/conf.json",
         "theirs",
       ];
-      const env = { EDITOR: `${concurrentPut.join(" ")}; echo mine >`, TMPDIR: makeTempDir("edit") };
+      const env = {
+        EDITOR: `${concurrentPut.join(" ")}; echo mine >`,
+        TMPDIR: makeTempDir("edit"),
+      };
       const result = await ctl.run(["edit", "/e/conf.json"], { env });
       assert.equal(result.code, 1);
       const path =

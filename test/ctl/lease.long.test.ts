@@ -1,8 +1,12 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
+const line = (text: string, options: Partial<Step> = {}): Step => ({
+  args: text.split(" "),
+  ...options,
+});
 const formats = ["simple", "json", "fields", "table"];
-const inAllFormats = (text: string): Step[] => formats.map((format) => line(`${text} -w ${format}`));
+const inAllFormats = (text: string): Step[] =>
+  formats.map((format) => line(`${text} -w ${format}`));
 const ttlMasks = [
   [/remaining\(\d+s\)/, "remaining(N)"],
   [/"ttl":\d+/, '"ttl":N'],

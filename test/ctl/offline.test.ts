@@ -64,7 +64,10 @@ test("snapshot status and restore agree with etcdutl", async (t) => {
   const good = readFileSync(join(cwd, "good.db"));
   const withoutDigest = good.subarray(0, good.length - DIGEST_BYTES);
   writeFileSync(join(cwd, "nohash.db"), withoutDigest);
-  writeFileSync(join(cwd, "badhash.db"), Buffer.concat([withoutDigest, Buffer.alloc(DIGEST_BYTES)]));
+  writeFileSync(
+    join(cwd, "badhash.db"),
+    Buffer.concat([withoutDigest, Buffer.alloc(DIGEST_BYTES)]),
+  );
   mkdirSync(join(cwd, "full", "something"), { recursive: true });
   const [node = "", program = ""] = launcher("kvorumctl");
   for (const [i, line] of lines.entries()) {
@@ -87,7 +90,8 @@ for (const command of ["snapshot status", "snapshot restore --data-dir=never", "
     const dir = makeTempDir("other-files");
     mkdirSync(join(dir, "m1.etcd", "member"), { recursive: true });
     for (const [name, content] of invalidFiles) writeFileSync(join(dir, name), content, "latin1");
-    const dataDirProblem = 'is the data directory of a member; specify a file written by "snapshot save"';
+    const dataDirProblem =
+      'is the data directory of a member; specify a file written by "snapshot save"';
     for (const [name, , problem] of [...invalidFiles, ["m1.etcd", "", dataDirProblem] as const]) {
       const words = [program, ...command.split(" "), name];
       const { code, stderr } = await runCommand(node, words, { cwd: dir });

@@ -19,7 +19,16 @@ async function killAtFirstOutput(...args: readonly string[]): Promise<void> {
 test("a queue item goes to the next consumer if its consumer dies", async () => {
   await ctl.out("queue", "add", "jobs", "precious");
   const timingFlags = ["--ttl=2", "--grace=0"];
-  await killAtFirstOutput("queue", "take", "jobs", ...timingFlags, "--", "sh", "-c", "cat; sleep 100");
+  await killAtFirstOutput(
+    "queue",
+    "take",
+    "jobs",
+    ...timingFlags,
+    "--",
+    "sh",
+    "-c",
+    "cat; sleep 100",
+  );
   assert.equal(await ctl.out("queue", "take", "jobs", "--", "cat"), "precious");
   const { code, stderr } = await ctl.run(["queue", "take", "jobs", "--no-wait"]);
   assert.deepEqual([code, stderr], [1, "Error: the queue jobs is empty\n"]);

@@ -1,7 +1,4 @@
-/**
- * kvorumctl and etcdctl use a proxy to reach an otherwise unreachable member, and connect directly to
- * localhost.
- */
+/** kvorumctl and etcdctl use a proxy to reach an otherwise unreachable member, and connect directly to localhost. */
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";

@@ -170,9 +170,12 @@ test("--erase removes the value from every member's files under write load", {
     .finally(() => (load.isOn = false));
   await writes;
   assert.match(output, /gone from the files of all 3 members\nwhat remains: .*backups/);
-  assert.deepEqual([membersContaining(archived.secret), membersContaining(stored.secret)], [[], []]);
+  assert.deepEqual(
+    [membersContaining(archived.secret), membersContaining(stored.secret)],
+    [[], []],
+  );
   assert.deepEqual(membersContaining(unaffected.secret), ["m0", "m1", "m2"]);
-  assert.ok(!cluster.members.some((one) => one.hasLogged("sending database snapshot")));
+  assert.ok(!cluster.members.some((member) => member.hasLogged("sending database snapshot")));
 });
 
 test("a non-root user can purge, but only root's purge erases compacted versions", {

@@ -1,7 +1,6 @@
 /** Runs a command on an emulated terminal, so that tests can press keys and inspect the screen. */
 import assert from "node:assert/strict";
-import type { ChildProcess } from "node:child_process";
-import { execFileSync } from "node:child_process";
+import { type ChildProcess, execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import xterm from "@xterm/headless";
@@ -25,7 +24,10 @@ export interface ScreenOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-const [START_MARKER, MODES_RESTORED_MARKER] = ["a line from before", "the terminal works as before"];
+const [START_MARKER, MODES_RESTORED_MARKER] = [
+  "a line from before",
+  "the terminal works as before",
+];
 /** Runs a command on a terminal of a given size, and checks that it restores the terminal modes. */
 const SHELL = `
   tty >"$0"; stty rows "$1" cols "$2"; shift 2
@@ -94,7 +96,7 @@ export class Screen {
     try {
       await waitFor(
         () => expected.every(isVisible),
-        String(expected.find((one) => !isVisible(one))),
+        String(expected.find((item) => !isVisible(item))),
       );
     } catch (error) {
       throw new Error(`${(error as Error).message}; the screen:\n${this.text}`, { cause: error });

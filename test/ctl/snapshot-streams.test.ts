@@ -113,7 +113,10 @@ describe("snapshots in pipelines", () => {
     const corruptAt = (offset: number): Buffer => Buffer.from(good).fill("X", offset, offset + 1);
     writeFileSync(join(cwd, "value.db"), corruptAt(good.indexOf("PRECIOUS")));
     // The digest is valid here, but the compaction revision lacks its separator.
-    const database = corruptAt(good.indexOf("_", good.indexOf("finishedCompactRev"))).subarray(0, -32);
+    const database = corruptAt(good.indexOf("_", good.indexOf("finishedCompactRev"))).subarray(
+      0,
+      -32,
+    );
     writeFileSync(join(cwd, "record.db"), Buffer.concat([database, sha256(database)]));
     for (const [producer, reason] of [
       ["cat value.db", /expected sha256/],

@@ -1,6 +1,9 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
+const line = (text: string, options: Partial<Step> = {}): Step => ({
+  args: text.split(" "),
+  ...options,
+});
 const inWorkDir = true;
 /** Masks etcdctl's extra log lines and the snapshot size. */
 const masks = [

@@ -35,7 +35,11 @@ test("a command without output prints nothing, even on a terminal", async () => 
 test("output is colored only on color terminals, and never with NO_COLOR", async () => {
   const sizedShell = 'stty rows 24 cols 90; exec "$0" "$@"';
   const health = [node, program, endpointsFlag, "endpoint", "health"];
-  const run = async (env: NodeJS.ProcessEnv, pty: boolean, shell = sizedShell): Promise<boolean> => {
+  const run = async (
+    env: NodeJS.ProcessEnv,
+    pty: boolean,
+    shell = sizedShell,
+  ): Promise<boolean> => {
     const args = ["-c", pty ? shell : 'exec "$0" "$@"', ...health];
     const result = await runCommand("sh", args, { env: minimalEnv(env), pty });
     assert.match(stripColors(result.stdout), /is healthy: successfully/);
@@ -117,10 +121,14 @@ test("snapshot save shows progress only on a terminal", async () => {
 });
 
 test("watch --live shows changes under a prefix and exits on q, even with CI set", async () => {
-  const ctl = (...args: string[]): Promise<unknown> => runCommand(node, [program, endpointsFlag, ...args]);
+  const ctl = (...args: string[]): Promise<unknown> =>
+    runCommand(node, [program, endpointsFlag, ...args]);
   await ctl("put", "live/first", "one");
   const env = minimalEnv({ CI: "true" });
-  const child = startCommand(node, [program, endpointsFlag, "watch", "--live", "live/"], { pty: true, env });
+  const child = startCommand(node, [program, endpointsFlag, "watch", "--live", "live/"], {
+    pty: true,
+    env,
+  });
   let output = "";
   child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
   await waitFor(() => output.includes("live/first"), "the first key on the screen");

@@ -20,7 +20,12 @@ async function ctl(...args: string[]): Promise<string> {
 const readPrefix = (prefix: string): Promise<string> =>
   ctl("get", "--prefix", prefix, "-o", "template={{.key}}={{.value}}");
 
-async function confirm(screen: Screen, key: string, prompt: string, resultText: string): Promise<void> {
+async function confirm(
+  screen: Screen,
+  key: string,
+  prompt: string,
+  resultText: string,
+): Promise<void> {
   screen.press(key);
   await screen.waitForText(`${prompt} y/n`);
   screen.press("y");
@@ -77,7 +82,10 @@ test("n creates a key in the current directory, and never overwrites one", async
   await screen.waitForText(/^…x+end_$/m);
   screen.press(KEYS.ctrlC);
   await screen.waitForText("? help");
-  assert.equal((await readPrefix("/n/")) + (await readPrefix("/outside")), "/n/db/host=quite 日本\n");
+  assert.equal(
+    (await readPrefix("/n/")) + (await readPrefix("/outside")),
+    "/n/db/host=quite 日本\n",
+  );
 });
 
 test("with --read-only, n does not prompt", async (t) => {

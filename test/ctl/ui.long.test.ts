@@ -204,4 +204,5 @@ test("with etcd, all pages work, and the history page explains its limits", asyn
 });
 
 /** Extracts the key-value pairs without the header, whose term and revision may differ. */
-const extractKvs = (json: string): string => JSON.stringify((JSON.parse(json) as { kvs: unknown }).kvs);
+const extractKvs = (json: string): string =>
+  JSON.stringify((JSON.parse(json) as { kvs: unknown }).kvs);

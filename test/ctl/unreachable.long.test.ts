@@ -67,7 +67,11 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await Promise.all(clusters.map((cluster) => cluster.startAll()));
       const [expiredEndpoint = "", other = ""] = clusters.map(({ endpoints }) => endpoints);
       const date = new Date(Date.now() - 12 * 3600 * 1000).toISOString().slice(0, 10);
-      await assertCause(get(`https://${expiredEndpoint}`, CA), expiredEndpoint, `certificate expired on ${date}`);
+      await assertCause(
+        get(`https://${expiredEndpoint}`, CA),
+        expiredEndpoint,
+        `certificate expired on ${date}`,
+      );
       const wrongName = "certificate is not valid for 127.0.0.1: it is valid for node1.example";
       await assertCause(get(other, CA), other, wrongName);
     });

@@ -1,6 +1,9 @@
 import { compare, type Step } from "./compare-with-etcdctl.ts";
 
-const line = (text: string, options: Partial<Step> = {}): Step => ({ args: text.split(" "), ...options });
+const line = (text: string, options: Partial<Step> = {}): Step => ({
+  args: text.split(" "),
+  ...options,
+});
 /** A command that stops the watch after the first event. */
 const exitAfterFirstEvent = ["--", "sh", "-c", "env | grep ^ETCD_WATCH | sort; exit 3"];
 

@@ -14,6 +14,8 @@ test("the container model merges entrypoint and command as Docker Engine does", 
 });
 
 test("Compose services get no flags, which would conflict with their environment variables", () => {
-  const lines = [...readServices().values()].map((service) => commandLine(imageSettings(), service));
+  const lines = [...readServices().values()].map((service) =>
+    commandLine(imageSettings(), service),
+  );
   assert.deepEqual(lines, [["kvorum"], ["kvorum"], ["kvorum"]]);
 });

@@ -25,8 +25,7 @@ export function readServices(): Map<string, Service> {
 }
 
 /**
- * Starts three members. They must form a cluster, pass the image's health check, and reconnect to a restarted
- * member.
+ * Starts three members. They must form a cluster, pass the image's health check, and reconnect to a restarted member.
  */
 export async function checkCompose(image: Image): Promise<void> {
   const host = await ContainerHost.start(image);

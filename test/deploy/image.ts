@@ -4,8 +4,7 @@ import { expectOutput, waitUntilHealthy } from "./compose.ts";
 import { ContainerHost, type Image, newVolume } from "./containers.ts";
 
 /**
- * Starts a member with the image's default flags. It must serve, stop cleanly, and retain its data across a
- * restart.
+ * Starts a member with the image's default flags. It must serve, stop cleanly, and retain its data across a restart.
  */
 export async function checkImage(image: Image): Promise<void> {
   const host = await ContainerHost.start(image);

@@ -23,10 +23,7 @@ export function hostAsImage(): Image {
   };
 }
 
-/**
- * Builds the image from deploy/Dockerfile and the packed tarball. Takes a minute and downloads Debian
- * packages.
- */
+/** Builds the image from deploy/Dockerfile and the packed tarball. Takes a minute and downloads Debian packages. */
 export async function dockerfileImage(): Promise<Image> {
   const [context, files] = [makeTempDir("context"), makeTempDir("image")];
   const installed = join(context, "image");

@@ -94,7 +94,10 @@ export async function checkKubernetes(image: Image): Promise<void> {
     const url = `http://${pod.address}:${port}${httpGet.path}`;
     return host.httpStatus(url, timeoutSeconds * 1000);
   };
-  const waitForProbe = (kind: "livenessProbe" | "readinessProbe", pod: Container): Promise<unknown> =>
+  const waitForProbe = (
+    kind: "livenessProbe" | "readinessProbe",
+    pod: Container,
+  ): Promise<unknown> =>
     waitFor(async () => (await probe(container[kind], pod)) === 200, `${kind} of ${pod.name}`, {
       timeoutMs: 60_000,
     }).catch((error: unknown) => {

@@ -39,9 +39,7 @@ function missingBinary(name: string, debianPackage = name): string | undefined {
 }
 
 const imageSkipReason = async (): Promise<string | undefined> =>
-  (await containerSkipReason()) ??
-  missingBinary("apt-get", "apt") ??
-  missingBinary("debootstrap");
+  (await containerSkipReason()) ?? missingBinary("apt-get", "apt") ?? missingBinary("debootstrap");
 
 let image: Promise<Image> | undefined;
 const builtImage = (): Promise<Image> => (image ??= dockerfileImage());

@@ -1,7 +1,4 @@
-/**
- * Applies the seccomp filter of deploy/kvorum.service. systemd expands its groups, and the kernel enforces
- * it.
- */
+/** Applies the seccomp filter of deploy/kvorum.service. systemd expands its groups, and the kernel enforces it. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../harness/run-command.ts";

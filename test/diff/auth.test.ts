@@ -227,7 +227,9 @@ describe("users and roles", { skip: tools.skip }, () => {
       ...authSetup,
       ...calls.map(([name, request]) => call(name, request)),
       ...calls.map(([name, request]) => callAs(ANN, name, request)),
-      ...except(["AuthDisable", "UserGrantRole"]).map(([name, request]) => callAs(ROOT, name, request)),
+      ...except(["AuthDisable", "UserGrantRole"]).map(([name, request]) =>
+        callAs(ROOT, name, request),
+      ),
     ]);
   });
 

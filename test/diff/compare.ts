@@ -12,7 +12,11 @@ const isMessage = (tree: Tree | undefined): tree is { readonly [name: string]: T
   typeof tree === "object" && !Array.isArray(tree);
 
 /** Returns every position at which the trees differ, in order. */
-export function findMismatches(left: Tree | undefined, right: Tree | undefined, path = ""): Mismatch[] {
+export function findMismatches(
+  left: Tree | undefined,
+  right: Tree | undefined,
+  path = "",
+): Mismatch[] {
   if (left === right) return [];
   if (Array.isArray(left) && Array.isArray(right)) {
     const [leftItems, rightItems] = [left as readonly Tree[], right as readonly Tree[]];

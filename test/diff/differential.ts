@@ -53,7 +53,11 @@ function formatTree(tree: unknown): string {
 }
 
 /** Formats a difference as a readable script, with both responses to its last step. */
-export function formatDifference(sequence: Sequence, difference: Difference, names: RunOptions): string {
+export function formatDifference(
+  sequence: Sequence,
+  difference: Difference,
+  names: RunOptions,
+): string {
   const flags = Object.entries(sequence.flags).map(([flag, value]) => ` --${flag}=${value}`);
   return [
     `seed ${sequence.seed}${flags.join("")}`,

@@ -20,7 +20,9 @@ interface HttpResult {
 function normalizeBody(text: string): unknown {
   const serverSpecific =
     /"(cluster_id|member_id|raft_term|leader|raftIndex|raftTerm|raftAppliedIndex|dbSize|dbSizeInUse|ID|hash)":\s?("\d+"|\d+)/g;
-  const masked = text.replaceAll(serverSpecific, '"$1":"<own>"').replaceAll(/:\d{4,5}"/g, ':<port>"');
+  const masked = text
+    .replaceAll(serverSpecific, '"$1":"<own>"')
+    .replaceAll(/:\d{4,5}"/g, ':<port>"');
   const lines = masked.split("\n").filter((line) => line !== "");
   return lines.map((line) => {
     try {
@@ -181,7 +183,9 @@ describe("the gateway", { skip }, () => {
   });
 
   test("a snapshot is streamed in chunks", async () => {
-    for (const line of await onBoth((one) => readFirstLines(one, "/v3/maintenance/snapshot", "{}", 1))) {
+    for (const line of await onBoth((one) =>
+      readFirstLines(one, "/v3/maintenance/snapshot", "{}", 1),
+    )) {
       const { result } = (line as { result: { remaining_bytes: string; blob: string } }[])[0]!;
       assert.ok(Number(result.remaining_bytes) > 0 || result.blob.length > 0);
     }

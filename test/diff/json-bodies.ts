@@ -31,8 +31,7 @@ async function post(cluster: Cluster, path: string, body: string | Buffer): Prom
   const response = await fetch(cluster.member(0).clientUrl + path, init);
   const text = (await response.text())
     .replaceAll(/"(cluster_id|member_id|raft_term)":\s?"\d+"/g, '"$1":"<own>"')
-    // Go's protobuf library randomly uses one of two space characters here, to keep callers from matching its
-    // messages.
+    // Go's protobuf library randomly uses one of two space characters here, to keep callers from matching its messages.
     .replaceAll("proto:\u00a0", "proto: ");
   return { status: response.status, text };
 }
@@ -47,7 +46,9 @@ function formatResult({ status, text }: HttpResult): string {
 
 function isKnownDifference(etcdResult: HttpResult, kvorumResult: HttpResult): boolean {
   if (kvorumResult.status !== 400) return false;
-  if (TRUNCATED_CHARACTER.test(etcdResult.text) && TRUNCATED_CHARACTER.test(kvorumResult.text)) return true;
+  if (TRUNCATED_CHARACTER.test(etcdResult.text) && TRUNCATED_CHARACTER.test(kvorumResult.text)) {
+    return true;
+  }
   return REJECTED_BY_KVORUM.some((text) => text.test(kvorumResult.text));
 }
 
@@ -58,7 +59,7 @@ async function revisionOf(cluster: Cluster): Promise<number> {
 
 /** Deletes all keys on both servers and brings them to the same revision. */
 async function resetToSameRevision(clusters: readonly Cluster[]): Promise<void> {
-  await Promise.all(clusters.map((one) => post(one, "/v3/kv/deleterange", ALL_KEYS)));
+  await Promise.all(clusters.map((cluster) => post(cluster, "/v3/kv/deleterange", ALL_KEYS)));
   const revisions = await Promise.all(clusters.map(revisionOf));
   const highest = Math.max(...revisions) + 2;
   for (const [index, cluster] of clusters.entries()) {
@@ -71,18 +72,19 @@ async function resetToSameRevision(clusters: readonly Cluster[]): Promise<void> 
 
 async function compare(clusters: readonly Cluster[], { path, body }: JsonCall) {
   const postToBoth = (at: string, payload: string | Buffer): Promise<HttpResult[]> =>
-    Promise.all(clusters.map((one) => post(one, at, payload)));
+    Promise.all(clusters.map((cluster) => post(cluster, at, payload)));
   const [etcdResult, kvorumResult] = (await postToBoth(path, body)) as [HttpResult, HttpResult];
   const [etcd, kvorum] = [formatResult(etcdResult), formatResult(kvorumResult)];
   if (etcd !== kvorum) {
     await resetToSameRevision(clusters);
-    return isKnownDifference(etcdResult, kvorumResult) ? undefined : { path, body: body.toString(), etcd, kvorum };
+    return isKnownDifference(etcdResult, kvorumResult)
+      ? undefined
+      : { path, body: body.toString(), etcd, kvorum };
   }
   if (kvorumResult.status !== 200 || path === "/v3/kv/range") return undefined;
-  const [storedInEtcd, storedInKvorum] = (await postToBoth("/v3/kv/range", ALL_KEYS)).map(formatResult) as [
-    string,
-    string,
-  ];
+  const [storedInEtcd, storedInKvorum] = (await postToBoth("/v3/kv/range", ALL_KEYS)).map(
+    formatResult,
+  ) as [string, string];
   if (storedInEtcd === storedInKvorum) return undefined;
   return { path, body: body.toString(), etcd: storedInEtcd, kvorum: storedInKvorum };
 }

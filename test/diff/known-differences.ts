@@ -22,7 +22,7 @@ export interface KnownDifference {
 }
 
 const codes = ({ results }: MismatchContext): readonly (Tree | undefined)[] =>
-  [results.left, results.right].map((one) => (one as Message)["code"]);
+  [results.left, results.right].map((item) => (item as Message)["code"]);
 
 const startsWith = (tree: Tree | undefined, text: string): boolean =>
   typeof tree === "string" && tree.startsWith(text);
@@ -37,7 +37,7 @@ function finalCodes(context: MismatchContext): readonly (Tree | undefined)[] {
   if (context.path === "text") return codes(context);
   const log = /^(\w+, end)\[0\]\.text$/.exec(context.path)?.[1] ?? "";
   const { left, right } = context.results;
-  return [left, right].map((one) => (listAt(one, log)?.[0] as Message | undefined)?.["code"]);
+  return [left, right].map((item) => (listAt(item, log)?.[0] as Message | undefined)?.["code"]);
 }
 
 const isCallTo = ({ step }: MismatchContext, service: RegExp): boolean =>
@@ -61,10 +61,10 @@ function isSameExceptForTies(left: KeyValues, right: KeyValues, request: string)
   if (left.length !== right.length) return false;
   return SORT_TARGETS.some((field, i) => {
     if (!request.includes(`"sort_target":${i + 1}`)) return false;
-    const hasTies = new Set(left.map((one) => one[field])).size < left.length;
+    const hasTies = new Set(left.map((item) => item[field])).size < left.length;
     // A limit may have truncated the list between equal values.
     if (!hasTies && !request.includes('"limit":')) return false;
-    return left.every((one, j) => one[field] === right[j]?.[field]);
+    return left.every((item, j) => item[field] === right[j]?.[field]);
   });
 }
 
@@ -102,7 +102,7 @@ const UNMARSHAL_ERRORS = [
 function bytesOf(tree: Tree): number {
   if (typeof tree === "string") return Number(/^<(\d+) bytes/.exec(tree)?.[1] ?? tree.length);
   if (typeof tree !== "object") return 0;
-  return Object.values(tree).reduce((sum: number, one: Tree) => sum + bytesOf(one), 0);
+  return Object.values(tree).reduce((sum: number, item: Tree) => sum + bytesOf(item), 0);
 }
 
 /**
@@ -116,7 +116,7 @@ function isSplitCatchUp({ path, results }: MismatchContext): boolean {
     .filter(([name]) => name.startsWith(`${stream}, `))
     .reduce((sum, [, entries]) => sum + bytesOf(entries), 0);
   const [left, right] = [results.left, results.right].map(
-    (one) => (listAt(one, log) ?? []) as KeyValues,
+    (item) => (listAt(item, log) ?? []) as KeyValues,
   );
   if (left === undefined || right === undefined) return false;
   const events = (responses: KeyValues): readonly Tree[] =>
@@ -179,7 +179,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       "The error text for a message that cannot be decoded comes from the protobuf library, so it differs. The status code is the same.",
     matches: (context) =>
       UNMARSHAL_ERRORS.some((text) =>
-        [context.left, context.right].every((one) => startsWith(one, text)),
+        [context.left, context.right].every((item) => startsWith(item, text)),
       ) && finalCodes(context).every((code) => code === INTERNAL),
   },
 ];
@@ -189,5 +189,5 @@ export function findKnownDifference(
   context: MismatchContext,
   table: readonly KnownDifference[] = KNOWN_DIFFERENCES,
 ): string | undefined {
-  return table.find((one) => one.matches(context))?.name;
+  return table.find((item) => item.matches(context))?.name;
 }

@@ -55,7 +55,9 @@ async function survey(seed: number): Promise<void> {
       ...sequence,
       steps: sequence.steps.slice(difference.index, difference.index + 1),
     };
-    console.log(`step ${difference.index + 1} of ${formatDifference(singleStep, difference, options)}`);
+    console.log(
+      `step ${difference.index + 1} of ${formatDifference(singleStep, difference, options)}`,
+    );
   };
   await runSequence(sequence, { ...options, survey: report });
   if (count > 0) failed++;

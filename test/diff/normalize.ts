@@ -84,6 +84,8 @@ export function normalize(tree: Tree, placeholders: Placeholders): Tree {
   if (typeof tree === "number") return placeholders.maskNumber(tree);
   if (typeof tree === "string") return placeholders.maskText(tree);
   if (typeof tree === "boolean") return tree;
-  if (Array.isArray(tree)) return (tree as readonly Tree[]).map((one) => normalize(one, placeholders));
+  if (Array.isArray(tree)) {
+    return (tree as readonly Tree[]).map((item) => normalize(item, placeholders));
+  }
   return normalizeMessage(tree as Message, placeholders);
 }

@@ -62,7 +62,11 @@ export interface RunOptions {
 type Message = { readonly [name: string]: Tree };
 
 /** Methods that are retried on a mismatch, because the server may still be applying earlier requests. */
-const EVENTUALLY_CONSISTENT = new Set([methodPath("HashKV"), methodPath("Status"), methodPath("MemberList")]);
+const EVENTUALLY_CONSISTENT = new Set([
+  methodPath("HashKV"),
+  methodPath("Status"),
+  methodPath("MemberList"),
+]);
 
 interface LeftoverWatch {
   readonly stream: string;
@@ -74,8 +78,8 @@ function findLeftoverWatches(logs: Tree): LeftoverWatch[] {
   return Object.entries(logs as Message).flatMap(([name, entries]) => {
     const [, stream = "", id = "", large] = /^(\w+), watch (-?\d+)(n?)$/.exec(name) ?? [];
     const created =
-      large === "n" && (entries as readonly Message[]).some((one) => "created" in one);
-    const ended = (entries as readonly Message[]).some((one) => "compact_revision" in one);
+      large === "n" && (entries as readonly Message[]).some((entry) => "created" in entry);
+    const ended = (entries as readonly Message[]).some((entry) => "compact_revision" in entry);
     return created || ended ? [{ stream, watch_id: { $big: id } }] : [];
   });
 }
@@ -115,8 +119,8 @@ class Run {
       case "together": {
         const calls =
           step.do === "repeat" ? Array<CallStep>(step.times).fill(step.step) : step.steps;
-        for (const one of calls) {
-          const found = await this.#call(one);
+        for (const call of calls) {
+          const found = await this.#call(call);
           if (found !== undefined) return found;
         }
         return this.#compareStreams(step);
@@ -134,8 +138,8 @@ class Run {
     const started = await Promise.allSettled(
       this.#sides.map((side) => side.runStreamStep(step, this.#sharedBindings)),
     );
-    const [left, right] = started.map((one) =>
-      one.status === "fulfilled" ? "restarted" : String(one.reason),
+    const [left, right] = started.map((item) =>
+      item.status === "fulfilled" ? "restarted" : String(item.reason),
     );
     const found = this.#unexplainedMismatches(step, left ?? "", right ?? "");
     return found.length === 0
@@ -163,7 +167,11 @@ class Run {
       const [left, right] = await this.#callBoth(step);
       this.#recordBindings(step, left);
       this.#leftCrashed ||= left.code === CONNECTION_LOST && right.code !== CONNECTION_LOST;
-      const found = this.#unexplainedMismatches(step, left as unknown as Tree, right as unknown as Tree);
+      const found = this.#unexplainedMismatches(
+        step,
+        left as unknown as Tree,
+        right as unknown as Tree,
+      );
       if (found.length === 0) return undefined;
       if (!EVENTUALLY_CONSISTENT.has(step.path) || attempt === RETRIES_MAX) {
         return {
@@ -271,13 +279,13 @@ export async function runSequence(sequence: Sequence, options: RunOptions): Prom
     Side.start(options.right, sequence.flags),
   ]);
   try {
-    const [left, right] = started.map((one) => {
-      if (one.status === "rejected") throw one.reason;
-      return one.value;
+    const [left, right] = started.map((item) => {
+      if (item.status === "rejected") throw item.reason;
+      return item.value;
     });
     if (left === undefined || right === undefined) throw new Error("two servers are required");
     return await new Run([left, right], options).steps(sequence);
   } finally {
-    for (const one of started) if (one.status === "fulfilled") await one.value.dispose();
+    for (const item of started) if (item.status === "fulfilled") await item.value.dispose();
   }
 }

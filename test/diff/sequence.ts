@@ -101,7 +101,7 @@ export function formatStep(step: Step): string {
     case "repeat":
       return `${step.times} times: ${formatStep(step.step)}`;
     case "together":
-      return `together:\n${step.steps.map((one) => `       ${formatStep(one)}`).join("\n")}`;
+      return `together:\n${step.steps.map((step) => `       ${formatStep(step)}`).join("\n")}`;
   }
 }
 

@@ -59,8 +59,8 @@ function simplerLists(values: readonly Value[]): Value[] {
   const half = Math.ceil(values.length / 2);
   const halves: Value[] = values.length > 3 ? [values.slice(0, half), values.slice(half)] : [];
   const without = values.map((_, i) => values.filter((__, j) => j !== i));
-  const simplified = values.flatMap((one, i) =>
-    simplerValues(one).map((simpler) => values.map((other, j) => (i === j ? simpler : other))),
+  const simplified = values.flatMap((value, i) =>
+    simplerValues(value).map((simpler) => values.map((other, j) => (i === j ? simpler : other))),
   );
   return [...halves, ...without, ...simplified];
 }

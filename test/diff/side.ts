@@ -154,7 +154,10 @@ export class Side {
     return encodeTree(type, JSON.parse(text) as Fields, this.#bindings(shared));
   }
 
-  async #exchange(step: CallStep, shared: SharedBindings): Promise<CallStatus & { bodies: Buffer[] }> {
+  async #exchange(
+    step: CallStep,
+    shared: SharedBindings,
+  ): Promise<CallStatus & { bodies: Buffer[] }> {
     const bodies: Buffer[] = [];
     const request = this.#encode(step.path, step.request, shared);
     const metadata = this.#withTokens(step.metadata);
@@ -186,7 +189,9 @@ export class Side {
     return {
       code,
       text: this.#placeholders.maskText(text),
-      messages: trees.map((tree) => this.#maskUnstable(step.path, normalize(tree, this.#placeholders))),
+      messages: trees.map((tree) =>
+        this.#maskUnstable(step.path, normalize(tree, this.#placeholders)),
+      ),
     };
   }
 

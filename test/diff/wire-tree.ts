@@ -31,12 +31,12 @@ export function encodeTree(type: MessageType<unknown>, fields: Fields, bindings:
       writer.raw(Buffer.from(value as string, "hex"));
       continue;
     }
-    const field = fieldsOf(type).find((one) => one.name === name);
+    const field = fieldsOf(type).find((item) => item.name === name);
     if (field === undefined) throw new Error(`${type.typeName} has no field ${name}`);
     const values = Array.isArray(value) ? (value as readonly Value[]) : [value];
-    for (const one of values) {
+    for (const value of values) {
       writer.bigint(BigInt(field.number * 8 + wireType(field.kind)));
-      writeValue(writer, field, one, bindings);
+      writeValue(writer, field, value, bindings);
     }
   }
   return Buffer.from(writer.finish());
@@ -97,7 +97,7 @@ export function decodeTree(type: MessageType<unknown>, bytes: Uint8Array): Tree 
   while (reader.pos < reader.end) {
     const tag = reader.tag();
     const field = fieldsOf(type).find(
-      (one) => one.number === tag >>> 3 && wireType(one.kind) === (tag & 7),
+      (item) => item.number === tag >>> 3 && wireType(item.kind) === (tag & 7),
     );
     const name = field?.name ?? `#${tag >>> 3}`;
     const value = field === undefined ? readUnknown(reader, tag) : readField(reader, field);

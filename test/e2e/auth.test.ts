@@ -1,7 +1,4 @@
-/**
- * Tests auth on a real cluster: a token from one member is valid on all, and users survive restarts and
- * backups.
- */
+/** Tests auth on a real cluster: a token from one member is valid on all, and users survive restarts and backups. */
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -23,7 +20,10 @@ const TOKEN_ROUNDS = 30;
 const etcdctlSkip = (await openCtl("etcdctl", "")).skip;
 const dir = makeTempDir("auth");
 
-async function requireCtl(name: CtlName, { endpoints }: { readonly endpoints: string }): Promise<Ctl> {
+async function requireCtl(
+  name: CtlName,
+  { endpoints }: { readonly endpoints: string },
+): Promise<Ctl> {
   const opened = await openCtl(name, endpoints);
   assert.ok(opened.skip === false);
   return opened.ctl;
@@ -80,7 +80,10 @@ describe("auth on three members", () => {
     for (const member of cluster.members) await member.stop();
     await cluster.startAll();
     const staleClient = clientOf(cluster.member(0), token);
-    await assert.rejects(staleClient.kv.range({ key: "a" }), rejectedWith(EtcdErrors.invalidAuthToken));
+    await assert.rejects(
+      staleClient.kv.range({ key: "a" }),
+      rejectedWith(EtcdErrors.invalidAuthToken),
+    );
     const command = await requireCtl("kvorumctl", cluster);
     assert.match(await command.out("--user=ann:a", "get", "a"), /^a\n/);
   });
@@ -128,7 +131,9 @@ interface Store {
   readonly restore: readonly string[];
 }
 
-test("a snapshot carries users between Kvorum and etcd", { skip: await etcdSkipReason() }, async () => {
+test("a snapshot carries users between Kvorum and etcd", {
+  skip: await etcdSkipReason(),
+}, async () => {
   const tools = await goTools("etcdutl");
   assert.ok(tools.skip === false);
   const kvorumStore: Store = { kind: "kvorum", restore: launcher("kvorumctl") };
@@ -232,7 +237,10 @@ test("with client certificate auth, the common name identifies the user", async 
   const root = certFlags("root");
   await addUsers({ out: (...args) => command.out(...root, ...args) });
   assert.equal(await command.out(...certFlags("ann"), "put", "a", "1"), "OK\n");
-  assert.match((await command.run([...certFlags("ann"), "put", "b", "1"])).stderr, /permission denied/);
+  assert.match(
+    (await command.run([...certFlags("ann"), "put", "b", "1"])).stderr,
+    /permission denied/,
+  );
   assert.match((await command.run([...certFlags("bob"), "get", "a"])).stderr, /permission denied/);
   assert.match(await command.out(...root, "user", "list"), /ann\nroot/);
   const ann = testCa.issueFiles(dir, "ann", { commonName: "ann" });

@@ -40,7 +40,10 @@ async function runUntilExit(argv: readonly string[]): Promise<StartupFailure> {
 }
 
 /** Returns a member's command line with some flags overridden. */
-function argvWithFlags(member: Member, changes: Readonly<Record<string, string | undefined>>): string[] {
+function argvWithFlags(
+  member: Member,
+  changes: Readonly<Record<string, string | undefined>>,
+): string[] {
   const changed = new Map<string, string | undefined>([
     ...Object.entries(member.flags),
     ...Object.entries(changes),
@@ -298,9 +301,11 @@ describe("the server with modified data", () => {
     victim.spawn();
     const hasDetectedMismatch = (): boolean =>
       cluster.members.some((member) => member.hasLogged("cluster ID mismatch"));
-    await waitFor(hasDetectedMismatch, "a member to detect the mismatch").catch((error: unknown) => {
-      throw new Error(cluster.logs(30), { cause: error });
-    });
+    await waitFor(hasDetectedMismatch, "a member to detect the mismatch").catch(
+      (error: unknown) => {
+        throw new Error(cluster.logs(30), { cause: error });
+      },
+    );
     await cluster.clientOf(leader).put("ours").value("2");
     const keys = await cluster.clientOf(leader).getAll().prefix("key/").keys();
     assert.deepEqual(keys, [], "data from the other cluster was accepted");

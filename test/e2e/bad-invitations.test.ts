@@ -65,7 +65,10 @@ describe("unusable invitations", { skip }, () => {
     const other = await Cluster.start({ size: 1 });
     after(() => other.dispose());
     const otherInvitation = await kvorumctl(other.endpoints).out("member", "invite");
-    const redirected = JSON.stringify({ ...decodeToken(otherInvitation), e: [cluster.member(0).clientUrl] });
+    const redirected = JSON.stringify({
+      ...decodeToken(otherInvitation),
+      e: [cluster.member(0).clientUrl],
+    });
     const redirectedCommand = `kvorum --join kvorum1_${Buffer.from(redirected).toString("base64url")}`;
     await assertRejects(redirectedCommand, /for a different cluster/);
   });

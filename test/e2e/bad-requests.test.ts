@@ -47,8 +47,8 @@ describe("invalid requests", { skip: tools.skip }, async () => {
   const results = parse(output);
   const expected = parse(readFileSync(recordingFile, "utf8"));
 
-  for (const group of new Set(expected.map((one) => one.group))) {
-    const inGroup = (all: CallResult[]): CallResult[] => all.filter((one) => one.group === group);
+  for (const group of new Set(expected.map((item) => item.group))) {
+    const inGroup = (all: CallResult[]): CallResult[] => all.filter((item) => item.group === group);
     test(`${group}: status codes, messages and responses match etcd's`, () => {
       assert.deepEqual(inGroup(results), inGroup(expected));
     });
@@ -56,7 +56,9 @@ describe("invalid requests", { skip: tools.skip }, async () => {
 
   const skipOnEtcd = cluster.kind === "etcd" && "etcd itself ends on these";
   test("requests that crash etcd do not crash Kvorum", { skip: skipOnEtcd }, async () => {
-    for (const answer of parse(await runProbe(tools.path.badrequests, member.endpoint, "-deadly"))) {
+    for (const answer of parse(
+      await runProbe(tools.path.badrequests, member.endpoint, "-deadly"),
+    )) {
       assert.notEqual(answer.code, "Unavailable");
       assert.doesNotMatch(answer.answer ?? "", /CHANGED/);
     }

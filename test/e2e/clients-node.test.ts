@@ -43,7 +43,10 @@ describe("npm's etcd3", () => {
     assert.equal(await namespaced.get("a").string(), "1");
     assert.equal(await namespaced.get("nothing").string(), null);
     assert.deepEqual(await namespaced.getAll().strings(), { a: "1", b: "2", c: "3" });
-    assert.deepEqual(await namespaced.getAll().sort("Value", "Descend").limit(2).keys(), ["c", "b"]);
+    assert.deepEqual(await namespaced.getAll().sort("Value", "Descend").limit(2).keys(), [
+      "c",
+      "b",
+    ]);
     assert.equal(await namespaced.getAll().count(), 3);
     assert.equal((await namespaced.delete().key("a").exec()).deleted, "1");
     assert.equal((await namespaced.delete().all().exec()).deleted, "2");

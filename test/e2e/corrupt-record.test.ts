@@ -44,7 +44,10 @@ test("a single member serves and backs up everything except a corrupt record, ev
   for (const key of ["lost", "before", "behind"]) await ctl.out("put", key, valueOf(key));
   await corrupt(ctl, member, "the value of lost");
 
-  assert.match(stderrOfFailure(await ctl.run(["get", "lost"])), /DataLoss.*key "lost" at revision 4/);
+  assert.match(
+    stderrOfFailure(await ctl.run(["get", "lost"])),
+    /DataLoss.*key "lost" at revision 4/,
+  );
   assert.equal(
     await ctl.out("get", "b", "--prefix", "--print-value-only"),
     `${valueOf("before")}\n${valueOf("behind")}\n`,
@@ -93,7 +96,9 @@ test("overwriting the key and compacting removes the corruption", async (t) => {
   await ctl.out("put", "lost", "found");
   assert.equal(await ctl.out("get", "lost", "--print-value-only"), "found\n");
   assert.ok(
-    stderrOfFailure(await ctl.run(["snapshot", "save", join(cluster.dir, "a.db")])).includes(CORRUPT_KEY_ERROR),
+    stderrOfFailure(await ctl.run(["snapshot", "save", join(cluster.dir, "a.db")])).includes(
+      CORRUPT_KEY_ERROR,
+    ),
   );
   await ctl.out("compact", "5", "--physical");
   await ctl.out("endpoint", "hashkv");
@@ -110,7 +115,9 @@ test("a member stops rather than apply an entry differently from the others, and
   // The member rejects a request that it could not apply, so the request has no effect.
   const swap = `val("lost") = "${valueOf("lost")}"\n\nput other swapped\n\n\n`;
   assert.ok(
-    stderrOfFailure(await ctl.withEndpoints(corrupted.endpoint).run(["txn"], { input: swap })).includes(CORRUPT_KEY_ERROR),
+    stderrOfFailure(
+      await ctl.withEndpoints(corrupted.endpoint).run(["txn"], { input: swap }),
+    ).includes(CORRUPT_KEY_ERROR),
   );
   assert.equal(
     await ctl.withEndpoints(corrupted.endpoint).out("get", "other", "--print-value-only"),
@@ -143,7 +150,8 @@ test("a member stops rather than apply an entry differently from the others, and
   await corrupted.start();
   const rejoinedCtl = ctl.withEndpoints(corrupted.endpoint);
   await waitFor(
-    async () => (await rejoinedCtl.out("get", "lost", "--print-value-only")) === `${valueOf("lost")}\n`,
+    async () =>
+      (await rejoinedCtl.out("get", "lost", "--print-value-only")) === `${valueOf("lost")}\n`,
     "the rejoined member to serve the value",
   );
 });

@@ -299,10 +299,7 @@ async function recordSession(name: CtlName): Promise<string> {
   return t.text;
 }
 
-/**
- * Checks that output stays plain on a terminal without HOME, LANG and TERM, which is how etcd's tests run the
- * CLI.
- */
+/** Checks that output stays plain on a terminal without HOME, LANG and TERM, which is how etcd's tests run the CLI. */
 async function checkPlainTerminalOutput(ctl: Ctl): Promise<void> {
   const onTerminal = async (...args: string[]): Promise<string> =>
     (await ctl.run(args, { pty: true })).stdout;

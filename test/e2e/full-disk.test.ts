@@ -56,8 +56,7 @@ async function checkDurabilityAfterFullDisk(
 
   await member.start();
   const seen = await getKeys();
-  // If the member has raised the NOSPACE alarm, the alarm stays active for a few seconds after space is
-  // freed.
+  // If the member has raised the NOSPACE alarm, the alarm stays active for a few seconds after space is freed.
   await waitFor(() => put("after").then(() => true), "the alarm to clear");
   await member.kill();
   disk.dropCache();
@@ -74,7 +73,9 @@ async function checkDurabilityAfterFullDisk(
 const pathOnDisk = (name: string): string => (disk instanceof ThinDisk ? join(disk.dir, name) : "");
 
 test("no acknowledged or read key is lost after a failed WAL write", { skip }, () =>
-  checkDurabilityAfterFullDisk({ "data-dir": pathOnDisk("all") }, (put) => assert.rejects(put("during"))),
+  checkDurabilityAfterFullDisk({ "data-dir": pathOnDisk("all") }, (put) =>
+    assert.rejects(put("during")),
+  ),
 );
 
 test("no acknowledged or read key is lost after a failed checkpoint", { skip }, () => {

@@ -56,10 +56,7 @@ export function waitForPromotion(ctl: Ctl, name: string): Promise<ListedMember> 
   return waitFor(find, `${name} to be promoted`, { timeoutMs: 60_000 });
 }
 
-/**
- * Removes a member, retrying because the cluster rejects removals for a few seconds after a member has
- * connected.
- */
+/** Removes a member, retrying because the cluster rejects removals for a few seconds after a member has connected. */
 export async function removeMember(ctl: Ctl, { id }: ListedMember): Promise<void> {
   const isRemoved = async (): Promise<boolean> => {
     await ctl.run(["member", "remove", id]);

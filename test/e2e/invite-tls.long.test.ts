@@ -179,6 +179,9 @@ test("a CA key that is readable by others, or matches no CA, is rejected", {
   const otherCaKey = join(dir, "another-key.pem");
   writeFileSync(otherCaKey, new TestCa("another").key, { mode: 0o600 });
   const line = `kvorum --data-dir=unused --peer-trusted-ca-file=${ca} --authority-key-file=`;
-  assert.match(await joinError(line + worldReadableKey), /other users can read the CA key .*chmod 600/);
+  assert.match(
+    await joinError(line + worldReadableKey),
+    /other users can read the CA key .*chmod 600/,
+  );
   assert.match(await joinError(line + otherCaKey), /another-key.pem is not the key of a CA in/);
 });

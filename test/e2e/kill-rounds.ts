@@ -12,10 +12,7 @@ import { waitFor, waitForMore } from "../harness/wait-for.ts";
 const WRITERS = 8;
 /** Number of acknowledged puts between two kills, so that each kill happens under load. */
 const PUTS_BETWEEN_KILLS = 150;
-/**
- * Backoff after a failed request. The client can fail requests locally, which would otherwise cause a busy
- * loop.
- */
+/** Backoff after a failed request. The client can fail requests locally, which would otherwise cause a busy loop. */
 const BACKOFF_MS = 20;
 const PAGE_KEYS = 5_000;
 

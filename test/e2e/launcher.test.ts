@@ -8,7 +8,9 @@ import { runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 
 const POOL_THREADS = 16;
-const threadsSkip = existsSync("/proc/self/task") ? false : "needs /proc/self/task to count threads";
+const threadsSkip = existsSync("/proc/self/task")
+  ? false
+  : "needs /proc/self/task to count threads";
 
 test("a member writes its WAL on a thread pool that long reads cannot exhaust", {
   skip: threadsSkip,

@@ -55,7 +55,7 @@ class Fixture {
   /** Waits until the other two members agree that one of them is the leader. */
   async waitForNewLeader(): Promise<Member> {
     return waitFor(async () => {
-      const statuses = await Promise.all(this.others.map((each) => this.cluster.statusOf(each)));
+      const statuses = await Promise.all(this.others.map((item) => this.cluster.statusOf(item)));
       const index = statuses.findIndex(({ id }) => statuses.every(({ leader }) => leader === id));
       return this.others[index];
     }, "another leader");

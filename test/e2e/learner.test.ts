@@ -1,7 +1,6 @@
 /**
- * Simulates a disk replacement: a member is removed, wiped, and re-added as a learner while writes continue.
- * The entries that it needs are compacted, so it catches up from a snapshot. It is then promoted and takes
- * over.
+ * Simulates a disk replacement: a member is removed, wiped, and re-added as a learner while writes continue. The
+ * entries that it needs are compacted, so it catches up from a snapshot. It is then promoted and takes over.
  */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";

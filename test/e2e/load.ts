@@ -17,7 +17,7 @@ export class Load {
   constructor(cluster: Cluster, writers: number, valueOf: (n: number) => string = String) {
     this.#valueOf = valueOf;
     this.#client = new Etcd3({
-      hosts: cluster.members.filter((one) => one.running).map((member) => member.clientUrl),
+      hosts: cluster.members.filter((member) => member.running).map((member) => member.clientUrl),
       defaultCallOptions: (context) => (context.isStream ? {} : { deadline: Date.now() + 3_000 }),
     });
     this.#running = Array.from({ length: writers }, (_, index) => this.#write(index, writers));

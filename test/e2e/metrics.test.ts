@@ -133,5 +133,9 @@ test("metrics match etcd's format, and only the documented ones are missing", as
     [],
     "listed in docs/compatibility.md, but not missing",
   );
-  assert.deepEqual([...kvorum.keys()].filter(isDocumented), [], "documented as missing, but present");
+  assert.deepEqual(
+    [...kvorum.keys()].filter(isDocumented),
+    [],
+    "documented as missing, but present",
+  );
 });

@@ -89,8 +89,10 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
 
   const waitForResponse = async (clientRequest: ClientRequest) =>
     (await once(clientRequest, "response"))[0] as IncomingMessage;
-  const countRejections = (reason: string) => readMetric(`overload_rejections_total{reason="${reason}"}`);
-  const waitForQueuedReads = () => waitFor(async () => (await readMetric("reads_queued")) > 0, "queued calls");
+  const countRejections = (reason: string) =>
+    readMetric(`overload_rejections_total{reason="${reason}"}`);
+  const waitForQueuedReads = () =>
+    waitFor(async () => (await readMetric("reads_queued")) > 0, "queued calls");
   const waitForMemoryRelease = () =>
     waitFor(
       async () => (await readMetric("read_memory_bytes")) === 0,
@@ -115,7 +117,9 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
       assert.ok((await readMetric("read_memory_bytes")) <= MEMORY_BYTES / 8);
       await readResponse(startCall(session, KV.put, PUT));
       await readResponse(startCall(session, KV.range, { key: Buffer.from("k1") }));
-      await readResponse(startCall(session, KV.range, { key: PUT.key, rangeEnd: Buffer.from("b") }));
+      await readResponse(
+        startCall(session, KV.range, { key: PUT.key, rangeEnd: Buffer.from("b") }),
+      );
       const lengths = await Promise.all(streams.map(readResponse));
       for (const bytes of lengths) assert.ok(bytes > KEYS * VALUE.length);
       await waitForMemoryRelease();
@@ -195,7 +199,9 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
 
   test("v2: a value is counted once, regardless of directory depth", async (t) => {
     const key = Buffer.from(`/deep${"/d".repeat(100)}`);
-    await readResponse(startCall(openSession(t), KV.put, { key, value: Buffer.alloc(1_000_000, "v") }));
+    await readResponse(
+      startCall(openSession(t), KV.put, { key, value: Buffer.alloc(1_000_000, "v") }),
+    );
     const response = await waitForResponse(http1(t, "/v2/keys/deep?recursive=true").end());
     assert.equal(response.statusCode, 200);
     assert.ok((await text(response)).includes("v".repeat(1_000_000)));
@@ -226,7 +232,10 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     await readResponse(
       startCall(session, KV.deleteRange, { key: Buffer.from("w/"), rangeEnd: Buffer.from("w0") }),
     );
-    await waitFor(async () => (await countRejections("unread_response")) > before, "closed watches");
+    await waitFor(
+      async () => (await countRejections("unread_response")) > before,
+      "closed watches",
+    );
     await readResponse(startCall(openSession(t), KV.put, PUT));
   });
 
@@ -256,7 +265,9 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     // The member extrapolates from the first two values and every hundredth value.
     const isLarge = (index: number): boolean => index < 2 || index % 100 === 50;
     await Promise.all(
-      keys.map((key, index) => client.kv.put({ key, value: Buffer.alloc(isLarge(index) ? 200_000 : 1) })),
+      keys.map((key, index) =>
+        client.kv.put({ key, value: Buffer.alloc(isLarge(index) ? 200_000 : 1) }),
+      ),
     );
     const range = prefixRange("skewed/");
     assert.equal((await client.kv.range(range)).kvs.length, keys.length);

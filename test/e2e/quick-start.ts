@@ -1,10 +1,9 @@
 /**
- * Follows the README's quick start as a new user who has only Node. Copies the committed tree into an empty
- * directory and runs the commands with node, npm and basic shell tools, but without git, Python, a compiler
- * or Go.
+ * Follows the README's quick start as a new user who has only Node. Copies the committed tree into an empty directory
+ * and runs the commands with node, npm and basic shell tools, but without git, Python, a compiler or Go.
  *
- * The commands come from the fenced blocks under the heading "Quick start". The first starts the server,
- * which must become ready. The others run in order, tests last, and must succeed.
+ * The commands come from the fenced blocks under the heading "Quick start". The first starts the server, which must
+ * become ready. The others run in order, tests last, and must succeed.
  *
  * Usage: `node --conditions=source --import tsx test/e2e/quick-start.ts [--without-tests]`
  */

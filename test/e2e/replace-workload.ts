@@ -71,10 +71,7 @@ function parsePrintedFlags(output: string): Record<string, string> | undefined {
   return flags;
 }
 
-/**
- * Starts the joiner with the printed flags, but keeps the test's client URLs, because free ports are
- * unpredictable.
- */
+/** Starts the joiner with the printed flags, but keeps the test's client URLs, because free ports are unpredictable. */
 function startJoiner(joiner: Member, printed: Readonly<Record<string, string>>): void {
   const { "listen-client-urls": _listen, "advertise-client-urls": _advertise, ...flags } = printed;
   for (const flag of Object.keys(joiner.flags)) {

@@ -116,7 +116,9 @@ test("three of five are lost: the more up-to-date member continues, and the othe
     async () => (await cluster.statusOf(newest)).revision === 31,
     "the member to apply all writes",
   );
-  await Promise.all(cluster.members.filter(({ running }) => running).map((each) => each.kill()));
+  await Promise.all(
+    cluster.members.filter(({ running }) => running).map((member) => member.kill()),
+  );
   others.forEach(destroy);
 
   const directories = [lagging.dataDir, newest.dataDir];

@@ -110,7 +110,7 @@ describe("a snapshot", { skip }, () => {
       assert.equal((await restored.get("history").revision(2).string()) ?? "", "1");
       const { leases } = await restored.leaseClient.leaseLeases();
       assert.deepEqual(
-        leases.map((one) => one.ID),
+        leases.map((lease) => lease.ID),
         [leaseId],
         `wrong leases on ${member.name}`,
       );

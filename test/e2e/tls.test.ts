@@ -1,7 +1,4 @@
-/**
- * Tests real members and clients over TLS: client and peer certificates, renewal, and self-signed
- * certificates.
- */
+/** Tests real members and clients over TLS: client and peer certificates, renewal, and self-signed certificates. */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -138,7 +135,11 @@ describe("a member that requires client certificates", () => {
     const ctl = kvorumctl(`https://${endpoint}`);
     const { certFile, keyFile } = testCa.issueFiles(dir, "asking", allowedHost);
     const clientCert = [`--cacert=${ca}`, `--cert=${certFile}`, `--key=${keyFile}`];
-    const [status] = await ctl.json<[{ Kvorum: MemberDetails }]>("endpoint", "status", ...clientCert);
+    const [status] = await ctl.json<[{ Kvorum: MemberDetails }]>(
+      "endpoint",
+      "status",
+      ...clientCert,
+    );
     const { version, clusterVersion, certificates } = status.Kvorum;
     assert.equal(clusterVersion, version);
     // Issued yesterday for thirty days.
@@ -224,8 +225,7 @@ test("members communicate over mutual TLS", async () => {
   after(() => client.close());
   for (let i = 0; i < 200; i++) await client.put(`k${i}`).value("v");
 
-  // The new member fetches the membership from the others, and receives a snapshot because their logs are
-  // compacted.
+  // The new member fetches the membership from the others, and receives a snapshot because their logs are compacted.
   const joining = await cluster.newMember("joining");
   const peerURLs = [joining.peerUrl.replace("http:", "https:")];
   const admin = cluster.clientOf(cluster.member(0)).cluster;

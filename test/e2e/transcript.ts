@@ -54,7 +54,7 @@ export class Transcript {
   }
 
   maskUrls(memberName: string): void {
-    const member = this.#cluster.members.find((one) => one.name === memberName);
+    const member = this.#cluster.members.find((member) => member.name === memberName);
     if (member === undefined) throw new Error(`no member ${memberName}`);
     this.mask(member.clientUrl, `<${memberName} client>`);
     this.mask(member.endpoint, `<${memberName} endpoint>`);

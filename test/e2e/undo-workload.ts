@@ -151,7 +151,11 @@ class UndoWorkload {
         { ...prefixRange(PREFIX), revision },
         options,
       );
-      assert.deepEqual(sorted(toContents(historical.kvs)), sorted(contents), `${name} at ${revision}`);
+      assert.deepEqual(
+        sorted(toContents(historical.kvs)),
+        sorted(contents),
+        `${name} at ${revision}`,
+      );
       const outside = await this.#client.kv.get("undo0", options);
       assert.equal(Buffer.from(outside?.value ?? []).toString(), String(this.#outsideWrites));
     }

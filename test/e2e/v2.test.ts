@@ -42,18 +42,27 @@ test("a watch reports changes made through either API, including compacted ones"
   const { header } = await client.put("/other").value("1");
   await client.kv.compact({ revision: header.revision, physical: true });
   const waitIndex = first.node!.modifiedIndex + 1;
-  const second = await v2Request("GET", `/keys/jobs?wait=true&recursive=true&waitIndex=${waitIndex}`);
+  const second = await v2Request(
+    "GET",
+    `/keys/jobs?wait=true&recursive=true&waitIndex=${waitIndex}`,
+  );
   assert.deepEqual([second.action, second.node?.key], ["delete", "/jobs/1"]);
 });
 
 test("a node expires after its TTL", async () => {
   const { node } = await v2Request("PUT", "/keys/short", { value: "1", ttl: "1" });
-  const event = await v2Request("GET", `/keys/short?wait=true&waitIndex=${node!.modifiedIndex + 1}`);
+  const event = await v2Request(
+    "GET",
+    `/keys/short?wait=true&waitIndex=${node!.modifiedIndex + 1}`,
+  );
   assert.equal(event.action, "expire");
 });
 
 test("members and statistics name the same leader", async () => {
-  const { id, name } = (await v2Request("GET", "/members/leader")) as { id?: string; name?: string };
+  const { id, name } = (await v2Request("GET", "/members/leader")) as {
+    id?: string;
+    name?: string;
+  };
   assert.equal(name, member.name);
   const self = (await v2Request("GET", "/stats/self")) as { leaderInfo?: { leader: string } };
   assert.equal(self.leaderInfo?.leader, id);

@@ -13,8 +13,9 @@ const skip = serverKind() === "kvorum" ? false : "etcd logs different messages";
 async function assertExitsWith(member: Member, ...messages: string[]): Promise<void> {
   member.spawn();
   await member.exited();
-  for (const text of messages)
+  for (const text of messages) {
     assert.ok(member.hasLogged(text), `"${text}" was not logged:\n${member.logTail()}`);
+  }
 }
 
 test("adding a peer URL that points to another cluster does not stop any member", {

@@ -14,8 +14,7 @@ const { values } = parseArgs({
   options: { minutes: { type: "string", default: "10" }, seed: { type: "string" } },
 });
 /**
- * Number of sessions before the baseline heap measurement, so that compiled code and warm caches do not count
- * as leaks.
+ * Number of sessions before the baseline heap measurement, so that compiled code and warm caches do not count as leaks.
  */
 const WARMUP_SESSIONS = 2000;
 const HEAP_GROWTH_MIB_MAX = 8;

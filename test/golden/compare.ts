@@ -11,10 +11,7 @@ function diffLines(expected: string, actual: string): string {
   return lines.length > 0 ? lines.join("") : `${expected}  in a different order:\n${actual}`;
 }
 
-/**
- * Returns a message for each invocation whose output matches neither the reference nor an intentional
- * difference.
- */
+/** Returns a message for each invocation whose output matches neither the reference nor an intentional difference. */
 export function compareEntries(
   scenario: string,
   combination: Combination,
@@ -26,7 +23,8 @@ export function compareEntries(
     const expectedText = intentionalDifference(scenario, title, combination) ?? text;
     const actualEntry = actual[i];
     if (actualEntry?.title === title && actualEntry.text === expectedText) continue;
-    const detail = actualEntry?.title === title ? diffLines(expectedText, actualEntry.text) : "  not run\n";
+    const detail =
+      actualEntry?.title === title ? diffLines(expectedText, actualEntry.text) : "  not run\n";
     mismatches.push(`  ${title}\n${detail}`);
   }
   return mismatches;

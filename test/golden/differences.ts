@@ -44,7 +44,8 @@ export const DIFFERENCES: readonly Difference[] = [
         scenario: "environment",
         title,
         program: "kvorumctl",
-        output: "! Error: rpc error: code = ResourceExhausted desc = trying to send message larger than max (5)\nexit 1\n",
+        output:
+          "! Error: rpc error: code = ResourceExhausted desc = trying to send message larger than max (5)\nexit 1\n",
       }) as const,
   ),
   {
@@ -62,7 +63,9 @@ export function intentionalDifference(
   { ctl, server }: Combination,
 ): string | undefined {
   return DIFFERENCES.find(
-    (one) =>
-      one.scenario === scenario && one.title === title && (one.program === ctl || one.program === server),
+    (difference) =>
+      difference.scenario === scenario &&
+      difference.title === title &&
+      (difference.program === ctl || difference.program === server),
   )?.output;
 }

@@ -34,7 +34,11 @@ export class RunningProcess {
     const [file = "", ...baseArgs] = program;
     const env = minimalEnv(command.env);
     this.#title = command.args.join(" ");
-    this.#child = startCommand(file, [...baseArgs, ...command.args], { env, cwd, pty: pty ?? false });
+    this.#child = startCommand(file, [...baseArgs, ...command.args], {
+      env,
+      cwd,
+      pty: pty ?? false,
+    });
     this.#child.stdout?.on("data", (chunk: Buffer) => this.#stdout.push(chunk));
     this.#child.stderr?.on("data", (chunk: Buffer) => this.#stderr.push(chunk));
     this.#child.stdin?.on("error", () => undefined); // The process may exit without reading its input.

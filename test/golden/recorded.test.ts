@@ -31,7 +31,7 @@ test("the scenarios have enough invocations, and no intentional difference is st
   const counts = SCENARIOS.map(invocationCount);
   assert.ok(counts.reduce((sum, count) => sum + count, 0) >= INVOCATIONS_MIN);
   for (const { scenario, title, output } of DIFFERENCES) {
-    const entry = readRecorded(scenario).find((one) => one.title === title);
+    const entry = readRecorded(scenario).find((item) => item.title === title);
     assert.ok(entry, `${scenario} has no ${title}`);
     assert.notEqual(entry.text, output);
   }

@@ -8,9 +8,8 @@ export type Replacements = readonly (readonly [RegExp, string])[];
 
 export interface Invocation {
   /**
-   * The command line in shell syntax: a leading NAME=value sets a variable, and single quotes group words.
-   * `{name}` is a placeholder: {endpoint}, {member}, {cluster}, {peer}, {dir}, or a value captured from an
-   * earlier invocation.
+   * The command line in shell syntax: a leading NAME=value sets a variable, and single quotes group words. `{name}` is
+   * a placeholder: {endpoint}, {member}, {cluster}, {peer}, {dir}, or a value captured from an earlier invocation.
    */
   readonly run: string;
   /** Written to standard input, which is then closed. */

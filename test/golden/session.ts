@@ -11,8 +11,15 @@ import { Placeholders } from "./placeholders.ts";
 import { normalize } from "./normalize.ts";
 import { type Outcome, runInProcess, RunningProcess, runProcess } from "./programs.ts";
 import { formatProto } from "./proto-text.ts";
-import { type CommandLine, type Invocation, parseCommandLine } from "./scenario.ts";
-import type { Action, Replacements, Scenario, Step } from "./scenario.ts";
+import {
+  type CommandLine,
+  type Invocation,
+  parseCommandLine,
+  type Action,
+  type Replacements,
+  type Scenario,
+  type Step,
+} from "./scenario.ts";
 
 export interface Combination {
   readonly ctl: "etcdctl" | "kvorumctl";
@@ -98,10 +105,14 @@ class Session {
     const { env, args } = parseCommandLine(run);
     const expand = (text: string): string => this.#placeholders.expand(text);
     const omitsDefaults = this.#scenario.omitEndpoints === true || this.#scenario.members === 0;
-    const endpointArgs = omitsDefaults || run.includes("--endpoints") ? [] : [`--endpoints=${expand("{endpoint}")}`];
+    const endpointArgs =
+      omitsDefaults || run.includes("--endpoints") ? [] : [`--endpoints=${expand("{endpoint}")}`];
     const timeouts = omitsDefaults || run.includes("-timeout=") ? [] : LONG_TIMEOUTS;
     const expandedEnv = Object.entries(env).map(([name, value]) => [name, expand(value)]);
-    return { env: Object.fromEntries(expandedEnv), args: [...endpointArgs, ...timeouts, ...args.map(expand)] };
+    return {
+      env: Object.fromEntries(expandedEnv),
+      args: [...endpointArgs, ...timeouts, ...args.map(expand)],
+    };
   }
 
   async #invoke(invocation: Invocation): Promise<void> {
@@ -146,7 +157,10 @@ class Session {
       return isSorted ? masked.split("\n").toSorted().join("\n").replace(/^\n/, "") : masked;
     };
     const end = exit === 0 ? "" : `exit ${exit}\n`;
-    const text = prefixLines(normalizeOutput(raw), "|") + prefixLines(normalizeOutput(stderr.toString()), "!") + end;
+    const text =
+      prefixLines(normalizeOutput(raw), "|") +
+      prefixLines(normalizeOutput(stderr.toString()), "!") +
+      end;
     // A title must be a single line in the golden file.
     this.entries.push({ title: title.replaceAll("\n", String.raw`\n`), text });
   }
@@ -200,7 +214,10 @@ class Session {
   }
 }
 
-async function resolveProgram(scenario: Scenario, { ctl }: Combination): Promise<readonly string[]> {
+async function resolveProgram(
+  scenario: Scenario,
+  { ctl }: Combination,
+): Promise<readonly string[]> {
   if (ctl === "kvorumctl") return launcher(ctl);
   const tools = await goTools("etcdctl", "etcdutl");
   if (tools.skip !== false) throw new Error(tools.skip);

@@ -1,8 +1,7 @@
 /**
- * Builds the Go binaries that the tests use. etcd's own tools and our clients of its Go library come from the
- * module in `test/clients/go`. The HTTP/2 and gRPC conformance tools, and the last etcd release with the v2
- * API and its clients, come from separate modules. Binaries are cached in their module's `bin` until a file
- * in the module changes.
+ * Builds the Go binaries that the tests use. etcd's own tools and our clients of its Go library come from the module in
+ * `test/clients/go`. The HTTP/2 and gRPC conformance tools, and the last etcd release with the v2 API and its clients,
+ * come from separate modules. Binaries are cached in their module's `bin` until a file in the module changes.
  */
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, stat } from "node:fs/promises";
@@ -64,10 +63,7 @@ async function go(module: string, args: readonly string[]): Promise<string> {
   return result.stdout.trim();
 }
 
-/**
- * Returns why the module cannot be built (Go is missing or too old, or downloads fail), or undefined if it
- * can.
- */
+/** Returns why the module cannot be built (Go is missing or too old, or downloads fail), or undefined if it can. */
 async function skipReason(module: string): Promise<string | undefined> {
   let version: string;
   try {
@@ -114,7 +110,14 @@ export async function goTools<T extends GoTool>(...tools: readonly T[]): Promise
     if (reason !== undefined) return { skip: reason };
     await mkdir(join(module, "bin"), { recursive: true });
     const tempPath = `${target}.${process.pid}`;
-    await go(module, ["build", "-buildvcs=false", "-ldflags=-s -w", "-o", tempPath, PACKAGES[tool]]);
+    await go(module, [
+      "build",
+      "-buildvcs=false",
+      "-ldflags=-s -w",
+      "-o",
+      tempPath,
+      PACKAGES[tool],
+    ]);
     await rename(tempPath, target);
   }
   const path = Object.fromEntries(tools.map((tool) => [tool, binaryPath(tool)]));

@@ -6,7 +6,7 @@ import { ROOT } from "../../packages/ctl/src/commands/root.ts";
 import type { CommandSpec } from "../../packages/ctl/src/grammar/command-spec.ts";
 
 const descendants = (command: CommandSpec): CommandSpec[] =>
-  (command.commands ?? []).flatMap((each) => [each, ...descendants(each)]);
+  (command.commands ?? []).flatMap((command) => [command, ...descendants(command)]);
 const EXTENSION_COMMANDS = new Set(
   descendants(ROOT).flatMap(({ extension, name, short }) =>
     extension === true ? `${name} ${short}` : [],

@@ -1,7 +1,6 @@
 /**
- * Records the creation site of every resource that can keep this process alive: sockets, servers, timers,
- * threads and child processes. Node.js itself reports only their types. Import this module before the code
- * that creates them.
+ * Records the creation site of every resource that can keep this process alive: sockets, servers, timers, threads and
+ * child processes. Node.js itself reports only their types. Import this module before the code that creates them.
  */
 import { createHook } from "node:async_hooks";
 import { relative, sep } from "node:path";
@@ -81,7 +80,7 @@ function projectFrames(stack: string): string[] {
 
 /** Returns the current test's name and file. */
 export function currentTest(name: string = current): string {
-  const file = tests.find((one) => one.name === name)?.loc?.file;
+  const file = tests.find((test) => test.name === name)?.loc?.file;
   return file === undefined ? `"${name}"` : `"${name}" in ${relative(root, file)}`;
 }
 
@@ -92,10 +91,7 @@ function referencedHandles(): TrackedHandle[] {
   return [...tracked.values()].filter(({ handle }) => handle.hasRef() && !output.includes(handle));
 }
 
-/**
- * Returns one line for each resource that keeps the process alive: its type, its test, and where it was
- * created.
- */
+/** Returns one line for each resource that keeps the process alive: its type, its test, and where it was created. */
 export function openHandles(): string[] {
   return referencedHandles().map(({ kind, createdAt, test }) => {
     const frames = projectFrames(createdAt.stack ?? "");

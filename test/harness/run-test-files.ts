@@ -8,8 +8,7 @@ import { currentTest, openHandles, releaseHandles } from "./open-handles.ts";
 import { REPORT_SIGNAL } from "./report-signal.ts";
 
 /**
- * How long closed sockets may take to be released. That takes a few event-loop iterations, and longer on a
- * busy host.
+ * How long closed sockets may take to be released. That takes a few event-loop iterations, and longer on a busy host.
  */
 const CLOSE_TIMEOUT_MS = 3_000;
 
@@ -24,7 +23,7 @@ function reportAndExit(): void {
   const errors =
     uncaught.length === 0
       ? ""
-      : `uncaught errors:\n${uncaught.map((one) => inspect(one)).join("\n")}\n`;
+      : `uncaught errors:\n${uncaught.map((item) => inspect(item)).join("\n")}\n`;
   process.stderr.write(`\ndid not end: ${currentTest()}\n${errors}left open:\n${open.join("")}`);
   process.exit(1);
 }

@@ -17,9 +17,8 @@ export function serverKind(): ServerKind {
 const launchers = process.env["KVORUM_TEST_PROGRAMS"] ?? join(import.meta.dirname, "../../bin");
 
 /**
- * Returns the command line of a launcher, from the current code or from another build's `dir`. It uses the
- * current Node executable, so that PATH does not matter, with the Node flags from the launcher's shebang
- * line.
+ * Returns the command line of a launcher, from the current code or from another build's `dir`. It uses the current Node
+ * executable, so that PATH does not matter, with the Node flags from the launcher's shebang line.
  */
 export function launcher(name: "kvorum" | "kvorumctl", dir: string = launchers): string[] {
   const file = join(dir, name);

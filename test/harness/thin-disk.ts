@@ -69,10 +69,7 @@ export class ThinDisk {
     rmSync(join(this.#backingDir, "filler"));
   }
 
-  /**
-   * Remounts the disk to drop the page cache, leaving only what reached the device. The disk must not be in
-   * use.
-   */
+  /** Remounts the disk to drop the page cache, leaving only what reached the device. The disk must not be in use. */
   dropCache(): void {
     this.#unmount();
     this.#mount();

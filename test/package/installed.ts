@@ -1,6 +1,5 @@
 /**
- * Tests the package as a user would: installed from a tarball or URL into an empty directory, with only Node
- * and npm.
+ * Tests the package as a user would: installed from a tarball or URL into an empty directory, with only Node and npm.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -143,8 +142,7 @@ export async function checkUi(binDir: string): Promise<void> {
  */
 export async function checkLibrary(binDir: string): Promise<void> {
   const dir = join(dirname(binDir), "..");
-  // Do this first: the standalone client package installs grpc-js, which would hide a dependency on its
-  // types.
+  // Do this first: the standalone client package installs grpc-js, which would hide a dependency on its types.
   await compile(dir, 'export * as server from "kvorum"; export * from "kvorum/client";');
   const build = ["--conditions=source", "--import", "tsx", "scripts/package/client.ts", dir];
   const file = (await mustRun("node", build, { cwd: root })).stdout.trim();

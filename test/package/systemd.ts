@@ -20,10 +20,7 @@ export async function systemdSkipReason(): Promise<string | undefined> {
   return code === 0 ? undefined : "cannot create namespaces on this host";
 }
 
-/**
- * Mounts tmpfs over the directories that systemd writes to or the unit expects, so nothing is left on the
- * host.
- */
+/** Mounts tmpfs over the directories that systemd writes to or the unit expects, so nothing is left on the host. */
 const PREPARE = `
 set -eu
 mount -t tmpfs tmpfs /run

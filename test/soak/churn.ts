@@ -83,10 +83,7 @@ export class Churn {
     }
   }
 
-  /**
-   * Uses compare-and-swap, as Kubernetes does, so every write verifies that the key's previous write was not
-   * lost.
-   */
+  /** Uses compare-and-swap, as Kubernetes does, so every write verifies that the key's previous write was not lost. */
   async #update(key: string, value: Buffer): Promise<void> {
     const expected = this.#acknowledged.get(key)?.revision ?? 0;
     const { succeeded, header, responses } = await withRetry(() =>

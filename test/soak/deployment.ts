@@ -1,7 +1,4 @@
-/**
- * Three members configured as in production: mTLS on both ports, and RBAC with users from client
- * certificates.
- */
+/** Three members configured as in production: mTLS on both ports, and RBAC with users from client certificates. */
 import { readFileSync } from "node:fs";
 import { type Client, createClient } from "@kvorum/client";
 import type { IssuedFiles } from "../../packages/server/src/tls/testing/test-ca.ts";

@@ -19,10 +19,7 @@ const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 const OBJECTS = 40;
 const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 250 };
 
-/**
- * Returns the binary named by KUBE_APISERVER, or else conda-forge's. Undefined if micromamba cannot install
- * it.
- */
+/** Returns the binary named by KUBE_APISERVER, or else conda-forge's. Undefined if micromamba cannot install it. */
 export async function findKubeApiserver(): Promise<string | undefined> {
   const fromEnv = process.env["KUBE_APISERVER"];
   if (fromEnv !== undefined) return fromEnv;
@@ -128,10 +125,7 @@ export class KubeApiserver {
     assert.ok(await check(""), "kube-apiserver's list differs from what it acknowledged");
   }
 
-  /**
-   * Resolves to the stored object. After a conflict, it must come from an earlier attempt whose response was
-   * lost.
-   */
+  /** Resolves to the stored object. After a conflict, it must come from an earlier attempt whose response was lost. */
   async #store(object: ConfigMap): Promise<ConfigMap> {
     const path = `${CONFIG_MAPS}/${object.metadata.name}`;
     const isNew = object.metadata.resourceVersion === undefined;

@@ -120,7 +120,11 @@ class SoakRun {
 
   async #waitForWrites(quotas: number): Promise<void> {
     const target = this.#churn.writtenBytes + quotas * this.#options.quotaBytes;
-    await waitFor(() => this.#churn.writtenBytes >= target || !this.#isRunning(), "writes", STALL_TIMEOUT);
+    await waitFor(
+      () => this.#churn.writtenBytes >= target || !this.#isRunning(),
+      "writes",
+      STALL_TIMEOUT,
+    );
   }
 
   async #repeatEvery(quotas: number, work: (round: number) => Promise<void> | void): Promise<void> {
@@ -131,10 +135,7 @@ class SoakRun {
     }
   }
 
-  /**
-   * Like Kubernetes, compacts to the revision of one interval ago, without waiting for the physical
-   * compaction.
-   */
+  /** Like Kubernetes, compacts to the revision of one interval ago, without waiting for the physical compaction. */
   async #compact(): Promise<void> {
     const revision = this.#compactRevision;
     this.#compactRevision = this.#churn.revision;
@@ -144,10 +145,7 @@ class SoakRun {
     ).catch((error: Error) => assert.match(error.message, /has been compacted/));
   }
 
-  /**
-   * Kills followers and leaders. Every third killed member stays down until it needs a snapshot from the
-   * leader.
-   */
+  /** Kills followers and leaders. Every third killed member stays down until it needs a snapshot from the leader. */
   async #kill(round: number): Promise<void> {
     const { cluster, ctl, endpoints, root } = this.#deployment;
     const index = 1 + (round % 2);

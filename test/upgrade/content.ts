@@ -35,7 +35,10 @@ export async function writeContent(client: Client): Promise<WrittenRevisions> {
 
 async function writeKeys(client: Client, round: string): Promise<number> {
   const puts = Array.from({ length: KEYS }, (_none, index) =>
-    client.kv.put({ key: `kept/${index}`, value: `${round} of ${index} `.padEnd(VALUE_BYTES, ".") }),
+    client.kv.put({
+      key: `kept/${index}`,
+      value: `${round} of ${index} `.padEnd(VALUE_BYTES, "."),
+    }),
   );
   const revisions = (await Promise.all(puts)).map(({ header }) => header?.revision ?? 0);
   return Math.max(...revisions);

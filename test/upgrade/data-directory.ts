@@ -5,7 +5,13 @@
 import assert from "node:assert/strict";
 import { createClient } from "@kvorum/proto/client";
 import { Cluster } from "../harness/cluster.ts";
-import { readContent, checkExtensions, setAlarm, writeContent, writeExtensions } from "./content.ts";
+import {
+  readContent,
+  checkExtensions,
+  setAlarm,
+  writeContent,
+  writeExtensions,
+} from "./content.ts";
 import { hasExtensions, LAST_RELEASE, type Release } from "./releases.ts";
 
 export interface DataDirUpgradeOptions {

@@ -1,6 +1,5 @@
 /**
- * Creates a copy of the current build with a changed data format and no migration, which the upgrade tests
- * must detect.
+ * Creates a copy of the current build with a changed data format and no migration, which the upgrade tests must detect.
  */
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";

@@ -59,7 +59,7 @@ export class SteadyLoad {
       more = page.more;
       key = Buffer.concat([page.kvs.at(-1)?.key ?? new Uint8Array(), Buffer.alloc(1)]);
     }
-    const missing = this.#acknowledged.filter((one) => !found.has(one));
+    const missing = this.#acknowledged.filter((item) => !found.has(item));
     assert.deepEqual(missing, [], `${endpoint} lacks puts that were acknowledged`);
   }
 

@@ -1,7 +1,4 @@
-/**
- * Runs a session with the Go v2 client, `go.etcd.io/etcd/client/v2`. The Go program checks the responses
- * itself.
- */
+/** Runs a session with the Go v2 client, `go.etcd.io/etcd/client/v2`. The Go program checks the responses itself. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";

@@ -1,10 +1,6 @@
-/**
- * Runs a session with npm's `node-etcd`, a v2 client. Its own tests mock the server, so they cannot be used
- * here.
- */
+/** Runs a session with npm's `node-etcd`, a v2 client. Its own tests mock the server, so they cannot be used here. */
 import assert from "node:assert/strict";
-import type { EventEmitter } from "node:events";
-import { once } from "node:events";
+import { type EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";

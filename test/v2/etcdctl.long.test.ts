@@ -130,7 +130,10 @@ test("etcdctl prints the same output as for etcd", { skip: tools.skip }, async (
   const etcdSession = new Session(etcd, tools.path.etcdctl35);
   const kvorumSession = new Session(kvorum, tools.path.etcdctl35);
   for (const command of COMMANDS.trim().split("\n")) {
-    const [expected, printed] = await Promise.all([etcdSession.run(command), kvorumSession.run(command)]);
+    const [expected, printed] = await Promise.all([
+      etcdSession.run(command),
+      kvorumSession.run(command),
+    ]);
     assert.equal(printed, expected);
   }
   const [expected, printed] = await Promise.all([etcdSession.watch(), kvorumSession.watch()]);

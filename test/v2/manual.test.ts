@@ -13,9 +13,9 @@ const WATCH_COMMAND = /^curl .*[?&]wait=true.*$/m;
 
 test("the commands in docs/v2.md work as shown", { skip }, async () => {
   const page = readFileSync(join(root, "docs/v2.md"), "utf8");
-  const [keys = "", users = "", ...otherBlocks] = [...page.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(
-    ([, commands = ""]) => commands,
-  );
+  const [keys = "", users = "", ...otherBlocks] = [
+    ...page.matchAll(/^```sh\n([\s\S]*?)^```/gm),
+  ].map(([, commands = ""]) => commands);
   assert.deepEqual(otherBlocks, [], "every command block must be covered by this test");
   const [start = "", ...commands] = keys.split("\n");
   const [wait = ""] = WATCH_COMMAND.exec(keys) ?? [];

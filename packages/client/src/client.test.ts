@@ -295,7 +295,10 @@ describe("unary calls", () => {
     const reply = connect(t, { endpoints: [endpoint] }).kv.range({}, { signal: arrived.signal });
     await assert.rejects(reply, withStatus(EtcdErrors.contextCanceled));
     const abortedSignal = AbortSignal.abort();
-    const dead = connect(t, { endpoints: [await deadEndpoint()] }).kv.range({}, { signal: abortedSignal });
+    const dead = connect(t, { endpoints: [await deadEndpoint()] }).kv.range(
+      {},
+      { signal: abortedSignal },
+    );
     await assert.rejects(dead, withStatus(EtcdErrors.contextCanceled));
   });
 

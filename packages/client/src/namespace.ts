@@ -84,8 +84,7 @@ export class Namespace extends KeyspaceClient {
   }
 
   /**
-   * Runs `work` as the leader of the election `name`, in a dedicated session. The signal aborts if leadership
-   * is lost.
+   * Runs `work` as the leader of the election `name`, in a dedicated session. The signal aborts if leadership is lost.
    */
   withLeadership<Result>(
     name: Bytes,

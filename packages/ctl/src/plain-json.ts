@@ -1,7 +1,4 @@
-/**
- * JSON output of extension commands. Text stays readable, whereas etcdctl's JSON base64-encodes keys and
- * values.
- */
+/** JSON output of extension commands. Text stays readable, whereas etcdctl's JSON base64-encodes keys and values. */
 
 /** Characters that JSON allows in strings, but that control a terminal or hide text from a reader. */
 export const CONTROL_CHARACTERS: RegExp =

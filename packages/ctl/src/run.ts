@@ -156,7 +156,10 @@ async function dispatch(io: Io, policy: EscapePolicy): Promise<void> {
   const { path, args, error } = findCommand(ROOT, io.args);
   policy.escapesInPipes = isExtensionCommand(path);
   if (error !== undefined) {
-    throw new UsageError(markLineBreaks(error), `Run '${fullCommandName(path)} --help' for usage.\n`);
+    throw new UsageError(
+      markLineBreaks(error),
+      `Run '${fullCommandName(path)} --help' for usage.\n`,
+    );
   }
   const flags = allFlags(path);
   const scanned = scanCommand(path, args);
@@ -185,7 +188,7 @@ function describeError(error: unknown): { message: string; code: number; usage: 
 }
 
 /** Runs one command line; resolves to its exit code and never rejects. */
-export async function run(rawIo: Host): Promise<number> {
+export async function run(rawIo: Io): Promise<number> {
   const policy: EscapePolicy = { escapesInPipes: false };
   const io = escapingIo(rawIo, policy);
   try {

@@ -8,7 +8,8 @@ export function parseSize(text: string): number | undefined {
   const [, amount = "", unit = ""] = SIZE.exec(text) ?? [];
   if (amount === "") return undefined;
   const base = /^.i/i.test(unit) ? 1024 : 1000;
-  const bytes = Number(amount) * base ** Math.max(0, UNIT_LETTERS.indexOf(unit.charAt(0).toLowerCase()));
+  const bytes =
+    Number(amount) * base ** Math.max(0, UNIT_LETTERS.indexOf(unit.charAt(0).toLowerCase()));
   return bytes <= Number.MAX_SAFE_INTEGER ? Math.round(bytes) : undefined;
 }
 

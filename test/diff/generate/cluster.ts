@@ -34,7 +34,9 @@ function memberChange(random: Random): CallStep {
     [
       2,
       () =>
-        call("MemberRemove", { ID: random.chance(0.4) ? { $added: random.below(2) } : unknownId() }),
+        call("MemberRemove", {
+          ID: random.chance(0.4) ? { $added: random.below(2) } : unknownId(),
+        }),
     ],
     [
       1,
@@ -172,10 +174,10 @@ export function disarm(): Step {
   );
   return {
     do: "together",
-    steps: raised.map((one) => ({
+    steps: raised.map((item) => ({
       do: "call",
       path: methodPath("Alarm"),
-      request: { action: 2, ...one },
+      request: { action: 2, ...item },
     })),
   };
 }

@@ -1,6 +1,5 @@
 /**
- * Generates JSON bodies for the gateway: mostly valid messages in every permitted notation, and some
- * malformed ones.
+ * Generates JSON bodies for the gateway: mostly valid messages in every permitted notation, and some malformed ones.
  */
 import {
   AuthRoleGetRequest,
@@ -54,14 +53,30 @@ const UNUSUAL_BASE64 = [
   ],
   ...['"Y\\nQ=\\n="', '"YWJj\\nYQ"', '"\\u0059Q=="', "null", "5", "true", "[]", "{}"],
 ];
-const STRING_LITERALS = ['"a"', '""', '"\\ud83d\\ude00"', '"\\/\\b\\u0000"', '"é"', "'a'", "5", "null", "[]"];
+const STRING_LITERALS = [
+  '"a"',
+  '""',
+  '"\\ud83d\\ude00"',
+  '"\\/\\b\\u0000"',
+  '"é"',
+  "'a'",
+  "5",
+  "null",
+  "[]",
+];
 const NUMBERS = [
   ...["0", "1", "-1", "2", "-0", "1e0", "1E+0", "10e-1", "1.0", "1.5", "0.1e1", "0.10e1", "1e-1"],
   ...["007", "+1", "1.", ".5", "1e", "1e400", "0e99999999999", "9223372036854775807"],
   ...["9223372036854775808", "-9223372036854775808", "922337203685477580.7e1", "1e19", "0x10"],
 ];
 const BOOLEANS = ["true", "false", '"true"', "1", "null", "True", "tru"];
-const CORRUPTION_CHARS = [...Array.from('{}[]",:\\0e-+. \n\tun'), "\u00e9", "'", "\u0001", "\u007f"];
+const CORRUPTION_CHARS = [
+  ...Array.from('{}[]",:\\0e-+. \n\tun'),
+  "\u00e9",
+  "'",
+  "\u0001",
+  "\u007f",
+];
 const SPACES = ["", "", "", " ", "\n", "\t", "\r\n  "];
 const UNKNOWN_FIELDS = [
   ...[
@@ -137,14 +152,18 @@ function randomMessage(random: Random, type: MessageType<unknown>, depth: number
     : fields.filter((field) => field.name === "key" || random.chance(field.repeated ? 0.8 : 0.15));
   if (random.chance(0.05) && fields.length > 0) selected.push(random.pick(fields));
   const members = selected.map((field) => randomField(random, field, depth));
-  if (random.chance(0.1)) members.splice(random.below(members.length + 1), 0, random.pick(UNKNOWN_FIELDS));
+  if (random.chance(0.1)) {
+    members.splice(random.below(members.length + 1), 0, random.pick(UNKNOWN_FIELDS));
+  }
   return `{${random.pick(SPACES)}${members.join(`,${random.pick(SPACES)}`)}}`;
 }
 
 /** Inserts, removes or replaces a byte. */
 function corrupt(random: Random, body: Buffer): Buffer {
   const at = random.below(body.length);
-  const inserted = random.chance(0.1) ? Buffer.from([0xff]) : Buffer.from(random.pick(CORRUPTION_CHARS));
+  const inserted = random.chance(0.1)
+    ? Buffer.from([0xff])
+    : Buffer.from(random.pick(CORRUPTION_CHARS));
   const removed = random.below(2);
   return Buffer.concat([
     body.subarray(0, at),

@@ -5,10 +5,7 @@ import type { Value } from "../value.ts";
 import { call, leaseId } from "./kv.ts";
 import { extreme, FIXED_LEASES } from "./parts.ts";
 
-/**
- * The TTLs are far apart and much longer than a run, so that leases have the same expiry order on both
- * servers.
- */
+/** The TTLs are far apart and much longer than a run, so that leases have the same expiry order on both servers. */
 const TTLS: readonly number[] = [4_000, 20_000, 100_000, 3_000_000, 9_000_000_000];
 const KEEP_ALIVE_STREAM = "k0";
 

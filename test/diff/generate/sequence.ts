@@ -21,7 +21,9 @@ const SCENARIO_CHANCE = 0.008;
 /** Opens streams and grants leases, without which most steps would have no effect. */
 function setupSteps(): Step[] {
   return [
-    ...["w0", "w1", "w2"].map((stream): Step => ({ do: "open", stream, path: methodPath("Watch") })),
+    ...["w0", "w1", "w2"].map(
+      (stream): Step => ({ do: "open", stream, path: methodPath("Watch") }),
+    ),
     { do: "open", stream: "k0", path: methodPath("LeaseKeepAlive") },
     // Space the TTLs apart so that the expiry order is deterministic. A stalled server may grant two leases at the same
     // lease clock time.

@@ -59,7 +59,10 @@ export class ServerPair {
     return runSequence(sequence, [left.member(0).endpoint, right.member(0).endpoint]);
   }
 
-  #formatDifference({ seed, steps }: Sequence, { step, mismatches, left, right }: Difference): string {
+  #formatDifference(
+    { seed, steps }: Sequence,
+    { step, mismatches, left, right }: Difference,
+  ): string {
     const formatPair = (one: unknown, other: unknown): string[] => [
       `    ${this.#names[0]}: ${formatTree(one)}`,
       `    ${this.#names[1]}: ${formatTree(other)}`,
@@ -68,7 +71,12 @@ export class ServerPair {
       `seed ${seed}`,
       ...steps.map(formatStep),
       `the responses to step ${step.number} differ:`,
-      ...mismatches.slice(0, 10).flatMap((one) => [`  ${one.path}`, ...formatPair(one.left, one.right)]),
+      ...mismatches
+        .slice(0, 10)
+        .flatMap((mismatch) => [
+          `  ${mismatch.path}`,
+          ...formatPair(mismatch.left, mismatch.right),
+        ]),
       "  all",
       ...formatPair(left, right),
     ].join("\n");

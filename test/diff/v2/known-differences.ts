@@ -30,13 +30,17 @@ function getPath(tree: Tree, path: string): Fields {
 /** Reports whether the mismatch is inside the event returned to a watch request. */
 function isInEvent({ step, path, responses }: MismatchContext): boolean {
   return (
-    step.do === "wait" && path.startsWith("body.") && getPath(responses.left, "body.node") !== undefined
+    step.do === "wait" &&
+    path.startsWith("body.") &&
+    getPath(responses.left, "body.node") !== undefined
   );
 }
 
 function isOnDirectory({ path, responses }: MismatchContext): boolean {
   const node = path.slice(0, path.lastIndexOf("."));
-  return getPath(responses.left, node)["dir"] === true && getPath(responses.right, node)["dir"] === true;
+  return (
+    getPath(responses.left, node)["dir"] === true && getPath(responses.right, node)["dir"] === true
+  );
 }
 
 /** Reports whether the node is an ancestor directory of `path`. */
@@ -93,5 +97,5 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
 
 /** Returns the name of the known difference that explains a mismatch, if any. */
 export function findKnownDifference(context: MismatchContext): string | undefined {
-  return KNOWN_DIFFERENCES.find((one) => one.matches(context))?.name;
+  return KNOWN_DIFFERENCES.find((difference) => difference.matches(context))?.name;
 }

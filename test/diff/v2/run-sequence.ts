@@ -119,7 +119,7 @@ class Run {
     const left: WatchPair[] = [];
     for (const pair of this.#waits) {
       const responses = (): Pair => [pair.waits[0].result, pair.waits[1].result];
-      while (responses().filter((one) => one === "pending").length === 1) {
+      while (responses().filter((response) => response === "pending").length === 1) {
         if (performance.now() > deadline) break;
         await pause(POLL_MS);
       }

@@ -128,7 +128,7 @@ export class Side {
   /** Returns a placeholder that names the step that produced the index. */
   #indexPlaceholder(index: number): string {
     if (index === 0) return "none";
-    const last = this.#indexes.findLast((one) => one.index <= index);
+    const last = this.#indexes.findLast((i) => i.index <= index);
     if (last === undefined) return "before the run";
     const offset = index - last.index;
     return `step ${last.step}${offset === 0 ? "" : ` + ${offset}`}`;
@@ -152,7 +152,7 @@ export class Side {
   }
 
   #normalize(tree: Tree, name = "", parent: Tree = ""): Tree {
-    if (Array.isArray(tree)) return tree.map((one: Tree) => this.#normalize(one));
+    if (Array.isArray(tree)) return tree.map((item: Tree) => this.#normalize(item));
     if (typeof tree === "object") {
       return Object.fromEntries(
         Object.entries(tree).map(([key, value]) => [key, this.#normalize(value, key, tree)]),
@@ -166,11 +166,16 @@ export class Side {
       return expiresOnTime(String(tree), parent) ? "<after the ttl>" : tree;
     }
     if (name !== "key" && name !== "cause") return tree;
-    const keyPath = String(tree).replaceAll(this.#dir, "").replaceAll(IN_ORDER, this.#maskInOrderKey);
-    return name === "cause" ? keyPath.replaceAll(/(?<=\[|!= )\d+(?=\]| !=)/g, this.#maskCauseIndex) : keyPath;
+    const keyPath = String(tree)
+      .replaceAll(this.#dir, "")
+      .replaceAll(IN_ORDER, this.#maskInOrderKey);
+    return name === "cause"
+      ? keyPath.replaceAll(/(?<=\[|!= )\d+(?=\]| !=)/g, this.#maskCauseIndex)
+      : keyPath;
   }
 
-  readonly #maskInOrderKey = (digits: string): string => `<${this.#indexPlaceholder(Number(digits))}>`;
+  readonly #maskInOrderKey = (digits: string): string =>
+    `<${this.#indexPlaceholder(Number(digits))}>`;
 
   readonly #maskCauseIndex = (digits: string): string => this.#indexPlaceholder(Number(digits));
 }

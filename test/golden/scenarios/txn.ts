@@ -12,7 +12,9 @@ export const transactions: Scenario = {
     "put no n",
     txn('mod("foo") > "0"\n\nput a b\n\nput foo bar\nget foo\n\n'),
     txn('mod("foo") > "0"\n\nput a b --prev-kv\nget a\ndel a --prev-kv\nget --prefix f\n\n\n'),
-    ...["simple", "json", "fields", "protobuf", "table"].map((name) => txn(ALL_OPS_TXN, `-w ${name}`)),
+    ...["simple", "json", "fields", "protobuf", "table"].map((name) =>
+      txn(ALL_OPS_TXN, `-w ${name}`),
+    ),
     txn(ALL_OPS_TXN, "--hex"),
     txn(ALL_OPS_TXN, "--hex -w fields"),
     txn("\n\n\n"),

@@ -45,7 +45,10 @@ describe("a lock", () => {
       if (requests.length % 2 === 1) throw toStatus(connectionLost);
       const ownKey = rangeOp({ createRevision: 7 });
       const isEnqueue = request.success[0]?.requestPut !== undefined;
-      return rpc.TxnResponse.create({ header: header(9), responses: isEnqueue ? [ownKey, ownKey] : [] });
+      return rpc.TxnResponse.create({
+        header: header(9),
+        responses: isEnqueue ? [ownKey, ownKey] : [],
+      });
     });
     const mutex = new Mutex(await client.session(), "lock");
     await mutex.lock();

@@ -106,7 +106,10 @@ export class KeyCleaner {
   }
 
   #delete(createRevision: number, scope: CallScope): Promise<TxnResponse> {
-    return this.#session.client.kv.txn(leaveQueue(this.#key, createRevision), repeatableOptions(scope));
+    return this.#session.client.kv.txn(
+      leaveQueue(this.#key, createRevision),
+      repeatableOptions(scope),
+    );
   }
 
   #evictIfIdle(): void {

@@ -46,7 +46,11 @@ export class KeyUpdater {
   }
 
   /** Compare-and-swap. On a mismatch, the response contains the current key. */
-  #compareAndSwap(value: Uint8Array, createRevision: number, scope: CallScope): Promise<TxnResponse> {
+  #compareAndSwap(
+    value: Uint8Array,
+    createRevision: number,
+    scope: CallScope,
+  ): Promise<TxnResponse> {
     const request = {
       compare: [
         compare(this.#key, "createRevision", "=", createRevision),

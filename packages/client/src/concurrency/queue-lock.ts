@@ -37,9 +37,8 @@ export class QueueLock {
   }
 
   /**
-   * Acquires the lock. Throws `contextDeadlineExceeded` on timeout, `contextCanceled` on abort, and
-   * `sessionExpired` if the session has expired. After an error the session does not hold the lock, even if it
-   * held it before.
+   * Acquires the lock. Throws `contextDeadlineExceeded` on timeout, `contextCanceled` on abort, and `sessionExpired` if
+   * the session has expired. After an error the session does not hold the lock, even if it held it before.
    */
   lock(options: WaitOptions = {}): Promise<void> {
     return this.#waiter.attempt(options, async (scope) => {

@@ -63,9 +63,8 @@ export class QueueWaiter {
   }
 
   /**
-   * Runs `work`, which enters the queue. On failure, deletes the key in the background so that it blocks no
-   * other session; the next attempt waits for that deletion. Throws `sessionExpired` if the session has
-   * expired.
+   * Runs `work`, which enters the queue. On failure, deletes the key in the background so that it blocks no other
+   * session; the next attempt waits for that deletion. Throws `sessionExpired` if the session has expired.
    */
   async attempt<Result>(
     options: WaitOptions,

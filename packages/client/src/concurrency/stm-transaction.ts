@@ -166,7 +166,7 @@ export class StmTransaction {
   /** Reads the keys and adds them to the read set. */
   async #read(keys: readonly Bytes[]): Promise<void> {
     const names = [...new Set(keys.map(keyToString))].filter((name) => !this.#reads.has(name));
-    for (const name of names.filter((each) => this.#prefetched?.kvs.has(each))) {
+    for (const name of names.filter((name) => this.#prefetched?.kvs.has(name))) {
       this.#reads.set(name, Promise.resolve(this.#prefetched?.kvs.get(name)));
     }
     const missing = names.filter((name) => !this.#reads.has(name));

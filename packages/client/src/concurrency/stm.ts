@@ -60,10 +60,7 @@ export async function runStm<Value>(
   throw new StmConflictError(attemptsMax);
 }
 
-/**
- * Resolves to undefined when the transaction has read at a compacted revision, even if `apply` caught the
- * error.
- */
+/** Resolves to undefined when the transaction has read at a compacted revision, even if `apply` caught the error. */
 async function tryToApply<Value>(
   transaction: StmTransaction,
   apply: (transaction: StmTransaction) => Promise<Value>,

@@ -44,9 +44,8 @@ export async function waitForDeletes(
 }
 
 /**
- * Waits until fewer than `limit` keys under `prefix` are older than `createRevision`. Any of them may be
- * deleted next, so every waiter watches all deletions, but reads the queue only once. Throws when the scope is
- * done.
+ * Waits until fewer than `limit` keys under `prefix` are older than `createRevision`. Any of them may be deleted next,
+ * so every waiter watches all deletions, but reads the queue only once. Throws when the scope is done.
  */
 export async function waitForPermit(
   client: KeyspaceClient,

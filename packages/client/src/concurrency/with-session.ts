@@ -6,8 +6,7 @@ import type { WaitOptions } from "./wait.ts";
 /** Options of an operation that creates its own session. */
 export interface ScopedSessionOptions extends WaitOptions {
   /**
-   * The session's TTL: how long other clients wait if this process crashes while it holds the resource.
-   * Default: 60.
+   * The session's TTL: how long other clients wait if this process crashes while it holds the resource. Default: 60.
    */
   readonly ttlSeconds?: number | undefined;
   /**

@@ -57,7 +57,11 @@ export async function dial(endpoint: Endpoint): Promise<Socket | FailureCause> {
 }
 
 /** Opens an HTTP CONNECT tunnel through the proxy. The caller destroys the socket. */
-async function dialViaProxy(proxy: Proxy, host: string, port: number): Promise<Socket | FailureCause> {
+async function dialViaProxy(
+  proxy: Proxy,
+  host: string,
+  port: number,
+): Promise<Socket | FailureCause> {
   const { request } = await import("node:http");
   const name = `proxy ${proxy.host}:${proxy.port}`;
   const fail = (text: string, isTransient: boolean): FailureCause => ({

@@ -40,7 +40,11 @@ export interface FailureCause {
   readonly isTransient?: boolean;
 }
 
-export const NO_RESPONSE: FailureCause = { reason: "noAnswer", text: "no response", isTransient: true };
+export const NO_RESPONSE: FailureCause = {
+  reason: "noAnswer",
+  text: "no response",
+  isTransient: true,
+};
 
 export function toFailure(
   endpoint: Endpoint,

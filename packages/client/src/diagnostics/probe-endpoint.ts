@@ -158,7 +158,10 @@ class Probe {
     }
   }
 
-  async #explainHandshakeError({ code = "", message }: NodeJS.ErrnoException): Promise<FailureCause> {
+  async #explainHandshakeError({
+    code = "",
+    message,
+  }: NodeJS.ErrnoException): Promise<FailureCause> {
     if (await this.#speaksPlainText()) {
       const text = `the server does not use TLS; use ${this.#formatUrl(false)}`;
       return { reason: "serverSpeaksPlainText", text };
@@ -245,7 +248,10 @@ function explainExpired(chain: readonly DetailedPeerCertificate[]): FailureCause
   const index = chain.findIndex(({ valid_to: end }) => Date.parse(end) < Date.now());
   const { valid_to: end, subject } = chain[Math.max(0, index)] as DetailedPeerCertificate;
   const subjectLabel = index > 0 ? `CA certificate "${getCommonName(subject)}"` : "certificate";
-  return { reason: "certificateExpired", text: `${subjectLabel} expired on ${formatDate(Date.parse(end))}` };
+  return {
+    reason: "certificateExpired",
+    text: `${subjectLabel} expired on ${formatDate(Date.parse(end))}`,
+  };
 }
 
 function explainNotYetValid(chain: readonly DetailedPeerCertificate[]): FailureCause {

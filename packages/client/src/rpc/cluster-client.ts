@@ -87,9 +87,8 @@ export class ClusterClient {
   }
 
   /**
-   * Creates an invitation for one new member, which joins with `kvorum --join TOKEN`. The default name is the
-   * first unused one of m1, m2, … The invitation is valid for `ttlSeconds`, one hour by default. etcd returns
-   * Unimplemented.
+   * Creates an invitation for one new member, which joins with `kvorum --join TOKEN`. The default name is the first
+   * unused one of m1, m2, … The invitation is valid for `ttlSeconds`, one hour by default. etcd returns Unimplemented.
    */
   memberInvite(
     { name = "", ttlSeconds = 0 }: { readonly name?: string; readonly ttlSeconds?: number } = {},

@@ -116,7 +116,7 @@ describe("KeyPrefix", () => {
     const deletion = txn?.responseTxn?.responses[0]?.responseDeleteRange;
     const keys = [range?.responseRange?.kvs[0], put?.responsePut?.prevKv, deletion?.prevKvs[0]];
     assert.deepEqual(
-      keys.map((each) => text(each?.key)),
+      keys.map((key) => text(key?.key)),
       ["a", "b", "d"],
     );
   });

@@ -46,7 +46,7 @@ export class KeyPrefix {
   addToTxn(request: TxnRequest): TxnRequest {
     if (this.isEmpty) return request;
     return {
-      compare: request.compare.map((each) => this.add<Compare>(each)),
+      compare: request.compare.map((item) => this.add<Compare>(item)),
       success: request.success.map((op) => this.#addToOp(op)),
       failure: request.failure.map((op) => this.#addToOp(op)),
     };
@@ -145,7 +145,10 @@ function stripInterval(prefix: Uint8Array, { key, rangeEnd }: KeyRange): KeyRang
   const { length } = prefix;
   const isWithin = Buffer.compare(rangeEnd.subarray(0, length), prefix) === 0;
   const isOpenEnded = rangeEnd.length > 0 && (!isWithin || rangeEnd.length === length);
-  return { key: key.subarray(length), rangeEnd: isOpenEnded ? Buffer.of(0) : rangeEnd.subarray(length) };
+  return {
+    key: key.subarray(length),
+    rangeEnd: isOpenEnded ? Buffer.of(0) : rangeEnd.subarray(length),
+  };
 }
 
 function prefixRangeEnd(prefix: Uint8Array, rangeEnd: Uint8Array): Uint8Array {

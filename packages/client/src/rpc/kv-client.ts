@@ -66,7 +66,9 @@ export class KvClient {
 
   async put(input: PutInput, options?: WriteOptions): Promise<PutResponse> {
     const request = this.#prefix.addToPut(toPutRequest(input));
-    return this.#prefix.stripPut(await this.#invoker.unary(KV.put, request, ...writeCallArgs(options)));
+    return this.#prefix.stripPut(
+      await this.#invoker.unary(KV.put, request, ...writeCallArgs(options)),
+    );
   }
 
   async deleteRange(input: DeleteRangeInput, options?: WriteOptions): Promise<DeleteRangeResponse> {
@@ -77,7 +79,9 @@ export class KvClient {
 
   async txn(input: Partial<TxnRequest>, options?: WriteOptions): Promise<TxnResponse> {
     const request = this.#prefix.addToTxn(TxnRequest.create(input));
-    return this.#prefix.stripTxn(await this.#invoker.unary(KV.txn, request, ...writeCallArgs(options)));
+    return this.#prefix.stripTxn(
+      await this.#invoker.unary(KV.txn, request, ...writeCallArgs(options)),
+    );
   }
 
   /** Compacts the whole store, even when called in a namespace. */

@@ -46,8 +46,7 @@ export class LeaseClient {
   }
 
   /**
-   * A request without an ID is retried if a server is unavailable. At worst this creates an extra lease, which
-   * expires.
+   * A request without an ID is retried if a server is unavailable. At worst this creates an extra lease, which expires.
    */
   grant(request: Partial<LeaseGrantRequest>, options?: CallOptions): Promise<LeaseGrantResponse> {
     const policy = (request.ID ?? 0n) === 0n ? "repeatable" : "nonRepeatable";
@@ -77,8 +76,12 @@ export class LeaseClient {
   async keepAliveOnce(ID: bigint, options: CallOptions = {}): Promise<LeaseKeepAliveResponse> {
     const scope = this.#invoker.scope(options, this.#invoker.commandTimeoutMs);
     const { path } = Lease.leaseKeepAlive;
-    const response = await this.#invoker.withRetries(path, "repeatable", scope, options, (...transport) =>
-      sendKeepAlive(ID, scope, ...transport),
+    const response = await this.#invoker.withRetries(
+      path,
+      "repeatable",
+      scope,
+      options,
+      (...transport) => sendKeepAlive(ID, scope, ...transport),
     );
     if (response.TTL <= 0) throw EtcdError.from(EtcdErrors.leaseNotFound);
     return response;

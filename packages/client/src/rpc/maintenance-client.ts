@@ -19,10 +19,7 @@ import type { Invoker } from "../transport/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 
 export interface StatusOptions extends CallOptions {
-  /**
-   * Called before the call resolves, with details that only Kvorum members report. Never called for an etcd
-   * member.
-   */
+  /** Called before the call resolves, with details that only Kvorum members report. Never called for an etcd member. */
   readonly onAbout?: ((details: MemberDetails) => void) | undefined;
 }
 
@@ -96,7 +93,9 @@ export class MaintenanceClient {
     { onLeftOut, onSkipped = onLeftOut, ...options }: SnapshotOptions = {},
   ): AsyncGenerator<SnapshotResponse, void, void> {
     const callOptions = { ...options, endpoint };
-    if (onSkipped === undefined) return this.#invoker.serverStream(Maintenance.snapshot, {}, callOptions);
+    if (onSkipped === undefined) {
+      return this.#invoker.serverStream(Maintenance.snapshot, {}, callOptions);
+    }
     return this.#invoker.serverStream(Maintenance.snapshot, {}, callOptions, {
       request: { "kvorum-partial": "true" },
       onResponse: (headers) => {

@@ -14,7 +14,7 @@ function created(revision: number): WatchResponse {
 
 function formatEvents(events: readonly Event[]): string[] {
   return events.map(
-    (each) => `${Buffer.from(each.kv?.key ?? []).toString()}@${each.kv?.modRevision}`,
+    (event) => `${Buffer.from(event.kv?.key ?? []).toString()}@${event.kv?.modRevision}`,
   );
 }
 
@@ -26,12 +26,12 @@ function serverResponses(
   from: number,
   shape: { revisionsPerResponse: number; isFragmented: boolean },
 ): WatchResponse[] {
-  const events = history.filter((each) => (each.kv?.modRevision ?? 0) >= from);
-  const revisions = [...new Set(events.map((each) => each.kv?.modRevision))];
+  const events = history.filter((item) => (item.kv?.modRevision ?? 0) >= from);
+  const revisions = [...new Set(events.map((event) => event.kv?.modRevision))];
   const responses: WatchResponse[] = [];
   for (let i = 0; i < revisions.length; i += shape.revisionsPerResponse) {
     const batchRevisions = new Set(revisions.slice(i, i + shape.revisionsPerResponse));
-    const part = events.filter((each) => batchRevisions.has(each.kv?.modRevision));
+    const part = events.filter((event) => batchRevisions.has(event.kv?.modRevision));
     if (!shape.isFragmented) {
       responses.push(WatchResponse.create({ events: part }));
       continue;
@@ -83,22 +83,26 @@ describe("WatchPosition", () => {
       isFragmented: fc.boolean(),
     });
     const counts = fc.array(fc.integer({ min: 1, max: 3 }), { maxLength: 12 });
-    const property = fc.property(counts, fc.array(brokenStream, { maxLength: 8 }), (sizes, breaks) => {
-      const history = sizes.flatMap((size, i) =>
-        Array.from({ length: size }, (_, j) => event(10 + i, `k${j}`)),
-      );
-      const position = new WatchPosition(0);
-      const seen: Event[] = [];
-      position.accept(created(9));
-      const finalStream = { responses: Infinity, revisionsPerResponse: 2, isFragmented: true };
-      for (const stream of [...breaks, finalStream]) {
-        const sent = serverResponses(history, position.resume(), stream);
-        for (const response of sent.slice(0, stream.responses)) {
-          seen.push(...(position.accept(response)?.events ?? []));
+    const property = fc.property(
+      counts,
+      fc.array(brokenStream, { maxLength: 8 }),
+      (sizes, breaks) => {
+        const history = sizes.flatMap((size, i) =>
+          Array.from({ length: size }, (_, j) => event(10 + i, `k${j}`)),
+        );
+        const position = new WatchPosition(0);
+        const seen: Event[] = [];
+        position.accept(created(9));
+        const finalStream = { responses: Infinity, revisionsPerResponse: 2, isFragmented: true };
+        for (const stream of [...breaks, finalStream]) {
+          const sent = serverResponses(history, position.resume(), stream);
+          for (const response of sent.slice(0, stream.responses)) {
+            seen.push(...(position.accept(response)?.events ?? []));
+          }
         }
-      }
-      assert.deepEqual(formatEvents(seen), formatEvents(history));
-    });
+        assert.deepEqual(formatEvents(seen), formatEvents(history));
+      },
+    );
     fc.assert(property, { numRuns: 300 });
   });
 });

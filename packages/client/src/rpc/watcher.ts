@@ -29,10 +29,7 @@ const FIRST_KEY: Uint8Array = Uint8Array.of(0);
 /** Options of a watch. Key, range and most other fields are those of the protocol. */
 export type WatchOptions = WatchInput & Pick<CallOptions, "endpoint" | "hasLeader" | "signal">;
 
-/**
- * The revision that the watch needs has been compacted. Only events from `compactRevision` onward can be
- * watched.
- */
+/** The revision that the watch needs has been compacted. Only events from `compactRevision` onward can be watched. */
 export class WatchCompactedError extends EtcdError {
   override readonly name: string = "WatchCompactedError";
   readonly compactRevision: number;
@@ -44,14 +41,13 @@ export class WatchCompactedError extends EtcdError {
 }
 
 /**
- * A watch that survives broken streams. It resumes after the last delivered revision, on any endpoint, so
- * that every event is seen once and in order.
+ * A watch that survives broken streams. It resumes after the last delivered revision, on any endpoint, so that every
+ * event is seen once and in order.
  *
- * The watch starts on the first `next()`. The first response has `created` set. Later responses carry events,
- * always for complete revisions, even with `fragment`. Progress notifications have no events. Iteration stops
- * after `cancel()` or an abort. It throws WatchCompactedError if the required revision is compacted, and
- * EtcdError on any other failure. A slow consumer applies backpressure to the server, so responses do not
- * accumulate in the client.
+ * The watch starts on the first `next()`. The first response has `created` set. Later responses carry events, always
+ * for complete revisions, even with `fragment`. Progress notifications have no events. Iteration stops after `cancel()`
+ * or an abort. It throws WatchCompactedError if the required revision is compacted, and EtcdError on any other failure.
+ * A slow consumer applies backpressure to the server, so responses do not accumulate in the client.
  */
 export class Watcher implements AsyncIterable<WatchResponse> {
   readonly #invoker: Invoker;
@@ -220,6 +216,11 @@ function isBrokenStream(error: EtcdError): boolean {
   );
 }
 
-function anySignal(controller: AbortController, callerSignal: AbortSignal | undefined): AbortSignal {
-  return callerSignal === undefined ? controller.signal : AbortSignal.any([controller.signal, callerSignal]);
+function anySignal(
+  controller: AbortController,
+  callerSignal: AbortSignal | undefined,
+): AbortSignal {
+  return callerSignal === undefined
+    ? controller.signal
+    : AbortSignal.any([controller.signal, callerSignal]);
 }

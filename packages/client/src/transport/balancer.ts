@@ -13,10 +13,7 @@ export class Balancer {
   #endpoints: readonly string[];
   #next: number;
 
-  /**
-   * `start` is the index of the first endpoint. It should be random, so that many clients spread over a
-   * cluster.
-   */
+  /** `start` is the index of the first endpoint. It should be random, so that many clients spread over a cluster. */
   constructor(endpoints: readonly string[], balancing: Balancing, start: number) {
     this.#endpoints = endpoints;
     this.#balancing = balancing;

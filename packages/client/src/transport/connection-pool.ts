@@ -73,7 +73,9 @@ export class ConnectionPool {
   setEndpoints(endpoints: readonly string[]): void {
     checkEndpoints(endpoints);
     const known = new Map(this.endpoints.map((text) => [this.#normalizeAddress(text), text]));
-    const names = [...new Set(endpoints.map((text) => known.get(this.#normalizeAddress(text)) ?? text))];
+    const names = [
+      ...new Set(endpoints.map((text) => known.get(this.#normalizeAddress(text)) ?? text)),
+    ];
     for (const removed of this.endpoints.filter((text) => !names.includes(text))) {
       this.#connections.get(removed)?.close();
       this.#connections.delete(removed);

@@ -69,10 +69,7 @@ export class Connection {
     if (!this.#isClosed) this.#client.getChannel().getConnectivityState(true);
   }
 
-  /**
-   * Calls `listener` whenever `isReady` or `hasFailed` may have changed. Returns a function that removes
-   * it.
-   */
+  /** Calls `listener` whenever `isReady` or `hasFailed` may have changed. Returns a function that removes it. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

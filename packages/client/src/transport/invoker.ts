@@ -134,7 +134,10 @@ export class Invoker {
   ): AsyncGenerator<Response, void, void> {
     const { message, check } = this.#applyGuard(method, request);
     const scope = this.scope(options);
-    const open = async (connection: Connection, metadata: Metadata): Promise<StartedStream<Response>> => {
+    const open = async (
+      connection: Connection,
+      metadata: Metadata,
+    ): Promise<StartedStream<Response>> => {
       for (const [name, value] of Object.entries(headers?.request ?? {})) metadata.set(name, value);
       const stream = connection.serverStream(method, message, metadata, scope);
       if (headers !== undefined) stream.on("metadata", headers.onResponse);

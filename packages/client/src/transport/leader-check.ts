@@ -82,13 +82,19 @@ function fetchStatus(endpoint: string, invoke: Invoke): Promise<StatusResponse |
   return status.catch(() => undefined);
 }
 
-async function fetchStatuses(endpoints: readonly string[], invoke: Invoke): Promise<StatusResponse[]> {
+async function fetchStatuses(
+  endpoints: readonly string[],
+  invoke: Invoke,
+): Promise<StatusResponse[]> {
   const statuses = await Promise.all(endpoints.map((endpoint) => fetchStatus(endpoint, invoke)));
   return statuses.filter((status) => status !== undefined);
 }
 
 /** Lists the voters with a serializable read, because a linearizable read needs a leader. */
-async function fetchVoters(endpoints: readonly string[], invoke: Invoke): Promise<readonly Member[]> {
+async function fetchVoters(
+  endpoints: readonly string[],
+  invoke: Invoke,
+): Promise<readonly Member[]> {
   const lists = endpoints.map((endpoint) =>
     invoke(Cluster.memberList, { linearizable: false }, { endpoint, timeoutMs: STATUS_TIMEOUT_MS }),
   );
@@ -107,7 +113,9 @@ async function diagnoseLeaderLoss(
   if (voters.length === 0) return undefined;
   const responding = new Set(statuses.map(({ header }) => header?.memberId));
   const others = voters.filter(({ ID }) => !responding.has(ID));
-  const found = await Promise.all(others.map(({ clientURLs }) => fetchStatuses(clientURLs, invoke)));
+  const found = await Promise.all(
+    others.map(({ clientURLs }) => fetchStatuses(clientURLs, invoke)),
+  );
   const missing = others.filter((_, index) => found[index]?.length === 0);
   const names = missing.map(({ name, clientURLs }) => name || clientURLs.join(" "));
   return new NoLeaderError(voters.length, names.toSorted());

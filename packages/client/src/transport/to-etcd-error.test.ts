@@ -11,7 +11,10 @@ describe("toEtcdError", () => {
   });
 
   test("grpc-js's deadline and cancellation messages are converted to Go's", () => {
-    const deadlineError = toEtcdError({ code: 4, details: "Deadline exceeded after 0.1s,LB pick: 0.0s" });
+    const deadlineError = toEtcdError({
+      code: 4,
+      details: "Deadline exceeded after 0.1s,LB pick: 0.0s",
+    });
     assert.ok(deadlineError.is(EtcdErrors.contextDeadlineExceeded));
     const canceledError = toEtcdError({ code: 1, details: "Cancelled on client" });
     assert.ok(canceledError.is(EtcdErrors.contextCanceled));

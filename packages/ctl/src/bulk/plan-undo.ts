@@ -21,7 +21,9 @@ class KeySample {
 
   /** Returns "/app/a", or "/app/a and 2 keys more". */
   get text(): string {
-    return this.count > 1 ? `${this.#first} and ${formatKeyCount(this.count - 1)} more` : this.#first;
+    return this.count > 1
+      ? `${this.#first} and ${formatKeyCount(this.count - 1)} more`
+      : this.#first;
   }
 }
 
@@ -65,7 +67,8 @@ class LeaseCache {
   }
 }
 
-const hasSameValueAndLease = (a: KeyValue, b: KeyValue): boolean => hasSameValue(a, b) && a.lease === b.lease;
+const hasSameValueAndLease = (a: KeyValue, b: KeyValue): boolean =>
+  hasSameValue(a, b) && a.lease === b.lease;
 
 export async function planUndo(
   plan: Plan,

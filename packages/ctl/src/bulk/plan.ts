@@ -1,7 +1,4 @@
-/**
- * The complete set of changes that a command will make, built before the first write. Large plans spill to
- * disk.
- */
+/** The complete set of changes that a command will make, built before the first write. Large plans spill to disk. */
 import { deleteOp, putOp } from "@kvorum/client";
 import { EMPTY_BYTES, type KeyValue, type RequestOp } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";

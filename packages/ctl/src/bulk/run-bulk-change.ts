@@ -108,7 +108,8 @@ async function write(
   const { count, revision, failure } = outcome;
   if (summary === undefined) await printPlan(context, plan, outcome);
   else if (!failure) await print(summary({ changes: count, unchanged: plan.unchanged, revision }));
-  const error = failure && partialWriteError(failure.error, { count, total: plan.length, resumeHint });
+  const error =
+    failure && partialWriteError(failure.error, { count, total: plan.length, resumeHint });
   if (signal.aborted) {
     if (error !== undefined) io.err(`Error: ${formatError(error)}\n`);
     await io.flush();

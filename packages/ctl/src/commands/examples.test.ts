@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type CommandPath, leafCommand, isRunnable, fullCommandName } from "../grammar/command-spec.ts";
+import {
+  type CommandPath,
+  leafCommand,
+  isRunnable,
+  fullCommandName,
+} from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
 import { scanCommand } from "../grammar/scan-command.ts";
 import { EXAMPLES, getExamples } from "./examples.ts";

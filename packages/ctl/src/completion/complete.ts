@@ -43,13 +43,25 @@ function findTarget(root: CommandSpec, words: readonly string[]): CompletionTarg
   const flag = findValueFlag(path, precedingArgs.at(-1));
   if (flag !== undefined) {
     const usesGrammar = flag.choices !== undefined;
-    return { path, precedingArgs: precedingArgs.slice(0, -1), text, resource: flag.completes, usesGrammar };
+    return {
+      path,
+      precedingArgs: precedingArgs.slice(0, -1),
+      text,
+      resource: flag.completes,
+      usesGrammar,
+    };
   }
   const { completes = [], commands = [] } = leafCommand(path);
   const { args } = scanArguments(allFlags(path), precedingArgs, isExtensionCommand(path));
   const isFlag = text.startsWith("-");
   const usesGrammar = isFlag || (commands.length > 0 && args.length === 0);
-  return { path, precedingArgs, text, resource: isFlag ? undefined : completes[args.length], usesGrammar };
+  return {
+    path,
+    precedingArgs,
+    text,
+    resource: isFlag ? undefined : completes[args.length],
+    usesGrammar,
+  };
 }
 
 /** Returns a host with empty stdin that discards all output. */
@@ -71,7 +83,10 @@ function lookUp(io: Io, { path, precedingArgs, text, resource }: CompletionTarge
   let session: Promise<OpenSession> | undefined;
   const open = (): Promise<OpenSession> => {
     const flags = allFlags(path);
-    const flagValues = toFlagValues(flags, scanArguments(flags, precedingArgs, isExtensionCommand(path)));
+    const flagValues = toFlagValues(
+      flags,
+      scanArguments(flags, precedingArgs, isExtensionCommand(path)),
+    );
     session ??= openSession(path, flagValues, quietIo(io));
     return session;
   };

@@ -54,7 +54,11 @@ export function splitLine(line: string, breaks = ""): ShellLine {
       if (isBreak) breakOffset = word.length - ("$@".includes(character) ? 1 : 0);
     }
   }
-  return { words: [...words, word], quote, keptPrefix: word.slice(0, quote === "" ? breakOffset : quoteOffset) };
+  return {
+    words: [...words, word],
+    quote,
+    keptPrefix: word.slice(0, quote === "" ? breakOffset : quoteOffset),
+  };
 }
 
 function escapeInQuote(text: string, quote: Quote): string {

@@ -24,10 +24,7 @@ async function lookUp(scheme: "https" | "http", flags: FlagValues): Promise<Look
  * Looks up the endpoints for `--discovery-srv`. Without --insecure-discovery, endpoints without TLS are skipped with a
  * warning. Throws if both lookups fail.
  */
-export async function discoverEndpoints(
-  flags: FlagValues,
-  io: Io,
-): Promise<readonly string[]> {
+export async function discoverEndpoints(flags: FlagValues, io: Io): Promise<readonly string[]> {
   const [secure, plain] = [await lookUp("https", flags), await lookUp("http", flags)];
   if (secure.error !== undefined && plain.error !== undefined) {
     throw new Error(`dns lookup errors: ${secure.error} and ${plain.error}`);

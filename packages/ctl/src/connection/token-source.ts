@@ -7,10 +7,7 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { promptPasswords } from "./password.ts";
 
-/**
- * Reads the credentials from the flags, and prompts for a missing password. Returns undefined if no user is
- * set.
- */
+/** Reads the credentials from the flags, and prompts for a missing password. Returns undefined if no user is set. */
 async function readCredentials(
   flags: FlagValues,
   io: Io,

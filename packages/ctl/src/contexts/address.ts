@@ -1,10 +1,7 @@
 /** Compares endpoints textually, without DNS lookups. */
 import { parseEndpoint } from "@kvorum/client";
 
-/**
- * Normalizes an endpoint, ignoring the scheme, case and a trailing slash, and mapping `localhost` to
- * 127.0.0.1.
- */
+/** Normalizes an endpoint, ignoring the scheme, case and a trailing slash, and mapping `localhost` to 127.0.0.1. */
 export function normalizeAddress(endpoint: string): string {
   const { target } = parseEndpoint(endpoint.trim(), false);
   if (!target.startsWith("dns:")) return target;

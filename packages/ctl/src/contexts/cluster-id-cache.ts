@@ -19,8 +19,7 @@ function cachePath(env: NodeJS.ProcessEnv): string | undefined {
 }
 
 /**
- * The cache is keyed by endpoints rather than by name, so a context that is pointed at another cluster loses
- * its ID.
+ * The cache is keyed by endpoints rather than by name, so a context that is pointed at another cluster loses its ID.
  */
 function cacheKey({ flags }: Context): string {
   return ENDPOINT_FLAGS.map((name) => String(flags.get(name) ?? ""))

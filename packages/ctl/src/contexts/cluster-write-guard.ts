@@ -36,8 +36,7 @@ export class ClusterWriteGuard implements WriteGuard {
 
   /** `options` are the options of the guarded client. */
   constructor(contexts: ProtectedContexts, options: ClientOptions, flags: FlagValues, io: Io) {
-    const toCluster = (context: Context): ContextCluster =>
-      new ContextCluster(context, flags, io);
+    const toCluster = (context: Context): ContextCluster => new ContextCluster(context, flags, io);
     this.#readOnly = contexts.readOnly.map(toCluster);
     this.#permitted = contexts.permitted && toCluster(contexts.permitted);
     this.#options = options;

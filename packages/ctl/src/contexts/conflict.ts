@@ -78,7 +78,10 @@ function describeFailure(failure: unknown): string {
 }
 
 /** Returns undefined if no endpoint responds. Sends no password. */
-async function fetchClusterId(options: ClientOptions, timeoutMs: number): Promise<bigint | undefined> {
+async function fetchClusterId(
+  options: ClientOptions,
+  timeoutMs: number,
+): Promise<bigint | undefined> {
   const anonymous = { ...options, authToken: undefined };
   const probes = options.endpoints.map((endpoint) => new Probe(anonymous, endpoint));
   const identity = await Promise.any(probes.map((probe) => probe.identify(timeoutMs))).catch(
@@ -92,7 +95,8 @@ async function checkClusterId(conflict: Conflict, io: Io): Promise<void> {
   const { context, flags, options } = conflict;
   const contextOptions = await clientOptions(withContextEndpoints(flags, context), io, undefined);
   const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
-  const expected = (await fetchClusterId(contextOptions, timeoutMs)) ?? readCachedId(io.env, context);
+  const expected =
+    (await fetchClusterId(contextOptions, timeoutMs)) ?? readCachedId(io.env, context);
   if (expected === undefined) return;
   const ids = await Promise.all(
     options.endpoints.map((address) =>

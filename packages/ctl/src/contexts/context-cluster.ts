@@ -60,7 +60,11 @@ async function withTimeout<T>(milliseconds: number, promise: Promise<T>): Promis
  * one server, B's revision and term lie between A's two readings, and the names and URLs match. Rejects if a probe
  * fails.
  */
-async function areDifferentMembers(contextProbe: Probe, other: Probe, id: bigint): Promise<boolean> {
+async function areDifferentMembers(
+  contextProbe: Probe,
+  other: Probe,
+  id: bigint,
+): Promise<boolean> {
   const before = await contextProbe.identify(PROBE_TIMEOUT_MS);
   const between = await other.identify(PROBE_TIMEOUT_MS);
   const after = await contextProbe.identify(PROBE_TIMEOUT_MS);
@@ -106,10 +110,7 @@ export class ContextCluster {
     return this.#id;
   }
 
-  /**
-   * Determines whether the target belongs to this cluster. Rejects if the target does not report its
-   * identity.
-   */
+  /** Determines whether the target belongs to this cluster. Rejects if the target does not report its identity. */
   async matches(target: Target): Promise<ClusterMatch> {
     if (this.hasEndpoint(target.probe.endpoint)) return "yes";
     const cachedId = readCachedId(this.#io.env, this.context);
@@ -145,8 +146,7 @@ export class ContextCluster {
   }
 
   /**
-   * Distinguishes a member of this cluster from a member of an unrelated cluster with the same ID, using only
-   * reads.
+   * Distinguishes a member of this cluster from a member of an unrelated cluster with the same ID, using only reads.
    */
   async #compare(target: Probe, { memberId }: Identity): Promise<ClusterMatch> {
     const candidates = this.#responses.map(async (response) => {
@@ -156,7 +156,9 @@ export class ContextCluster {
     });
     const contextProbe = await withTimeout(PROBE_TIMEOUT_MS, Promise.any(candidates));
     if (contextProbe === undefined) return "probably";
-    return (await orUndefined(areDifferentMembers(contextProbe, target, memberId))) === true ? "no" : "yes";
+    return (await orUndefined(areDifferentMembers(contextProbe, target, memberId))) === true
+      ? "no"
+      : "yes";
   }
 
   /**

@@ -76,7 +76,9 @@ class ContextsParser {
     }
     const all = Object.entries(contexts).map(([name, fields]) => this.#parseContext(name, fields));
     if (current !== undefined && !all.some(({ name }) => name === current)) {
-      throw this.#invalidError(`"current" refers to the unknown context ${JSON.stringify(current)}`);
+      throw this.#invalidError(
+        `"current" refers to the unknown context ${JSON.stringify(current)}`,
+      );
     }
     const byName = new Map(all.map((context) => [context.name, context]));
     return { current: current as string | undefined, all: byName };
@@ -120,10 +122,7 @@ function hasSecret({ flags }: Context): boolean {
   return isUserWithPassword || [...SECRET_FLAGS].some((name) => flags.has(name));
 }
 
-/**
- * Returns undefined if the file does not exist. Throws if it contains passwords and other users can access
- * it.
- */
+/** Returns undefined if the file does not exist. Throws if it contains passwords and other users can access it. */
 export function readContexts(path: string): Contexts | undefined {
   let text: string;
   try {
@@ -162,10 +161,7 @@ export async function writeContexts(path: string, { current, all }: Contexts): P
   await AtomicFile.write(resolveWritePath(path), (file) => file.append(`${text}\n`));
 }
 
-/**
- * Resolves a symlink so that replacing the file preserves the link. Creates the parent directory of a new
- * file.
- */
+/** Resolves a symlink so that replacing the file preserves the link. Creates the parent directory of a new file. */
 function resolveWritePath(path: string): string {
   try {
     return realpathSync(path);

@@ -7,8 +7,7 @@ export class Probe {
   readonly #client: Client;
 
   /**
-   * Unless `waitsForMember` is set, a probe fails on connection refused instead of waiting for the member to
-   * return.
+   * Unless `waitsForMember` is set, a probe fails on connection refused instead of waiting for the member to return.
    */
   constructor(
     options: ClientOptions,

@@ -59,7 +59,9 @@ export class Collector {
       };
     }
     const sorted = known.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    const members = await Promise.all(sorted.map((member) => this.#probeMember(member, configured)));
+    const members = await Promise.all(
+      sorted.map((member) => this.#probeMember(member, configured)),
+    );
     return {
       now,
       members,
@@ -121,8 +123,7 @@ function readClock(page: Observation<Page>): Observation<ClockReading> {
   if ("missing" in page) return page;
   const { clock, sentAt, receivedAt } = page.value;
   if (clock === undefined) return { missing: "its responses have no Date header" };
-  // The Date header is truncated to seconds, and may have been generated at any time between request and
-  // response.
+  // The Date header is truncated to seconds, and may have been generated at any time between request and response.
   const aheadMs = clock + 500 - (sentAt + receivedAt) / 2;
   return { value: { aheadMs, errorMs: 500 + (receivedAt - sentAt) / 2 } };
 }

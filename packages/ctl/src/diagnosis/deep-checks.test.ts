@@ -5,7 +5,14 @@ import { ResponseHeader } from "@kvorum/proto";
 import type { ClusterState, DeepObservations, Observation, MemberState } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 import { CHECKS, diagnose } from "./run-checks.ts";
-import { cluster, deepObservations, member, metrics, NOW, memberStatus } from "./testing/observations.ts";
+import {
+  cluster,
+  deepObservations,
+  member,
+  metrics,
+  NOW,
+  memberStatus,
+} from "./testing/observations.ts";
 
 const DAY_MS = 86_400_000;
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
@@ -36,7 +43,9 @@ const settings = (
 test("reports a hash mismatch, but not for a member that was compacted concurrently", () => {
   const mismatched = { hash: 8, compactRevision: 900 };
   assert.match(withDeep({ hash: { value: mismatched } }).join(), /^m3, hashes: its data differs/);
-  const newer = member(3, { deep: deepObservations({ hash: { value: { hash: 8, compactRevision: 950 } } }) });
+  const newer = member(3, {
+    deep: deepObservations({ hash: { value: { hash: 8, compactRevision: 950 } } }),
+  });
   const { findings, gaps } = diagnose(cluster([member(1), member(2), newer]), CHECKS);
   assert.deepEqual(findings, []);
   assert.deepEqual(
@@ -47,7 +56,9 @@ test("reports a hash mismatch, but not for a member that was compacted concurren
 
 test("reports corrupt records that only a full read reveals", () => {
   const metricsAfterHash = metrics({ kvorum_damaged_records: 2 });
-  assert.deepEqual(withDeep({ metricsAfterHash }), ["m3, damage: 2 records are corrupt on its disk"]);
+  assert.deepEqual(withDeep({ metricsAfterHash }), [
+    "m3, damage: 2 records are corrupt on its disk",
+  ]);
 });
 
 test("reports a growing database, unless it is months from full", () => {
@@ -65,7 +76,11 @@ test("reports a quota that is mostly consumed by free space", () => {
 });
 
 test("reports uncompacted history, unless a compaction may still happen", () => {
-  const findingsUnderLoad = (retention: string | undefined, compactRevision: number, ageMs: number): readonly string[] => {
+  const findingsUnderLoad = (
+    retention: string | undefined,
+    compactRevision: number,
+    ageMs: number,
+  ): readonly string[] => {
     const settingValues = retention === undefined ? {} : { "auto-compaction-retention": retention };
     const start = (NOW - ageMs) / 1000;
     const onlyMember = member(1, {
@@ -96,7 +111,10 @@ test("reports a week without a backup, unless a member may have served one", () 
     member(1, { metrics: metrics({ process_start_time_seconds: 0, ...overrides }) });
   assert.match(listFindings(cluster([longRunning()])).join(), /^cluster, backups: no snapshot/);
   const yesterday = (NOW - DAY_MS) / 1000;
-  assert.deepEqual(listFindings(cluster([longRunning({ kvorum_last_backup_time_seconds: yesterday })])), []);
+  assert.deepEqual(
+    listFindings(cluster([longRunning({ kvorum_last_backup_time_seconds: yesterday })])),
+    [],
+  );
   assert.deepEqual(
     listFindings(cluster([longRunning(), member(2), member(3)])),
     [],
@@ -134,8 +152,15 @@ test("reports slow disks and peers from their histogram buckets", () => {
     /^m3, disk: its disk is slow: 10 of 210 WAL fsyncs took over 0\.512 s$/,
   );
   assert.deepEqual(findingsForMetrics(series(fsyncMetric, "", 9)), []);
-  assert.match(findingsForMetrics(series(roundTripMetric, 'To="2",', 20)).join(), /^m3, peers: 20 of 220 .* to m2 took/);
-  assert.deepEqual(findingsForMetrics(series(roundTripMetric, 'To="99",', 20)), [], "removed members are ignored");
+  assert.match(
+    findingsForMetrics(series(roundTripMetric, 'To="2",', 20)).join(),
+    /^m3, peers: 20 of 220 .* to m2 took/,
+  );
+  assert.deepEqual(
+    findingsForMetrics(series(roundTripMetric, 'To="99",', 20)),
+    [],
+    "removed members are ignored",
+  );
 });
 
 test("reports clock skew that exceeds the round-trip time", () => {
@@ -159,8 +184,12 @@ test("reports mismatched settings and releases", () => {
     [],
     "the other members' values are unknown and may be equal",
   );
-  const withHistoryLimit = (bytes: string) => deepObservations({ settings: settings({ "history-max-bytes": bytes }) });
-  const twoMembers = cluster([member(1, { deep: withHistoryLimit("5") }), member(2, { deep: withHistoryLimit("6") })]);
+  const withHistoryLimit = (bytes: string) =>
+    deepObservations({ settings: settings({ "history-max-bytes": bytes }) });
+  const twoMembers = cluster([
+    member(1, { deep: withHistoryLimit("5") }),
+    member(2, { deep: withHistoryLimit("6") }),
+  ]);
   assert.match(
     listFindings(twoMembers).join(),
     /--history-max-bytes differs between members: 5 \(m1\), 6 \(m2\)/,
@@ -198,7 +227,10 @@ test("reports learners and an even number of voters", () => {
   assert.deepEqual(listFindings(twoMembers), [
     "cluster, voters: 2 voters survive no loss; 3 survive the loss of 1",
   ]);
-  assert.match(diagnose(twoMembers, CHECKS).findings[0]?.next.join() ?? "", /kvorumctl member invite$/);
+  assert.match(
+    diagnose(twoMembers, CHECKS).findings[0]?.next.join() ?? "",
+    /kvorumctl member invite$/,
+  );
 });
 
 test("reports unused leases, and a lease that holds nearly all keys", () => {
@@ -221,7 +253,11 @@ test("reports watchers that lag for several seconds", () => {
 });
 
 test("reports ports exposed to all networks without TLS or without authentication", () => {
-  const findingsForUrl = (url: string, overrides = {}, isAuthEnabled = false): readonly string[] => {
+  const findingsForUrl = (
+    url: string,
+    overrides = {},
+    isAuthEnabled = false,
+  ): readonly string[] => {
     const settingValues = settings({
       "auto-compaction-retention": "0",
       "listen-client-urls": url,
@@ -236,7 +272,11 @@ test("reports ports exposed to all networks without TLS or without authenticatio
     "http://:1",
     "http://203.0.113.7:1",
   ]) {
-    assert.match(findingsForUrl(open).join(), /^m1, access: .* no TLS and no authentication: anyone/, open);
+    assert.match(
+      findingsForUrl(open).join(),
+      /^m1, access: .* no TLS and no authentication: anyone/,
+      open,
+    );
   }
   for (const closed of ["http://10.0.0.1:2379", "http://[::1]:1", "http://name:1", "unix:/a"]) {
     assert.deepEqual(findingsForUrl(closed), [], closed);
@@ -246,7 +286,10 @@ test("reports ports exposed to all networks without TLS or without authenticatio
     /with no TLS: anyone on the network path can read/,
   );
   const noClientAuth = { "client-cert-auth": "false" };
-  assert.match(findingsForUrl("https://0.0.0.0:1", noClientAuth).join(), /with no authentication: anyone/);
+  assert.match(
+    findingsForUrl("https://0.0.0.0:1", noClientAuth).join(),
+    /with no authentication: anyone/,
+  );
   assert.deepEqual(findingsForUrl("https://0.0.0.0:1", { "client-cert-auth": "true" }), []);
   assert.deepEqual(findingsForUrl("https://0.0.0.0:1", noClientAuth, true), []);
 });

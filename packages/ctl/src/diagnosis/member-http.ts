@@ -1,6 +1,5 @@
 /** Fetches an HTTP page, such as /metrics, that members serve alongside gRPC. */
-import type { IncomingMessage, RequestOptions } from "node:http";
-import { request as requestPlain } from "node:http";
+import { type IncomingMessage, type RequestOptions, request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
 import { isIP } from "node:net";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
@@ -20,7 +19,9 @@ export interface Page {
 }
 
 /** An IP address is verified like a host name, but must not be sent as the server name (RFC 6066). */
-function serverNameOptions(name: string): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
+function serverNameOptions(
+  name: string,
+): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
   if (isIP(name) === 0) return { servername: name };
   return { servername: "", checkServerIdentity: (_host, cert) => verifyHost(name, cert) };
 }
@@ -73,7 +74,9 @@ export async function readPage(
           const { statusCode } = response;
           if (statusCode !== 200) resolve({ missing: `${path} returned HTTP ${statusCode}` });
           const clockMs = Number.isNaN(clock) ? undefined : clock;
-          resolve({ value: { text, clock: clockMs, sentAt, receivedAt, certificateExpiry: expiry } });
+          resolve({
+            value: { text, clock: clockMs, sentAt, receivedAt, certificateExpiry: expiry },
+          });
         });
       });
       call.on("error", reject);

@@ -87,13 +87,11 @@ export function memberLines(
   const nameWidth = others.reduce((left, width) => left - width - COLUMN_GAP.length, COLUMNS);
   const fitted = cells.map(([name = "", ...more]) => [truncate(name, nameWidth), ...more]);
   const styles = [strong, ...rows.map(({ health }) => (health === "ok" ? good : bad))];
-  return alignCells(fitted, (column) => NUMERIC_COLUMNS.has(HEADER[column] ?? "")).map(
-    (row, i) => {
-      const applyStyle = (text: string, column: number): string =>
-        i === 0 || HEADER[column] === "health" ? (styles[i]?.(text) ?? text) : text;
-      return row.map(applyStyle).join(COLUMN_GAP);
-    },
-  );
+  return alignCells(fitted, (column) => NUMERIC_COLUMNS.has(HEADER[column] ?? "")).map((row, i) => {
+    const applyStyle = (text: string, column: number): string =>
+      i === 0 || HEADER[column] === "health" ? (styles[i]?.(text) ?? text) : text;
+    return row.map(applyStyle).join(COLUMN_GAP);
+  });
 }
 
 export function memberJson(row: MemberRow): Readonly<Record<string, unknown>> {

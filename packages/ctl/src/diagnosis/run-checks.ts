@@ -1,7 +1,4 @@
-/**
- * All checks, in the order in which their findings are displayed. To add a check, create its file and list it
- * here.
- */
+/** All checks, in the order in which their findings are displayed. To add a check, create its file and list it here. */
 import type { ClusterState } from "./observations.ts";
 import type { Check, Finding, Gap } from "./finding.ts";
 import { access } from "./checks/access.ts";

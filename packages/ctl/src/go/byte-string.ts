@@ -1,7 +1,6 @@
 /**
- * Converts losslessly between bytes (keys and values) and JavaScript strings (arguments and lines). A byte
- * that is not part of a valid UTF-8 sequence is represented as a lone surrogate, U+DC80 to U+DCFF, like
- * Python's "surrogateescape".
+ * Converts losslessly between bytes (keys and values) and JavaScript strings (arguments and lines). A byte that is not
+ * part of a valid UTF-8 sequence is represented as a lone surrogate, U+DC80 to U+DCFF, like Python's "surrogateescape".
  */
 import { isUtf8 } from "node:buffer";
 

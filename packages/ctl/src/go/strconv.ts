@@ -42,7 +42,9 @@ export function parseInt64(text: string, base: 0 | 10 | 16): Parsed<bigint> {
   const value = parseMagnitude(text.replace(/^[+-]/, ""), base);
   if (value === undefined) return parseError("ParseInt", text, "invalid syntax");
   const signed = negative ? -value : value;
-  if (BigInt.asIntN(64, signed) !== signed) return parseError("ParseInt", text, "value out of range");
+  if (BigInt.asIntN(64, signed) !== signed) {
+    return parseError("ParseInt", text, "value out of range");
+  }
   return { value: signed };
 }
 
@@ -50,7 +52,9 @@ export function parseInt64(text: string, base: 0 | 10 | 16): Parsed<bigint> {
 export function parseUint64(text: string, base: 0 | 10 | 16): Parsed<bigint> {
   const value = parseMagnitude(text, base);
   if (value === undefined) return parseError("ParseUint", text, "invalid syntax");
-  if (BigInt.asUintN(64, value) !== value) return parseError("ParseUint", text, "value out of range");
+  if (BigInt.asUintN(64, value) !== value) {
+    return parseError("ParseUint", text, "value out of range");
+  }
   return { value };
 }
 

@@ -1,6 +1,4 @@
-/**
- * The command tree as data. Handlers are imported lazily: `load` is called only for the invoked command.
- */
+/** The command tree as data. Handlers are imported lazily: `load` is called only for the invoked command. */
 
 /** The value types of Go's pflag, named as help prints them. */
 export type FlagKind = "bool" | "string" | "strings" | "int" | "uint" | "duration";
@@ -54,9 +52,7 @@ export interface CommandSpec {
   readonly argumentRule?: ArgumentRule;
   /** The kind of resource that each positional argument names, for shell completion. */
   readonly completes?: readonly ResourceKind[];
-  /**
-   * Imports the handler. Its context is typed `never` so that the grammar does not depend on `CommandContext`.
-   */
+  /** Imports the handler. Its context is typed `never` so that the grammar does not depend on `CommandContext`. */
   readonly load?: () => Promise<(context: never) => Promise<unknown>>;
 }
 

@@ -42,14 +42,20 @@ test("abbreviations resolve to the same commands as in etcdctl", () => {
     for (let length = 1; length <= name.length; length++) {
       const short = name.slice(0, length);
       const isUnambiguous =
-        short === name || known.filter((one) => one.startsWith(short)).length === 1;
+        short === name || known.filter((item) => item.startsWith(short)).length === 1;
       if (isUnambiguous) {
         assert.equal(fullCommandName(findCommand(ROOT, [short]).path), `kvorumctl ${name}`);
       }
     }
   }
-  assert.equal(fullCommandName(findCommand(ROOT, ["snapshot", "s"]).path), "kvorumctl snapshot save");
-  assert.equal(fullCommandName(findCommand(ROOT, ["snapshot", "st"]).path), "kvorumctl snapshot status");
+  assert.equal(
+    fullCommandName(findCommand(ROOT, ["snapshot", "s"]).path),
+    "kvorumctl snapshot save",
+  );
+  assert.equal(
+    fullCommandName(findCommand(ROOT, ["snapshot", "st"]).path),
+    "kvorumctl snapshot status",
+  );
   assert.equal(fullCommandName(findCommand(ROOT, ["t"]).path), "kvorumctl txn");
   assert.equal(fullCommandName(findCommand(ROOT, ["el"]).path), "kvorumctl elect");
   // These prefixes are ambiguous in etcdctl, so they are ambiguous here too.

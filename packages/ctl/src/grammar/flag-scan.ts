@@ -60,7 +60,7 @@ function checkSeparateValue(grammar: Grammar, flag: FlagSpec, next: string): str
     grammar.isExtensionCommand || flag.extension === true
       ? looksLikeFlag(next)
       : DRY_RUN.test(next) ||
-        grammar.flags.some((one) => one.extension === true && one.name === name);
+        grammar.flags.some((flag) => flag.extension === true && flag.name === name);
   if (!isFlag) return undefined;
   // The message omits the argument, which may be a password.
   return (

@@ -105,7 +105,9 @@ export function formatUsage(
   parts.push(flagSection(strong(EXTENSION_FLAGS_HEADING), flags.filter(isExtension)));
   parts.push(flagSection(strong("Global Flags:"), inheritedFlags(path)));
   if (hasCommands) {
-    parts.push(`\n\nRun "${fullCommandName(path)} [command] --help" to see a command's usage and flags.`);
+    parts.push(
+      `\n\nRun "${fullCommandName(path)} [command] --help" to see a command's usage and flags.`,
+    );
   }
   return `${parts.join("")}\n`;
 }

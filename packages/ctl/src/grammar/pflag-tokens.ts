@@ -85,7 +85,9 @@ export function tokenize(grammar: Grammar, words: readonly string[]): Tokens {
       errors.set(tag, error);
       return substitute(tag, word);
     };
-    const found = word.startsWith("--") ? parseLongFlag(grammar, word) : parseShortFlag(grammar, word);
+    const found = word.startsWith("--")
+      ? parseLongFlag(grammar, word)
+      : parseShortFlag(grammar, word);
     if ("error" in found) return reject(found.error);
     const { flag, head, value = flag.kind === "bool" ? "true" : undefined } = found;
     if (value === undefined) return word;

@@ -39,7 +39,11 @@ test("no flag consumes another flag as its value if either is Kvorum-specific", 
       for (const next of ["--dry-run", "--dry-run=true", "--context=test", ...others]) {
         for (const spelling of spellings) {
           const { error = "" } = scanCommand(path, [spelling, next]);
-          assert.match(error, FOLLOWED_BY_FLAG_ERROR, `${fullCommandName(path)} ${spelling} ${next}`);
+          assert.match(
+            error,
+            FOLLOWED_BY_FLAG_ERROR,
+            `${fullCommandName(path)} ${spelling} ${next}`,
+          );
         }
       }
     }

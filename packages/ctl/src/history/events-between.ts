@@ -1,6 +1,5 @@
 /**
- * Streams the events of a key range between two revisions. A watch never ends, so progress requests detect
- * completion.
+ * Streams the events of a key range between two revisions. A watch never ends, so progress requests detect completion.
  */
 import type { Event } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";

@@ -48,7 +48,11 @@ export function changeLine(change: Change, width: number, style: Style): string 
 }
 
 /** Formats a change with its patch, like `git log`. */
-export function changePatch(change: Change, diffValues: ValueDiff, style: Style): readonly string[] {
+export function changePatch(
+  change: Change,
+  diffValues: ValueDiff,
+  style: Style,
+): readonly string[] {
   const author = formatAuthor(change);
   const details = author === "" ? getChangeKind(change) : `${getChangeKind(change)}  (${author})`;
   const isBeforeUnknown = change.before === undefined && getChangeKind(change) !== "created";

@@ -30,10 +30,7 @@ export class IncompleteRanges {
     this.#revision = revision;
   }
 
-  /**
-   * Passes the pages through and records their unknown ranges. The other methods are valid after the first
-   * page.
-   */
+  /** Passes the pages through and records their unknown ranges. The other methods are valid after the first page. */
   async *track(pages: AsyncIterable<HistoryPage>): AsyncGenerator<HistoryPage, void, void> {
     for await (const page of pages) {
       this.#ranges = page.unknown ?? this.#ranges;

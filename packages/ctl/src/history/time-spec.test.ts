@@ -7,7 +7,8 @@ import { parseTimeSpec } from "./time-spec.ts";
 const utc: Zone = () => 0;
 /** UTC+1, with daylight saving time (UTC+2) from March 29 to October 25, 2026. */
 const DST_PERIOD = [Date.UTC(2026, 2, 29, 1), Date.UTC(2026, 9, 25, 1)] as const;
-const centralEurope: Zone = (timeMs) => (timeMs >= DST_PERIOD[0] && timeMs < DST_PERIOD[1] ? 120 : 60);
+const centralEurope: Zone = (timeMs) =>
+  timeMs >= DST_PERIOD[0] && timeMs < DST_PERIOD[1] ? 120 : 60;
 const NOW = Date.UTC(2026, 11, 21, 13, 0, 3);
 
 function parse(text: string, zone: Zone = centralEurope): string | number {

@@ -125,7 +125,8 @@ export function parseTimeSpec(
   }
   if (/^now$/i.test(text)) return { value: { time: clock.now } };
   const durationMs = DURATION.test(text) ? parseDurationMs(text) : undefined;
-  const timestamps = durationMs === undefined ? candidateTimestamps(text, clock) : [clock.now - durationMs];
+  const timestamps =
+    durationMs === undefined ? candidateTimestamps(text, clock) : [clock.now - durationMs];
   if (timestamps === undefined) {
     return fail(
       "is neither a revision nor a time such as '10 min ago', 2h, 'yesterday 14:00' or 2026-12-31T14:00",

@@ -12,10 +12,7 @@ import { colorizeDiffLine, toDisplayLines } from "./format-value.ts";
 type Value = Uint8Array | undefined;
 export type ValueDiff = (before: Value, after: Value) => readonly string[];
 
-/**
- * Beyond this edit distance, the diff shows all lines as removed and added instead of searching for common
- * lines.
- */
+/** Beyond this edit distance, the diff shows all lines as removed and added instead of searching for common lines. */
 const EDITS_MAX = 2000;
 const CONTEXT_LINES = 3;
 /** JSON that fits on one terminal line is compared without reformatting. */
@@ -58,7 +55,10 @@ function formatHunks(
     // In the unified format, an empty range is identified by the preceding line.
     const formatRange = (start: number, count: number): string =>
       count === 1 ? String(start) : `${count === 0 ? start - 1 : start},${count}`;
-    return [`@@ -${formatRange(oldStart, oldLines)} +${formatRange(newStart, newLines)} @@`, ...lines];
+    return [
+      `@@ -${formatRange(oldStart, oldLines)} +${formatRange(newStart, newLines)} @@`,
+      ...lines,
+    ];
   });
 }
 

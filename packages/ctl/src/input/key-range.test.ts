@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fromBytes } from "../go/byte-string.ts";
-import { fromKeyRange, type KeyRange, singleKeyRange, prefixEnd, rangeBetween, prefixRange } from "./key-range.ts";
+import {
+  fromKeyRange,
+  type KeyRange,
+  singleKeyRange,
+  prefixEnd,
+  rangeBetween,
+  prefixRange,
+} from "./key-range.ts";
 
 const format = ({ key, rangeEnd }: KeyRange): [string, string] => [
   fromBytes(key),

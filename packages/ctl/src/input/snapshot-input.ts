@@ -59,7 +59,9 @@ function hasMagic(head: Buffer): boolean {
 }
 
 function detectCompression(head: Buffer): Compression | undefined {
-  return COMPRESSIONS.find((one) => head.toString("hex", 0, one.head.length / 2) === one.head);
+  return COMPRESSIONS.find(
+    (compression) => head.toString("hex", 0, compression.head.length / 2) === compression.head,
+  );
 }
 
 interface Source {

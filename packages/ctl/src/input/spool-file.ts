@@ -30,7 +30,11 @@ export async function createSpoolFile(fallbacks: readonly string[]): Promise<Spo
   throw spoolError(errors[0], tmpdir());
 }
 
-async function wrapSpoolFile(file: FileHandle, path: string, directory: string): Promise<SpoolFile> {
+async function wrapSpoolFile(
+  file: FileHandle,
+  path: string,
+  directory: string,
+): Promise<SpoolFile> {
   const cancelRemoval = removeOnExit(path);
   // Linux can reopen an unlinked file, so not even SIGKILL leaves a copy of the data behind.
   const descriptorPath = `/proc/self/fd/${file.fd}`;

@@ -38,10 +38,7 @@ export class DraftFile {
     this.path = path;
   }
 
-  /**
-   * The file is named after the last segment of `title`, so that the editor can detect the type of
-   * "config.json".
-   */
+  /** The file is named after the last segment of `title`, so that the editor can detect the type of "config.json". */
   static async create(title: string, text: Uint8Array): Promise<DraftFile> {
     const directory = await mkdtemp(join(tmpdir(), "kvorumctl-"));
     const name = title.replaceAll(/.*\/(?=.)|[^\w.-]/g, "").slice(-NAME_LENGTH_MAX);

@@ -30,7 +30,10 @@ test("our color codes are preserved, and the same sequence in a name is escaped"
 });
 
 test("intentional line breaks survive repeated marking and escaping", () => {
-  assert.equal(captureOutput(escapeLine(markLineBreaks(markLineBreaks("a\n\u001b\n")))), "a\n\\x1b\n");
+  assert.equal(
+    captureOutput(escapeLine(markLineBreaks(markLineBreaks("a\n\u001b\n")))),
+    "a\n\\x1b\n",
+  );
   assert.equal(escapeCell(escapeCell("a\tb\n")), "a\\tb\\n");
 });
 

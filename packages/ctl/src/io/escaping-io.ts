@@ -4,8 +4,7 @@ import type { Io } from "./io.ts";
 
 export interface EscapePolicy {
   /**
-   * False for etcdctl-compatible commands, whose output is escaped only on a terminal. Pipes get etcdctl's
-   * exact bytes.
+   * False for etcdctl-compatible commands, whose output is escaped only on a terminal. Pipes get etcdctl's exact bytes.
    */
   escapesInPipes: boolean;
 }
@@ -24,8 +23,7 @@ export function escapingIo(io: Io, policy: Readonly<EscapePolicy>): Io {
     if (typeof data !== "string") return io.out(data);
     io.out(finalize(data, policy.escapesInPipes || io.columns !== undefined));
   };
-  const err: Io["err"] = (text) =>
-    io.err(finalize(text, policy.escapesInPipes || io.stderrIsTTY));
+  const err: Io["err"] = (text) => io.err(finalize(text, policy.escapesInPipes || io.stderrIsTTY));
   // Copy property descriptors, because a spread would invoke the `stdin` getter and open the stream.
   return Object.create(Object.getPrototypeOf(io) as object, {
     ...Object.getOwnPropertyDescriptors(io),

@@ -23,10 +23,7 @@ export function isDescriptorPath(path: string): boolean {
   return DESCRIPTOR_PATH.test(path);
 }
 
-/**
- * Resolves a chain of symbolic links. Unlike with `realpath`, the target need not exist and may be a
- * descriptor.
- */
+/** Resolves a chain of symbolic links. Unlike with `realpath`, the target need not exist and may be a descriptor. */
 export async function followLinks(path: string): Promise<string> {
   const entry = await lstat(path).catch(() => undefined);
   if (entry?.isSymbolicLink() !== true) return path;

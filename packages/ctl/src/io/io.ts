@@ -1,6 +1,5 @@
 /**
- * The process environment of a command: arguments, environment variables and standard streams. Tests
- * substitute a fake.
+ * The process environment of a command: arguments, environment variables and standard streams. Tests substitute a fake.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Readable } from "node:stream";
@@ -29,10 +28,7 @@ export interface Io {
    * backpressure, and the process awaits it before exiting so that no output is lost.
    */
   flush(): Promise<void>;
-  /**
-   * After this call, a closed stdout or stderr pipe does not terminate the process. Further output is
-   * dropped.
-   */
+  /** After this call, a closed stdout or stderr pipe does not terminate the process. Further output is dropped. */
   ignoreClosedPipes?(): void;
   loadStyle(output: "stdout" | "stderr"): Promise<Style>;
 }

@@ -29,7 +29,10 @@ export interface OutputStream extends Destination {
 export async function openOutputStream(path: string): Promise<OutputStream | undefined> {
   const stats = await tryStat(path);
   if (path === "-" || isSameFile(STDOUT, stats)) {
-    return createOutputStream(STDOUT, "stdout", { append: writeStdout, close: () => Promise.resolve() });
+    return createOutputStream(STDOUT, "stdout", {
+      append: writeStdout,
+      close: () => Promise.resolve(),
+    });
   }
   if (stats === undefined || stats.isDirectory()) return undefined;
   if (stats.isFile() && !isDescriptorPath(await followLinks(path))) return undefined;
@@ -40,7 +43,11 @@ export async function openOutputStream(path: string): Promise<OutputStream | und
   });
 }
 
-function createOutputStream(fd: number, name: string, file: Omit<Destination, "commit">): OutputStream {
+function createOutputStream(
+  fd: number,
+  name: string,
+  file: Omit<Destination, "commit">,
+): OutputStream {
   const stats = fstatSync(fd, { bigint: true });
   return {
     isStdout: fd === STDOUT,

@@ -31,10 +31,7 @@ function createLogProgress(io: Io): Progress {
 }
 
 /** Loads ora only if stderr is a terminal. */
-export async function openSpinner(
-  io: Pick<Io, "stderrIsTTY">,
-  title: string,
-): Promise<Spinner> {
+export async function openSpinner(io: Pick<Io, "stderrIsTTY">, title: string): Promise<Spinner> {
   if (!io.stderrIsTTY) return { show: () => undefined, end: () => undefined };
   const { default: ora } = await import("ora");
   const spinner = ora({

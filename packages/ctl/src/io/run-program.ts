@@ -1,7 +1,4 @@
-/**
- * Runs a child process like etcdctl does: it inherits stdout and stderr, and has no stdin unless input is
- * provided.
- */
+/** Runs a child process like etcdctl does: it inherits stdout and stderr, and has no stdin unless input is provided. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { quote } from "../go/quote.ts";
 
@@ -63,7 +60,11 @@ export function waitForExit(
       if (code === 0) resolve(undefined);
       else if (signal === null) resolve({ message: `exit status ${code}`, exitCode: code ?? 1 });
       else
-        resolve({ message: `signal: ${SIGNAL_NAMES[signal] ?? signal}`, exitCode: EXIT_SIGNALED, signal });
+        resolve({
+          message: `signal: ${SIGNAL_NAMES[signal] ?? signal}`,
+          exitCode: EXIT_SIGNALED,
+          signal,
+        });
     });
   });
 }

@@ -95,8 +95,7 @@ class EntryReader {
     const current = this.#entries.at(-1);
     if (end === undefined) {
       const name = Buffer.from(key);
-      // Adjacent keys usually have the same ancestors, and sharing the array saves memory with millions of
-      // keys.
+      // Adjacent keys usually have the same ancestors, and sharing the array saves memory with millions of keys.
       const parents = arraysEqual(current?.parents, ends) ? current.parents : ends;
       this.#entries.push({ name, parents, isDirectory: false, keys: 1, modRevision, version });
     } else if (current?.isDirectory === true && startsWith(key, current.name)) {
@@ -104,7 +103,13 @@ class EntryReader {
     } else {
       const name = Buffer.from(key.subarray(0, end));
       const noRevision = { modRevision: 0, version: 0 };
-      this.#entries.push({ name, parents: ends.slice(0, -1), isDirectory: true, keys: 1, ...noRevision });
+      this.#entries.push({
+        name,
+        parents: ends.slice(0, -1),
+        isDirectory: true,
+        keys: 1,
+        ...noRevision,
+      });
     }
   }
 

@@ -4,7 +4,10 @@ import { renderEtcdctlTable } from "./etcdctl-table.ts";
 
 test("cell layout matches etcdctl 3.7", () => {
   const names = ["a\nbb  \n\n c", "\ta\tb\t", "\u001b[31mred", "👨\u200d👩\u200d👧", "❤\ufe0f✅"];
-  const table = renderEtcdctlTable({ header: ["id", "name"], rows: names.map((name) => ["1", name]) });
+  const table = renderEtcdctlTable({
+    header: ["id", "name"],
+    rows: names.map((name) => ["1", name]),
+  });
   assert.deepEqual(table.split("\n").slice(3, -2), [
     "│  1 │          a │",
     "│    │       bb   │",

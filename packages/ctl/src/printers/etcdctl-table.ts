@@ -1,15 +1,9 @@
-/**
- * Renders piped tables of etcdctl-compatible commands, byte-identical to Go's tablewriter for any cell
- * content.
- */
+/** Renders piped tables of etcdctl-compatible commands, byte-identical to Go's tablewriter for any cell content. */
 import { codePointsWidth } from "./display-width.ts";
 import { toGrid, renderGrid } from "./render-table.ts";
 import type { TableData } from "./table-data.ts";
 
-/**
- * tablewriter's default tab width. It may also infer other widths from the environment and the working
- * directory.
- */
+/** tablewriter's default tab width. It may also infer other widths from the environment and the working directory. */
 const TAB = " ".repeat(8);
 /** Go's white space differs from that of JavaScript's `trim`. */
 const OUTER_SPACE = /^\p{White_Space}+|\p{White_Space}+$/gu;

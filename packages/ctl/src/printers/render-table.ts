@@ -17,7 +17,10 @@ function center(text: string, width: number): string {
   return " ".repeat(before) + text + " ".repeat(space - before);
 }
 
-function renderBorder(widths: readonly number[], [left, middle, end]: readonly [string, string, string]) {
+function renderBorder(
+  widths: readonly number[],
+  [left, middle, end]: readonly [string, string, string],
+) {
   return `${left}${widths.map((width) => "─".repeat(width + 2)).join(middle)}${end}\n`;
 }
 

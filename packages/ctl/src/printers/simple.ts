@@ -1,6 +1,5 @@
 /**
- * The default format, for users and shell scripts. Values are printed verbatim, as are keys when the output
- * is a pipe.
+ * The default format, for users and shell scripts. Values are printed verbatim, as are keys when the output is a pipe.
  */
 import {
   AlarmType,
@@ -152,7 +151,9 @@ function memberChangeFormatter(action: string) {
     output: Output,
   ): void => {
     const clusterId = report.response.header?.clusterId ?? 0n;
-    output.line(`Member ${formatPaddedId(report.id)} ${action} cluster ${formatPaddedId(clusterId)}`);
+    output.line(
+      `Member ${formatPaddedId(report.id)} ${action} cluster ${formatPaddedId(clusterId)}`,
+    );
   };
 }
 

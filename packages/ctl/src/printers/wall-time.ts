@@ -57,8 +57,12 @@ function toUtcTimestamp({
 export function toTimestamps(wall: WallTime, zone: Zone): readonly number[] {
   const utc = toUtcTimestamp(wall);
   if (utc === undefined) return [];
-  const candidates = [utc - DAY_MS, utc + DAY_MS].map((timestamp) => utc - zone(timestamp) * MINUTE_MS);
-  const matching = candidates.filter((timestamp) => timestamp + zone(timestamp) * MINUTE_MS === utc);
+  const candidates = [utc - DAY_MS, utc + DAY_MS].map(
+    (timestamp) => utc - zone(timestamp) * MINUTE_MS,
+  );
+  const matching = candidates.filter(
+    (timestamp) => timestamp + zone(timestamp) * MINUTE_MS === utc,
+  );
   return [...new Set(matching)].toSorted((a, b) => a - b);
 }
 

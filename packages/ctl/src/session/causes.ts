@@ -35,11 +35,7 @@ function causeLines(error: unknown): string[] {
 }
 
 /** Prints the causes that are not yet in `reported`. Returns true if the error has any cause. */
-export async function printCauses(
-  io: Io,
-  error: unknown,
-  reported: Set<string>,
-): Promise<boolean> {
+export async function printCauses(io: Io, error: unknown, reported: Set<string>): Promise<boolean> {
   const lines = causeLines(error);
   const { bad } = await io.loadStyle("stderr");
   for (const line of lines) {

@@ -46,9 +46,8 @@ export interface Session {
   readonly endpoints: readonly string[];
   readonly client: Client;
   /**
-   * Creates an additional client for the same cluster, with its own connections. It is closed with the
-   * session. `overrides` replaces options of the first client; `guard: undefined` exempts it from a read-only
-   * context.
+   * Creates an additional client for the same cluster, with its own connections. It is closed with the session.
+   * `overrides` replaces options of the first client; `guard: undefined` exempts it from a read-only context.
    */
   readonly createExtraClient: (overrides?: Partial<ClientOptions>) => Client;
   /** Runs an RPC with `--command-timeout`. */
@@ -190,11 +189,14 @@ export async function openSession(
     await checkConflict({ context, cliFlags, flags, options: baseOptions }, io);
   }
   // The overriding endpoints may belong to a cluster that a read-only context protects.
-  const createGuard = hasEndpointOverride && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
+  const createGuard =
+    hasEndpointOverride && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
   const writeGuard = await createGuard(contexts, baseOptions, flags, io);
   const options = { ...baseOptions, guard: writeGuard.guard };
   const client = await createAuthenticatedClient(options);
-  if (context?.isReadOnly === true && !hasEndpointOverride) await recordClusterId(context, client, io);
+  if (context?.isReadOnly === true && !hasEndpointOverride) {
+    await recordClusterId(context, client, io);
+  }
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
   const others: Client[] = [];
   return {
@@ -211,7 +213,7 @@ export async function openSession(
     call: (rpc) => rpc({ timeoutMs }),
     close: () => {
       writeGuard.close();
-      for (const each of [client, ...others]) each.close();
+      for (const item of [client, ...others]) item.close();
     },
   };
 }

@@ -176,8 +176,9 @@ export class App {
     const index = this.#pages.indexOf(this.#currentPage);
     const pageByNumber = this.#pages[Number(key) - 1];
     if (pageByNumber !== undefined) this.#open(pageByNumber);
-    else if (key === "tab") this.#open(this.#pages[(index + 1) % this.#pages.length] ?? this.#keysPage);
-    else if (key === "q" || key === "ctrl-c") this.#options.quit();
+    else if (key === "tab") {
+      this.#open(this.#pages[(index + 1) % this.#pages.length] ?? this.#keysPage);
+    } else if (key === "q" || key === "ctrl-c") this.#options.quit();
     else if (key === "?") this.#isHelpOpen = true;
     else if (key === "/") this.#promptForFilter();
     else if (key === ":") this.#context.prompt(":", "", (text) => this.#goTo(text));

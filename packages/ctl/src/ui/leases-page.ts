@@ -1,6 +1,5 @@
 /** The leases page: leases with their remaining TTL and attached keys. */
-import { formatKey } from "../printers/format-key.ts";
-import { formatKeyCount } from "../printers/format-key.ts";
+import { formatKey, formatKeyCount } from "../printers/format-key.ts";
 import { leaseId } from "../printers/table-data.ts";
 import { SelectList } from "./select-list.ts";
 import { type Hint, type Page, READ_ONLY_MESSAGE, type UiContext } from "./context.ts";
@@ -19,7 +18,8 @@ interface Lease {
 
 const SECONDS_WIDTH = 9;
 const formatId = ({ id }: Lease): string => leaseId(id);
-const formatSeconds = (value: number | undefined): string => (value === undefined ? "" : `${value} s`);
+const formatSeconds = (value: number | undefined): string =>
+  value === undefined ? "" : `${value} s`;
 const TTL_COLUMN = { width: SECONDS_WIDTH, alignRight: true };
 const HEADER: Line = {
   cells: [

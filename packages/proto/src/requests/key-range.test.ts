@@ -38,7 +38,9 @@ describe("prefixEnd", () => {
 describe("ranges", () => {
   test("a prefix range holds exactly the keys that begin with the prefix", () => {
     const byte = fc.constantFrom(0, 1, 0x61, 0xfe, 0xff);
-    const keyArbitrary = fc.array(byte, { minLength: 1, maxLength: 4 }).map((bytes) => Buffer.from(bytes));
+    const keyArbitrary = fc
+      .array(byte, { minLength: 1, maxLength: 4 })
+      .map((bytes) => Buffer.from(bytes));
     const property = fc.property(keyArbitrary, keyArbitrary, (prefix, key) => {
       assert.equal(contains(prefixRange(prefix), key), startsWith(key, prefix));
       assert.ok(contains(prefixRange(prefix), Buffer.concat([prefix, key])));

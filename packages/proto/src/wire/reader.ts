@@ -37,10 +37,7 @@ export class BinaryReader {
     this.open(bytes);
   }
 
-  /**
-   * Resets the reader to `bytes`, without copying them: fields of type `bytes` become views into the same
-   * memory.
-   */
+  /** Resets the reader to `bytes`, without copying them: fields of type `bytes` become views into the same memory. */
   open(bytes: Uint8Array): void {
     this.#bytes = Buffer.isBuffer(bytes)
       ? bytes

@@ -69,7 +69,10 @@ export function createApi(options: ApiOptions): Api {
       clientVersionGuard,
       leaderGuard(member),
     ],
-    errorToStatus: createStatusConverter({ log, onInvariantViolation: options.onInvariantViolation }),
+    errorToStatus: createStatusConverter({
+      log,
+      onInvariantViolation: options.onInvariantViolation,
+    }),
     stopStatus: new RpcError(EtcdErrors.stopped.code, EtcdErrors.stopped.message),
   };
 }

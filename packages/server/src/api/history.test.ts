@@ -9,7 +9,9 @@ import { stubPeerRelease, createScriptedMember } from "./testing/scripted-member
 async function purge(release: string): Promise<unknown> {
   const purged = () => Promise.resolve(PurgeResponse.create());
   const history = { ...createScriptedMember({}).history, purge: purged };
-  const methods = historyMethods(createScriptedMember({ history, releases: stubPeerRelease(release) }));
+  const methods = historyMethods(
+    createScriptedMember({ history, releases: stubPeerRelease(release) }),
+  );
   const found = methods.find(({ method }) => method.path.endsWith("/Purge"));
   assert.ok(found?.kind === "unary");
   const handler = found.handler as UnaryHandler<PurgeRequest, PurgeResponse>;

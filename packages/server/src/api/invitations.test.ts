@@ -13,7 +13,10 @@ async function join(release: string, isConnected: boolean): Promise<bigint> {
     create: () => Promise.reject(new Error("not expected")),
     join: () => Promise.resolve(JoinResponse.create({ memberId: 7n })),
   };
-  const member = createScriptedMember({ invitations, releases: stubPeerRelease(release, isConnected) });
+  const member = createScriptedMember({
+    invitations,
+    releases: stubPeerRelease(release, isConnected),
+  });
   const methods = invitationMethods(member, { joinConfig: EMPTY_JOIN_CONFIG, clock: nodeClock });
   const found = methods.find(({ method }) => method.path.endsWith("/Join"));
   assert.ok(found?.kind === "unary");
@@ -29,7 +32,8 @@ test("a join is rejected while any member's release does not support invitations
   };
   const connectedMessage = /^member "m3" \(ab\) runs Kvorum 0\.1\.0, .*: upgrade it first$/;
   await assert.rejects(join("0.1.0", true), matchesError(connectedMessage));
-  const downMessage = /^member "m3" \(ab\) is down and .* start it with 0\.2\.0 or newer, or remove it$/;
+  const downMessage =
+    /^member "m3" \(ab\) is down and .* start it with 0\.2\.0 or newer, or remove it$/;
   await assert.rejects(join("0.1.0", false), matchesError(downMessage));
   assert.equal(await join("0.2.0", false), 7n);
 });

@@ -18,13 +18,24 @@ export function leaseMethods(member: MemberInterface): MethodRegistration[] {
   const headers = new ResponseHeaders(member);
   const { complete } = headers;
   return [
-    scopedUnary(member, Lease.leaseGrant, (scoped, request) => scoped.leaseGrant(request), complete),
-    scopedUnary(member, Lease.leaseRevoke, (scoped, request) => scoped.leaseRevoke(request), complete),
+    scopedUnary(
+      member,
+      Lease.leaseGrant,
+      (scoped, request) => scoped.leaseGrant(request),
+      complete,
+    ),
+    scopedUnary(
+      member,
+      Lease.leaseRevoke,
+      (scoped, request) => scoped.leaseRevoke(request),
+      complete,
+    ),
     scopedUnary(member, Lease.leaseTimeToLive, timeToLive, complete),
     scopedUnary(member, Lease.leaseLeases, (scoped) => scoped.leaseLeases(), complete),
     bidi(
       Lease.leaseKeepAlive,
-      (call, sink) => new KeepAliveStream(member.withCredentials(getCredentials(call)), headers, sink),
+      (call, sink) =>
+        new KeepAliveStream(member.withCredentials(getCredentials(call)), headers, sink),
     ),
   ];
 }

@@ -29,7 +29,8 @@ test("formatted requests omit default fields and values", () => {
 });
 
 test("keys are formatted on one line, as text where possible", () => {
-  const formatKey = (key: Buffer): string => formatRequest(RangeRequest, RangeRequest.create({ key }));
+  const formatKey = (key: Buffer): string =>
+    formatRequest(RangeRequest, RangeRequest.create({ key }));
   assert.equal(formatKey(Buffer.from('é"\\\n\0')), 'key:"é\\"\\\\\\n\\x00"');
   assert.equal(formatKey(Buffer.of(0x61, 0xff, 0xe9)), 'key:"a\\xff\\xe9"');
 });

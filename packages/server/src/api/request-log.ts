@@ -26,9 +26,8 @@ export interface RequestLogOptions {
 }
 
 /**
- * Logs `request stats`, with etcd's fields, for slow unary requests, and for all unary requests at debug
- * level. Warnings are sampled, because every request is slow on an overloaded member and a log line costs as
- * much as a put.
+ * Logs `request stats`, with etcd's fields, for slow unary requests, and for all unary requests at debug level.
+ * Warnings are sampled, because every request is slow on an overloaded member and a log line costs as much as a put.
  */
 export function requestLog({ clock, log, slowMs }: RequestLogOptions): Interceptor {
   const sampler = new Sampler();
@@ -78,7 +77,10 @@ function defineCounter<Request, Response>(
 const COUNTERS: ReadonlyMap<string, MethodCounter> = new Map([
   defineCounter(KV.range, (_request, response) => ({ request: 0, response: response?.count ?? 0 })),
   defineCounter(KV.put, () => ({ request: 1, response: 0 })),
-  defineCounter(KV.deleteRange, (_request, response) => ({ request: 0, response: response?.deleted ?? 0 })),
+  defineCounter(KV.deleteRange, (_request, response) => ({
+    request: 0,
+    response: response?.deleted ?? 0,
+  })),
   defineCounter(KV.txn, countTxn),
 ]);
 

@@ -11,7 +11,9 @@ async function change(release: string): Promise<unknown> {
     change: () => Promise.resolve(SettingsChangeResponse.create()),
     list: () => Promise.reject(new Error("not expected")),
   };
-  const methods = settingsMethods(createScriptedMember({ settings, releases: stubPeerRelease(release) }));
+  const methods = settingsMethods(
+    createScriptedMember({ settings, releases: stubPeerRelease(release) }),
+  );
   const found = methods.find(({ method }) => method.path.endsWith("/Change"));
   assert.ok(found?.kind === "unary");
   const handler = found.handler as UnaryHandler<SettingsChangeRequest, SettingsChangeResponse>;

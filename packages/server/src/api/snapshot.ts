@@ -73,7 +73,11 @@ function blobMessage(
   return new PartsMessage([encodedFields, head.subarray(0, headEnd), ...parts], onSent);
 }
 
-export async function sendSnapshot(member: MemberInterface, log: Log, stream: Stream): Promise<void> {
+export async function sendSnapshot(
+  member: MemberInterface,
+  log: Log,
+  stream: Stream,
+): Promise<void> {
   await admitBackup(stream.call);
   const backup = await member.backup(stream.call.get(PARTIAL_HEADER) === "true");
   if (backup.omitted !== "") {
@@ -109,7 +113,9 @@ async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<
     if (bodyLength < chunk.length) digest.push(Buffer.from(chunk.subarray(bodyLength)));
     body.push(chunk, bodyLength, emit);
     if (received >= bodyBytes) body.flush(emit);
-    if (!sink.isWritable && sent - sentWhenWritable >= WRITE_AHEAD_BYTES) await waitForWritable(call, sink);
+    if (!sink.isWritable && sent - sentWhenWritable >= WRITE_AHEAD_BYTES) {
+      await waitForWritable(call, sink);
+    }
     if (sink.isWritable) sentWhenWritable = sent;
     if (call.isCanceled) return;
   }

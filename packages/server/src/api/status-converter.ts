@@ -14,7 +14,9 @@ export interface StatusConverterOptions {
  * Creates the converter. An `EtcdError` keeps its code and message. Any other error except an `RpcError` is
  * unexpected: it is logged with its stack, and the client receives code Unknown with only the message.
  */
-export function createStatusConverter(options: StatusConverterOptions): (error: unknown) => RpcError {
+export function createStatusConverter(
+  options: StatusConverterOptions,
+): (error: unknown) => RpcError {
   return (error) => {
     if (error instanceof EtcdError) return new RpcError(error.code, error.message);
     if (error instanceof RpcError) return error;

@@ -37,10 +37,7 @@ function parseMinor(text: string): MinorVersion | undefined {
   return { major: Number(match[1]), minor: Number(match[2]) };
 }
 
-/**
- * Validates a downgrade request: the target must be one minor version below the cluster's. Throws
- * `EtcdError`.
- */
+/** Validates a downgrade request: the target must be one minor version below the cluster's. Throws `EtcdError`. */
 export function checkDowngrade(request: DowngradeRequest, clusterVersion: string): void {
   const { action, version } = request;
   const actions: readonly number[] = Object.values(DowngradeRequest_DowngradeAction);

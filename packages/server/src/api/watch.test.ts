@@ -145,7 +145,10 @@ test("a full sink pauses the member's stream, and a drained one resumes it", () 
   withWatch(
     async ({ watch, memberStream }) => {
       const cancelReason = "x".repeat(6000);
-      assert.equal(memberStream.sink.send(WatchResponse.create({ watchId: 1, cancelReason })), false);
+      assert.equal(
+        memberStream.sink.send(WatchResponse.create({ watchId: 1, cancelReason })),
+        false,
+      );
       await watch.next();
       // Requests wait for the drain, so the next response comes after it.
       watch.send({ progressRequest: {} });

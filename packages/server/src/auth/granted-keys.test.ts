@@ -19,14 +19,16 @@ const range: fc.Arbitrary<KeyInterval> = fc
  */
 const contains = ({ start, end }: KeyInterval, point: string): boolean =>
   start <= point && (end === undefined || point < end);
-const points = KEYS.flatMap((one) => [one, `${one}\0`]);
+const points = KEYS.flatMap((key) => [key, `${key}\0`]);
 
 test("a range is covered if each of its keys is in some granted range", () => {
   fc.assert(
     fc.property(fc.array(range, { maxLength: 6 }), range, (granted, requested) => {
       const requestedPoints = points.filter((point) => contains(requested, point));
       if (requestedPoints.length === 0) requestedPoints.push(requested.start);
-      const expected = requestedPoints.every((point) => granted.some((one) => contains(one, point)));
+      const expected = requestedPoints.every((point) =>
+        granted.some((item) => contains(item, point)),
+      );
       assert.equal(new GrantedKeys(granted).covers(requested), expected);
     }),
     { numRuns: 5000 },

@@ -1,7 +1,6 @@
 /**
- * Permission checks for KV requests. A transaction needs permission for every comparison and operation, in
- * both branches and at any depth, so that a caller cannot infer the value of an unreadable key from a
- * comparison.
+ * Permission checks for KV requests. A transaction needs permission for every comparison and operation, in both
+ * branches and at any depth, so that a caller cannot infer the value of an unreadable key from a comparison.
  */
 import type {
   DeleteRangeRequest,

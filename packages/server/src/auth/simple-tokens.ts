@@ -1,8 +1,7 @@
 /**
- * Random tokens that every member keeps in memory and expires after a period of disuse. New tokens are
- * distributed through the log but are not replicated state, so clients must authenticate again after a
- * restart. The log holds only token hashes, so reading it, or a backup of it, does not allow impersonating a
- * client.
+ * Random tokens that every member keeps in memory and expires after a period of disuse. New tokens are distributed
+ * through the log but are not replicated state, so clients must authenticate again after a restart. The log holds only
+ * token hashes, so reading it, or a backup of it, does not allow impersonating a client.
  */
 import * as crypto from "node:crypto";
 import type { Clock, Random } from "../env/env.ts";

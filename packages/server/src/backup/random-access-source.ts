@@ -9,9 +9,8 @@ export interface RandomAccessSource {
   /** The file size in bytes. */
   readonly size: number;
   /**
-   * Reads exactly `length` bytes at `offset`. The range must lie within `size`. The caller owns the returned
-   * buffer, and the source does not write to it again. The source may reuse `into`, a spare buffer of the
-   * same length.
+   * Reads exactly `length` bytes at `offset`. The range must lie within `size`. The caller owns the returned buffer,
+   * and the source does not write to it again. The source may reuse `into`, a spare buffer of the same length.
    */
   read(offset: number, length: number, into?: Buffer): Promise<Uint8Array>;
 }

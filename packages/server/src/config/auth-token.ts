@@ -1,7 +1,4 @@
-/**
- * Parses `--auth-token`: a token type followed, for `jwt`, by options, as in
- * `jwt,priv-key=FILE,sign-method=RS256`.
- */
+/** Parses `--auth-token`: a token type followed, for `jwt`, by options, as in `jwt,priv-key=FILE,sign-method=RS256`. */
 import { parseDurationMs } from "@kvorum/proto";
 import { quote, ValueError } from "../lib/value-error.ts";
 import type { FlagSet } from "./flags/flag-set.ts";

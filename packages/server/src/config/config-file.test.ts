@@ -55,8 +55,9 @@ const INTEGERS: Readonly<Record<string, number | undefined>> = {
 
 test("configuration file: booleans and numbers follow YAML 1.1", () => {
   for (const [literal, value] of Object.entries(BOOLEANS)) {
-    if (value === undefined) assert.throws(() => parseSetting("pre-vote", literal), /true or false/);
-    else assert.equal(parseSetting("pre-vote", literal), value, literal);
+    if (value === undefined) {
+      assert.throws(() => parseSetting("pre-vote", literal), /true or false/);
+    } else assert.equal(parseSetting("pre-vote", literal), value, literal);
   }
   for (const [literal, value] of Object.entries(INTEGERS)) {
     const read = (): unknown => parseSetting("quota-backend-bytes", literal);
@@ -79,7 +80,10 @@ test("configuration file: strings are preserved verbatim", () => {
   ]) {
     assert.equal(parseSetting("initial-cluster-token", text), text);
     assert.equal(parseSetting("name", `"${text}"`), text);
-    assert.deepEqual(parseSetting("peer-cert-allowed-cn", `[${text}, "a, b"]`), [text, "a, b"].sort());
+    assert.deepEqual(
+      parseSetting("peer-cert-allowed-cn", `[${text}, "a, b"]`),
+      [text, "a, b"].sort(),
+    );
   }
   assert.equal(parseSetting("name", "null"), "default");
   assert.equal(parseSetting("name", "'null'"), "null");

@@ -152,7 +152,11 @@ class FileLoader {
       const flag = this.#definitions.get(names[key] ?? "");
       if (nested !== undefined) this.#applyMap(path, line, value, nested);
       else if (flag !== undefined) this.#set(path, line, flag, value);
-      else this.#reportUnknown(path, value, location, [...Object.keys(names), ...nestedMapKeys(prefix)]);
+      else
+        this.#reportUnknown(path, value, location, [
+          ...Object.keys(names),
+          ...nestedMapKeys(prefix),
+        ]);
     }
   }
 

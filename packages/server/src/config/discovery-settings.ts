@@ -40,10 +40,7 @@ function usesTls(flags: FlagSet): boolean {
   return skipsVerify || hasTlsFiles || !flags.get("discovery-insecure-transport", "bool");
 }
 
-/**
- * The password can be given with the user, as `name:password`. Without a password, etcd does not
- * authenticate.
- */
+/** The password can be given with the user, as `name:password`. Without a password, etcd does not authenticate. */
 function credentials(flags: FlagSet): Pick<ServiceDiscovery, "user" | "password"> {
   const user = flags.get("discovery-user", "string");
   const password = flags.get("discovery-password", "string");

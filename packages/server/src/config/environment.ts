@@ -11,7 +11,10 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const PREFIX = "ETCD_";
 
 /** Variables with the prefix that are not settings. */
-const NON_FLAG_VARIABLES: ReadonlySet<string> = new Set(["ETCD_UNSUPPORTED_ARCH", "ETCD_CONFIG_FILE"]);
+const NON_FLAG_VARIABLES: ReadonlySet<string> = new Set([
+  "ETCD_UNSUPPORTED_ARCH",
+  "ETCD_CONFIG_FILE",
+]);
 
 export function environmentName(flag: string): string {
   return PREFIX + flag.toUpperCase().replaceAll("-", "_");
@@ -70,7 +73,10 @@ export function applyEnvironment(
   return [...notices, ...unrecognizedVariableNotices(environment, known)];
 }
 
-function unrecognizedVariableNotices(environment: Environment, known: ReadonlySet<string>): ConfigNotice[] {
+function unrecognizedVariableNotices(
+  environment: Environment,
+  known: ReadonlySet<string>,
+): ConfigNotice[] {
   return Object.keys(environment)
     .filter((name) => name.startsWith(PREFIX) && !known.has(name) && !NON_FLAG_VARIABLES.has(name))
     .sort()

@@ -65,5 +65,7 @@ export function resolveJoin(
 
 function checkNoConflictingFlags(flags: FlagSet): void {
   const conflicting = CONFLICTING_FLAGS.find((name) => flags.isSet(name) && !flags.isDefault(name));
-  if (conflicting !== undefined) throw new ValueError(`--join and --${conflicting} are mutually exclusive`);
+  if (conflicting !== undefined) {
+    throw new ValueError(`--join and --${conflicting} are mutually exclusive`);
+  }
 }

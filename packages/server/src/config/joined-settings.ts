@@ -41,7 +41,9 @@ export function applySavedFlags(flags: FlagSet, joined: JoinedSettings, dataDir:
   const directory = `${dataDir}/${JOINED_DIR}`;
   const files = joined.files.map((name) => [name, `${directory}/${savedFileName(name)}`] as const);
   for (const [name, value] of [...Object.entries(joined.flags), ...files]) {
-    if (!FLAGS.has(name)) throw corruptFileError(joinedFilePath(dataDir), ` (unknown flag ${quote(name)})`);
+    if (!FLAGS.has(name)) {
+      throw corruptFileError(joinedFilePath(dataDir), ` (unknown flag ${quote(name)})`);
+    }
     if (flags.isSet(name)) continue;
     try {
       flags.set(name, value);

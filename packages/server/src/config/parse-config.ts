@@ -77,7 +77,11 @@ function runningNotice(input: ConfigInput): ConfigNotice {
   };
 }
 
-function verifyFailure(input: ConfigInput, reason: string, earlierNotices: readonly ConfigNotice[] = []): Exit {
+function verifyFailure(
+  input: ConfigInput,
+  reason: string,
+  earlierNotices: readonly ConfigNotice[] = [],
+): Exit {
   const notice: ConfigNotice = {
     level: "warn",
     site: captureCallSite(),
@@ -147,7 +151,11 @@ function readConfigFile(path: string, input: ConfigInput): Uint8Array {
   }
 }
 
-function exitForError(error: unknown, input: ConfigInput, earlierNotices: readonly ConfigNotice[]): Exit {
+function exitForError(
+  error: unknown,
+  input: ConfigInput,
+  earlierNotices: readonly ConfigNotice[],
+): Exit {
   if (error instanceof ValueError) return verifyFailure(input, error.message, earlierNotices);
   if (error instanceof FileUrlError) {
     return exit(ExitCode.failure, { stderr: `${error.message}\n` });

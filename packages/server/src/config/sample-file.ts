@@ -62,7 +62,9 @@ export function generateSampleFile(): string {
   });
   const sections = FLAG_SECTIONS.map(({ title, flags }) => {
     const others = flags.filter((flag) => isFileSetting(flag) && !common.has(flag.name));
-    const blocks = others.map((flag) => `${formatComment(describeFlag(flag))}#${formatSetting(flag, flag.default)}`);
+    const blocks = others.map(
+      (flag) => `${formatComment(describeFlag(flag))}#${formatSetting(flag, flag.default)}`,
+    );
     return blocks.length === 0 ? "" : `\n# --- ${title} ---\n\n${blocks.join("\n")}`;
   });
   return `${HEADER}\n${commonBlocks.join("\n")}${sections.join("")}`;

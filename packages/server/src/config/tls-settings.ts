@@ -15,10 +15,7 @@ export interface TlsSettings {
   readonly crlFile: string;
   /** Clients must present a certificate. A `trustedCaFile` has the same effect. */
   readonly clientCertAuth: boolean;
-  /**
-   * A certificate must match one of these common names or host names. Any is accepted if both lists are
-   * empty.
-   */
+  /** A certificate must match one of these common names or host names. Any is accepted if both lists are empty. */
   readonly allowedNames: readonly string[];
   readonly allowedHostnames: readonly string[];
   /** A client must connect from an address in its certificate's SANs, if it has any. */
@@ -48,8 +45,8 @@ function commonSettings(flags: FlagSet) {
   const minVersion = tlsVersion(flags, "tls-min-version", "TLSv1.2");
   const maxVersion = tlsVersion(flags, "tls-max-version", "TLSv1.3");
   if (minVersion > maxVersion) {
-    const [min, max] = ["tls-min-version", "tls-max-version"].map((one) =>
-      flags.get(one, "string"),
+    const [min, max] = ["tls-min-version", "tls-max-version"].map((item) =>
+      flags.get(item, "string"),
     );
     throw new ValueError(`min version (${min}) is greater than max version (${max})`);
   }

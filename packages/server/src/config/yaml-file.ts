@@ -60,7 +60,8 @@ class YamlReader {
 
   read(): YamlValue {
     for (const { code, message, pos } of this.#document.errors) {
-      const isEmptyTrailer = code === "MULTIPLE_DOCS" && EMPTY_TRAILER.test(this.#text.slice(pos[0]));
+      const isEmptyTrailer =
+        code === "MULTIPLE_DOCS" && EMPTY_TRAILER.test(this.#text.slice(pos[0]));
       if (!isEmptyTrailer) throw this.#error(pos[0], REASONS[code] ?? message);
     }
     return this.#convert(this.#document.contents);

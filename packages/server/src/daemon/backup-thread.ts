@@ -1,8 +1,7 @@
 /**
- * The entry point of a worker thread that creates snapshot files, started by `BackupThreads`. It opens the
- * database that the main thread has open and reads it as of the last checkpoint. For each request it reports
- * the file size and then sends the file in chunks. The main thread returns each chunk once its memory can be
- * reused.
+ * The entry point of a worker thread that creates snapshot files, started by `BackupThreads`. It opens the database
+ * that the main thread has open and reads it as of the last checkpoint. For each request it reports the file size and
+ * then sends the file in chunks. The main thread returns each chunk once its memory can be reused.
  */
 import { once } from "node:events";
 import { platform, setPriority } from "node:os";
@@ -44,8 +43,7 @@ try {
   // Linux has per-thread priorities; elsewhere this would affect the whole process.
   if (platform() === "linux") setPriority(NICENESS);
 } catch {
-  // A seccomp filter denied the call, or the process already has a lower priority. The backup works either
-  // way.
+  // A seccomp filter denied the call, or the process already has a lower priority. The backup works either way.
 }
 
 const openEngine = checkedLevelOpener({

@@ -1,8 +1,7 @@
 import type { PasswordHasher } from "../auth/passwords.ts";
 
 /**
- * Hashes passwords on the libuv thread pool. The library is loaded on first use, so that it does not slow
- * down startup.
+ * Hashes passwords on the libuv thread pool. The library is loaded on first use, so that it does not slow down startup.
  */
 export class Bcrypt implements PasswordHasher {
   readonly #cost: number;

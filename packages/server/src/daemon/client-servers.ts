@@ -20,7 +20,10 @@ interface PortGroup {
 }
 
 function createPortGroups({ listenClientUrls: urls, listenClientHttpUrls: httpUrls }: Config) {
-  const createGroup = (traffic: PortGroup["traffic"], groupUrls: readonly MemberUrl[]): PortGroup => {
+  const createGroup = (
+    traffic: PortGroup["traffic"],
+    groupUrls: readonly MemberUrl[],
+  ): PortGroup => {
     return { traffic, urls: groupUrls, ports: new ClientPorts() };
   };
   return httpUrls.length === 0
@@ -36,7 +39,10 @@ export class ClientServers {
   #servers: RpcServer[] = [];
   #pathHandlers: readonly PathHandler[] = [];
 
-  constructor({ config, env }: { readonly config: Config; readonly env: Env }, limits: ResourceLimits) {
+  constructor(
+    { config, env }: { readonly config: Config; readonly env: Env },
+    limits: ResourceLimits,
+  ) {
     this.#limits = limits;
     this.#config = config;
     this.#env = env;

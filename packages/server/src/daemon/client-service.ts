@@ -109,6 +109,9 @@ function featureMetrics(gates: FeatureGates): MetricFamily {
   return gauge(
     "etcd_server_feature_enabled",
     "Whether a feature gate is enabled: 1 if it is, 0 otherwise.",
-    [...gates].map(([name, isEnabled]) => [labels({ name, stage: getGateStage(name) }), Number(isEnabled)]),
+    [...gates].map(([name, isEnabled]) => [
+      labels({ name, stage: getGateStage(name) }),
+      Number(isEnabled),
+    ]),
   );
 }

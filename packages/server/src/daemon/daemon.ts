@@ -81,8 +81,7 @@ export class Daemon {
 
   /**
    * Resolves when clients are served. Rejects with an error whose message is for the operator: ListenError,
-   * CertificateError, StartError, ValueError, CorruptionError, StoreFormatError, EngineError,
-   * DirectoryAccessError.
+   * CertificateError, StartError, ValueError, CorruptionError, StoreFormatError, EngineError, DirectoryAccessError.
    */
   async start(): Promise<void> {
     const { config, env } = this.#options;
@@ -243,5 +242,8 @@ function memberDisks(env: Env, dataDir: string, walDirectory: string): MemberDis
   const reservePath = `${dataDir}/member/reserve`;
   const data = new DiskSpaceMonitor({ env, directory: dataDir, reservePath });
   const isWalInDataDir = walDirectory.startsWith(`${dataDir}/`);
-  return { data, log: isWalInDataDir ? data : new DiskSpaceMonitor({ env, directory: walDirectory }) };
+  return {
+    data,
+    log: isWalInDataDir ? data : new DiskSpaceMonitor({ env, directory: walDirectory }),
+  };
 }

@@ -1,7 +1,4 @@
-/**
- * The `/debug/` endpoints on the client ports. `--enable-pprof` and the `debug` log level enable additional
- * ones.
- */
+/** The `/debug/` endpoints on the client ports. `--enable-pprof` and the `debug` log level enable additional ones. */
 import type { ComparedSetting } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";

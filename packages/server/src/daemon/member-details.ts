@@ -24,7 +24,11 @@ export function getMemberDetails(
   };
 }
 
-export function memberDetailsMetrics({ version, clusterVersion, certificates }: MemberDetails): MetricFamily[] {
+export function memberDetailsMetrics({
+  version,
+  clusterVersion,
+  certificates,
+}: MemberDetails): MetricFamily[] {
   return [
     gauge(
       "kvorum_server_version",

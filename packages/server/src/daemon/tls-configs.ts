@@ -27,7 +27,12 @@ async function loadTlsConfig(
   return TlsConfig.open({ ...settings, ...pair }, env);
 }
 
-function isTlsConfigured({ isSelfSigned, certFile, dialCertFile, trustedCaFile }: TlsSettings): boolean {
+function isTlsConfigured({
+  isSelfSigned,
+  certFile,
+  dialCertFile,
+  trustedCaFile,
+}: TlsSettings): boolean {
   return isSelfSigned || [certFile, dialCertFile, trustedCaFile].some((file) => file !== "");
 }
 
@@ -37,7 +42,11 @@ export async function loadTlsConfigs(config: Config, env: Env): Promise<TlsConfi
   const clientUrls = clientListenUrls(config);
   const context = { config, env };
   return {
-    clients: clientUrls.some(isSecureUrl) ? await loadTlsConfig(clientTls, clientUrls, context) : undefined,
-    peers: isTlsConfigured(peerTls) ? await loadTlsConfig(peerTls, listenPeerUrls, context) : undefined,
+    clients: clientUrls.some(isSecureUrl)
+      ? await loadTlsConfig(clientTls, clientUrls, context)
+      : undefined,
+    peers: isTlsConfigured(peerTls)
+      ? await loadTlsConfig(peerTls, listenPeerUrls, context)
+      : undefined,
   };
 }

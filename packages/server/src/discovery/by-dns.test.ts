@@ -19,7 +19,8 @@ const ADDRESSES: Readonly<Record<string, string>> = {
   "10.0.0.9": "10.0.0.9",
 };
 
-const srvRecords = (...hosts: string[]): ServiceAddress[] => hosts.map((host) => ({ host, port: 2380 }));
+const srvRecords = (...hosts: string[]): ServiceAddress[] =>
+  hosts.map((host) => ({ host, port: 2380 }));
 
 /** Resolves the addresses above and the given services. `c.example` does not resolve yet. */
 function resolver(services: Readonly<Record<string, readonly ServiceAddress[]>>): Resolver {
@@ -72,7 +73,10 @@ test("members discovered through DNS start with the same log", async () => {
 });
 
 test("a record's service determines its scheme, and services may have a suffix", async () => {
-  const services = { "etcd-server-ssl-x": srvRecords("a.example"), "etcd-server-x": srvRecords("b.example") };
+  const services = {
+    "etcd-server-ssl-x": srvRecords("a.example"),
+    "etcd-server-x": srvRecords("b.example"),
+  };
   const { local, members } = await discover({
     peerUrls: "https://10.0.0.1:2380",
     serviceName: "x",

@@ -58,7 +58,9 @@ export async function discoverByDns(
   const addresses = await Promise.all(
     urls.map((url) => resolveAddress(url, resolver).catch(() => undefined)),
   );
-  const [localUrl, ...duplicates] = urls.filter((_, position) => addresses[position] === localAddress);
+  const [localUrl, ...duplicates] = urls.filter(
+    (_, position) => addresses[position] === localAddress,
+  );
   if (localUrl === undefined) {
     throw setupError(`cannot find local etcd member ${quote(name)} in SRV records`);
   }

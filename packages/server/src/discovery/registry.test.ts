@@ -28,7 +28,9 @@ test("the first members to register see the same membership, and later ones are 
   serveDiscovery("3", async (service) => {
     const names = ["e", "d", "c", "b", "a"];
     const results = await Promise.allSettled(names.map((name) => join(service, name)));
-    const joined = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+    const joined = results.flatMap((result) =>
+      result.status === "fulfilled" ? [result.value] : [],
+    );
     const rejected = results.flatMap((result) =>
       result.status === "rejected" ? [String(result.reason)] : [],
     );

@@ -63,9 +63,8 @@ export class Registry {
   }
 
   /**
-   * Registers a member, waits for the others, and returns all their registrations. Registering the same
-   * member again has no effect. Rejects with RegistryError, or with EtcdError for bad credentials; any other
-   * error is retried.
+   * Registers a member, waits for the others, and returns all their registrations. Registering the same member again
+   * has no effect. Rejects with RegistryError, or with EtcdError for bad credentials; any other error is retried.
    */
   async join(memberId: string, urls: string): Promise<readonly string[]> {
     const key = `${this.#membersPrefix}/${memberId}`;

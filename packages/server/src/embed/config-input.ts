@@ -5,11 +5,11 @@ import type { Environment } from "../config/environment.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
 import { ETCD_VERSION, KVORUM_VERSION } from "../lib/version.ts";
 
-/**
- * Loads `yaml` only if a configuration file is specified, because loading it takes a tenth of the startup
- * time.
- */
-export async function loadConfigInput(argv: readonly string[], env: Environment): Promise<ConfigInput> {
+/** Loads `yaml` only if a configuration file is specified, because loading it takes a tenth of the startup time. */
+export async function loadConfigInput(
+  argv: readonly string[],
+  env: Environment,
+): Promise<ConfigInput> {
   const hasConfigFile = env["ETCD_CONFIG_FILE"] !== undefined || argv.some(isConfigFileFlag);
   const yaml: Yaml | undefined = hasConfigFile
     ? (await import("./yaml-library.ts")).yaml

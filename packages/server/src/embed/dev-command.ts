@@ -35,10 +35,7 @@ const LEVEL_COLORS: Readonly<Record<string, string>> = {
 /** Cyan, magenta, green and blue, in rotation. */
 const NAME_COLORS = ["\u001b[36m", "\u001b[35m", "\u001b[32m", "\u001b[34m"];
 
-/**
- * `argv` starts with "dev". Rejects with `UsageRequested`, or with the error that prevented a member from
- * starting.
- */
+/** `argv` starts with "dev". Rejects with `UsageRequested`, or with the error that prevented a member from starting. */
 export async function startDev(argv: readonly string[]): Promise<{ stop(): Promise<void> }> {
   const flags = parseSubcommand(COMMAND, argv);
   const members = await startCluster(await memberOptions(flags));
@@ -80,7 +77,9 @@ async function memberOptions(flags: FlagSet): Promise<MemberOptions[]> {
 async function choosePorts(clientPort: number, isFixed: boolean): Promise<Partial<MemberOptions>> {
   const peerPort = clientPort + 1;
   if (isFixed) return { clientPort, peerPort };
-  return (await isPortFree(clientPort)) && (await isPortFree(peerPort)) ? { clientPort, peerPort } : {};
+  return (await isPortFree(clientPort)) && (await isPortFree(peerPort))
+    ? { clientPort, peerPort }
+    : {};
 }
 
 function printLogLine(member: LogSource, line: string): void {
@@ -105,7 +104,11 @@ interface LogSource {
 }
 
 /** Turns a line in console format into `name time level message fields caller`. */
-export function formatLogLine(line: string, { name, index }: LogSource, hasColors: boolean): string {
+export function formatLogLine(
+  line: string,
+  { name, index }: LogSource,
+  hasColors: boolean,
+): string {
   const colorize = (color: string | undefined, text: string): string =>
     hasColors && color !== undefined ? `${color}${text}${RESET}` : text;
   const member = colorize(NAME_COLORS[index % NAME_COLORS.length], name);
@@ -114,6 +117,8 @@ export function formatLogLine(line: string, { name, index }: LogSource, hasColor
   if (time === undefined) return `${member} ${line}`;
   const [message = "", ...fields] = rest.split("\t");
   const source = colorize(DIM, caller);
-  const text = [colorize(LEVEL_COLORS[level], `${level.padEnd(5)} ${message}`), ...fields].join("  ");
+  const text = [colorize(LEVEL_COLORS[level], `${level.padEnd(5)} ${message}`), ...fields].join(
+    "  ",
+  );
   return `${member} ${colorize(DIM, time)} ${text}  ${source}\n`;
 }

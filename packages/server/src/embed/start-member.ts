@@ -36,10 +36,7 @@ export interface RunningMember {
   readonly clientUrl: string;
   readonly peerUrl: string;
   readonly dataDir: string;
-  /**
-   * Resolves when the member stops on its own: with the error if it failed, or with undefined if it was
-   * removed.
-   */
+  /** Resolves when the member stops on its own: with the error if it failed, or with undefined if it was removed. */
   readonly ended: Promise<Error | undefined>;
   /** Stops the member, and removes its data directory if it is temporary. Idempotent. */
   stop(): Promise<void>;
@@ -80,7 +77,9 @@ export async function startCluster(
       options,
     });
   }
-  const initialCluster = plans.map((plan) => `${plan.name}=${loopbackUrl(plan.peerPort)}`).join(",");
+  const initialCluster = plans
+    .map((plan) => `${plan.name}=${loopbackUrl(plan.peerPort)}`)
+    .join(",");
   const starts = plans.map((plan) => start(plan, initialCluster));
   const results = await Promise.allSettled(starts);
   const failed = results.find((result) => result.status === "rejected");

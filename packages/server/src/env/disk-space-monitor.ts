@@ -152,8 +152,7 @@ export class DiskSpaceMonitor {
   }
 
   /**
-   * Call this when the member stops. Operations that are waiting for space fail with the error of their last
-   * attempt.
+   * Call this when the member stops. Operations that are waiting for space fail with the error of their last attempt.
    */
   stopRetrying(): void {
     this.#isStopped = true;

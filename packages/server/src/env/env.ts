@@ -43,9 +43,8 @@ export type LogFormat = "json" | "console";
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /**
- * Structured logging, usually one JSON object per line: `level`, `ts`, `caller`, `msg`, then the fields. A
- * line is passed to the operating system before the call returns. `fatal` only logs; the caller is
- * responsible for exiting.
+ * Structured logging, usually one JSON object per line: `level`, `ts`, `caller`, `msg`, then the fields. A line is
+ * passed to the operating system before the call returns. `fatal` only logs; the caller is responsible for exiting.
  */
 export interface Log {
   // The `caller` field is the line of the log call. A wrapper passes `captureCallSite(1)` as `site` to report its own

@@ -49,7 +49,11 @@ export async function replaceFile(
   content: Uint8Array,
 ): Promise<void> {
   const temporary = `${directory}/${name}.tmp`;
-  const file = await fs.open(temporary, { access: "read-write", create: "if-missing", truncate: true });
+  const file = await fs.open(temporary, {
+    access: "read-write",
+    create: "if-missing",
+    truncate: true,
+  });
   try {
     await writeFully(file, content, 0);
     await file.sync();

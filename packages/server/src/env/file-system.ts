@@ -83,10 +83,7 @@ export interface FileSystem {
   unlink(path: string): Promise<void>;
   /** Removes a file or a whole tree; nothing happens if `path` does not exist. */
   remove(path: string): Promise<void>;
-  /**
-   * Returns the total and free space of the disk that holds `path`. Undefined if the file system cannot
-   * report it.
-   */
+  /** Returns the total and free space of the disk that holds `path`. Undefined if the file system cannot report it. */
   space?(path: string): Promise<DiskSpace>;
   /**
    * Changes the owner of a directory and its files to the owner of `referencePath`. This covers files created by other

@@ -90,7 +90,9 @@ function spacedJson(value: unknown): string {
 function jsonReplacer(this: Record<string, unknown>, name: string, value: unknown): unknown {
   if (typeof value === "bigint") return value.toString();
   if (value instanceof Error) {
-    return value.cause === undefined ? value.message : `${value.message}: ${formatCause(value.cause)}`;
+    return value.cause === undefined
+      ? value.message
+      : `${value.message}: ${formatCause(value.cause)}`;
   }
   const raw = this[name];
   return raw instanceof Uint8Array ? Buffer.from(raw).toString("base64") : value;

@@ -6,8 +6,7 @@
 import type { Prng } from "../lib/prng.ts";
 import type { Clock } from "./env.ts";
 import type { File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
-import { DirectoryNode, FileNode } from "./memory-inode.ts";
-import type { CrashOutcome, Node } from "./memory-inode.ts";
+import { DirectoryNode, FileNode, type CrashOutcome, type Node } from "./memory-inode.ts";
 
 export interface MemoryFileSystemOptions {
   readonly clock: Clock;

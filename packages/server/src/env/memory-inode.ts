@@ -157,16 +157,17 @@ export class DirectoryNode {
   beginSync(): () => void {
     const synced = new Set(this.#changes);
     return () => {
-      for (const change of this.#changes.filter((each) => synced.has(each))) {
+      for (const change of this.#changes.filter((change) => synced.has(change))) {
         applyChange(this.#durable, change);
       }
-      this.#changes = this.#changes.filter((each) => !synced.has(each));
+      this.#changes = this.#changes.filter((change) => !synced.has(change));
     };
   }
 
   crash(outcome: CrashOutcome, prng: Prng): void {
     const count = this.#changes.length;
-    const survivingCount = outcome === "random" ? prng.nextInt(count + 1) : outcome === "kept" ? count : 0;
+    const survivingCount =
+      outcome === "random" ? prng.nextInt(count + 1) : outcome === "kept" ? count : 0;
     for (const change of this.#changes.slice(0, survivingCount)) {
       applyChange(this.#durable, change);
     }

@@ -30,10 +30,7 @@ export const nodeClock: Clock = {
   },
 };
 
-/**
- * A buffer of random words, filled in bulk because one system call per word would cost more than a whole
- * request.
- */
+/** A buffer of random words, filled in bulk because one system call per word would cost more than a whole request. */
 class RandomWords {
   readonly #words = new BigUint64Array(512);
   #taken: number = this.#words.length;

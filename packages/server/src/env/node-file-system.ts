@@ -52,7 +52,9 @@ function toFileStat(stats: fs.Stats): FileStat {
 function toFlags(options: OpenOptions): number {
   const { O_CREAT, O_DSYNC, O_EXCL, O_RDONLY, O_RDWR, O_TRUNC } = fs.constants;
   let flags = options.access === "read-write" ? O_RDWR : O_RDONLY;
-  if (options.create !== undefined) flags |= options.create === "exclusive" ? O_CREAT | O_EXCL : O_CREAT;
+  if (options.create !== undefined) {
+    flags |= options.create === "exclusive" ? O_CREAT | O_EXCL : O_CREAT;
+  }
   if (options.truncate === true) flags |= O_TRUNC;
   if (options.dataSync === true) flags |= O_DSYNC;
   return flags;

@@ -7,5 +7,9 @@ const OUT_OF_SPACE_MESSAGE = /No space left on device|Disk quota exceeded/;
 /** Reports whether the error, or its cause, was raised because the disk is full. */
 export function isOutOfSpace(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  return OUT_OF_SPACE_CODES.has(errorCode(error)) || OUT_OF_SPACE_MESSAGE.test(error.message) || isOutOfSpace(error.cause);
+  return (
+    OUT_OF_SPACE_CODES.has(errorCode(error)) ||
+    OUT_OF_SPACE_MESSAGE.test(error.message) ||
+    isOutOfSpace(error.cause)
+  );
 }

@@ -4,7 +4,11 @@ import { Prng } from "../lib/prng.ts";
 import type { Log } from "./env.ts";
 import { MemoryFileSystem } from "./memory-file-system.ts";
 import { nodeClock } from "./node-env.ts";
-import { createPrivateDirectory, ensurePrivateDirectory, parentDirectory } from "./private-directory.ts";
+import {
+  createPrivateDirectory,
+  ensurePrivateDirectory,
+  parentDirectory,
+} from "./private-directory.ts";
 import { silentLog } from "./testing/silent-log.ts";
 
 const newFileSystem = () => new MemoryFileSystem({ clock: nodeClock });

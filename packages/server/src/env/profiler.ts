@@ -24,10 +24,7 @@ export class Profiler {
     void this.#session.post("HeapProfiler.startSampling", { samplingInterval: HEAP_PERIOD_BYTES });
   }
 
-  /**
-   * Profiles the main thread for the next `durationMs`. Resolves to undefined if another profile is in
-   * progress.
-   */
+  /** Profiles the main thread for the next `durationMs`. Resolves to undefined if another profile is in progress. */
   async cpu(durationMs: number): Promise<CpuProfile | undefined> {
     if (this.#isBusy) return undefined;
     this.#isBusy = true;

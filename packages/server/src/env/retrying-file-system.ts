@@ -7,9 +7,8 @@ export interface RetryPolicy {
 }
 
 /**
- * Retries idempotent calls only. A failed sync is never retried, because the kernel may report success for
- * the next one. A write can be retried even if it failed during writeback, because the retry supplies the
- * same data again.
+ * Retries idempotent calls only. A failed sync is never retried, because the kernel may report success for the next
+ * one. A write can be retried even if it failed during writeback, because the retry supplies the same data again.
  */
 export class RetryingFileSystem implements FileSystem {
   readonly uid: number;

@@ -5,7 +5,12 @@
 import { lchown, readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { errorCode } from "../lib/error-code.ts";
-import { type File, type FileStat, LINK_UNSUPPORTED_CODES, type OpenOptions } from "./file-system.ts";
+import {
+  type File,
+  type FileStat,
+  LINK_UNSUPPORTED_CODES,
+  type OpenOptions,
+} from "./file-system.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
 
 async function inheritOwner(path: string): Promise<void> {
@@ -38,10 +43,7 @@ export class RootFileSystem extends NodeFileSystem {
     }
   }
 
-  /**
-   * Without hard links, the storage engine would open the member's store in place and leave root-owned files
-   * there.
-   */
+  /** Without hard links, the storage engine would open the member's store in place and leave root-owned files there. */
   override async link(from: string, to: string): Promise<void> {
     try {
       await super.link(from, to);

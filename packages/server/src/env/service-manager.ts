@@ -15,10 +15,7 @@ class ServiceManager {
    * is no watchdog.
    */
   readonly watchdogMs: number | undefined;
-  /**
-   * State not yet sent because the manager's queue was full. `READY=1` is reported only once and must not be
-   * lost.
-   */
+  /** State not yet sent because the manager's queue was full. `READY=1` is reported only once and must not be lost. */
   #pending: Readonly<Record<string, string>> = {};
   #retry: NodeJS.Timeout | undefined;
 

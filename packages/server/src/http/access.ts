@@ -1,7 +1,6 @@
 /**
- * Protects the HTTP ports from browser-based attacks. A web page must not reach a member through a host name
- * that resolves to it (DNS rebinding), and must not read its responses unless the page's origin is allowed
- * (CORS).
+ * Protects the HTTP ports from browser-based attacks. A web page must not reach a member through a host name that
+ * resolves to it (DNS rebinding), and must not read its responses unless the page's origin is allowed (CORS).
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { getClient } from "../rpc/client.ts";
@@ -32,7 +31,10 @@ function getRequestHost({ headers }: IncomingMessage): string {
 }
 
 /** Passes a request to `listener` only if the rules allow it. */
-export function withHostAndCorsChecks(listener: RequestListener, rules: AccessRules): RequestListener {
+export function withHostAndCorsChecks(
+  listener: RequestListener,
+  rules: AccessRules,
+): RequestListener {
   return (request, response) => {
     const host = getRequestHost(request);
     if (!isAllowed(rules.hosts, host) && !getClient(request.socket).isSecure) {

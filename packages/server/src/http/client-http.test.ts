@@ -108,7 +108,10 @@ test("livez and readyz list failed checks, or all checks with verbose", async ()
   const failed = await sendRequest({ readFails: true }, "/readyz");
   assert.equal(failed.status, 503);
   assert.match(failed.body, /\[-\]linearizable_read failed: etcdserver: request timed out\n/);
-  assert.equal((await sendRequest({ readFails: true }, "/readyz?exclude=linearizable_read")).status, 200);
+  assert.equal(
+    (await sendRequest({ readFails: true }, "/readyz?exclude=linearizable_read")).status,
+    200,
+  );
   assert.equal((await sendRequest({ isLearner: true }, "/readyz/non_learner")).status, 503);
 });
 
@@ -134,8 +137,14 @@ test("methods other than GET get 405, and unknown paths get 404", async () => {
   const posted = await sendRequest({}, "/health", "POST");
   assert.deepEqual([posted.status, posted.allow], [405, "GET"]);
   assert.equal((await sendRequest({}, "/nothing")).status, 404);
-  assert.match((await sendRequest({}, "/version")).body, /"etcdserver":"3\.7\.1","etcdcluster":"3\.7\.0"/);
-  assert.match((await sendRequest({}, "/version")).body, /"kvorum":"[\d.]+","kvorumcluster":"0\.1\.0"\}$/);
+  assert.match(
+    (await sendRequest({}, "/version")).body,
+    /"etcdserver":"3\.7\.1","etcdcluster":"3\.7\.0"/,
+  );
+  assert.match(
+    (await sendRequest({}, "/version")).body,
+    /"kvorum":"[\d.]+","kvorumcluster":"0\.1\.0"\}$/,
+  );
 });
 
 test("/metrics is compressed on request and accepts any method", async () => {

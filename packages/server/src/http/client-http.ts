@@ -120,7 +120,9 @@ function monitoringRoutes(options: ClientHttpOptions): Map<string, Route> {
       routes.set(path, (response, query) => checks(options, selection, response, query));
     };
     serve(`/${type}`, allChecks);
-    for (const [name, check] of Object.entries(allChecks)) serve(`/${type}/${name}`, { [name]: check });
+    for (const [name, check] of Object.entries(allChecks)) {
+      serve(`/${type}/${name}`, { [name]: check });
+    }
   }
   return routes;
 }
@@ -129,17 +131,18 @@ function sendDocument(response: ServerResponse, type: string, body: string): voi
   sendResponse(response, 200, { "content-type": type }, body);
 }
 
-function rejectRequest(request: IncomingMessage, response: ServerResponse, isKnownPath: boolean): void {
+function rejectRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  isKnownPath: boolean,
+): void {
   request.resume();
   if (!isKnownPath) return sendText(response, 404, "404 page not found\n");
   response.setHeader("allow", "GET");
   sendText(response, 405, "Method Not Allowed\n");
 }
 
-/**
- * Creates the request listener for client ports. Requests for a path that a `PathHandler` owns go to that
- * handler.
- */
+/** Creates the request listener for client ports. Requests for a path that a `PathHandler` owns go to that handler. */
 export function createClientHttp(
   options: ClientHttpOptions,
   handlers: readonly PathHandler[] = [],
@@ -161,7 +164,7 @@ export function createClientHttp(
   const listener = createListener(routes, options.log);
   return (request, response) => {
     const path = getRequestPath(request);
-    const handler = handlers.find((one) => one.handles(path));
+    const handler = handlers.find((handler) => handler.handles(path));
     if (handler === undefined) listener(request, response);
     else handler.serve(path, request, response);
   };

@@ -33,18 +33,14 @@ async function probeRead(member: MemberInterface, serializable: boolean): Promis
 }
 
 /**
- * Fails immediately if the member is known to be unable to serve, so that a probe does not wait for the read
- * to fail.
+ * Fails immediately if the member is known to be unable to serve, so that a probe does not wait for the read to fail.
  */
 async function checkLinearizableRead(member: MemberInterface): Promise<void> {
   if (member.unavailableReason !== undefined) throw new Error(member.unavailableReason);
   await probeRead(member, false);
 }
 
-/**
- * `/health`: healthy if no alarm is active (other than excluded ones), there is a leader, and a read
- * succeeds.
- */
+/** `/health`: healthy if no alarm is active (other than excluded ones), there is a leader, and a read succeeds. */
 export async function checkHealth(
   member: MemberInterface,
   options: { readonly serializable: boolean; readonly excludedAlarms: readonly string[] },

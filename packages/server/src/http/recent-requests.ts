@@ -75,7 +75,8 @@ export class RecentRequests implements Interceptor {
    */
   read(query: URLSearchParams): HttpDocument {
     const service = this.#services.get(query.get("fam") ?? "");
-    const lines = service === undefined ? this.#formatOverview() : this.#formatCalls(service, query.get("b"));
+    const lines =
+      service === undefined ? this.#formatOverview() : this.#formatCalls(service, query.get("b"));
     return { type: "text/plain; charset=utf-8", body: `${lines.join("\n")}\n` };
   }
 
@@ -108,7 +109,12 @@ export class RecentRequests implements Interceptor {
     const now = { wallMs: this.#clock.wallMs(), monotonicMs: this.#clock.monotonicMs() };
     return [...active].slice(0, ACTIVE_LISTED_MAX).map(([call, startMs]) => {
       const durationMs = now.monotonicMs - startMs;
-      return formatCall({ call, code: undefined, durationMs, startedAtMs: now.wallMs - durationMs });
+      return formatCall({
+        call,
+        code: undefined,
+        durationMs,
+        startedAtMs: now.wallMs - durationMs,
+      });
     });
   }
 }

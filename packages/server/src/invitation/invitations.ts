@@ -47,7 +47,9 @@ export class Invitations {
   change(change: InvitationChange, isLearner: (id: bigint) => boolean): void {
     const { id, time, memberId } = change;
     const existing = this.get(id);
-    if (existing?.memberId !== undefined && existing.memberId !== memberId) throw alreadyUsedError();
+    if (existing?.memberId !== undefined && existing.memberId !== memberId) {
+      throw alreadyUsedError();
+    }
     const { name, expires: expiresMs, secretHash } = change;
     const others = this.#all.filter((other) => {
       const isJoining = other.memberId !== undefined && isLearner(other.memberId);

@@ -63,7 +63,7 @@ export class Gateway {
 
   constructor(options: GatewayOptions) {
     this.#options = options;
-    this.#registrations = new Map(options.methods.map((one) => [one.method.path, one]));
+    this.#registrations = new Map(options.methods.map((method) => [method.method.path, method]));
   }
 
   /** Reports whether the gateway handles `path`, even if only by returning an error. */

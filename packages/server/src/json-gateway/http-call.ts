@@ -62,7 +62,8 @@ export class HttpCall extends BaseCall {
 
   get(key: string): string | undefined {
     const { headers } = this.context.request;
-    const value = headers[METADATA_PREFIX + key] ?? (key === "authorization" ? headers[key] : undefined);
+    const value =
+      headers[METADATA_PREFIX + key] ?? (key === "authorization" ? headers[key] : undefined);
     return typeof value === "string" ? value : value?.[0];
   }
 

@@ -39,11 +39,16 @@ function arbitraryMessage(type: MessageType<unknown>, depth = 3): fc.Arbitrary<u
     }
     return [localName, isOptional ? fc.option(one, { nil: undefined }) : one] as const;
   });
-  return fc.record(Object.fromEntries(fields)).map((message) => keepFirstOfEachOneof(type, message));
+  return fc
+    .record(Object.fromEntries(fields))
+    .map((message) => keepFirstOfEachOneof(type, message));
 }
 
 /** Keeps only the first field of each oneof. */
-function keepFirstOfEachOneof(type: MessageType<unknown>, message: Record<string, unknown>): unknown {
+function keepFirstOfEachOneof(
+  type: MessageType<unknown>,
+  message: Record<string, unknown>,
+): unknown {
   const seenOneofs = new Set<string>();
   const kept = type.fields().filter(({ localName, oneof }) => {
     if (oneof === undefined) return true;
@@ -74,7 +79,7 @@ test("json: objects are extracted from a stream regardless of chunk boundaries",
   );
   fc.assert(
     fc.property(fc.array(object), fc.integer({ min: 1, max: 7 }), (objects, size) => {
-      const expected = objects.map((one) => JSON.stringify(one));
+      const expected = objects.map((object) => JSON.stringify(object));
       const bytes = Buffer.from(expected.join(" \n"));
       const splitter = new JsonSplitter();
       const found: Buffer[] = [];
@@ -82,7 +87,7 @@ test("json: objects are extracted from a stream regardless of chunk boundaries",
         found.push(...splitter.push(bytes.subarray(offset, offset + size)));
       }
       assert.deepEqual(
-        found.map((one) => one.toString().trim()),
+        found.map((item) => item.toString().trim()),
         expected,
       );
       assert.equal(splitter.pendingBytes, 0);

@@ -102,13 +102,19 @@ test("json: an unknown enum name is treated as unset, but is rejected in a compa
     /invalid value for enum field alarm/,
   );
   const compare = '{"compare":[{"result":"greater"}]}';
-  assert.match(getErrorMessage(TxnRequest, compare), /invalid value for enum field result: "greater"/);
+  assert.match(
+    getErrorMessage(TxnRequest, compare),
+    /invalid value for enum field result: "greater"/,
+  );
 });
 
 test("json: strings must be valid Unicode, even in unknown fields", () => {
   assert.equal(read(AuthUserAddRequest, '{"name":"\\ud83d\\ude00"}').name, "\u{1f600}");
   for (const name of ["name", "unknown"]) {
-    assert.match(getErrorMessage(AuthUserAddRequest, `{"${name}":"a\\ud800"}`), /invalid escape code/);
+    assert.match(
+      getErrorMessage(AuthUserAddRequest, `{"${name}":"a\\ud800"}`),
+      /invalid escape code/,
+    );
     const bytes = Buffer.from(`{"${name}":"\xff"}`, "latin1");
     assert.match(getErrorMessage(AuthUserAddRequest, bytes), /invalid UTF-8 in string/);
   }

@@ -141,7 +141,8 @@ class RequestReader {
 
   /** Reads an integer written as either a number or a string. */
   #integer({ kind, bigint }: FieldInfo, token: Token): number | bigint | undefined {
-    const text = token.kind === "string" ? this.#json.decodeString(token) : this.#json.rawText(token);
+    const text =
+      token.kind === "string" ? this.#json.decodeString(token) : this.#json.rawText(token);
     const integer = parseInteger(text, kind);
     return integer === undefined || bigint ? integer : Number(integer);
   }

@@ -9,9 +9,8 @@ function decodeDigits(digits: string): Buffer | undefined {
 }
 
 /**
- * Decodes standard or URL-safe base64, but not a mix of the two. Line breaks are ignored, with one quirk
- * copied from Go: padding is required if the length including line breaks is a multiple of four, and rejected
- * otherwise.
+ * Decodes standard or URL-safe base64, but not a mix of the two. Line breaks are ignored, with one quirk copied from
+ * Go: padding is required if the length including line breaks is a multiple of four, and rejected otherwise.
  */
 export function parseBase64(text: string): Buffer | undefined {
   const has = (character: string): boolean => text.includes(character);

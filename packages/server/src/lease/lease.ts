@@ -16,10 +16,7 @@ export class Lease {
   /** The lease's entries, if any, in the primary's expiry and checkpoint queues. */
   expiryEntry: DueEntry<Lease> | undefined = undefined;
   checkpointEntry: DueEntry<Lease> | undefined = undefined;
-  /**
-   * Attached keys, as latin1 strings. Allocated lazily, because most leases in a burst of grants have no keys
-   * yet.
-   */
+  /** Attached keys, as latin1 strings. Allocated lazily, because most leases in a burst of grants have no keys yet. */
   #keys: Set<string> | undefined = undefined;
 
   constructor(id: bigint, ttlSeconds: number, remainingTtlSeconds: number) {

@@ -61,9 +61,8 @@ export class Lessor {
   readonly #options: LessorOptions;
   readonly #clock: LessorOptions["clock"];
   /**
-   * Leases ordered by their next expiry check, each present at most once. Renewals do not touch the queue, so
-   * a keep-alive costs no heap operation. A renewed lease is requeued with its new expiry when it reaches the
-   * front.
+   * Leases ordered by their next expiry check, each present at most once. Renewals do not touch the queue, so a
+   * keep-alive costs no heap operation. A renewed lease is requeued with its new expiry when it reaches the front.
    */
   readonly #expiryQueue = new DueQueue<Lease>();
   /** Leases ordered by their next checkpoint, each present at most once. */
@@ -203,8 +202,7 @@ export class Lessor {
   }
 
   /**
-   * Call before clearing a remaining TTL. Otherwise the next checkpoint could follow the clear in the log and
-   * undo it.
+   * Call before clearing a remaining TTL. Otherwise the next checkpoint could follow the clear in the log and undo it.
    */
   postponeCheckpoint(id: bigint): void {
     const lease = this.#leases.get(id);
@@ -229,9 +227,8 @@ export class Lessor {
   }
 
   /**
-   * Makes this lessor the primary. Every lease gets its full TTL (or its checkpointed remainder) plus
-   * `extendMs`. If many would then expire in the same second, some are delayed so that revocations do not
-   * pile up.
+   * Makes this lessor the primary. Every lease gets its full TTL (or its checkpointed remainder) plus `extendMs`. If
+   * many would then expire in the same second, some are delayed so that revocations do not pile up.
    */
   promote(extendMs: number): void {
     this.#isPrimary = true;
@@ -368,9 +365,8 @@ function byId(a: Lease, b: Lease): number {
 }
 
 /**
- * Delays lease expirations so that only a limited number fall in each second. Otherwise leases refreshed at
- * the same time would all have to be revoked at once. The cost of scheduling a lease does not depend on
- * insertion order.
+ * Delays lease expirations so that only a limited number fall in each second. Otherwise leases refreshed at the same
+ * time would all have to be revoked at once. The cost of scheduling a lease does not depend on insertion order.
  */
 class ExpirySpread {
   readonly #perSecond: number;

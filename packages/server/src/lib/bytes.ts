@@ -6,8 +6,7 @@ export const EMPTY: Uint8Array = new Uint8Array(0);
 const TWO_32 = 0x1_0000_0000;
 
 /**
- * Compares two byte strings lexicographically by unsigned byte. Returns a negative number, zero or a positive
- * number.
+ * Compares two byte strings lexicographically by unsigned byte. Returns a negative number, zero or a positive number.
  */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const common = Math.min(a.length, b.length);
@@ -27,7 +26,8 @@ export function putUint32(bytes: Uint8Array, offset: number, value: number): voi
 
 export function getUint32(bytes: Uint8Array, offset: number): number {
   return (
-    bytes[offset]! * 0x100_0000 + ((bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!)
+    bytes[offset]! * 0x100_0000 +
+    ((bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!)
   );
 }
 
@@ -38,10 +38,7 @@ export function putUint64(bytes: Uint8Array, offset: number, value: number): voi
   putUint32(bytes, offset + 4, value % TWO_32);
 }
 
-/**
- * The inverse of `putUint64`. Returns `undefined` for a value above 2^53 - 1, which only corruption can
- * cause.
- */
+/** The inverse of `putUint64`. Returns `undefined` for a value above 2^53 - 1, which only corruption can cause. */
 export function tryGetUint64(bytes: Uint8Array, offset: number): number | undefined {
   const value = getUint32(bytes, offset) * TWO_32 + getUint32(bytes, offset + 4);
   return value <= Number.MAX_SAFE_INTEGER ? value : undefined;
@@ -78,10 +75,7 @@ export function asBuffer(bytes: Uint8Array): Buffer {
     : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/**
- * Returns a copy that does not retain the original's larger buffer. It retains at most Node's small shared
- * pool.
- */
+/** Returns a copy that does not retain the original's larger buffer. It retains at most Node's small shared pool. */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
   const copy = Buffer.allocUnsafe(bytes.length);
   copy.set(bytes);

@@ -13,7 +13,11 @@ test("the checksum of a subrange equals the checksum computed directly", () => {
     const start = first + prng.nextInt(bytes.length - first + 1);
     const end = start + prng.nextInt(bytes.length - start + 1);
     assert.equal(ranges.checksum(start, end), crc32c(bytes, 0, start, end));
-    const joined = combineCrc32c(crc32c(bytes, 0, 0, start), ranges.checksum(start, end), end - start);
+    const joined = combineCrc32c(
+      crc32c(bytes, 0, 0, start),
+      ranges.checksum(start, end),
+      end - start,
+    );
     assert.equal(joined, crc32c(bytes, 0, 0, end));
   }
 });

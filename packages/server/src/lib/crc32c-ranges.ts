@@ -39,7 +39,11 @@ function multiply(a: number, b: number): number {
  */
 export function combineCrc32c(first: number, second: number, bytes: number): number {
   let power = ONE;
-  for (let remaining = bytes, exponent = 3; remaining > 0; remaining = Math.floor(remaining / 2), exponent++) {
+  for (
+    let remaining = bytes, exponent = 3;
+    remaining > 0;
+    remaining = Math.floor(remaining / 2), exponent++
+  ) {
     if (remaining % 2 === 1) power = multiply(power, squares[exponent]!);
   }
   return (multiply(first, power) ^ second) >>> 0;

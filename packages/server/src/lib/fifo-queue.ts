@@ -9,9 +9,8 @@ const COMPACTION_LENGTH_MIN = 16;
 
 /**
  * A FIFO queue from which any item can be removed. Use it instead of a `Set` when items are added and removed
- * frequently: a `Set` then keeps replacing its hash table, and each old table points to the next. Once the
- * garbage collector has promoted an old table, it keeps all later tables and their items alive until the next
- * full collection.
+ * frequently: a `Set` then keeps replacing its hash table, and each old table points to the next. Once the garbage
+ * collector has promoted an old table, it keeps all later tables and their items alive until the next full collection.
  */
 export class FifoQueue<T extends QueueItem> {
   #slots: (T | undefined)[] = [];

@@ -6,9 +6,8 @@ export interface InitialMember {
 }
 
 /**
- * Parses `--initial-cluster`: `name=url,name=url,…`. A name may appear several times, with one URL each.
- * Empty items are skipped, and each member's URLs are sorted. Throws `ValueError` with etcd's message for an
- * invalid URL.
+ * Parses `--initial-cluster`: `name=url,name=url,…`. A name may appear several times, with one URL each. Empty items
+ * are skipped, and each member's URLs are sorted. Throws `ValueError` with etcd's message for an invalid URL.
  */
 export function parseInitialCluster(text: string): InitialMember[] {
   const listed = new Map<string, string[]>();

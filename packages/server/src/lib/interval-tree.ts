@@ -115,7 +115,9 @@ function isEndBefore(a: string | undefined, b: string | undefined): boolean {
 function updateEndMax<V>(node: Node<V>): Node<V> {
   let endMax = node.end;
   if (node.left !== undefined && isEndBefore(endMax, node.left.endMax)) endMax = node.left.endMax;
-  if (node.right !== undefined && isEndBefore(endMax, node.right.endMax)) endMax = node.right.endMax;
+  if (node.right !== undefined && isEndBefore(endMax, node.right.endMax)) {
+    endMax = node.right.endMax;
+  }
   node.endMax = endMax;
   return node;
 }

@@ -79,7 +79,10 @@ test("the memory needed for sorting does not depend on key length", async () => 
 });
 
 test("inputs larger than one chunk are sorted, yielding in between", async () => {
-  const keys = Array.from({ length: 50_000 }, (_none, index) => `k${(index * 2_654_435_761) % 2 ** 32}`);
+  const keys = Array.from(
+    { length: 50_000 },
+    (_none, index) => `k${(index * 2_654_435_761) % 2 ** 32}`,
+  );
   let yields = 0;
   const order = await sortKeyIndexes(pack(keys), () => {
     yields++;

@@ -19,7 +19,10 @@ const BUCKETS = RADIX * RADIX;
 const CHUNK_KEYS = 16_384;
 
 /** Returns the key indexes in ascending key order. The sort is stable. */
-export async function sortKeyIndexes(keys: PackedKeys, maybeYield: MaybeYield): Promise<Uint32Array> {
+export async function sortKeyIndexes(
+  keys: PackedKeys,
+  maybeYield: MaybeYield,
+): Promise<Uint32Array> {
   const sorter = new KeySorter(keys);
   await sorter.sort(maybeYield);
   return sorter.order;
@@ -75,7 +78,9 @@ class KeySorter {
     next.set(ends.subarray(0, -1), 1);
     next[0] = start;
     await forEachChunk(run, maybeYield, (from, to) => this.#move(from, to, depth, next));
-    await forEachChunk(run, maybeYield, (from, to) => this.order.set(this.#scratch.subarray(from, to), from));
+    await forEachChunk(run, maybeYield, (from, to) =>
+      this.order.set(this.#scratch.subarray(from, to), from),
+    );
     addBuckets(runs, ends, start, depth);
   }
 

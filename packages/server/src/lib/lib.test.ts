@@ -252,7 +252,9 @@ test("a native crc32c is used for long inputs, unless its results are wrong", ()
   const slow = (bytes: Uint8Array, seed: number): number => {
     calls++;
     let crc = seed;
-    for (let offset = 0; offset < bytes.length; offset += 100) crc = crc32c(bytes.subarray(offset, offset + 100), crc);
+    for (let offset = 0; offset < bytes.length; offset += 100) {
+      crc = crc32c(bytes.subarray(offset, offset + 100), crc);
+    }
     return crc;
   };
   let calls = 0;

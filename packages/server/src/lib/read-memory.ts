@@ -1,8 +1,7 @@
 /**
- * Memory admission for a read's result. The size is unknown in advance, so the read starts immediately and
- * reserves memory incrementally. If the memory is not available, the read discards its work and is retried
- * once it is admitted. A queued read therefore holds no memory and pins no revision, and reads cannot
- * deadlock.
+ * Memory admission for a read's result. The size is unknown in advance, so the read starts immediately and reserves
+ * memory incrementally. If the memory is not available, the read discards its work and is retried once it is admitted.
+ * A queued read therefore holds no memory and pins no revision, and reads cannot deadlock.
  */
 import type { AsyncResult } from "./reply.ts";
 
@@ -29,10 +28,7 @@ export class ReadQueued extends Error {
   }
 }
 
-/**
- * Runs `read`, retrying it after each `ReadQueued`. `read` must have no side effects before its last
- * `reserve`.
- */
+/** Runs `read`, retrying it after each `ReadQueued`. `read` must have no side effects before its last `reserve`. */
 export function runWithAdmission<T>(read: () => AsyncResult<T>): AsyncResult<T>;
 export function runWithAdmission<T>(read: () => T | AsyncResult<T>): T | AsyncResult<T>;
 export function runWithAdmission<T>(read: () => T | AsyncResult<T>): T | AsyncResult<T> {

@@ -81,7 +81,13 @@ export class RunSorter {
    * Returns the length of the prefix after `depth` that the keys at [start, end) share with the key at
    * `first`, up to `max`.
    */
-  commonPrefixLength(first: number, start: number, end: number, depth: number, max: number): number {
+  commonPrefixLength(
+    first: number,
+    start: number,
+    end: number,
+    depth: number,
+    max: number,
+  ): number {
     const { bytes, starts, ends } = this.#keys;
     const reference = this.#order[first]!;
     const from = starts[reference]! + depth;
@@ -103,7 +109,9 @@ export class RunSorter {
     const pos = starts[keyIndex]! + depth;
     const left = ends[keyIndex]! - pos;
     if (left > WORD_BYTES) {
-      return (bytes[pos]! << 24) | (bytes[pos + 1]! << 16) | (bytes[pos + 2]! << 8) | (WORD_BYTES + 1);
+      return (
+        (bytes[pos]! << 24) | (bytes[pos + 1]! << 16) | (bytes[pos + 2]! << 8) | (WORD_BYTES + 1)
+      );
     }
     let word = left;
     for (let i = 0; i < left; i++) word |= bytes[pos + i]! << (24 - 8 * i);

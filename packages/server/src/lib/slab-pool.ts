@@ -24,8 +24,7 @@ export class SlabPool {
   }
 
   /**
-   * Returns a slab to the pool. The slab and its views must not be used afterward. Buffers of other sizes are
-   * dropped.
+   * Returns a slab to the pool. The slab and its views must not be used afterward. Buffers of other sizes are dropped.
    */
   release(slab: Buffer): void {
     if (this.#free.length < this.#slabsMax && slab.length === this.slabBytes) this.#free.push(slab);

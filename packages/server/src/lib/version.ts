@@ -35,7 +35,10 @@ export function isReleaseBefore(release: string, other: string): boolean {
 }
 
 /** Builds the response body of `/version`. `release` is the lowest Kvorum release among the members, if known. */
-export function formatVersionResponse(clusterVersion: string | undefined, release?: string): string {
+export function formatVersionResponse(
+  clusterVersion: string | undefined,
+  release?: string,
+): string {
   return JSON.stringify({
     etcdserver: ETCD_VERSION,
     etcdcluster: clusterVersion ?? "not_decided",

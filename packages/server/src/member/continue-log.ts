@@ -64,10 +64,7 @@ export async function continueLog(
   return stableLog;
 }
 
-/**
- * Advances the commit index and term to at least those of the last applied entry, which is known to be
- * committed.
- */
+/** Advances the commit index and term to at least those of the last applied entry, which is known to be committed. */
 function advanceHardState(applied: LogPosition, stored: HardState): HardState {
   const commit = Math.max(stored.commit, applied.index);
   if (applied.term <= stored.term) return { ...stored, commit };

@@ -117,7 +117,10 @@ export interface ClusterInterface {
 
 export interface AuthInterface {
   authenticate(request: AuthenticateRequest): Promise<AuthenticateResponse>;
-  changeAuth<K extends AuthChangeKind>(kind: K, request: AuthChanges[K]["message"]): Promise<EmptyResponse>;
+  changeAuth<K extends AuthChangeKind>(
+    kind: K,
+    request: AuthChanges[K]["message"],
+  ): Promise<EmptyResponse>;
   authStatus(): Promise<AuthStatusResponse>;
   userGet(name: string): Promise<AuthUserGetResponse>;
   userList(): Promise<AuthUserListResponse>;
@@ -221,10 +224,7 @@ export interface MemberRelease {
 
 export interface Credentials {
   readonly token: string | undefined;
-  /**
-   * The name in the client certificate. Used only if there is no token and certificate authentication is
-   * enabled.
-   */
+  /** The name in the client certificate. Used only if there is no token and certificate authentication is enabled. */
   readonly certificateName: string | undefined;
 }
 

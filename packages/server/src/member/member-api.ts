@@ -242,7 +242,10 @@ export class MemberApi implements MemberInterface {
     return this.#member.auth.authenticate(request);
   }
 
-  changeAuth<K extends AuthChangeKind>(kind: K, request: AuthChanges[K]["message"]): Promise<EmptyResponse> {
+  changeAuth<K extends AuthChangeKind>(
+    kind: K,
+    request: AuthChanges[K]["message"],
+  ): Promise<EmptyResponse> {
     return this.#member.auth.change(kind, request, this.#getCaller);
   }
 

@@ -1,7 +1,6 @@
 /**
- * Builds and wires a member's core: the proposal and read paths into Raft, the apply path into the state
- * machine, checkpoints and snapshots. Circular dependencies are wired through callbacks that resolve their
- * target when called.
+ * Builds and wires a member's core: the proposal and read paths into Raft, the apply path into the state machine,
+ * checkpoints and snapshots. Circular dependencies are wired through callbacks that resolve their target when called.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { formatGoDuration } from "../lib/go-duration.ts";

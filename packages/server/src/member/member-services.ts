@@ -42,7 +42,13 @@ export function createKv({ settings, opened, core, space }: MemberComponents): K
   });
 }
 
-export function createLeases({ settings, deps, opened, core, space }: MemberComponents): LeaseService {
+export function createLeases({
+  settings,
+  deps,
+  opened,
+  core,
+  space,
+}: MemberComponents): LeaseService {
   const { driver, proposals, reads, transport } = core;
   const { random, clock } = deps.env;
   return new LeaseService({
@@ -87,7 +93,12 @@ export function createErasure(
   return new ErasureService({ ...parts, memberId: identity.memberId, log: deps.env.log });
 }
 
-export function createMembership({ settings, deps, opened, core }: MemberComponents): MembershipService {
+export function createMembership({
+  settings,
+  deps,
+  opened,
+  core,
+}: MemberComponents): MembershipService {
   const { ids, driver, proposals, reads, transport } = core;
   const { clock } = deps.env;
   const { learnersMax, strictReconfigCheck: strict } = settings;
@@ -109,7 +120,12 @@ export function createInvitations(
 
 export function createSettings({ settings, opened, core }: MemberComponents): SettingsService {
   const { proposals, reads } = core;
-  return new SettingsService({ state: opened.state, proposals, reads, flags: getFlagValues(settings) });
+  return new SettingsService({
+    state: opened.state,
+    proposals,
+    reads,
+    flags: getFlagValues(settings),
+  });
 }
 
 export function createMaintenance(parts: MemberComponents): MaintenanceService {

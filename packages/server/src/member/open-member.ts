@@ -7,8 +7,7 @@
  * The running member reapplies the entries after A once they are known to be committed.
  */
 import type { Env } from "../env/env.ts";
-import { formatId } from "../membership/member.ts";
-import type { Member } from "../membership/member.ts";
+import { formatId, type Member } from "../membership/member.ts";
 import { createWal, hasWal, type OpenedWal, openWal, type WalOptions } from "../wal/open-wal.ts";
 import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";

@@ -1,7 +1,6 @@
 /**
- * Requests as stored in the log: etcd's `InternalRaftRequest`, with exactly one request field set. In memory
- * a request is a kind plus a message, because an object with a field for every kind would dominate the cost
- * of a put.
+ * Requests as stored in the log: etcd's `InternalRaftRequest`, with exactly one request field set. In memory a request
+ * is a kind plus a message, because an object with a field for every kind would dominate the cost of a put.
  */
 import {
   type AlarmRequest,

@@ -75,7 +75,10 @@ test("changes, names, removed IDs and the version survive a restart", async () =
   cluster.setAttributes(99n, { name: "nobody", clientURLs: [], release: "" });
   cluster.setRelease(2n, "0.3.0");
   cluster.apply("add", change({ ...createMember(5n), name: "not this" }, true));
-  cluster.apply("update", change({ ...createMember(2n), name: "nor this", peerURLs: ["http://b:1"] }));
+  cluster.apply(
+    "update",
+    change({ ...createMember(2n), name: "nor this", peerURLs: ["http://b:1"] }),
+  );
   cluster.apply("remove", change(createMember(1n)));
   cluster.setVersion("3.7.0");
   await backend.checkpoint(() => ({ index: 1, term: 1, confState: Buffer.alloc(0) }));

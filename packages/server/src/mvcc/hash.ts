@@ -1,10 +1,9 @@
 /**
- * Computes hashes identical to etcd's, so that members of mixed clusters and external tools can compare them:
- * CRC-32C over bucket names, keys and values in order, without separators.
+ * Computes hashes identical to etcd's, so that members of mixed clusters and external tools can compare them: CRC-32C
+ * over bucket names, keys and values in order, without separators.
  *
- * For HashKV at revision R with compact revision C, versions above R are excluded, versions at or below C
- * count only if they are visible at R, and a tombstone exactly at C never counts (older etcd versions had
- * removed it by then).
+ * For HashKV at revision R with compact revision C, versions above R are excluded, versions at or below C count only if
+ * they are visible at R, and a tombstone exactly at C never counts (older etcd versions had removed it by then).
  */
 import type { Clock } from "../env/env.ts";
 import { crc32c } from "../lib/crc32c.ts";
@@ -93,7 +92,9 @@ export async function hashForCompaction(
   ctx: Parameters<typeof hashKeyValues>[3],
 ): Promise<CompactionHash> {
   const result = await hashKeyValues(state, view, { ...scope, isPeerHash: false }, ctx);
-  if (readCompactRevision(view, bumpedRevisionKey) === undefined) return { ...result, peerHash: result.hash };
+  if (readCompactRevision(view, bumpedRevisionKey) === undefined) {
+    return { ...result, peerHash: result.hash };
+  }
   const { hash } = await hashKeyValues(state, view, { ...scope, isPeerHash: true }, ctx);
   return { ...result, peerHash: hash };
 }
@@ -112,7 +113,11 @@ function isKeptAt(
 /**
  * Reports whether a compaction at the scope's revision would keep any version. If none is kept, etcd filters nothing.
  */
-async function keepsAnyVersion(state: StoreState, scope: HashScope, slicer: TimeSlicer): Promise<boolean> {
+async function keepsAnyVersion(
+  state: StoreState,
+  scope: HashScope,
+  slicer: TimeSlicer,
+): Promise<boolean> {
   let next: string | undefined = "";
   let found = false;
   while (next !== undefined && !found) {

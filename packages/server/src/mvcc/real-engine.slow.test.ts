@@ -1,7 +1,6 @@
 /**
- * Compares the store on LevelDB with the store on the in-memory engine, which the other tests and the
- * simulation use. Both run the same workload, with compactions and restarts, for long enough that LevelDB
- * merges tables.
+ * Compares the store on LevelDB with the store on the in-memory engine, which the other tests and the simulation use.
+ * Both run the same workload, with compactions and restarts, for long enough that LevelDB merges tables.
  */
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";

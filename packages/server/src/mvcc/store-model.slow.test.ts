@@ -267,7 +267,9 @@ test("the store matches its model across writes, compactions and restarts, for a
       }
       await harness.run({ op: "restart", checkpointFirst: true, readAll: true });
       await harness.settle();
-      imageLoads += harness.stores[2]!.logged.filter((line) => line.includes("from its image")).length;
+      imageLoads += harness.stores[2]!.logged.filter((line) =>
+        line.includes("from its image"),
+      ).length;
     }),
     { numRuns: 60 },
   );

@@ -20,8 +20,7 @@ export interface CacheLimits {
 }
 
 /**
- * All state that installing a snapshot replaces atomically. An in-flight read continues with the state it
- * started with.
+ * All state that installing a snapshot replaces atomically. An in-flight read continues with the state it started with.
  */
 export class StoreState {
   readonly backend: Backend;

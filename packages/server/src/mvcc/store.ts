@@ -1,10 +1,9 @@
 /**
  * The multi-version store. It holds every change to every key, by revision, until it is compacted.
  *
- * The index of keys and revisions is in memory. Records (encoded `mvccpb.KeyValue`) are in the backend, and
- * the newest are also cached. Only apply modifies the store, one write transaction at a time. Reads outside
- * apply may span many event-loop iterations and see a single revision, regardless of concurrent writes and
- * compactions.
+ * The index of keys and revisions is in memory. Records (encoded `mvccpb.KeyValue`) are in the backend, and the newest
+ * are also cached. Only apply modifies the store, one write transaction at a time. Reads outside apply may span many
+ * event-loop iterations and see a single revision, regardless of concurrent writes and compactions.
  */
 import { EtcdError, EtcdErrors, type RangeRequest, type RangeResponse } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
@@ -117,10 +116,7 @@ export class Store {
     };
   }
 
-  /**
-   * Loads the store. The lessor must have loaded its leases already, because keys are attached during
-   * loading.
-   */
+  /** Loads the store. The lessor must have loaded its leases already, because keys are attached during loading. */
   static async open(options: StoreOptions): Promise<Store> {
     const restored = await load(options, options.backend, options.images);
     const store = new Store(options, restored.state);
@@ -407,7 +403,13 @@ export class Store {
   #imageContext(state: StoreState): ImageContext {
     const { clock, foreground, freeze } = this.#options;
     const isWriting = (): boolean => this.incrementalWrite !== undefined;
-    return { clock, foreground, freeze, isCanceled: () => this.#isStale(state), isIncrementalWriteOpen: isWriting };
+    return {
+      clock,
+      foreground,
+      freeze,
+      isCanceled: () => this.#isStale(state),
+      isIncrementalWriteOpen: isWriting,
+    };
   }
 
   /** True if the store is closed or `state` has been replaced. */

@@ -112,10 +112,7 @@ export class TimeSlicer {
     return this.#clock.monotonicMs() >= this.#sliceEndMs;
   }
 
-  /**
-   * Returns immediately while the slice has time left. Otherwise yields to the event loop and starts a new
-   * slice.
-   */
+  /** Returns immediately while the slice has time left. Otherwise yields to the event loop and starts a new slice. */
   async pause(): Promise<void> {
     if (this.shouldYield) {
       const startMs = this.#clock.monotonicMs();

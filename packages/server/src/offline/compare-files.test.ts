@@ -29,7 +29,8 @@ async function diff(before: BucketEntry[], after: BucketEntry[]): Promise<string
     kv ? Buffer.from(kv.value).toString() : "none";
   const diffs = await compareFiles(fs, "/a.db", "/b.db");
   return diffs.map(
-    (one) => `${Buffer.from(one.key).toString()}: ${formatValue(one.before)}, ${formatValue(one.after)}`,
+    (diff) =>
+      `${Buffer.from(diff.key).toString()}: ${formatValue(diff.before)}, ${formatValue(diff.after)}`,
   );
 }
 

@@ -1,7 +1,6 @@
 /**
- * Finds the keys that differ between two snapshot files. A file stores versions in revision order, so each
- * file is read twice: first to find the latest version of each key, then to load the versions that may
- * differ.
+ * Finds the keys that differ between two snapshot files. A file stores versions in revision order, so each file is read
+ * twice: first to find the latest version of each key, then to load the versions that may differ.
  */
 import { KeyValue } from "@kvorum/proto";
 import { BUCKET_NAME } from "../backup/buckets/names.ts";
@@ -82,9 +81,9 @@ async function compare(
   const [a, b] = [await loadVersions(before, old, left), await loadVersions(after, now, right)];
   return [...new Set([...left, ...right])]
     .map((key) => ({ key: keyToBytes(key), before: a.get(key), after: b.get(key) }))
-    .filter((one) => {
-      if (one.before === undefined || one.after === undefined) return true;
-      return compareBytes(one.before.value, one.after.value) !== 0;
+    .filter((item) => {
+      if (item.before === undefined || item.after === undefined) return true;
+      return compareBytes(item.before.value, item.after.value) !== 0;
     })
     .toSorted((one, other) => compareBytes(one.key, other.key));
 }

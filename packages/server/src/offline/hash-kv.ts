@@ -86,7 +86,11 @@ export async function readHashKv(
     const latest = new LatestVersions(hashRevision);
     await walkSnapshot(source, (bucket, entry) => latest.visit(bucket, entry));
     const { compactRevision } = history;
-    const hash = await computeHash(source, { hashRevision, compactRevision, retainedKeys: latest.retainedKeys() });
+    const hash = await computeHash(source, {
+      hashRevision,
+      compactRevision,
+      retainedKeys: latest.retainedKeys(),
+    });
     return { hash, hashRevision, compactRevision };
   } finally {
     await source.close();
@@ -102,7 +106,8 @@ async function computeHash(
   await walkSnapshot(source, (bucket, { key, value }) => {
     if (bucket !== BUCKET_NAME.key) return;
     const main = revisionMain(key);
-    const isCompacted = main <= compactRevision && retainedKeys.size > 0 && !retainedKeys.has(bytesToKey(key));
+    const isCompacted =
+      main <= compactRevision && retainedKeys.size > 0 && !retainedKeys.has(bytesToKey(key));
     const isOldTombstone = main === compactRevision && isTombstoneKey(key);
     if (main > hashRevision || isCompacted || isOldTombstone) return;
     crc = crc32c(value, crc32c(key, crc));

@@ -1,7 +1,6 @@
 /**
- * Offline operations on files, without a running member: the part of the server code that the CLI needs. Each
- * function imports its dependencies lazily, because loading all of them would take longer than most
- * operations.
+ * Offline operations on files, without a running member: the part of the server code that the CLI needs. Each function
+ * imports its dependencies lazily, because loading all of them would take longer than most operations.
  */
 import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
@@ -41,8 +40,7 @@ export async function snapshotStatus(path: string): Promise<SnapshotStatus> {
 }
 
 /**
- * Returns the hash of a snapshot file's history at a revision (0 for the latest). Like etcdutl, it ignores
- * the digest.
+ * Returns the hash of a snapshot file's history at a revision (0 for the latest). Like etcdutl, it ignores the digest.
  */
 export async function hashKv(path: string, revision: number): Promise<FileHash> {
   const { readHashKv } = await import("./hash-kv.ts");
@@ -83,9 +81,8 @@ export async function defragmentDataDir(dataDir: string): Promise<DefragmentResu
 export interface Rescue {
   readonly recoverable: RecoverableData;
   /**
-   * Turns the most up-to-date surviving member into a single-member cluster, and prevents the others from
-   * restarting. Can be rerun after an interruption. Rejects if a member is running again or the directory has
-   * changed.
+   * Turns the most up-to-date surviving member into a single-member cluster, and prevents the others from restarting.
+   * Can be rerun after an interruption. Rejects if a member is running again or the directory has changed.
    */
   readonly execute: () => Promise<void>;
 }

@@ -95,8 +95,7 @@ export class RestoreTargets {
       await fs.rename(`${staging}/member`, `${this.#dataDir}/member`);
     } catch (error) {
       await this.#rollBack();
-      // On a rerun, keep the staging directory, so that a member still refuses to start here until a restore
-      // succeeds.
+      // On a rerun, keep the staging directory, so that a member still refuses to start here until a restore succeeds.
       if (!isRerun) await fs.remove(staging);
       throw error;
     }
@@ -162,7 +161,9 @@ async function isEmpty(
 ): Promise<boolean> {
   const nested = pathWithin(directory, other)?.[0];
   try {
-    return (await fs.readdir(directory)).every((name) => IGNORED_ENTRIES.has(name) || name === nested);
+    return (await fs.readdir(directory)).every(
+      (name) => IGNORED_ENTRIES.has(name) || name === nested,
+    );
   } catch (error) {
     return errorCode(error) === "ENOENT";
   }

@@ -13,7 +13,12 @@ import { type HashResult } from "../mvcc/store.ts";
 import { buckets } from "../storage/buckets.ts";
 import { type RestoreOptions } from "./restore.ts";
 import { readStatus } from "./status.ts";
-import { etcdSnapshot, RestoreHost, type RestoredMember, createRestoreDeps } from "./testing/restore-host.ts";
+import {
+  etcdSnapshot,
+  RestoreHost,
+  type RestoredMember,
+  createRestoreDeps,
+} from "./testing/restore-host.ts";
 
 function range(state: RestoredMember, key: string): RangeResponse {
   const all = { key: Buffer.from(key), rangeEnd: Buffer.from([0]) };
@@ -162,7 +167,11 @@ test("cluster-wide settings carry over to the new cluster", async () => {
   assert.equal(new ClusterSettings(backend).values.quotaBytes, 8 * 1024 ** 3);
 });
 
-const rejections: { description: string; options: Partial<RestoreOptions>; message: string | RegExp }[] = [
+const rejections: {
+  description: string;
+  options: Partial<RestoreOptions>;
+  message: string | RegExp;
+}[] = [
   {
     description: "a name that is not in the cluster",
     options: { name: "m9" },
@@ -254,8 +263,14 @@ test("the cluster ID depends only on the restored data and the revision bump, no
     await restoreClusterId(await withEntry("authRoles", "a", "bc")),
   ];
   assert.equal(new Set(ids).size, ids.length);
-  assert.equal(await restoreClusterId(etcdSnapshot().subarray(0, -32), { skipHashCheck: true }), ids[0]);
-  assert.equal(await restoreClusterId(await withEntry("cluster", "clusterVersion", "3.6.0")), ids[1]);
+  assert.equal(
+    await restoreClusterId(etcdSnapshot().subarray(0, -32), { skipHashCheck: true }),
+    ids[0],
+  );
+  assert.equal(
+    await restoreClusterId(await withEntry("cluster", "clusterVersion", "3.6.0")),
+    ids[1],
+  );
 });
 
 test("directories with only lost+found are considered empty, and lost+found is preserved", async () => {

@@ -51,10 +51,7 @@ export interface RestoreOptions {
   readonly skipHashCheck: boolean;
   /** Added to the revision of the last write; 0 leaves that revision unchanged. */
   readonly bumpRevision: bigint;
-  /**
-   * Must be true if and only if the revision is bumped. All revisions up to the new one then read as
-   * compacted.
-   */
+  /** Must be true if and only if the revision is bumped. All revisions up to the new one then read as compacted. */
   readonly markCompacted: boolean;
   readonly log: (message: string, fields: Readonly<Record<string, string>>) => void;
 }
@@ -151,7 +148,10 @@ async function writeStore(
   return restored;
 }
 
-async function importFile(source: RandomAccessSource, bucketImport: BucketImport): Promise<ImportResult> {
+async function importFile(
+  source: RandomAccessSource,
+  bucketImport: BucketImport,
+): Promise<ImportResult> {
   try {
     await importBuckets(source, bucketImport);
     return await bucketImport.finish();
@@ -235,7 +235,10 @@ async function writeWal(
  * Passes every entry of a snapshot file to the import, in one pass that also validates the file's structure.
  * Throws `CorruptionError` and the import's errors.
  */
-async function importBuckets(source: RandomAccessSource, bucketImport: BucketImport): Promise<void> {
+async function importBuckets(
+  source: RandomAccessSource,
+  bucketImport: BucketImport,
+): Promise<void> {
   const image = await ImageReader.open(source);
   const usage = new PageUsage(image.meta.highWater);
   for await (const bucket of image.buckets(usage)) {

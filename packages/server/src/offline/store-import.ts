@@ -80,7 +80,9 @@ export class StoreImport implements BucketImport {
 
   async finish(): Promise<ImportResult> {
     const bumpedRevision = this.#bumpedRevision;
-    if (bumpedRevision !== undefined) this.#store.put(buckets.meta, bumpedRevisionKey, bumpedRevision);
+    if (bumpedRevision !== undefined) {
+      this.#store.put(buckets.meta, bumpedRevisionKey, bumpedRevision);
+    }
     await this.#flush();
     await this.#engine.finish();
     return { revision: this.#revision, digest: this.#digest.finish() };

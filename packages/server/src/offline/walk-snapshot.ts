@@ -3,10 +3,7 @@ import { ImageReader } from "../backup/bolt/image-reader.ts";
 import { PageUsage } from "../backup/bolt/page-usage.ts";
 import type { RandomAccessSource } from "../backup/random-access-source.ts";
 
-/**
- * Calls `visit` for every entry of every bucket of a snapshot file, in order, and validates the file's
- * structure.
- */
+/** Calls `visit` for every entry of every bucket of a snapshot file, in order, and validates the file's structure. */
 export async function walkSnapshot(
   source: RandomAccessSource,
   visit: (bucket: string, entry: BucketEntry) => void,

@@ -73,7 +73,7 @@ test("a non-idempotent request uses a dedicated connection", async () => {
 
 async function collectFailures(requests: readonly Promise<unknown>[]): Promise<string[]> {
   const settled = await Promise.allSettled(requests);
-  return settled.map((each) => (each.status === "rejected" ? String(each.reason) : "responded"));
+  return settled.map((item) => (item.status === "rejected" ? String(item.reason) : "responded"));
 }
 
 const removals: Record<string, (pair: PeerPair) => unknown> = {

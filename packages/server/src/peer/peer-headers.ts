@@ -1,7 +1,4 @@
-/**
- * Parses the headers with which a peer describes itself when it opens a stream. Older releases send fewer of
- * them.
- */
+/** Parses the headers with which a peer describes itself when it opens a stream. Older releases send fewer of them. */
 import type { IncomingMessage } from "node:http";
 import { FIRST_VERSION } from "../lib/version.ts";
 import { HEADERS } from "./protocol.ts";

@@ -46,7 +46,8 @@ export class Peer {
     this.#options = options;
     this.#connections = new PeerConnections(options.clock);
     this.#requests = this.#createRequests();
-    const { dialer, identity, localUrls, leaderPriority, streamIdleTimeoutMs, clock, log } = options;
+    const { dialer, identity, localUrls, leaderPriority, streamIdleTimeoutMs, clock, log } =
+      options;
     const { onRemoved, onClusterMismatch, onUp } = options;
     this.#outgoing = new OutgoingStream(urls, {
       dialer,

@@ -30,8 +30,7 @@ async function readBody(request: IncomingMessage): Promise<Buffer> {
 }
 
 /**
- * Reads the JSON body of a request that is restricted to current members, because it exposes values or is
- * expensive.
+ * Reads the JSON body of a request that is restricted to current members, because it exposes values or is expensive.
  */
 async function readMemberRequest(host: PeerHandler, request: IncomingMessage): Promise<unknown> {
   const body = await readBody(request);

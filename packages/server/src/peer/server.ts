@@ -109,7 +109,7 @@ function acceptStream(
     // Drop messages that claim to be from another member.
     onMessages: (messages) =>
       options.host.receive(
-        messages.filter((each) => each.from === from),
+        messages.filter((message) => message.from === from),
         parseHex(request.headers[HEADERS.originId]),
       ),
     onClose: (reason) => {
@@ -198,8 +198,7 @@ export class PeerServer {
 
   #handleRequest(request: IncomingMessage, response: ServerResponse): void {
     const { socket } = request;
-    // Pipelining is not supported: with one request at a time, the request deadline also bounds the
-    // connection.
+    // Pipelining is not supported: with one request at a time, the request deadline also bounds the connection.
     if (!this.#cancelHeaderTimer(socket)) {
       socket.destroy();
       return;
@@ -212,10 +211,7 @@ export class PeerServer {
     else respond(request, response, this.#options);
   }
 
-  /**
-   * Cancels the header timer. Returns false if there was none, which means that a request is already in
-   * flight.
-   */
+  /** Cancels the header timer. Returns false if there was none, which means that a request is already in flight. */
   #cancelHeaderTimer(socket: Socket): boolean {
     const timer = this.#sockets.get(socket);
     timer?.cancel();

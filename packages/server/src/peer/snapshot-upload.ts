@@ -34,7 +34,10 @@ export async function readSnapshotUpload(body: AsyncIterable<Buffer>): Promise<S
   return { message, chunks: remainingChunks(buffered.subarray(HEADER_BYTES + length), source) };
 }
 
-async function* remainingChunks(first: Buffer, source: AsyncIterator<Buffer>): AsyncIterable<Uint8Array> {
+async function* remainingChunks(
+  first: Buffer,
+  source: AsyncIterator<Buffer>,
+): AsyncIterable<Uint8Array> {
   if (first.length > 0) yield first;
   for (let next = await source.next(); next.done !== true; next = await source.next()) {
     yield next.value;

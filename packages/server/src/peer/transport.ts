@@ -17,10 +17,7 @@ import { Peer } from "./peer.ts";
 import { PATHS } from "./protocol.ts";
 import { type PeerTraffic, trafficMetrics } from "./traffic.ts";
 
-/**
- * Maximum number of connected members that are not in the local membership yet. Normally there is at most
- * one.
- */
+/** Maximum number of connected members that are not in the local membership yet. Normally there is at most one. */
 const UNKNOWN_PEERS_MAX = 8;
 /** A snapshot upload that makes no progress for this long has failed. */
 const SNAPSHOT_IDLE_TIMEOUT_MS = 30_000;
@@ -67,7 +64,8 @@ export class PeerTransport implements Transport {
     const unsent: Message[] = [];
     for (const [to, batch] of groupByRecipient(messages)) {
       const withheld = this.#supportsLog(to) ? [] : batch.filter(({ type }) => type === "MsgApp");
-      const sendable = withheld.length === 0 ? batch : batch.filter(({ type }) => type !== "MsgApp");
+      const sendable =
+        withheld.length === 0 ? batch : batch.filter(({ type }) => type !== "MsgApp");
       unsent.push(...withheld);
       if (this.#peers.get(to)?.send(sendable) !== true) unsent.push(...sendable);
     }
@@ -130,9 +128,8 @@ export class PeerTransport implements Transport {
   }
 
   /**
-   * Call when a member of our cluster opens a stream to us. If the member is unknown, our membership is
-   * stale, and the member may be the leader that has to catch us up, so we connect to the URLs that it
-   * advertises.
+   * Call when a member of our cluster opens a stream to us. If the member is unknown, our membership is stale, and the
+   * member may be the leader that has to catch us up, so we connect to the URLs that it advertises.
    */
   addIncoming(id: NodeId, urls: readonly string[], socket: Socket): void {
     this.#incoming.add(id, socket);

@@ -36,7 +36,7 @@ test("appends to the same follower are merged and carry the latest commit index"
     append(3n, 10, 15, { commit: 9 }),
   ]);
   assert.deepEqual(
-    input.map((one) => one.entries.length),
+    input.map((item) => item.entries.length),
     [2, 2, 0, 3, 2],
     "the input is not modified",
   );

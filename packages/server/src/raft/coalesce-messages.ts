@@ -1,10 +1,9 @@
 /**
- * Coalesces the messages sent in one event-loop iteration. A leader sends a separate message for each
- * proposal and each newly committed index, and each message costs its receiver a pass through the core and a
- * response.
+ * Coalesces the messages sent in one event-loop iteration. A leader sends a separate message for each proposal and each
+ * newly committed index, and each message costs its receiver a pass through the core and a response.
  *
- * Raft tolerates message loss, so an acknowledgment that a later one supersedes is dropped. Messages to the
- * same receiver keep their order.
+ * Raft tolerates message loss, so an acknowledgment that a later one supersedes is dropped. Messages to the same
+ * receiver keep their order.
  */
 import { payloadsSize } from "./log/entry-size.ts";
 import { createMessage, type Message, type NodeId } from "./messages.ts";

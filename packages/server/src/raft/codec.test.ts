@@ -34,7 +34,9 @@ function canonicalize(value: unknown): unknown {
   if (value instanceof Uint8Array) return [...value];
   if (Array.isArray(value)) return value.map(canonicalize);
   if (typeof value === "object" && value !== null) {
-    return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, canonicalize(part)]));
+    return Object.fromEntries(
+      Object.entries(value).map(([key, part]) => [key, canonicalize(part)]),
+    );
   }
   return value;
 }
@@ -94,7 +96,12 @@ function testRoundTrip<T>(
 testRoundTrip("an entry", entries, encodeEntry, decodeEntry);
 testRoundTrip("a hard state", hardStates, encodeHardState, decodeHardState);
 testRoundTrip("a ConfState", confStates, encodeConfState, decodeConfState);
-testRoundTrip("snapshot metadata", snapshotMetadata, encodeSnapshotMetadata, decodeSnapshotMetadata);
+testRoundTrip(
+  "snapshot metadata",
+  snapshotMetadata,
+  encodeSnapshotMetadata,
+  decodeSnapshotMetadata,
+);
 testRoundTrip("a message", peerMessages, encodeMessage, decodeMessage);
 
 test("a membership change round-trips through an entry", () => {

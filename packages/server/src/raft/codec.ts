@@ -1,13 +1,12 @@
 /**
  * Binary encoding of the Raft types, for the write-ahead log and for peers.
  *
- * Each type has a `write` that appends to a ByteWriter, and a `read` that consumes from a ByteReader. This
- * file adds `encode` and `decode` for whole buffers. Decoding throws CodecError on anything that is not
- * exactly one value. Byte strings in decoded values (entry data, contexts, snapshot data) are views of the
- * input: a caller that reuses the input buffer must copy them first.
+ * Each type has a `write` that appends to a ByteWriter, and a `read` that consumes from a ByteReader. This file adds
+ * `encode` and `decode` for whole buffers. Decoding throws CodecError on anything that is not exactly one value. Byte
+ * strings in decoded values (entry data, contexts, snapshot data) are views of the input: a caller that reuses the
+ * input buffer must copy them first.
  *
- * The formats are private to Kvorum and carry no version of their own; the enclosing file or the handshake
- * does.
+ * The formats are private to Kvorum and carry no version of their own; the enclosing file or the handshake does.
  */
 import { asConfChangeV2, type AnyConfChange, isConfChangeV2 } from "./confchange/conf-change.ts";
 import { ByteReader } from "./codec/byte-reader.ts";

@@ -35,10 +35,7 @@ export interface Config {
   storage: LogStorage;
   random: RaftRandom;
   logger?: RaftLogger;
-  /**
-   * The last applied index, set only on restart. Entries up to this index are not returned for applying
-   * again.
-   */
+  /** The last applied index, set only on restart. Entries up to this index are not returned for applying again. */
   applied?: number;
   /** If true, storage work is issued as messages and completed by their responses, and `advance` is not used. */
   asyncStorageWrites?: boolean;
@@ -49,10 +46,7 @@ export interface Config {
    * `maxSizePerMsg`.
    */
   maxCommittedSizePerReady?: number;
-  /**
-   * The maximum payload size of a leader's uncommitted entries. Further proposals are dropped. Default: no
-   * limit.
-   */
+  /** The maximum payload size of a leader's uncommitted entries. Further proposals are dropped. Default: no limit. */
   maxUncommittedEntriesSize?: number;
   /** The maximum number of in-flight MsgApps to one follower in `StateReplicate`. */
   maxInflightMsgs: number;

@@ -1,9 +1,6 @@
 import { InvariantError } from "../lib/assert.ts";
 
-/**
- * The reasons for which the core or its storage rejects an operation. None of them corrupts the caller's
- * state.
- */
+/** The reasons for which the core or its storage rejects an operation. None of them corrupts the caller's state. */
 export type RaftErrorCode =
   | "ErrProposalDropped"
   | "ErrCompacted"

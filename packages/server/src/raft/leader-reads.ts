@@ -7,10 +7,7 @@ import { createMessage, hex, type Message, NONE } from "./messages.ts";
 import type { Raft } from "./raft.ts";
 import { broadcastHeartbeat } from "./replication/send.ts";
 
-/**
- * Handles a request from this member or a follower. Requests over the limit are dropped, and the reader
- * retries.
- */
+/** Handles a request from this member or a follower. Requests over the limit are dropped, and the reader retries. */
 export function handleReadIndex(raft: Raft, message: Message): void {
   if (raft.pendingReads.length + raft.readIndexQueue.length >= raft.config.maxPendingReads) {
     raft.config.logger.warn(`${hex(raft.id)} has too many pending reads; dropping MsgReadIndex`);

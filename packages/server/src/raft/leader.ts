@@ -55,10 +55,7 @@ function stepProgress(raft: Raft, message: Message): void {
   }
 }
 
-/**
- * Steps down unless a quorum has been active since the last check, because this member may have lost its
- * followers.
- */
+/** Steps down unless a quorum has been active since the last check, because this member may have lost its followers. */
 function checkQuorum(raft: Raft): void {
   if (!raft.tracker.quorumActive()) {
     raft.config.logger.warn(`${hex(raft.id)} stepped down to follower since quorum is not active`);
@@ -70,9 +67,8 @@ function checkQuorum(raft: Raft): void {
 }
 
 /**
- * A heartbeat response unpauses appends. A member that is lagging or being probed gets an append. This
- * restarts replication if all in-flight messages were lost, or completes the probe of a member that has
- * caught up.
+ * A heartbeat response unpauses appends. A member that is lagging or being probed gets an append. This restarts
+ * replication if all in-flight messages were lost, or completes the probe of a member that has caught up.
  */
 function handleHeartbeatResponse(raft: Raft, progress: Progress, message: Message): void {
   progress.recentActive = true;

@@ -79,9 +79,8 @@ export class MemoryStorage implements LogStorage {
   }
 
   /**
-   * Records a snapshot of the applied state at `index`, without changing the log. If `confState` is
-   * undefined, the previous snapshot's membership is kept. Throws ErrSnapOutOfDate if the current snapshot is
-   * at least as new.
+   * Records a snapshot of the applied state at `index`, without changing the log. If `confState` is undefined, the
+   * previous snapshot's membership is kept. Throws ErrSnapOutOfDate if the current snapshot is at least as new.
    */
   createSnapshot(index: number, confState: ConfState | undefined, data: Uint8Array): Snapshot {
     if (index <= this.#snapshot.metadata.index) throw new RaftError("ErrSnapOutOfDate");

@@ -1,14 +1,13 @@
 /**
- * The types of the Raft core: entries of the log, messages between members, and the state that a member must
- * persist across restarts.
+ * The types of the Raft core: entries of the log, messages between members, and the state that a member must persist
+ * across restarts.
  *
- * Terms and indexes are plain numbers (checked to be safe integers where bytes are decoded), ids are bigint.
- * A `Message` always comes from `createMessage`, so that every message in the process has one hidden class;
- * unused fields keep their zero value.
+ * Terms and indexes are plain numbers (checked to be safe integers where bytes are decoded), ids are bigint. A
+ * `Message` always comes from `createMessage`, so that every message in the process has one hidden class; unused fields
+ * keep their zero value.
  *
- * Ownership: entries and snapshots are immutable once they are in a log, and are shared between messages, the
- * unstable log, storage and the application without copies. A message passed to `step` belongs to the core
- * from then on.
+ * Ownership: entries and snapshots are immutable once they are in a log, and are shared between messages, the unstable
+ * log, storage and the application without copies. A message passed to `step` belongs to the core from then on.
  */
 
 /** A member id. It is never reused, and is never one of the reserved values below. */

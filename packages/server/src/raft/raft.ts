@@ -165,10 +165,9 @@ export class Raft {
   }
 
   /**
-   * Queues a message. Vote and append responses are held until all currently unstable state is durable,
-   * because a vote that a crash can undo must not be counted (paper §5.1, thesis §3.8). Rejections are held
-   * too, because they may depend on unstable state. All other messages may be sent before the disk write
-   * completes.
+   * Queues a message. Vote and append responses are held until all currently unstable state is durable, because a vote
+   * that a crash can undo must not be counted (paper §5.1, thesis §3.8). Rejections are held too, because they may
+   * depend on unstable state. All other messages may be sent before the disk write completes.
    */
   send(message: Message): void {
     if (message.from === NONE) message.from = this.id;
@@ -189,8 +188,7 @@ export class Raft {
       return;
     }
     if (term !== 0) fail(`term should not be set when sending ${type} [term(${term})]`);
-    // Forwarded requests carry no term: the member that is the leader when they arrive handles them in its
-    // own term.
+    // Forwarded requests carry no term: the member that is the leader when they arrive handles them in its own term.
     if (type !== "MsgProp" && type !== "MsgReadIndex") message.term = this.term;
   }
 
@@ -263,7 +261,11 @@ export class Raft {
   /** Reports whether this member can become leader: it is a voter and has no pending snapshot. */
   promotable(): boolean {
     const selfProgress = this.tracker.get(this.id);
-    return selfProgress !== undefined && !selfProgress.isLearner && this.log.unstable.snapshot === undefined;
+    return (
+      selfProgress !== undefined &&
+      !selfProgress.isLearner &&
+      this.log.unstable.snapshot === undefined
+    );
   }
 
   /** Until this is true, `log.committed` may not cover everything that earlier terms committed. */

@@ -205,14 +205,20 @@ test("an acknowledgment from an earlier term releases no unstable entries", () =
   raw.step(messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
   const write = singleMessageTo(raw.ready().messages, LOCAL_APPEND_THREAD);
   raw.step(messageFrom(3, "MsgHeartbeat", 2));
-  completeStorageWork(member, { ...write, responses: write.responses.filter(({ to }) => to === 1n) });
+  completeStorageWork(member, {
+    ...write,
+    responses: write.responses.filter(({ to }) => to === 1n),
+  });
   assert.equal(
     raw.raft.log.unstable.length,
     1,
     "entries stay unstable until acknowledged in the current term",
   );
   const retry = singleMessageTo(raw.ready().messages, LOCAL_APPEND_THREAD);
-  completeStorageWork(member, { ...retry, responses: retry.responses.filter(({ to }) => to === 1n) });
+  completeStorageWork(member, {
+    ...retry,
+    responses: retry.responses.filter(({ to }) => to === 1n),
+  });
   assert.equal(raw.raft.log.unstable.length, 0);
 });
 
@@ -224,7 +230,10 @@ test("in asynchronous mode, entries are applied only once they are locally durab
   const { messages, committedEntries } = raw.ready();
   assert.equal(committedEntries.length, 0);
   const write = singleMessageTo(messages, LOCAL_APPEND_THREAD);
-  completeStorageWork(member, { ...write, responses: write.responses.filter(({ to }) => to === 1n) });
+  completeStorageWork(member, {
+    ...write,
+    responses: write.responses.filter(({ to }) => to === 1n),
+  });
   assert.equal(raw.ready().committedEntries.length, 1);
 });
 

@@ -121,9 +121,8 @@ export class RawNode {
   }
 
   /**
-   * Requests a read index: state applied up to that index reflects everything committed before this call. The
-   * result arrives in a Ready, tagged with `context`. The request may be lost, so retry after a timeout with
-   * a new context.
+   * Requests a read index: state applied up to that index reflects everything committed before this call. The result
+   * arrives in a Ready, tagged with `context`. The request may be lost, so retry after a timeout with a new context.
    */
   readIndex(context: Uint8Array): void {
     const message = createMessage("MsgReadIndex");

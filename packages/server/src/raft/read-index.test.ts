@@ -1,7 +1,4 @@
-/**
- * Tests linearizable reads: the entries that a read index must cover, and the cases in which none may be
- * returned.
- */
+/** Tests linearizable reads: the entries that a read index must cover, and the cases in which none may be returned. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ReadIndexQueue } from "./read-index.ts";

@@ -20,20 +20,18 @@ export interface SoftState {
 /**
  * Work for the owner of a RawNode. Absent parts are empty arrays or undefined.
  *
- * In synchronous mode, process it in this order: persist `entries`, `hardState` and `snapshot` (lazily if
- * `mustSync` is false); send `messages`; apply `snapshot`, then `committedEntries`; call `advance`. With this
- * order, some messages such as MsgApp wait for the disk even though a crash could not invalidate them.
+ * In synchronous mode, process it in this order: persist `entries`, `hardState` and `snapshot` (lazily if `mustSync` is
+ * false); send `messages`; apply `snapshot`, then `committedEntries`; call `advance`. With this order, some messages
+ * such as MsgApp wait for the disk even though a crash could not invalidate them.
  *
  * With AsyncStorageWrites, `messages` holds all the work, and the other fields are informational. Messages to
- * LOCAL_APPEND_THREAD go to the disk, and messages to LOCAL_APPLY_THREAD go to the state machine, each
- * reliably and in order. When one completes, deliver its `responses`: to this member through `step`, and to
- * others over the network. An append that has responses completes only when it is durable. All other messages
- * may be sent immediately.
+ * LOCAL_APPEND_THREAD go to the disk, and messages to LOCAL_APPLY_THREAD go to the state machine, each reliably and in
+ * order. When one completes, deliver its `responses`: to this member through `step`, and to others over the network. An
+ * append that has responses completes only when it is durable. All other messages may be sent immediately.
  *
- * A received snapshot supersedes entries that are still waiting to be applied. Starting with the Ready that
- * contains it, entries at or below its index must not be applied, but their responses are still delivered. If
- * the state machine is durable on its own, the commit index that a member restarts with must cover everything
- * that was applied.
+ * A received snapshot supersedes entries that are still waiting to be applied. Starting with the Ready that contains
+ * it, entries at or below its index must not be applied, but their responses are still delivered. If the state machine
+ * is durable on its own, the commit index that a member restarts with must cover everything that was applied.
  */
 export interface Ready {
   softState: SoftState | undefined;
@@ -85,11 +83,10 @@ export function storageAppendMessage(raft: Raft, ready: Ready): Message | undefi
 /**
  * Builds the response that tells the core that everything issued so far is durable.
  *
- * It carries the current end of the log, even if this Ready writes no entries, and the current term. If it
- * arrives in a later term, it proves nothing about the entries: they may have been overwritten and then
- * restored while the disk has yet to write the intermediate state (the ABA problem). The core therefore
- * ignores such a response. Every new term writes its hard state, which produces another response, so one
- * eventually arrives in the term in which it was sent.
+ * It carries the current end of the log, even if this Ready writes no entries, and the current term. If it arrives in a
+ * later term, it proves nothing about the entries: they may have been overwritten and then restored while the disk has
+ * yet to write the intermediate state (the ABA problem). The core therefore ignores such a response. Every new term
+ * writes its hard state, which produces another response, so one eventually arrives in the term in which it was sent.
  */
 export function storageAppendResponse(raft: Raft, ready: Ready): Message | undefined {
   const hasEntries = raft.log.unstable.length > 0;

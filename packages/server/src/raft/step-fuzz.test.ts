@@ -1,6 +1,5 @@
 /**
- * A member either handles an arbitrary peer message or stops with an InvariantError. It never fails in any
- * other way.
+ * A member either handles an arbitrary peer message or stops with an InvariantError. It never fails in any other way.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -44,7 +43,9 @@ function survives(fn: () => void): boolean {
 
 for (const isLeader of [false, true]) {
   test(`a ${isLeader ? "leader" : "follower"} handles any sequence of messages`, () => {
-    const messages = fc.array(fc.oneof(smallMessages, smallMessages, smallMessages, peerMessages), { maxLength: 12 });
+    const messages = fc.array(fc.oneof(smallMessages, smallMessages, smallMessages, peerMessages), {
+      maxLength: 12,
+    });
     fc.assert(
       fc.property(messages, (sequence) => {
         const member = start(isLeader);

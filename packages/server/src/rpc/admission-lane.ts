@@ -168,7 +168,9 @@ export class Lane {
     );
     const holders = [...this.#holders.keys()];
     // A client that reads its responses sequentially will free its own quota.
-    const readingClients = new Set(holders.filter((one) => !one.isStalled).map((one) => one.client));
+    const readingClients = new Set(
+      holders.filter((holder) => !holder.isStalled).map((holder) => holder.client),
+    );
     for (const holder of holders) {
       const { client } = holder;
       const blocksClient = this.#queues.has(client) && !readingClients.has(client);

@@ -103,10 +103,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     this.stream.host.sendHeaders(this.stream, this.#headers);
   }
 
-  /**
-   * Sets the deadline and runs the interceptors. Returns false if the call has already expired or was
-   * rejected.
-   */
+  /** Sets the deadline and runs the interceptors. Returns false if the call has already expired or was rejected. */
   protected begin(): boolean {
     this.context.openCalls += 1;
     this.counts.started += 1;

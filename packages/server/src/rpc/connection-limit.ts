@@ -88,7 +88,9 @@ export class ConnectionLimit {
         const rank = evictionRank(usage, index < protectedCount);
         return { socket, rank, hostConnections: perHost.get(host)!, usedMs: usage.lastRequestMs };
       })
-      .sort((a, b) => a.rank - b.rank || b.hostConnections - a.hostConnections || a.usedMs - b.usedMs);
+      .sort(
+        (a, b) => a.rank - b.rank || b.hostConnections - a.hostConnections || a.usedMs - b.usedMs,
+      );
     for (const { socket } of candidates.slice(0, Math.ceil(this.max * BATCH_FRACTION))) {
       this.#onEvicted(clientAddress(socket));
       this.#sockets.delete(socket);

@@ -23,7 +23,7 @@ test("when many connections have output, the oldest are flushed early and all ar
   });
   const finalFlushes = writers.map((_one, id) => `end ${id}`);
   for (let iteration = 0; iteration < 2; iteration++) {
-    for (const one of writers) connections.requestFlush(one);
+    for (const writer of writers) connections.requestFlush(writer);
     assert.deepEqual(events.splice(0), ["early 0", "early 1"]);
     await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(events.splice(0), finalFlushes);

@@ -42,10 +42,7 @@ export class ForwardedRequest implements StreamOwner {
   #response: IncomingMessage | undefined;
   readonly #fail = (): void => this.#stream.host.reset(this.#stream, Http2Code.INTERNAL_ERROR);
 
-  /**
-   * `connect` opens a connection to the HTTP/1 server. Throws `TypeError` if HTTP/1 cannot express the
-   * request.
-   */
+  /** `connect` opens a connection to the HTTP/1 server. Throws `TypeError` if HTTP/1 cannot express the request. */
   constructor(stream: Http2Stream, head: RequestHead, connect: () => Duplex) {
     this.#stream = stream;
     stream.isTracked = true;

@@ -13,8 +13,7 @@ import type { OnRejection } from "./rejections.ts";
 /** A body is held in memory three times: as bytes, as a string, and decoded. */
 const BODY_COPIES = 3;
 /**
- * Caps the reservation. A larger body is usually rejected before it is fully read, and must not monopolize
- * the lane.
+ * Caps the reservation. A larger body is usually rejected before it is fully read, and must not monopolize the lane.
  */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -61,8 +60,7 @@ export function withBodyAdmission(
     let readBefore = 0;
     const reservation: Reservation = reads.open(getClient(socket), {
       progress() {
-        // A streaming response, such as a watch, outlives its request. No event signals its start, so poll
-        // for it here.
+        // A streaming response, such as a watch, outlives its request. No event signals its start, so poll for it here.
         if (request.complete && response.headersSent) reservation.release();
         const read = socket.bytesRead - readBefore;
         readBefore += read;

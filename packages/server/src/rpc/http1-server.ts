@@ -12,10 +12,7 @@ import type { Clock } from "../env/env.ts";
 import { trackRequest } from "./connection-limit.ts";
 import { CLOSE_TIMEOUT_MS, PREFACE_TIMEOUT_MS, STALLED_WRITE_TIMEOUT_MS } from "./http2/limits.ts";
 
-/**
- * Idle timeout for keep-alive connections. Long enough for scrapers and load balancers that poll once a
- * minute.
- */
+/** Idle timeout for keep-alive connections. Long enough for scrapers and load balancers that poll once a minute. */
 const IDLE_TIMEOUT_MS = 5 * 60_000;
 /** How many times per header timeout Node checks for expired requests. */
 const CHECKS_PER_TIMEOUT = 5;
@@ -84,7 +81,7 @@ function closeWithSocket(response: ServerResponse, socket: Socket): void {
   const waiting = PIPELINED.get(socket) ?? new Set();
   if (!PIPELINED.has(socket)) {
     PIPELINED.set(socket, waiting);
-    socket.once("close", () => waiting.forEach((each) => each.emit("close")));
+    socket.once("close", () => waiting.forEach((item) => item.emit("close")));
   }
   waiting.add(response);
   response.once("socket", () => waiting.delete(response));

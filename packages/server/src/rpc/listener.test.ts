@@ -20,7 +20,7 @@ const TICK_MS = 10;
 function readSocketTimer(local: number, remote: number): readonly [kind: string, leftMs: number] {
   const port = (number: number): string => number.toString(16).toUpperCase().padStart(4, "0");
   const lines = readFileSync("/proc/net/tcp", "utf8").split("\n");
-  const line = lines.find((one) => new RegExp(`:${port(local)} \\w+:${port(remote)} `).test(one));
+  const line = lines.find((line) => new RegExp(`:${port(local)} \\w+:${port(remote)} `).test(line));
   const [kind = "", left = ""] = line?.trim().split(/\s+/)[5]?.split(":") ?? [];
   return [kind, Number.parseInt(left, 16) * TICK_MS];
 }

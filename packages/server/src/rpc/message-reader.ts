@@ -16,10 +16,7 @@ const INITIAL_BUFFER_BYTES = 16 * 1024;
 const EXPECT_BYTES_MAX = 2 ** 30;
 
 export interface MessageSink {
-  /**
-   * `wireBytes` is the size of the message as received, with its prefix. `bytes` may be a view of a
-   * larger buffer.
-   */
+  /** `wireBytes` is the size of the message as received, with its prefix. `bytes` may be a view of a larger buffer. */
   onMessage(bytes: Buffer, wireBytes: number): void;
 }
 

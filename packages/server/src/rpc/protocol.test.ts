@@ -21,7 +21,13 @@ import { ManualClock } from "../env/testing/manual-clock.ts";
 import { nextIteration } from "./testing/attack.ts";
 import { heldSocketPair } from "./testing/held-socket.ts";
 import { GRPC_HEADERS, grpcMessage, type ReceivedFrame, RawClient } from "./testing/raw-client.ts";
-import { callUnary, LONG_ECHO, startToyServer, Toy, type ToyServer } from "./testing/toy-service.ts";
+import {
+  callUnary,
+  LONG_ECHO,
+  startToyServer,
+  Toy,
+  type ToyServer,
+} from "./testing/toy-service.ts";
 import type { RpcServerOptions } from "./server.ts";
 
 const echo = unary(Toy.echo, (request) => request);
@@ -296,7 +302,8 @@ test("gzip: tiny and very long messages are sent uncompressed", () =>
     [unary(Toy.echo, (request) => "y".repeat(Number(request)))],
   ));
 
-const NO_REQUEST_ERROR = "cardinality violation: received no request message from non-client-streaming RPC";
+const NO_REQUEST_ERROR =
+  "cardinality violation: received no request message from non-client-streaming RPC";
 const MULTIPLE_REQUESTS_ERROR =
   "cardinality violation: received multiple request messages for non-client-streaming RPC";
 const ONE_MESSAGE = grpcMessage("1234");
@@ -305,19 +312,39 @@ const ONE_MESSAGE = grpcMessage("1234");
 const CARDINALITY: [what: string, path: string, body: Buffer, status: [string, string?]][] = [
   ["unary without a request", Toy.echo.path, Buffer.alloc(0), ["2", "EOF"]],
   ["unary with two", Toy.echo.path, Buffer.concat([ONE_MESSAGE, ONE_MESSAGE]), ["0"]],
-  ["unary with one and a part", Toy.echo.path, Buffer.concat([ONE_MESSAGE, ONE_MESSAGE.subarray(1)]), ["0"]],
-  ["unary with one and noise", Toy.echo.path, Buffer.concat([ONE_MESSAGE, Buffer.alloc(9, 9)]), ["0"]],
+  [
+    "unary with one and a part",
+    Toy.echo.path,
+    Buffer.concat([ONE_MESSAGE, ONE_MESSAGE.subarray(1)]),
+    ["0"],
+  ],
+  [
+    "unary with one and noise",
+    Toy.echo.path,
+    Buffer.concat([ONE_MESSAGE, Buffer.alloc(9, 9)]),
+    ["0"],
+  ],
   ["unary with a part of one", Toy.echo.path, ONE_MESSAGE.subarray(0, 7), ["2", "unexpected EOF"]],
   ["unary cut in a prefix", Toy.echo.path, ONE_MESSAGE.subarray(0, 3), ["2", "EOF"]],
   ["a server stream without a request", Toy.count.path, Buffer.alloc(0), ["13", NO_REQUEST_ERROR]],
-  ["a server stream with two", Toy.count.path, Buffer.concat([ONE_MESSAGE, ONE_MESSAGE]), ["13", MULTIPLE_REQUESTS_ERROR]],
+  [
+    "a server stream with two",
+    Toy.count.path,
+    Buffer.concat([ONE_MESSAGE, ONE_MESSAGE]),
+    ["13", MULTIPLE_REQUESTS_ERROR],
+  ],
   [
     "a server stream cut in a request",
     Toy.count.path,
     ONE_MESSAGE.subarray(0, 7),
     ["13", "unexpected EOF"],
   ],
-  ["a server stream cut in a prefix", Toy.count.path, ONE_MESSAGE.subarray(0, 3), ["13", NO_REQUEST_ERROR]],
+  [
+    "a server stream cut in a prefix",
+    Toy.count.path,
+    ONE_MESSAGE.subarray(0, 3),
+    ["13", NO_REQUEST_ERROR],
+  ],
 ];
 
 for (const [what, path, body, [status, text]] of CARDINALITY) {
@@ -493,7 +520,9 @@ async function maxBytesPerIteration(iterationMs: number): Promise<number> {
   const toy = await startToyServer([unary(LONG_ECHO, () => "x".repeat(4 * MIB))], { clock });
   const [clientSocket, serverSocket] = heldSocketPair();
   toy.server.accept(serverSocket.asSocket());
-  const client = RawClient.handshake(clientSocket.asSocket(), [[Setting.INITIAL_WINDOW_SIZE, 2 ** 30]]);
+  const client = RawClient.handshake(clientSocket.asSocket(), [
+    [Setting.INITIAL_WINDOW_SIZE, 2 ** 30],
+  ]);
   client.write(encodeWindowUpdate(0, 2 ** 30));
   client.call(1, "go");
   let maxBytes = 0;

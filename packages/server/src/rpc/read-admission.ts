@@ -157,10 +157,7 @@ export class Reservation implements Holder {
     this.#slowMs = 0;
   }
 
-  /**
-   * Called when the call ends. If a response is still being sent, the transport releases the reservation
-   * later.
-   */
+  /** Called when the call ends. If a response is still being sent, the transport releases the reservation later. */
   callEnded(): void {
     if (!this.#isSending) this.release();
   }

@@ -77,7 +77,9 @@ export class MethodTable {
   }
 
   #prepare(head: RequestHead): GrpcRequest {
-    if (head.isTruncated) return new GrpcRequest(head, { rejection: headersTooLargeResponse(head) });
+    if (head.isTruncated) {
+      return new GrpcRequest(head, { rejection: headersTooLargeResponse(head) });
+    }
     const malformed = checkContentType(head) ?? checkBinaryMetadata(head);
     if (malformed !== undefined) return new GrpcRequest(head, { rejection: malformed });
     const timeout = head.get("grpc-timeout");

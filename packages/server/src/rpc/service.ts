@@ -95,10 +95,7 @@ export interface Call extends ReadMemory {
 
 /** Receives the responses of a streaming handler. Writes are ignored once the call has ended or been canceled. */
 export interface ResponseSink<Response> {
-  /**
-   * Returns false when the sink is above its high-water mark (or has ended): wait for `onDrain` or
-   * `onCancel`.
-   */
+  /** Returns false when the sink is above its high-water mark (or has ended): wait for `onDrain` or `onCancel`. */
   write(message: Response): boolean;
   /** Like `write`, for an encoded message. The caller must not modify the message afterwards. */
   writeEncoded(message: Uint8Array | LongMessage): boolean;

@@ -22,19 +22,15 @@ const CARDINALITY = "cardinality violation: received";
 const NO_REQUEST = `${CARDINALITY} no request message from non-client-streaming RPC`;
 const MULTIPLE_REQUESTS = `${CARDINALITY} multiple request messages for non-client-streaming RPC`;
 
-/**
- * Copies `bytes` if it is a view of a much larger buffer, because the decoded message may live as long as the
- * call.
- */
+/** Copies `bytes` if it is a view of a much larger buffer, because the decoded message may live as long as the call. */
 function detach(bytes: Buffer): Buffer {
   return bytes.buffer.byteLength > 2 * bytes.length ? Buffer.from(bytes) : bytes;
 }
 
 /**
- * A call that streams requests, responses or both, and acts as its own sink. Requests are delivered in order.
- * Delivery pauses while the receiver is busy or the client is not reading responses; the stream's window then
- * fills and blocks the client. The single request of a server stream is delivered once the client
- * half-closes.
+ * A call that streams requests, responses or both, and acts as its own sink. Requests are delivered in order. Delivery
+ * pauses while the receiver is busy or the client is not reading responses; the stream's window then fills and blocks
+ * the client. The single request of a server stream is delivered once the client half-closes.
  */
 export class StreamingCall
   extends ServerCall

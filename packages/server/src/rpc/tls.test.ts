@@ -82,7 +82,11 @@ async function withServer(
   await stop();
 }
 
-function getHttps(port: number, open = httpsRequest, overrides: RequestOptions = {}): Promise<string> {
+function getHttps(
+  port: number,
+  open = httpsRequest,
+  overrides: RequestOptions = {},
+): Promise<string> {
   return new Promise((resolve, reject) => {
     const options = { host: "127.0.0.1", port, path: "/health", ca, ...overrides };
     const request = open(options, (response) => {
@@ -353,6 +357,9 @@ test("a ClientHello is complete with its last byte, however it is split into rec
 
 test("isHelloComplete does not wait for bytes that cannot be a ClientHello", () => {
   assert.equal(isHelloComplete(Buffer.from("G")), true);
-  assert.equal(isHelloComplete(Buffer.concat([encodeRecord(Buffer.of(1, 0)), Buffer.from("G")])), true);
+  assert.equal(
+    isHelloComplete(Buffer.concat([encodeRecord(Buffer.of(1, 0)), Buffer.from("G")])),
+    true,
+  );
   assert.equal(isHelloComplete(Buffer.alloc(0)), false);
 });

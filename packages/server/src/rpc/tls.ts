@@ -224,8 +224,7 @@ class ClientCertificates {
   readonly #certificates = new WeakMap<TLSSocket, X509Certificate | undefined>();
 
   constructor(server: Server) {
-    // This is the only event that exposes a client's socket during the handshake. The secret is not needed,
-    // so wipe it.
+    // This is the only event that exposes a client's socket during the handshake. The secret is not needed, so wipe it.
     server.on("keylog", (secret, socket) => {
       secret.fill(0);
       if (this.#certificates.has(socket)) return;
@@ -245,9 +244,8 @@ class ClientCertificates {
 }
 
 /**
- * Reports whether `bytes`, the start of a connection, contain a complete ClientHello in one or more records.
- * Also returns true if they cannot be a ClientHello, since there is nothing to wait for. See RFC 8446,
- * section 4.1.2.
+ * Reports whether `bytes`, the start of a connection, contain a complete ClientHello in one or more records. Also
+ * returns true if they cannot be a ClientHello, since there is nothing to wait for. See RFC 8446, section 4.1.2.
  */
 export function isHelloComplete(bytes: Buffer): boolean {
   const parts: Buffer[] = [];

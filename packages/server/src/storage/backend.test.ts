@@ -8,10 +8,8 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import { Prng } from "../lib/prng.ts";
 import type { AppliedState, Backend, BucketIterator } from "./backend.ts";
 import { engineKey } from "./bucket-iterator.ts";
-import { buckets } from "./buckets.ts";
-import type { Bucket } from "./buckets.ts";
-import { ListBatch } from "./engine.ts";
-import type { Engine } from "./engine.ts";
+import { buckets, type Bucket } from "./buckets.ts";
+import { ListBatch, type Engine } from "./engine.ts";
 import { MemoryEngines } from "./memory.ts";
 import { openBackend } from "./open-backend.ts";
 import { ringKey } from "./write-behind/applied-record.ts";
@@ -332,7 +330,7 @@ test("random changes and reads agree with a plain map", async () => {
   }
   await Promise.all(running);
   await backend.checkpoint(appliedAt(3000));
-  const remaining = (await collect(backend.iterate(keyValue))).map((each) => `${keyValue}/${each}`);
+  const remaining = (await collect(backend.iterate(keyValue))).map((item) => `${keyValue}/${item}`);
   const records = [...model].filter(([key]) => key.startsWith(`${keyValue}/`));
   assert.deepEqual(
     remaining,

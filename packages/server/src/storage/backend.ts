@@ -127,10 +127,7 @@ export interface Backend {
   frozenView(applied: AppliedSource): Promise<FrozenView>;
   /** Registers a callback for each durable checkpoint. Log entries up to `applied.index` are then obsolete. */
   onDurable(callback: (applied: AppliedState) => void): void;
-  /**
-   * Registers a callback for the first failed engine write. No further writes happen, and the process must
-   * exit.
-   */
+  /** Registers a callback for the first failed engine write. No further writes happen, and the process must exit. */
   onFatal(callback: (error: Error) => void): void;
 
   /** The applied state of the last durable checkpoint; `undefined` in a new store. */

@@ -1,7 +1,4 @@
-/**
- * Reads data written by a backend, verifying each value's checksum, and provides views of a single
- * checkpoint.
- */
+/** Reads data written by a backend, verifying each value's checksum, and provides views of a single checkpoint. */
 import { assert } from "../lib/assert.ts";
 import type {
   AppliedState,
@@ -29,7 +26,10 @@ export function getChecked(
 }
 
 /** Loads the last durable checkpoint, or undefined in a new store. Throws `CorruptionError`. */
-export function loadAppliedRecord(engine: Engine, snapshot?: EngineSnapshot): AppliedRecord | undefined {
+export function loadAppliedRecord(
+  engine: Engine,
+  snapshot?: EngineSnapshot,
+): AppliedRecord | undefined {
   const stored = getChecked(engine, buckets.backend, appliedKey, snapshot);
   return stored === undefined ? undefined : decodeApplied(stored);
 }

@@ -1,10 +1,9 @@
 /**
- * The storage engine interface: an ordered map of byte strings with atomic durable batches and snapshots. It
- * is small enough for LevelDB, RocksDB or an in-memory map to implement. Every implementation must pass
- * `engine-conformance.ts`.
+ * The storage engine interface: an ordered map of byte strings with atomic durable batches and snapshots. It is small
+ * enough for LevelDB, RocksDB or an in-memory map to implement. Every implementation must pass `engine-conformance.ts`.
  *
- * Keys are compared as unsigned bytes and are never empty. The engine has no notion of buckets or checksums
- * (see `backend.ts` and `checked-value.ts`).
+ * Keys are compared as unsigned bytes and are never empty. The engine has no notion of buckets or checksums (see
+ * `backend.ts` and `checked-value.ts`).
  */
 
 import type { SlabArena } from "../lib/slab-arena.ts";
@@ -174,10 +173,9 @@ export interface Engine {
 export type EngineOpener = (directory: string) => Promise<Engine>;
 
 /**
- * Verifies the engine files in `from` and opens a clone of them in `into`, an existing empty directory. The
- * files in `from` are never modified. If the file system cannot clone cheaply, still verifies `from` and
- * resolves to undefined. Throws `CorruptionError`, or `EngineError` `engine/locked` if another process has
- * `from` or a clone of it open.
+ * Verifies the engine files in `from` and opens a clone of them in `into`, an existing empty directory. The files in
+ * `from` are never modified. If the file system cannot clone cheaply, still verifies `from` and resolves to undefined.
+ * Throws `CorruptionError`, or `EngineError` `engine/locked` if another process has `from` or a clone of it open.
  */
 export type EngineCloneOpener = (from: string, into: string) => Promise<Engine | undefined>;
 
@@ -186,9 +184,8 @@ export interface Engines {
   readonly open: EngineOpener;
   readonly openClone: EngineCloneOpener;
   /**
-   * Like `openClone`, but for an engine that this process has open in `from`. That engine must receive no
-   * writes meanwhile. Rejects if its background compaction changes the files. The two engines have separate
-   * locks.
+   * Like `openClone`, but for an engine that this process has open in `from`. That engine must receive no writes
+   * meanwhile. Rejects if its background compaction changes the files. The two engines have separate locks.
    */
   readonly openLiveClone: EngineCloneOpener;
 }

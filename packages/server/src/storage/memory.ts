@@ -7,18 +7,18 @@ import type { File, FileSystem } from "../env/file-system.ts";
 import { readFile, readFully, writeFully } from "../env/file-io.ts";
 import { bytesToKey, keyToBytes } from "../lib/bytes.ts";
 import { toError } from "../lib/error-code.ts";
-import { EngineError } from "./engine.ts";
-import type {
-  Engine,
-  EngineBatch,
-  EngineEntry,
-  EngineIterator,
-  EngineOpener,
-  Engines,
-  EngineSnapshot,
-  EngineCloneOpener,
-  IterateOptions,
-  KeyBounds,
+import {
+  EngineError,
+  type Engine,
+  type EngineBatch,
+  type EngineEntry,
+  type EngineIterator,
+  type EngineOpener,
+  type Engines,
+  type EngineSnapshot,
+  type EngineCloneOpener,
+  type IterateOptions,
+  type KeyBounds,
 } from "./engine.ts";
 import { decodeJournal, encodeJournalBatch } from "./memory-journal.ts";
 
@@ -172,8 +172,7 @@ async function openMemoryEngine(
   await readFully(file, bytes, 0);
   const journal = decodeJournal(bytes);
   if (journal.end < bytes.length) await file.truncate(journal.end);
-  // Rewrite the journal, as LevelDB does: after a failed write, the page cache may hold data that is not on
-  // disk.
+  // Rewrite the journal, as LevelDB does: after a failed write, the page cache may hold data that is not on disk.
   await writeFully(file, bytes.subarray(0, journal.end), 0);
   await file.sync();
   let state = new MemoryState(new Map());

@@ -92,8 +92,7 @@ test("a store can be replaced while it waits for free space", async () => {
   const staged = await store.stageStore();
   staged.backend.put(buckets.lease, key("new"), key("new"));
   await staged.backend.checkpoint(applied(9));
-  // Enough for the pointer to the new store, but not for a checkpoint. Removing the old store would free
-  // space.
+  // Enough for the pointer to the new store, but not for a checkpoint. Removing the old store would free space.
   fs.freeMib = 1;
   store.backend.put(buckets.lease, key("old"), key("old"));
   const rejection = assert.rejects(store.backend.checkpoint(applied(2)), /the store was replaced/);

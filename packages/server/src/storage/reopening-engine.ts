@@ -195,7 +195,8 @@ export class ReopeningEngine implements Engine {
 
   #compact(compact: (engine: Engine) => Promise<void>): Promise<void> {
     return this.#compactions.run(async () => {
-      const hasSpace = (this.#options.diskSpace.space?.freeBytes ?? Infinity) > COMPACTION_FREE_BYTES_MIN;
+      const hasSpace =
+        (this.#options.diskSpace.space?.freeBytes ?? Infinity) > COMPACTION_FREE_BYTES_MIN;
       const compaction = compact(this.#generation.engine);
       // LevelDB crashes if a write or a flush fails during a manual compaction.
       if (!hasSpace) this.#lowDiskCompaction = compaction.catch(() => undefined);

@@ -10,15 +10,13 @@ import type { FileSystem } from "../env/file-system.ts";
 import { JsonLog } from "../env/json-log.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { createNodeEnv, nodeClock } from "../env/node-env.ts";
-import { FaultFileSystem, MUTATING_KINDS } from "../env/testing/fault-file-system.ts";
-import type { Fault } from "../env/testing/fault-file-system.ts";
+import { FaultFileSystem, MUTATING_KINDS, type Fault } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";
 import { buckets } from "./buckets.ts";
 import { ListBatch } from "./engine.ts";
 import { createLevelEngines } from "./level/clone.ts";
 import { MemoryEngines } from "./memory.ts";
-import { openStoreDir } from "./store-dir.ts";
-import type { StoreDir, StoreDirOptions } from "./store-dir.ts";
+import { openStoreDir, type StoreDir, type StoreDirOptions } from "./store-dir.ts";
 
 const key = Buffer.from("who");
 const applied = (index: number) => () => ({ index, term: 1, confState: new Uint8Array(0) });
@@ -49,7 +47,11 @@ function readName(store: StoreDir): string | undefined {
   return value === undefined ? undefined : Buffer.from(value).toString();
 }
 
-async function writeName(store: Pick<StoreDir, "backend">, name: string, index: number): Promise<void> {
+async function writeName(
+  store: Pick<StoreDir, "backend">,
+  name: string,
+  index: number,
+): Promise<void> {
   store.backend.put(buckets.meta, key, Buffer.from(name));
   await store.backend.checkpoint(applied(index));
 }

@@ -8,12 +8,11 @@
  *                                higher layers may add their own files
  *   <data>/member/wal/           the write-ahead log
  *
- * Startup works on a hard-link clone of the live store. The clone replaces the live store once the member has
- * verified all of its state (`accept`), so a failed startup changes nothing. A received snapshot is also
- * loaded into a separate directory. `STORE` is replaced atomically once the new engine is durable, so a crash
- * leaves either the old store or the new one. `accept` removes the directories that `STORE` does not point
- * to. The engine's lock, which clones share, also locks the data directory, so open the engine before
- * touching the log.
+ * Startup works on a hard-link clone of the live store. The clone replaces the live store once the member has verified
+ * all of its state (`accept`), so a failed startup changes nothing. A received snapshot is also loaded into a separate
+ * directory. `STORE` is replaced atomically once the new engine is durable, so a crash leaves either the old store or
+ * the new one. `accept` removes the directories that `STORE` does not point to. The engine's lock, which clones share,
+ * also locks the data directory, so open the engine before touching the log.
  */
 import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
@@ -155,8 +154,7 @@ export class StoreDir {
    */
   async reject(reason: unknown): Promise<Error> {
     const [clone, live] = [storeName(this.#store.handle.number), storeName(this.#originalLive)];
-    // The original error matters more than one from closing. The next successful startup removes any
-    // leftovers.
+    // The original error matters more than one from closing. The next successful startup removes any leftovers.
     await this.close().catch(() => undefined);
     return withLiveName(toError(reason), clone, live);
   }
@@ -246,10 +244,9 @@ async function openStore(
 }
 
 /**
- * Opens the store in a data directory, or creates an empty one if there has never been one. The caller must
- * call `accept` or `reject`. Throws `EngineError` `engine/locked` if another process is using it,
- * `DirectoryAccessError` if `member` is not a directory, `StoreFormatError` if an older build wrote it, and
- * `CorruptionError` if it is corrupt.
+ * Opens the store in a data directory, or creates an empty one if there has never been one. The caller must call
+ * `accept` or `reject`. Throws `EngineError` `engine/locked` if another process is using it, `DirectoryAccessError` if
+ * `member` is not a directory, `StoreFormatError` if an older build wrote it, and `CorruptionError` if it is corrupt.
  */
 export async function openStoreDir(options: StoreDirOptions): Promise<StoreDir> {
   const { env, dataDir } = options;
@@ -322,9 +319,8 @@ function withLiveName(error: Error, clone: string, live: string): Error {
 }
 
 /**
- * Rejects if the data directory has never held a store, where `openStoreDir` would create one. Creates
- * nothing. Also rejects with `StoreFormatError` for an etcd directory, and with `CorruptionError` if `STORE`
- * is corrupt.
+ * Rejects if the data directory has never held a store, where `openStoreDir` would create one. Creates nothing. Also
+ * rejects with `StoreFormatError` for an etcd directory, and with `CorruptionError` if `STORE` is corrupt.
  */
 export async function requireStore(fs: FileSystem, dataDir: string): Promise<void> {
   const memberDir = `${dataDir}/member`;
@@ -378,7 +374,10 @@ async function prepareDirectories(options: StoreDirOptions, memberDir: string): 
 }
 
 /** The first store's directory must be durable before the pointer to it. */
-async function createFirstStore(options: StoreDirOptions, memberDir: string): Promise<OpenedEngine> {
+async function createFirstStore(
+  options: StoreDirOptions,
+  memberDir: string,
+): Promise<OpenedEngine> {
   const { env, engines } = options;
   const path = `${memberDir}/${storeName(1)}`;
   await createPrivateDirectory(env.fs, path);
@@ -386,10 +385,7 @@ async function createFirstStore(options: StoreDirOptions, memberDir: string): Pr
   return { engine: await engines.open(path), number: 1, live: 1 };
 }
 
-/**
- * Call this only while the live store is locked, so that a starting process never removes a running one's
- * files.
- */
+/** Call this only while the live store is locked, so that a starting process never removes a running one's files. */
 async function removeLeftovers(fs: FileSystem, memberDir: string, live: number): Promise<void> {
   for (const name of await fs.readdir(memberDir)) {
     const number = parseStoreName(name);

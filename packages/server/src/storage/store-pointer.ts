@@ -22,7 +22,11 @@ export async function readPointer(fs: FileSystem, memberDir: string): Promise<nu
   ) {
     const reason =
       number === undefined ? "it does not contain a store name" : `${storeName(number)} is missing`;
-    throw new CorruptionError(path, 0, reason + formatRemedy(await listNonEmptyStores(fs, memberDir)));
+    throw new CorruptionError(
+      path,
+      0,
+      reason + formatRemedy(await listNonEmptyStores(fs, memberDir)),
+    );
   }
   return number;
 }

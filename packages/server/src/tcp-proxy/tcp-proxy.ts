@@ -9,10 +9,7 @@ import type { Clock, Log } from "../env/env.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
 
 const DIAL_TIMEOUT_MS = 5_000;
-/**
- * Options for both sides. Keep-alive detects a dead peer, which would otherwise leave the other connection
- * open.
- */
+/** Options for both sides. Keep-alive detects a dead peer, which would otherwise leave the other connection open. */
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, ...TCP_KEEP_ALIVE };
 
 export interface TcpProxyOptions {
@@ -99,10 +96,7 @@ export function formatAddress({ host, port }: ServiceAddress): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/**
- * Rejects if the endpoint is unreachable. The timeout is needed because a host that is down may never
- * respond.
- */
+/** Rejects if the endpoint is unreachable. The timeout is needed because a host that is down may never respond. */
 async function dial({ host, port }: ServiceAddress): Promise<Socket> {
   const socket = connect({ host, port, ...SOCKET_OPTIONS });
   socket.setTimeout(DIAL_TIMEOUT_MS, () => socket.destroy(new Error("dial timed out")));

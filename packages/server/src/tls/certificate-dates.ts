@@ -31,9 +31,8 @@ export function getCertificateDates(
 }
 
 /**
- * Returns when the file expires. A certificate depends on all the intermediates in its file, so the earliest
- * expiry applies. A CA bundle may hold an expired CA next to its replacement, so the next future expiry
- * applies.
+ * Returns when the file expires. A certificate depends on all the intermediates in its file, so the earliest expiry
+ * applies. A CA bundle may hold an expired CA next to its replacement, so the next future expiry applies.
  */
 export function getExpiryMs({ use, periods }: CertificateDates, nowMs: number): number {
   const ends = periods.map(({ endMs }) => endMs);

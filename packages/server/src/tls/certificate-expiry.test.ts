@@ -50,7 +50,8 @@ async function open(issued: IssuedCertificate, day = 0) {
     }
     return lines.splice(0);
   };
-  const getDaysLeft = (): number[] => certificates.dates.map((dates) => daysLeft(dates, clock.wallMs()));
+  const getDaysLeft = (): number[] =>
+    certificates.dates.map((dates) => daysLeft(dates, clock.wallMs()));
   return { put: writePair, served, pass: advanceDays, left: getDaysLeft, lines };
 }
 
@@ -80,7 +81,11 @@ test("startup warns immediately about a certificate with less than 30 days left"
 test("an expired or not yet valid certificate does not replace a valid one", async () => {
   const good = issueValidFor(90);
   const { put: writePair, served, pass: advanceDays } = await open(good, 10);
-  const [expired, notYetValid, next] = [issueValidFor(5), issueValidFor(90, 20), issueValidFor(90, 5)];
+  const [expired, notYetValid, next] = [
+    issueValidFor(5),
+    issueValidFor(90, 20),
+    issueValidFor(90, 5),
+  ];
   const rejection = "failed to reload certificate files; keeping the previous ones";
 
   await writePair(expired);

@@ -74,7 +74,9 @@ export async function readNamedFiles<Name extends FileName>(
   files: CertificateFiles,
   names: readonly Name[],
 ): Promise<Pick<FileContents, Name>> {
-  const read = names.map(async (name) => [name, await readConfiguredFile(fs, files[name])] as const);
+  const read = names.map(
+    async (name) => [name, await readConfiguredFile(fs, files[name])] as const,
+  );
   return Object.fromEntries(await Promise.all(read)) as Pick<FileContents, Name>;
 }
 
@@ -154,10 +156,7 @@ function parseRevokedSerials(list: Buffer | undefined, path: string): ReadonlySe
   }
 }
 
-/**
- * Lets OpenSSL validate everything together: the key may be too short, or an intermediate certificate
- * corrupt.
- */
+/** Lets OpenSSL validate everything together: the key may be too short, or an intermediate certificate corrupt. */
 function checkUsable(pair: CertificatePair | undefined, ca: Buffer | undefined): void {
   try {
     createSecureContext({ ...pair, ca });
@@ -189,9 +188,13 @@ function collectDates(
 export function toCertificates(contents: FileContents, files: CertificateFiles): Certificates {
   const ca = contents.trustedCaFile;
   const caCertificates = readCaCertificates(ca, files.trustedCaFile);
-  const serverPair = validateKeyPair(contents.certFile, contents.keyFile, [files.certFile, files.keyFile]);
+  const serverPair = validateKeyPair(contents.certFile, contents.keyFile, [
+    files.certFile,
+    files.keyFile,
+  ]);
   const dialPaths = [files.dialCertFile, files.dialKeyFile] as const;
-  const dialPair = validateKeyPair(contents.dialCertFile, contents.dialKeyFile, dialPaths) ?? serverPair;
+  const dialPair =
+    validateKeyPair(contents.dialCertFile, contents.dialKeyFile, dialPaths) ?? serverPair;
   checkUsable(serverPair, ca);
   checkUsable(dialPair, ca);
   const revoked = parseRevokedSerials(contents.crlFile, files.crlFile);

@@ -88,11 +88,15 @@ async function lookupAddresses(name: string): Promise<string[]> {
  * so they are known to work, whereas a reverse lookup can be slow if no server responds.
  */
 async function resolvesTo(dnsNames: readonly string[], address: string): Promise<boolean> {
-  for (const name of dnsNames.filter((one) => !one.startsWith("*."))) {
+  for (const name of dnsNames.filter((name) => !name.startsWith("*."))) {
     if ((await lookupAddresses(name)).includes(address)) return true;
   }
-  const matchesAnyName = (host: string): boolean => dnsNames.some((name) => matchesName(name, host));
-  return (await lookupPrimaryName(address)).some(matchesAnyName) || (await lookupPtrNames(address)).some(matchesAnyName);
+  const matchesAnyName = (host: string): boolean =>
+    dnsNames.some((name) => matchesName(name, host));
+  return (
+    (await lookupPrimaryName(address)).some(matchesAnyName) ||
+    (await lookupPtrNames(address)).some(matchesAnyName)
+  );
 }
 
 /**

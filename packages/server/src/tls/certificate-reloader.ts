@@ -20,10 +20,7 @@ import { ExpiryLog } from "./expiry-log.ts";
 
 const CHECK_INTERVAL_MS = 1_000;
 
-/**
- * Each group is reloaded independently, so that new revocations take effect even while a certificate is
- * invalid.
- */
+/** Each group is reloaded independently, so that new revocations take effect even while a certificate is invalid. */
 const GROUPS: readonly (readonly FileName[])[] = [
   ["certFile", "keyFile"],
   ["dialCertFile", "dialKeyFile"],

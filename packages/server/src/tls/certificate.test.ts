@@ -33,7 +33,10 @@ test("a certificate has the requested fields and a valid signature from its CA",
 test("a subject alternative name that contains commas is ignored", () => {
   const hosts = ["a.example", "x, DNS:victim.example, y", "10.0.0.1"];
   const certificate = new X509Certificate(new TestCa().issue({ hosts }).cert);
-  assert.deepEqual(getSubjectAltNames(certificate), { addresses: ["10.0.0.1"], dnsNames: ["a.example"] });
+  assert.deepEqual(getSubjectAltNames(certificate), {
+    addresses: ["10.0.0.1"],
+    dnsNames: ["a.example"],
+  });
 });
 
 test("certificates can be valid beyond 2050", () => {

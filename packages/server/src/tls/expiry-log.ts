@@ -1,6 +1,5 @@
 /**
- * Logs a warning when a certificate is about to expire: at startup, and each time it crosses one of
- * `THRESHOLDS_DAYS`.
+ * Logs a warning when a certificate is about to expire: at startup, and each time it crosses one of `THRESHOLDS_DAYS`.
  */
 import type { Clock, Log } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";

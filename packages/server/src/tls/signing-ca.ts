@@ -133,10 +133,7 @@ async function readKey(keyFile: string, { fs }: Pick<Env, "fs">): Promise<KeyObj
   }
 }
 
-/**
- * Returns the subject exactly as encoded, because the issuer of a signed certificate must match it byte for
- * byte.
- */
+/** Returns the subject exactly as encoded, because the issuer of a signed certificate must match it byte for byte. */
 function getEncodedSubject({ raw }: X509Certificate): Buffer {
   const fields = readElements(readElement(readElement(raw, 0).content, 0).content);
   // version?, serial, signature, issuer, validity, subject

@@ -293,7 +293,10 @@ for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
  * Opens a connection that sends its first write and buffers the rest. `sendAndReset` flushes the buffer and resets the
  * connection.
  */
-function connectBuffered(port: number): { readonly pipe: Duplex; readonly sendAndReset: () => void } {
+function connectBuffered(port: number): {
+  readonly pipe: Duplex;
+  readonly sendAndReset: () => void;
+} {
   const raw = connectTcp(port, "127.0.0.1");
   const held: Buffer[] = [];
   let isGreeted = false;

@@ -101,7 +101,10 @@ export class TlsConfig implements TlsListenerConfig {
     return this.#settings.trustedCaFile !== "";
   }
 
-  #buildContextOptions(pair: CertificatePair | undefined, { ca }: Certificates): SecureContextOptions {
+  #buildContextOptions(
+    pair: CertificatePair | undefined,
+    { ca }: Certificates,
+  ): SecureContextOptions {
     const { ciphers, minVersion, maxVersion } = this.#settings;
     // Go trusts every certificate in the file, even an intermediate CA. By default, Node trusts only roots.
     const trust = { ca, allowPartialTrustChain: true, secureOptions: NO_RENEGOTIATION };

@@ -2,8 +2,7 @@ import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import type { WalRecord } from "./record.ts";
 import { listSegments, readSegmentBytes } from "./segment-files.ts";
-import { decodeHeader } from "./segment-header.ts";
-import type { SegmentHeader } from "./segment-header.ts";
+import { decodeHeader, type SegmentHeader } from "./segment-header.ts";
 import { readSegment } from "./segment-reader.ts";
 
 export type WalDumpItem =
@@ -34,9 +33,13 @@ function dumpSegment(bytes: Uint8Array, path: string, last: boolean): WalDumpIte
   try {
     const header = decodeHeader(bytes, path);
     items.push({ kind: "segment", path, header });
-    const content = readSegment(bytes, { path, chain: header.chain, isLast: last }, (record, offset) => {
-      items.push({ kind: "record", path, offset, record });
-    });
+    const content = readSegment(
+      bytes,
+      { path, chain: header.chain, isLast: last },
+      (record, offset) => {
+        items.push({ kind: "record", path, offset, record });
+      },
+    );
     if (content.tail === "torn") items.push({ kind: "torn", path, offset: content.goodEnd });
   } catch (error) {
     if (!(error instanceof CorruptionError)) throw error;

@@ -7,15 +7,11 @@ import type { HardState } from "../raft/messages.ts";
 import { withPathInError, WalError } from "./errors.ts";
 import type { LogHead } from "./write-group.ts";
 import { PREALLOCATED_NAME } from "./segment-allocator.ts";
-import { SegmentChain } from "./segment-chain.ts";
-import type { SegmentChainOptions } from "./segment-chain.ts";
+import { SegmentChain, type SegmentChainOptions } from "./segment-chain.ts";
 import { listSegments } from "./segment-files.ts";
-import { SECTOR_BYTES } from "./segment-header.ts";
-import type { LogPosition, WalMetadata } from "./segment-header.ts";
-import { readWal } from "./wal-reader.ts";
-import type { WalContent, WalReadResult } from "./wal-reader.ts";
-import { Wal } from "./wal.ts";
-import type { WalObserver } from "./wal.ts";
+import { SECTOR_BYTES, type LogPosition, type WalMetadata } from "./segment-header.ts";
+import { readWal, type WalContent, type WalReadResult } from "./wal-reader.ts";
+import { Wal, type WalObserver } from "./wal.ts";
 import { truncateTornTail, openDurably } from "./rewrite-tail.ts";
 
 const MIB = 1024 * 1024;
@@ -31,8 +27,7 @@ export interface WalOptions {
   readonly queueBytesMax?: number;
   readonly observe?: WalObserver;
   /**
-   * Called with the content of an existing log before anything is modified. If it rejects, the log is left
-   * unchanged.
+   * Called with the content of an existing log before anything is modified. If it rejects, the log is left unchanged.
    */
   readonly beforeWriting?: (content: WalContent) => Promise<void>;
 }
@@ -105,7 +100,7 @@ export async function openWal(
   const file = await withPathInError(path, "written", openDurably(env.fs, current, lastBytes));
   const chain = new SegmentChain(
     chainOptions(env, directory, content.metadata, options),
-    segments.map((each) => ({ ...each, previousIndex: each.header.previous.index })),
+    segments.map((segment) => ({ ...segment, previousIndex: segment.header.previous.index })),
     { file, position: current.content.end, capacity: current.size },
   );
   return { ...content, wal: toWal(env, chain, toLogHead(readResult), options) };

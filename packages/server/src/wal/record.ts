@@ -17,8 +17,7 @@
  */
 import { getBigUint64, getUint32, tryGetUint64 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import { ENTRY_TYPES } from "../raft/messages.ts";
-import type { Entry, HardState } from "../raft/messages.ts";
+import { ENTRY_TYPES, type Entry, type HardState } from "../raft/messages.ts";
 import type { LogPosition } from "./segment-header.ts";
 
 export const RECORD_HEADER_BYTES = 16;
@@ -70,7 +69,9 @@ export function readFrame(bytes: Uint8Array, offset: number): Frame {
       : { status: "invalid", reason: "the file ends within a record" };
   }
   const length = getUint32(bytes, offset + 8);
-  if (length === 0 && isZero(bytes, offset, offset + RECORD_HEADER_BYTES)) return { status: "zero" };
+  if (length === 0 && isZero(bytes, offset, offset + RECORD_HEADER_BYTES)) {
+    return { status: "zero" };
+  }
   const payloadStart = offset + RECORD_HEADER_BYTES;
   if (length > bytes.length - payloadStart) {
     return { status: "invalid", reason: `a length of ${length} runs past the end of the file` };
@@ -86,10 +87,7 @@ export function readFrame(bytes: Uint8Array, offset: number): Frame {
   return { status: "intact", crc, previousCrc, groupStart, payloadStart, payloadEnd, end };
 }
 
-/**
- * Decodes the payload of an intact record, copying its data. Returns `undefined` if its kind or shape is
- * unknown.
- */
+/** Decodes the payload of an intact record, copying its data. Returns `undefined` if its kind or shape is unknown. */
 export function decodePayload(
   bytes: Uint8Array,
   start: number,

@@ -2,15 +2,26 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryFile } from "../env/memory-file-system.ts";
-import { FaultFileSystem, faultAt, MUTATING_KINDS } from "../env/testing/fault-file-system.ts";
-import type { FaultPlan } from "../env/testing/fault-file-system.ts";
+import {
+  FaultFileSystem,
+  faultAt,
+  MUTATING_KINDS,
+  type FaultPlan,
+} from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";
 import type { Entry } from "../raft/messages.ts";
 import { createWal, hasWal, openWal } from "./open-wal.ts";
 import { HEADER_BYTES, segmentName } from "./segment-header.ts";
 import { buildSegment } from "./testing/built-segment.ts";
-import { entries, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
-import type { TestEnv } from "./testing/wal-fixture.ts";
+import {
+  entries,
+  metadata,
+  sizes,
+  formatEntries,
+  sync,
+  createTestEnv,
+  type TestEnv,
+} from "./testing/wal-fixture.ts";
 
 /** Fails the `n`-th mutating operation. Its data stays in the cache, and directory entries do not change. */
 function failAt(n: number): FaultPlan {
@@ -80,7 +91,11 @@ test("no acknowledged entry is lost after any two failures followed by a cache l
       await resume(env, new FaultFileSystem(env.fs), steps);
       env.memory.crash("lost", new Prng(1));
       const opened = await openWal(env, "wal", sizes);
-      assert.deepEqual(formatEntries(opened.entries), expected, `operation ${first}, then ${second}`);
+      assert.deepEqual(
+        formatEntries(opened.entries),
+        expected,
+        `operation ${first}, then ${second}`,
+      );
       await opened.wal.close();
     }
   }

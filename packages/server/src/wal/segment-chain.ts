@@ -1,15 +1,11 @@
-/**
- * Manages the segment files of an open log: the active segment, the earlier ones, and the preallocated next
- * one.
- */
+/** Manages the segment files of an open log: the active segment, the earlier ones, and the preallocated next one. */
 import type { Env } from "../env/env.ts";
 import type { File } from "../env/file-system.ts";
 import { writeFully } from "../env/file-io.ts";
 import type { LogHead } from "./write-group.ts";
 import { SegmentAllocator } from "./segment-allocator.ts";
 import { BROKEN_SUFFIX } from "./segment-files.ts";
-import { encodeHeader, HEADER_BYTES, segmentName } from "./segment-header.ts";
-import type { WalMetadata } from "./segment-header.ts";
+import { encodeHeader, HEADER_BYTES, segmentName, type WalMetadata } from "./segment-header.ts";
 
 export interface SegmentSizes {
   readonly segmentBytes: number;
@@ -104,10 +100,7 @@ export class SegmentChain {
     await env.fs.syncDirectory(directory);
   }
 
-  /**
-   * Finishes preallocating the next segment, so that a cut does not block writes while the file is being
-   * zeroed.
-   */
+  /** Finishes preallocating the next segment, so that a cut does not block writes while the file is being zeroed. */
   async prepareCut(): Promise<void> {
     if (this.#position > HEADER_BYTES) await this.#next.take();
   }
@@ -138,8 +131,7 @@ export class SegmentChain {
   }
 
   /**
-   * Extends the file for a group that is larger than a segment. The zeros must be durable before the group is
-   * written.
+   * Extends the file for a group that is larger than a segment. The zeros must be durable before the group is written.
    */
   async #extend(size: number): Promise<void> {
     await this.#file.truncate(size);

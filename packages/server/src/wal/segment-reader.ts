@@ -1,11 +1,9 @@
 /** Reads the records of one segment, and validates how it ends. */
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { readSeal } from "./header-seal.ts";
-import { decodePayload, isZero, readFrame } from "./record.ts";
-import type { WalRecord } from "./record.ts";
+import { decodePayload, isZero, readFrame, type WalRecord } from "./record.ts";
 import { HEADER_BYTES, SECTOR_BYTES } from "./segment-header.ts";
-import { classifyTail } from "./tail.ts";
-import type { ReadStop } from "./tail.ts";
+import { classifyTail, type ReadStop } from "./tail.ts";
 
 export type RecordVisitor = (record: WalRecord, offset: number) => void;
 
@@ -45,7 +43,10 @@ class SegmentReader {
   }
 
   get endsWithSeal(): boolean {
-    return this.#lastRecordOffset !== undefined && readSeal(this.#bytes, this.#lastRecordOffset).kind !== "none";
+    return (
+      this.#lastRecordOffset !== undefined &&
+      readSeal(this.#bytes, this.#lastRecordOffset).kind !== "none"
+    );
   }
 
   /** Visits records up to the first offset that does not hold a good one. */

@@ -34,7 +34,11 @@ function isFlipInLength(bytes: Uint8Array, offset: number, parts: Crc32cRanges):
     const size = alignTo8(flippedLength);
     if (dataStart + size > bytes.length) continue;
     putUint32(header, 8, flippedLength);
-    const crc = combineCrc32c(crc32c(header, 0, 4), parts.checksum(dataStart, dataStart + size), size);
+    const crc = combineCrc32c(
+      crc32c(header, 0, 4),
+      parts.checksum(dataStart, dataStart + size),
+      size,
+    );
     if (crc === getUint32(bytes, offset)) return true;
   }
   return false;

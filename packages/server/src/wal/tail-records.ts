@@ -30,7 +30,9 @@ export class TailRecords {
       const kind = bytes[offset + RECORD_HEADER_BYTES]!;
       if (kind === 0 || kind > recordKinds.snapshot) continue;
       const group = offset - getUint32(bytes, offset + 12);
-      if (group > this.#start && group % SECTOR_BYTES === 0 && this.#isRecord(offset)) return offset;
+      if (group > this.#start && group % SECTOR_BYTES === 0 && this.#isRecord(offset)) {
+        return offset;
+      }
     }
     return undefined;
   }

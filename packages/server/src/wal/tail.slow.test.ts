@@ -50,7 +50,10 @@ for (const build of ["this", "released"] as const) {
     let torn = 0;
     for (let seed = 0; seed < 1000; seed++) {
       const prng = new Prng(seed);
-      const { bytes, lastGroupStart, end, entries, entriesBeforeLastGroup } = randomSegment(prng, build);
+      const { bytes, lastGroupStart, end, entries, entriesBeforeLastGroup } = randomSegment(
+        prng,
+        build,
+      );
       const fraction = prng.nextFloat();
       for (let offset = lastGroupStart; offset < end; offset += SECTOR_BYTES) {
         if (prng.chance(fraction)) bytes.fill(0, offset, offset + SECTOR_BYTES);

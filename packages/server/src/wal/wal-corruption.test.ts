@@ -8,7 +8,14 @@ import { dumpWal } from "./dump-wal.ts";
 import { WalError } from "./errors.ts";
 import { createWal } from "./open-wal.ts";
 import { segmentName } from "./segment-header.ts";
-import { entries, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
+import {
+  entries,
+  metadata,
+  sizes,
+  formatEntries,
+  sync,
+  createTestEnv,
+} from "./testing/wal-fixture.ts";
 import { readWal } from "./wal-reader.ts";
 
 interface Original {
@@ -45,7 +52,10 @@ async function read(files: ReadonlyMap<string, Uint8Array>): Promise<readonly st
   }
 }
 
-function withModifiedFile(name: string, change: (bytes: Uint8Array) => Uint8Array): Map<string, Uint8Array> {
+function withModifiedFile(
+  name: string,
+  change: (bytes: Uint8Array) => Uint8Array,
+): Map<string, Uint8Array> {
   const files = new Map(original.files);
   files.set(name, change(Uint8Array.from(files.get(name)!)));
   return files;
@@ -103,7 +113,9 @@ describe("a corrupt log", () => {
     for (const [name, bytes] of original.files) {
       const isLast = name === [...original.files.keys()].at(-1);
       for (let offset = 0; offset < (isLast ? original.lastGroup : bytes.length); offset += 512) {
-        const result = await read(withModifiedFile(name, (copy) => copy.fill(0, offset, offset + 512)));
+        const result = await read(
+          withModifiedFile(name, (copy) => copy.fill(0, offset, offset + 512)),
+        );
         assert.ok(result instanceof CorruptionError, `${name} at ${offset}`);
       }
     }
@@ -121,7 +133,9 @@ describe("a corrupt log", () => {
       );
       assert.ok(result instanceof CorruptionError, `at ${offset}`);
     }
-    const result = await read(withModifiedFile(name, (bytes) => bytes.fill(0, lastGroup, lastGroup + 512)));
+    const result = await read(
+      withModifiedFile(name, (bytes) => bytes.fill(0, lastGroup, lastGroup + 512)),
+    );
     assert.ok(!(result instanceof Error));
     assert.equal(result.length, original.entries.length - 5);
     assertPrefix(result, "torn");
@@ -154,7 +168,11 @@ describe("a corrupt log", () => {
           bytes.set(prng.bytes(end - offset), offset);
           return bytes;
         default:
-          return Uint8Array.from([...bytes.slice(0, offset), ...prng.bytes(8), ...bytes.slice(offset)]);
+          return Uint8Array.from([
+            ...bytes.slice(0, offset),
+            ...prng.bytes(8),
+            ...bytes.slice(offset),
+          ]);
       }
     };
     let readable = 0;

@@ -1,14 +1,25 @@
 /** Crashes a short script at every disk operation, with every kind of crash outcome. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FaultFileSystem, MUTATING_KINDS } from "../env/testing/fault-file-system.ts";
-import type { Fault, Operation } from "../env/testing/fault-file-system.ts";
+import {
+  FaultFileSystem,
+  MUTATING_KINDS,
+  type Fault,
+  type Operation,
+} from "../env/testing/fault-file-system.ts";
 import type { CrashOutcome } from "../env/memory-inode.ts";
 import { Prng } from "../lib/prng.ts";
 import type { Entry } from "../raft/messages.ts";
 import { createWal, hasWal, openWal } from "./open-wal.ts";
-import { entries, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
-import type { TestEnv } from "./testing/wal-fixture.ts";
+import {
+  entries,
+  metadata,
+  sizes,
+  formatEntries,
+  sync,
+  createTestEnv,
+  type TestEnv,
+} from "./testing/wal-fixture.ts";
 
 interface Step {
   readonly entries: readonly Entry[];
@@ -112,7 +123,7 @@ async function verify(env: TestEnv, progress: Progress, where: string): Promise<
   }
   const opened = await openWal(env, "wal", sizes);
   const { previous } = opened;
-  const allowed = allowedLogs(progress).map((log) => log.split("|").filter((each) => each !== ""));
+  const allowed = allowedLogs(progress).map((log) => log.split("|").filter((item) => item !== ""));
   const found = formatEntries(opened.entries);
   assert.ok(
     allowed.some((log) => log.slice(previous.index).join("|") === found.join("|")),

@@ -2,7 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readFile } from "../env/file-io.ts";
 import { createWal, openWal } from "./open-wal.ts";
-import { entry, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
+import {
+  entry,
+  metadata,
+  sizes,
+  formatEntries,
+  sync,
+  createTestEnv,
+} from "./testing/wal-fixture.ts";
 
 test("after a cut, a release removes an older segment only once all of its entries are released", async () => {
   const env = createTestEnv();
@@ -23,7 +30,10 @@ test("after a cut, a release removes an older segment only once all of its entri
   assert.equal(await hasSecret(), false);
   await wal.close();
   const opened = await openWal(env, "wal", sizes);
-  assert.deepEqual([formatEntries(opened.entries), opened.hardState], [["3:2:data of 3"], hardState]);
+  assert.deepEqual(
+    [formatEntries(opened.entries), opened.hardState],
+    [["3:2:data of 3"], hardState],
+  );
   await opened.wal.close();
 });
 

@@ -4,12 +4,14 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import type { Entry, HardState } from "../raft/messages.ts";
 import { withPathInError, WalError } from "./errors.ts";
 import { LogAssembler } from "./log-assembler.ts";
-import { listSegments, readSegmentBytes } from "./segment-files.ts";
-import type { SegmentFile } from "./segment-files.ts";
-import { decodeHeader } from "./segment-header.ts";
-import type { LogPosition, SegmentHeader, WalMetadata } from "./segment-header.ts";
-import { readSegment } from "./segment-reader.ts";
-import type { SegmentContent } from "./segment-reader.ts";
+import { listSegments, readSegmentBytes, type SegmentFile } from "./segment-files.ts";
+import {
+  decodeHeader,
+  type LogPosition,
+  type SegmentHeader,
+  type WalMetadata,
+} from "./segment-header.ts";
+import { readSegment, type SegmentContent } from "./segment-reader.ts";
 
 /** Everything that a member needs to resume where it stopped. */
 export interface WalContent {
@@ -72,10 +74,7 @@ function readRecords(
   });
 }
 
-/**
- * A header repeats the state of the log before it, so any mismatch means that the files do not belong
- * together.
- */
+/** A header repeats the state of the log before it, so any mismatch means that the files do not belong together. */
 function verifyHeader(
   file: SegmentFile,
   header: SegmentHeader,

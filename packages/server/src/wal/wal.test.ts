@@ -6,10 +6,17 @@ import { Prng } from "../lib/prng.ts";
 import type { Entry } from "../raft/messages.ts";
 import { dumpWal } from "./dump-wal.ts";
 import { WalError } from "./errors.ts";
-import { createWal, hasWal, openWal } from "./open-wal.ts";
-import type { WalEnv } from "./open-wal.ts";
+import { createWal, hasWal, openWal, type WalEnv } from "./open-wal.ts";
 import type { Wal } from "./wal.ts";
-import { entries, entry, metadata, sizes, formatEntries, sync, createTestEnv } from "./testing/wal-fixture.ts";
+import {
+  entries,
+  entry,
+  metadata,
+  sizes,
+  formatEntries,
+  sync,
+  createTestEnv,
+} from "./testing/wal-fixture.ts";
 
 async function reopen(env: WalEnv, wal: Wal): Promise<Awaited<ReturnType<typeof openWal>>> {
   await wal.close();
@@ -105,7 +112,7 @@ test("overwriting entries of a released segment moves the start of the log", asy
   const opened = await reopen(env, wal);
   assert.equal(opened.entries.at(-1)!.index, 169);
   assert.equal(opened.entries[0]!.index, opened.previous.index + 1);
-  assert.ok(opened.entries.every((each) => each.index < 90 || each.term === 2));
+  assert.ok(opened.entries.every((entry) => entry.index < 90 || entry.term === 2));
   await opened.wal.close();
 });
 
@@ -120,7 +127,7 @@ test("a snapshot replaces the earlier entries", async () => {
   assert.deepEqual(opened.previous, { index: 1000, term: 6 });
   assert.deepEqual(opened.checkpoint, { index: 1000, term: 6 });
   assert.deepEqual(
-    opened.entries.map((each) => each.index),
+    opened.entries.map((entry) => entry.index),
     [1001, 1002],
   );
   await opened.wal.close();

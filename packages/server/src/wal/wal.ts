@@ -15,8 +15,7 @@ import { createDeferred } from "../lib/deferred.ts";
 import { toError } from "../lib/error-code.ts";
 import type { Entry, HardState } from "../raft/messages.ts";
 import { WalError } from "./errors.ts";
-import { WriteGroup } from "./write-group.ts";
-import type { LogHead } from "./write-group.ts";
+import { WriteGroup, type LogHead } from "./write-group.ts";
 import type { SegmentChain } from "./segment-chain.ts";
 import type { LogPosition } from "./segment-header.ts";
 
@@ -35,9 +34,8 @@ export interface WalAppend {
 
 export interface AppendOptions {
   /**
-   * If true, the call resolves when the records are durable. If false, the records are written with the next
-   * durable append or on `close`, and may be lost until then. False is not allowed with entries or a
-   * snapshot.
+   * If true, the call resolves when the records are durable. If false, the records are written with the next durable
+   * append or on `close`, and may be lost until then. False is not allowed with entries or a snapshot.
    */
   readonly sync: boolean;
 }
@@ -101,9 +99,8 @@ export class Wal {
   }
 
   /**
-   * Adds records in this order: snapshot, entries, hard state, checkpoint. They are encoded before the call
-   * returns, so buffers may be reused. Calls resolve in order. Rejects with `WalError`; after `wal/failed`
-   * the process must exit.
+   * Adds records in this order: snapshot, entries, hard state, checkpoint. They are encoded before the call returns, so
+   * buffers may be reused. Calls resolve in order. Rejects with `WalError`; after `wal/failed` the process must exit.
    */
   append(records: WalAppend, options: AppendOptions): Promise<void> {
     const rejection = this.#checkWritable();

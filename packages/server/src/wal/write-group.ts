@@ -2,12 +2,10 @@ import { fail } from "../lib/assert.ts";
 import { putBigUint64, putUint32, putUint64 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import type { Deferred } from "../lib/deferred.ts";
-import { ENTRY_TYPES } from "../raft/messages.ts";
-import type { Entry, HardState } from "../raft/messages.ts";
+import { ENTRY_TYPES, type Entry, type HardState } from "../raft/messages.ts";
 import { sealHeader } from "./header-seal.ts";
 import { ENTRY_PREFIX_BYTES, alignTo8, RECORD_HEADER_BYTES, recordKinds } from "./record.ts";
-import { SECTOR_BYTES } from "./segment-header.ts";
-import type { LogPosition } from "./segment-header.ts";
+import { SECTOR_BYTES, type LogPosition } from "./segment-header.ts";
 
 const INITIAL_BYTES = 64 * 1024;
 /** A buffer that has grown beyond this size is not reused for the next group. */
@@ -118,10 +116,7 @@ export class WriteGroup {
     this.#sealRecord(offset);
   }
 
-  /**
-   * Reserves space for a record and fills in its header, except for the checksum. Returns the record's
-   * offset.
-   */
+  /** Reserves space for a record and fills in its header, except for the checksum. Returns the record's offset. */
   #beginRecord(kind: number, payloadBytes: number): number {
     const offset = this.#length;
     const size = RECORD_HEADER_BYTES + alignTo8(payloadBytes);

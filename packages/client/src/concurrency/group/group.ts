@@ -72,8 +72,7 @@ async function* watchGroup(
 ): AsyncGenerator<GroupChange, void, void> {
   const scope = new CallScope(undefined, signal);
   const state = new GroupState(prefix);
-  // Undefined if a full read is needed: initially, and when the events after the last known revision are
-  // unavailable.
+  // Undefined if a full read is needed: initially, and when the events after the last known revision are unavailable.
   let revision: number | undefined;
   while (!scope.isAborted) {
     try {

@@ -108,10 +108,9 @@ export class Election {
   }
 
   /**
-   * Yields the leader's key initially and whenever the leader or its value changes. Yields nothing while there
-   * is no leader. May skip intermediate values, but never the latest. Survives broken connections, Raft
-   * elections and compaction. Stops when the loop exits or the signal aborts. Throws any other read or watch
-   * error.
+   * Yields the leader's key initially and whenever the leader or its value changes. Yields nothing while there is no
+   * leader. May skip intermediate values, but never the latest. Survives broken connections, Raft elections and
+   * compaction. Stops when the loop exits or the signal aborts. Throws any other read or watch error.
    */
   observe(options: Pick<CallOptions, "signal"> = {}): AsyncGenerator<KeyValue, void, void> {
     return observeLeader(this.#client, this.#waiter.prefix, options.signal);
@@ -175,7 +174,9 @@ async function* observeLeader(
  * leader's key can have a lower revision.
  */
 function isSameVersion(current: KeyValue, previous: KeyValue | undefined): boolean {
-  return current.modRevision === previous?.modRevision && Buffer.compare(current.key, previous.key) === 0;
+  return (
+    current.modRevision === previous?.modRevision && Buffer.compare(current.key, previous.key) === 0
+  );
 }
 
 /**

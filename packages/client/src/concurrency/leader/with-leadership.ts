@@ -37,7 +37,10 @@ export function withLeadership<Result>(
   work: LeaderWork<Result>,
   { value = "", again = false, requeue = again, ...options }: LeadershipOptions = {},
 ): Promise<Result> {
-  const leadOnce = (task: LeaderWork<Result>, attemptOptions: ScopedSessionOptions): Promise<Result> =>
+  const leadOnce = (
+    task: LeaderWork<Result>,
+    attemptOptions: ScopedSessionOptions,
+  ): Promise<Result> =>
     withSession(client, { ...options, ...attemptOptions }, async (session, remaining) => {
       const election = new Election(session, name);
       await election.campaign(value, remaining);
@@ -63,9 +66,8 @@ async function runAsLeader<Result>(
 }
 
 /**
- * Aborts `lost` when the leader's key is deleted. That key is the oldest, so this waits until no key at or
- * before its revision remains. Never rejects: if the keys cannot be read, the session still detects a lost
- * lease.
+ * Aborts `lost` when the leader's key is deleted. That key is the oldest, so this waits until no key at or before its
+ * revision remains. Never rejects: if the keys cannot be read, the session still detects a lost lease.
  */
 async function watchLeadership(
   session: Session,

@@ -27,10 +27,7 @@ import { waitForChange, waitForDeletes, type WaitOptions } from "../wait.ts";
 interface BarrierState {
   /** The keys of the sessions that have entered and not left, oldest first. */
   readonly entered: readonly KeyValue[];
-  /**
-   * The revision at which the barrier last filled up; 0 if it never has, or if all participants have left
-   * since.
-   */
+  /** The revision at which the barrier last filled up; 0 if it never has, or if all participants have left since. */
   readonly filledRevision: number;
   /** The create revision of the participant that filled the barrier. Later arrivals are not part of this round. */
   readonly lastArrivalRevision: number;
@@ -92,7 +89,9 @@ export class DoubleBarrier {
       await retryTransient(scope, () => this.#waiter.leave(createRevision, scope));
       // A session that re-enters meanwhile has a newer key, so it does not block this wait.
       await waitForDeletes(this.#client, this.#waiter.prefix, filledRevision, scope);
-      await retryTransient(scope, (callOptions) => this.#client.kv.txn(this.#cleanupTxn(filledRevision), callOptions));
+      await retryTransient(scope, (callOptions) =>
+        this.#client.kv.txn(this.#cleanupTxn(filledRevision), callOptions),
+      );
     });
   }
 
@@ -100,7 +99,8 @@ export class DoubleBarrier {
   async #waitUntilFull(createRevision: number, scope: CallScope): Promise<number> {
     for (;;) {
       scope.throwIfDone();
-      const { entered, filledRevision, lastArrivalRevision, revision } = await this.#readState(scope);
+      const { entered, filledRevision, lastArrivalRevision, revision } =
+        await this.#readState(scope);
       const position = entered.findIndex((kv) => kv.createRevision === createRevision);
       if (position < 0) throw EtcdError.from(EtcdErrors.sessionExpired);
       if (createRevision <= lastArrivalRevision) return filledRevision;

@@ -28,10 +28,7 @@ interface HeadPage extends Pick<Head, "revision"> {
 
 const { CREATE, KEY } = RangeRequest_SortTarget;
 
-/**
- * Sorting by create revision makes the server read all items. Above this count, values are omitted from the
- * read.
- */
+/** Sorting by create revision makes the server read all items. Above this count, values are omitted from the read. */
 const ITEMS_WITH_VALUES_MAX = 100;
 
 /** Finds the next item. Priority queues are ordered by key, and plain queues by create revision. */

@@ -170,10 +170,7 @@ function checkPriority(priority: number | undefined): void {
   }
 }
 
-/**
- * An item that remains in the queue while a consumer processes it. If the consumer crashes, the next one gets
- * it.
- */
+/** An item that remains in the queue while a consumer processes it. If the consumer crashes, the next one gets it. */
 class ClaimedItem {
   readonly #session: Session;
   readonly #item: KeyValue;

@@ -4,15 +4,14 @@ import { QueueWaiter } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
 
 /**
- * A distributed semaphore with `limit` permits, granted in FIFO order. It uses the same keys as Mutex, so a
- * semaphore with a limit of 1 and a Mutex of the same name exclude each other.
+ * A distributed semaphore with `limit` permits, granted in FIFO order. It uses the same keys as Mutex, so a semaphore
+ * with a limit of 1 and a Mutex of the same name exclude each other.
  *
- * The session is the holder: use one session for each permit, or `withSemaphore`. The permit is released when
- * its session expires: watch `session.signal`, and add `isOwner()` to transactions that must not be applied
- * after that.
+ * The session is the holder: use one session for each permit, or `withSemaphore`. The permit is released when its
+ * session expires: watch `session.signal`, and add `isOwner()` to transactions that must not be applied after that.
  *
- * The limit is not stored: each session waits until fewer than its own `limit` sessions are ahead of it. A new
- * limit therefore takes effect once every session uses it.
+ * The limit is not stored: each session waits until fewer than its own `limit` sessions are ahead of it. A new limit
+ * therefore takes effect once every session uses it.
  */
 export class Semaphore extends QueueLock {
   /** Throws a RangeError unless `limit` is a positive integer. */

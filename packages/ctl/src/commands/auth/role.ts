@@ -2,7 +2,13 @@ import { Auth, Permission, Permission_Type } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { fromBytes } from "../../go/byte-string.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { fromKeyRange, type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
+import {
+  fromKeyRange,
+  type KeyRange,
+  singleKeyRange,
+  rangeBetween,
+  prefixRange,
+} from "../../input/key-range.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 function parseRoleName(args: readonly string[], command: string): string {

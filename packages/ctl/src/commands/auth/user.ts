@@ -44,7 +44,9 @@ export const userAdd: Command = async ({ args, flags, io, session }) => {
   const user = await readNewUser(io, flags, parseUserName(args, "add"));
   const options = UserAddOptions.create({ noPassword: flags.bool("no-password") });
   const { client, call } = await session();
-  const response = await call((callOptions) => client.call(Auth.userAdd, { ...user, options }, callOptions));
+  const response = await call((callOptions) =>
+    client.call(Auth.userAdd, { ...user, options }, callOptions),
+  );
   return { kind: "authChange", text: `User ${user.name} created`, response };
 };
 
@@ -60,7 +62,8 @@ export const userGet: Command = async ({ args, flags, io, session, print }) => {
   const { client, call, printer } = await session();
   const response = await call((options) => client.call(Auth.userGet, { name }, options));
   if (!flags.bool("detail")) return { kind: "userGet", name, response };
-  const printText = (text: string): void => (printer.isStructured === true ? undefined : io.out(text));
+  const printText = (text: string): void =>
+    printer.isStructured === true ? undefined : io.out(text);
   printText(`User: ${name}\n`);
   for (const role of response.roles) {
     const permissions = await call((options) => client.call(Auth.roleGet, { role }, options));

@@ -72,10 +72,7 @@ export async function defragmentAll(
 }
 
 /** Prints each error with its count. Returns true when there are any. */
-export function printErrors(
-  { io }: CommandContext,
-  errors: ReadonlyMap<string, number>,
-): boolean {
+export function printErrors({ io }: CommandContext, errors: ReadonlyMap<string, number>): boolean {
   if (errors.size === 0) return false;
   io.out("FAIL: too many errors\n");
   for (const [text, count] of errors) io.out(`FAIL: ERROR(${text}) -> ${count}\n`);

@@ -1,7 +1,6 @@
 /**
- * Resolves a member argument, which is an ID (as in etcdctl) or a name. Any argument that parses as a
- * hexadecimal number is treated as an ID, so that a script written for etcdctl never selects a member by
- * name.
+ * Resolves a member argument, which is an ID (as in etcdctl) or a name. Any argument that parses as a hexadecimal
+ * number is treated as an ID, so that a script written for etcdctl never selects a member by name.
  */
 import { EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
 import { CtlError, Explanation } from "../../ctl-error.ts";
@@ -48,9 +47,9 @@ async function resolveMemberName(
     new CtlError(ExitCode.badArgs, etcdctlMessage, { cause: new Explanation(reason) });
   const list = await listMembers(session);
   if ("missing" in list) throw lookupError(list.missing);
-  const [member, ...others] = list.value.filter((each) => each.name === name);
+  const [member, ...others] = list.value.filter((item) => item.name === name);
   if (member === undefined) {
-    const names = list.value.map((each) => sanitize(each.name) || hexId(each.ID)).toSorted();
+    const names = list.value.map((item) => sanitize(item.name) || hexId(item.ID)).toSorted();
     throw lookupError(
       `${sanitize(name)}: no member has this name; the members are ${names.join(", ")}`,
     );

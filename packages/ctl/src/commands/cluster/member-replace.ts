@@ -40,7 +40,7 @@ export function resolveReplacement(
     );
   }
   const joiner =
-    oldMember ?? members.find((each) => each.isLearner && ["", newName].includes(each.name));
+    oldMember ?? members.find((member) => member.isLearner && ["", newName].includes(member.name));
   if (joiner === undefined) throw unknownMemberError(members, old);
   return { old, name: newName, peerUrls: joiner.peerUrls };
 }
@@ -75,10 +75,7 @@ function parseReplacement({ args, flags }: CommandContext): Replacement {
   return { old, name: flags.string("name"), peerUrls };
 }
 
-/**
- * Returns a command that resumes the replacement, even between removing the old member and adding the new
- * one.
- */
+/** Returns a command that resumes the replacement, even between removing the old member and adding the new one. */
 function resumeCommand({ old, name, peerUrls }: Replacement): string {
   const words = [old, `--name=${name}`, `--peer-urls=${peerUrls.join(",")}`];
   return sanitize(`kvorumctl member replace ${words.map(shellQuote).join(" ")}`);

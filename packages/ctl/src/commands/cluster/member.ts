@@ -37,7 +37,8 @@ export const memberRemove: Command = async ({ args, session }) => {
   const openSession = await session();
   const { id, response } = await changeMember(openSession, member, {
     invalidIdMessage: INVALID_ID_MESSAGE,
-    apply: (ID) => openSession.call((options) => openSession.client.cluster.memberRemove(ID, options)),
+    apply: (ID) =>
+      openSession.call((options) => openSession.client.cluster.memberRemove(ID, options)),
   });
   return { kind: "memberRemove", id, response };
 };
@@ -52,7 +53,9 @@ export const memberUpdate: Command = async ({ args, flags, session }) => {
   const { id, response } = await changeMember(openSession, member, {
     invalidIdMessage: INVALID_ID_MESSAGE,
     apply: (ID) =>
-      openSession.call((options) => openSession.client.cluster.memberUpdate({ ID, peerURLs }, options)),
+      openSession.call((options) =>
+        openSession.client.cluster.memberUpdate({ ID, peerURLs }, options),
+      ),
   });
   return { kind: "memberUpdate", id, response };
 };
@@ -62,7 +65,8 @@ export const memberPromote: Command = async ({ args, session }) => {
   const openSession = await session();
   const { id, response } = await changeMember(openSession, member, {
     invalidIdMessage: INVALID_ID_MESSAGE,
-    apply: (ID) => openSession.call((options) => openSession.client.cluster.memberPromote(ID, options)),
+    apply: (ID) =>
+      openSession.call((options) => openSession.client.cluster.memberPromote(ID, options)),
   });
   return { kind: "memberPromote", id, response };
 };

@@ -39,8 +39,7 @@ export const barrierRelease: Command = async (context) => {
 export const barrierWait: Command = async (context) => {
   const name = parseBarrierName(context, "wait");
   const { client, call } = await context.session();
-  // Waiting for the barrier has no timeout, so first check that the cluster responds within the command
-  // timeout.
+  // Waiting for the barrier has no timeout, so first check that the cluster responds within the command timeout.
   await call((options) => client.kv.get(name, options));
   await new Barrier(client, name).wait();
   return stateReport("released");

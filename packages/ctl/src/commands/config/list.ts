@@ -49,7 +49,11 @@ function toRow({ name, cluster, flags }: Setting): readonly [string, string, str
       : [name, formatFlagValues(flags), "flags, which differ"];
   }
   const overridden = flags.filter(({ value }) => value !== cluster);
-  return [name, cluster, overridden.length === 0 ? "cluster" : `cluster, not ${formatFlagValues(overridden)}`];
+  return [
+    name,
+    cluster,
+    overridden.length === 0 ? "cluster" : `cluster, not ${formatFlagValues(overridden)}`,
+  ];
 }
 
 export const configList: Command = async (context) => {

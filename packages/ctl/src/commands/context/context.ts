@@ -110,7 +110,11 @@ export const contextAdd: Command = async (command) => {
   pruneCachedIds(command.io.env, all.values());
   await recordClusterId(command, context);
   const text = formatAdded(name, previous, flags);
-  return createReport(text, { context: name, file: path, ...(staysReadOnly && { staysReadOnly: true }) });
+  return createReport(text, {
+    context: name,
+    file: path,
+    ...(staysReadOnly && { staysReadOnly: true }),
+  });
 };
 
 export const contextUse: Command = async (command) => {
@@ -140,7 +144,10 @@ export const contextRemove: Command = async (command) => {
 
 /** Returns the fields of a context with secrets redacted. */
 function redactedFields({ flags, isReadOnly }: Context): Readonly<Record<string, FlagValue>> {
-  const fields = [...flags].map(([name, value]) => [name, SECRET_FLAGS.has(name) ? "(kept)" : value]);
+  const fields = [...flags].map(([name, value]) => [
+    name,
+    SECRET_FLAGS.has(name) ? "(kept)" : value,
+  ]);
   return { ...Object.fromEntries(fields), ...(isReadOnly && { "read-only": true }) };
 }
 

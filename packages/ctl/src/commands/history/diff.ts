@@ -61,10 +61,7 @@ function json(difference: Difference): unknown {
   };
 }
 
-/**
- * Prints differences as they are found, and resolves to true if there are any. On a TTY, also prints their
- * counts.
- */
+/** Prints differences as they are found, and resolves to true if there are any. On a TTY, also prints their counts. */
 async function printDifferences(
   { io, print }: CommandContext,
   found: AsyncIterable<Difference> | Iterable<Difference>,
@@ -127,10 +124,7 @@ async function diffRevisions(context: CommandContext, prefix: string): Promise<b
   return true;
 }
 
-/**
- * Returns the other cluster's flags. A context supplies its own credentials; endpoints reuse the first
- * cluster's.
- */
+/** Returns the other cluster's flags. A context supplies its own credentials; endpoints reuse the first cluster's. */
 function otherClusterFlags(local: FlagValues, env: NodeJS.ProcessEnv): FlagValues {
   const against = local.strings("against");
   const context = findAgainstContext(against, env);

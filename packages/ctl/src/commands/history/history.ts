@@ -139,9 +139,10 @@ export const history: Command = async (context) => {
     batch = [];
   }
   if (batch.length > 0) await printChanges(batch);
-  if (revisionWidth === 0 && !flags.bool("prefix")) await rejectIfPrefix(openSession, args[0] ?? "", keyHistory);
-  const note =
-    io.stderrIsTTY || requested.isTruncated ? await coverageNote(keyHistory, range) : "";
+  if (revisionWidth === 0 && !flags.bool("prefix")) {
+    await rejectIfPrefix(openSession, args[0] ?? "", keyHistory);
+  }
+  const note = io.stderrIsTTY || requested.isTruncated ? await coverageNote(keyHistory, range) : "";
   if (note !== "") io.err(`${note}\n`);
   return undefined;
 };

@@ -42,10 +42,7 @@ export function erasureErrors({ members, failure }: Erasure): string[] {
   ];
 }
 
-/**
- * Ignores `--command-timeout`: rewriting a large store takes minutes, and the members enforce their own
- * timeouts.
- */
+/** Ignores `--command-timeout`: rewriting a large store takes minutes, and the members enforce their own timeouts. */
 export async function eraseFiles(client: Client, request: EraseRequest): Promise<Erasure> {
   const members: MemberErasure[] = [];
   try {

@@ -16,7 +16,11 @@ export interface PurgeScope {
 }
 
 function exactScope(name: string): PurgeScope {
-  return { isExact: true, range: singleKeyRange(name), text: `the key ${formatKey(toBytes(name))}` };
+  return {
+    isExact: true,
+    range: singleKeyRange(name),
+    text: `the key ${formatKey(toBytes(name))}`,
+  };
 }
 
 export function prefixScope(name: string): PurgeScope {
@@ -39,10 +43,7 @@ export async function knownKeyScope(name: string, session: Session): Promise<Pur
   );
 }
 
-/**
- * Without a flag, a known key selects only itself, so that purging `/db/password` does not affect
- * `/db/password2`.
- */
+/** Without a flag, a known key selects only itself, so that purging `/db/password` does not affect `/db/password2`. */
 export async function inferScope(name: string, session: Session, io: Io): Promise<PurgeScope> {
   const [exact, prefix] = [exactScope(name), prefixScope(name)];
   if (name.endsWith("/")) return prefix;

@@ -42,7 +42,10 @@ export const historyPurge: Command = async (context) => {
     UNSUPPORTED_MESSAGE,
   );
   const isStillReadable = response.uncompacted > 0;
-  const request = { compactRevision: isStillReadable ? getRevision(response) : 0, force: mustErase };
+  const request = {
+    compactRevision: isStillReadable ? getRevision(response) : 0,
+    force: mustErase,
+  };
   const erasure = mustErase || !isStillReadable ? await eraseFiles(client, request) : undefined;
   const report = purgeReport({ scope, response, erasure, mustErase });
   if (!mustErase || isComplete(erasure!)) return report;

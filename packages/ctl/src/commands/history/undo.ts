@@ -46,7 +46,10 @@ async function resolveTarget(
   return { revision };
 }
 
-function skipNotes({ leaseExpired, noHistory, incomplete }: SkippedKeys, isOneKey: boolean): string[] {
+function skipNotes(
+  { leaseExpired, noHistory, incomplete }: SkippedKeys,
+  isOneKey: boolean,
+): string[] {
   const notes: string[] = [];
   if (leaseExpired.count > 0) {
     notes.push(

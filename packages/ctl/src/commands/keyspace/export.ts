@@ -45,7 +45,10 @@ async function* pagesToExport(
   for await (const page of unknown.track(history.pages(range, { revision }))) {
     // An incomplete export would still declare its prefix, so `apply --prune` would delete the missing keys.
     if (unknown.warning !== undefined) {
-      throw new CtlError(ExitCode.error, `${unknown.warning}; get --prefix --at shows the other keys`);
+      throw new CtlError(
+        ExitCode.error,
+        `${unknown.warning}; get --prefix --at shows the other keys`,
+      );
     }
     yield page;
   }

@@ -90,5 +90,7 @@ export const apply: Command = (context) =>
       : undefined;
     if (prune === undefined) await rejectKeysOutside(file, prefixFlag(context));
     const request = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };
-    await runBulkChange(context, { plan: (plan, store, bar) => planFileSync(plan, store, request, bar) });
+    await runBulkChange(context, {
+      plan: (plan, store, bar) => planFileSync(plan, store, request, bar),
+    });
   });

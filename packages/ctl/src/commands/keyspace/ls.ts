@@ -7,7 +7,9 @@ import { alignLines } from "../../printers/columns.ts";
 import { optionalPrefix } from "../shared/arguments.ts";
 
 function longLine({ name, isDirectory, keys, modRevision, version }: Entry): readonly string[] {
-  const details = isDirectory ? formatKeyCount(keys) : `revision ${modRevision}, version ${version}`;
+  const details = isDirectory
+    ? formatKeyCount(keys)
+    : `revision ${modRevision}, version ${version}`;
   return [details, formatKey(name)];
 }
 

@@ -10,10 +10,7 @@ import { formatKey } from "../../printers/format-key.ts";
 
 export interface PruneScope {
   readonly prefix: Uint8Array;
-  /**
-   * Throws if a key under the prefix must not be deleted. `overlaps` is true if any key in the file already
-   * exists.
-   */
+  /** Throws if a key under the prefix must not be deleted. `overlaps` is true if any key in the file already exists. */
   readonly check: (key: Uint8Array, overlaps: boolean) => void;
 }
 
@@ -62,8 +59,7 @@ export async function resolvePruneScope(
 }
 
 /**
- * The keys of a nested map are relative to the prefix, so only an overlap with existing keys can confirm the
- * prefix.
+ * The keys of a nested map are relative to the prefix, so only an overlap with existing keys can confirm the prefix.
  */
 function createOverlapCheck(prefix: Uint8Array): PruneScope["check"] {
   return (key, overlaps) => {
@@ -74,7 +70,10 @@ function createOverlapCheck(prefix: Uint8Array): PruneScope["check"] {
 }
 
 /** A file that declares no prefix covers the deepest directory that contains all of its keys. */
-async function createDirectoryCheck(file: KeyFile, prefix: Uint8Array): Promise<PruneScope["check"]> {
+async function createDirectoryCheck(
+  file: KeyFile,
+  prefix: Uint8Array,
+): Promise<PruneScope["check"]> {
   const common = await commonPrefix(file, prefix);
   if (common === undefined) {
     throw pruneError(

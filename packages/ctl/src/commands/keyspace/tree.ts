@@ -50,7 +50,8 @@ function appendLines(directory: Directory, indent: string, style: Style, lines: 
     const { name, keys } = isExpanded(node) ? node : node.entry;
     const label = formatKey(name.subarray(directory.name.length));
     const isCollapsed = !isExpanded(node) && node.entry.isDirectory;
-    const countLabel = isExpanded(node) || isCollapsed ? `  ${style.dim(formatKeyCount(keys))}` : "";
+    const countLabel =
+      isExpanded(node) || isCollapsed ? `  ${style.dim(formatKeyCount(keys))}` : "";
     lines.push(`${indent}${branch}${label}${countLabel}`);
     if (isExpanded(node)) appendLines(node, indent + childIndent, style, lines);
   }

@@ -1,6 +1,5 @@
 /**
- * Sums the sizes of keys and values per directory. Values are discarded after reading; only the totals are
- * retained.
+ * Sums the sizes of keys and values per directory. Values are discarded after reading; only the totals are retained.
  */
 import type { KeyValue } from "@kvorum/proto";
 import { toBytes } from "../../go/byte-string.ts";

@@ -4,7 +4,13 @@ import type { Command, CommandContext } from "../../command.ts";
 import { quote } from "../../go/quote.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { Io } from "../../io/io.ts";
-import { fromKeyRange, type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
+import {
+  fromKeyRange,
+  type KeyRange,
+  singleKeyRange,
+  rangeBetween,
+  prefixRange,
+} from "../../input/key-range.ts";
 import { badArguments, TOO_MANY_ARGUMENTS, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
 
 /** Delay before a range is deleted without `--range`, so that the user can interrupt the command. */
@@ -48,7 +54,10 @@ export async function buildDeleteRequest(
     if (prefix || from) throw badArguments(TOO_MANY_ARGUMENTS);
     if (!flags.bool("range")) await onUnconfirmedRange(io, key, end);
   }
-  return DeleteRangeRequest.create({ ...parseKeyRange(args, flags), prevKv: flags.bool("prev-kv") });
+  return DeleteRangeRequest.create({
+    ...parseKeyRange(args, flags),
+    prevKv: flags.bool("prev-kv"),
+  });
 }
 
 async function dryRun(context: CommandContext, range: KeyRange): Promise<undefined> {
@@ -64,8 +73,15 @@ export const del: Command = async (context) => {
   const isDryRun = flags.bool("dry-run");
   const isConfirmed = isDryRun || flags.bool("yes");
   const skipWarning = (): Promise<void> => Promise.resolve();
-  if (flags.bool("diff")) (await import("../../bulk/run-bulk-change.ts")).checkPreviewFlags(context);
-  const request = await buildDeleteRequest(args, flags, io, isConfirmed ? skipWarning : warnAndWait);
+  if (flags.bool("diff")) {
+    (await import("../../bulk/run-bulk-change.ts")).checkPreviewFlags(context);
+  }
+  const request = await buildDeleteRequest(
+    args,
+    flags,
+    io,
+    isConfirmed ? skipWarning : warnAndWait,
+  );
   if (isDryRun) return dryRun(context, request);
   const store = await session();
   if (request.rangeEnd.length > 0 && io.stdinIsTerminal && !isConfirmed) {

@@ -30,10 +30,7 @@ export async function planDeletion(
   }
 }
 
-/**
- * Prompts before deleting many keys. The deletion fails if keys are created in the range after they were
- * counted.
- */
+/** Prompts before deleting many keys. The deletion fails if keys are created in the range after they were counted. */
 export async function deleteIfConfirmed(
   io: Io,
   store: Session,

@@ -14,10 +14,7 @@ import { selectKeys } from "./select-keys.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { parseTimeFlag } from "../shared/time-flag.ts";
 
-/**
- * Calls `read` at the revision. Falls back to the history if that revision is compacted or versions were
- * purged.
- */
+/** Calls `read` at the revision. Falls back to the history if that revision is compacted or versions were purged. */
 export async function readAt(
   { flags, io, session }: CommandContext,
   request: RangeRequest,
@@ -38,7 +35,9 @@ export async function readAt(
   }
   if (incomplete.warning !== undefined) {
     if (kvs.length === 0) throw new CtlError(ExitCode.error, incomplete.warning);
-    if (request.rangeEnd.length > 0) io.err(`Warning: ${incomplete.warning}, so keys may be missing\n`);
+    if (request.rangeEnd.length > 0) {
+      io.err(`Warning: ${incomplete.warning}, so keys may be missing\n`);
+    }
   }
   const { key } = request;
   const { header } = await store.call((options) =>

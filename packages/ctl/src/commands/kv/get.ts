@@ -9,7 +9,13 @@ import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { fromKeyRange, type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
+import {
+  fromKeyRange,
+  type KeyRange,
+  singleKeyRange,
+  rangeBetween,
+  prefixRange,
+} from "../../input/key-range.ts";
 import {
   badArguments,
   isSerializable,
@@ -61,7 +67,11 @@ function parseSortFlags(flags: FlagValues): Pick<RangeRequest, "sortOrder" | "so
 }
 
 /** A bound of 0 or less means no bound. */
-function parseRevisionBounds(flags: FlagValues, minName: string, maxName: string): [number, number] {
+function parseRevisionBounds(
+  flags: FlagValues,
+  minName: string,
+  maxName: string,
+): [number, number] {
   const min = flags.number(minName);
   const max = flags.number(maxName);
   if (max > 0 && min > max) {
@@ -88,7 +98,11 @@ export function buildRangeRequest(args: readonly string[], flags: FlagValues): R
   const serializable = isSerializable(flags.string("consistency"));
   const range = parseKeyRange(args, flags);
   const order = parseSortFlags(flags);
-  const [minCreateRevision, maxCreateRevision] = parseRevisionBounds(flags, "min-create-rev", "max-create-rev");
+  const [minCreateRevision, maxCreateRevision] = parseRevisionBounds(
+    flags,
+    "min-create-rev",
+    "max-create-rev",
+  );
   const [minModRevision, maxModRevision] = parseRevisionBounds(flags, "min-mod-rev", "max-mod-rev");
   return RangeRequest.create({
     ...range,

@@ -2,8 +2,7 @@ import { type Compare, RequestOp, TxnRequest } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { localFlags } from "../../grammar/command-spec.ts";
+import { type CommandSpec, localFlags } from "../../grammar/command-spec.ts";
 import { findCommand } from "../../grammar/find-command.ts";
 import { toFlagValues, scanArguments } from "../../grammar/flag-scan.ts";
 import { formatUsage } from "../../grammar/help-text.ts";
@@ -46,11 +45,7 @@ async function readBlock<T>(
   }
 }
 
-async function parseOperation(
-  line: string,
-  operations: CommandSpec,
-  io: Io,
-): Promise<RequestOp> {
+async function parseOperation(line: string, operations: CommandSpec, io: Io): Promise<RequestOp> {
   const words = argify(line);
   if (words.length < 2) throw invalidInput(`invalid txn compare request: ${line}`);
   const found = findCommand(operations, words);

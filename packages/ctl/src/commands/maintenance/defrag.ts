@@ -37,7 +37,9 @@ export const defrag: Command = async (context) => {
   for (const endpoint of await clusterEndpoints(openSession)) {
     const start = process.hrtime.bigint();
     try {
-      await openSession.call((options) => openSession.client.maintenance.defragment(endpoint, options));
+      await openSession.call((options) =>
+        openSession.client.maintenance.defragment(endpoint, options),
+      );
       const took = elapsedSince(start);
       const text = `Finished defragmenting etcd member[${endpoint}]. took ${took}`;
       await printResult(context, text, { endpoint, took });

@@ -62,7 +62,9 @@ export const endpointHealth: Command = async ({ explain, session, print }) => {
   if (endpoints[0] !== undefined) await warmUp(openSession, endpoints[0]);
   const items: EndpointHealth[] = [];
   await Promise.all(
-    endpoints.map(async (endpoint) => void items.push(await checkHealth(openSession, endpoint, explain))),
+    endpoints.map(
+      async (endpoint) => void items.push(await checkHealth(openSession, endpoint, explain)),
+    ),
   );
   await print({ kind: "endpointHealth", items });
   if (items.some((item) => item.error !== "")) {
@@ -77,10 +79,7 @@ interface EndpointResults<T> {
   readonly error: Error | undefined;
 }
 
-/**
- * Queries the endpoints sequentially. A failure is passed to `onError` and does not stop the remaining
- * queries.
- */
+/** Queries the endpoints sequentially. A failure is passed to `onError` and does not stop the remaining queries. */
 async function queryEach<T>(
   endpoints: readonly string[],
   query: (endpoint: string) => Promise<T>,
@@ -127,7 +126,9 @@ export const endpointHashKv: Command = async ({ explain, flags, io, session, pri
   const { items, error } = await queryEach(
     await clusterEndpoints(openSession),
     (endpoint) =>
-      openSession.call((options) => openSession.client.maintenance.hashKV(endpoint, revision, options)),
+      openSession.call((options) =>
+        openSession.client.maintenance.hashKV(endpoint, revision, options),
+      ),
     async (endpoint, failure) => {
       await explain(failure);
       io.err(`Failed to get the hash of endpoint ${endpoint} (${formatError(failure)})\n`);

@@ -18,8 +18,11 @@ export class FindingTracker {
     const toKey = ({ check, where }: { check: string; where: string }): string =>
       `${check} ${where}`;
     // Findings in the first poll get 0, because their start time is unknown.
-    const getFirstSeen = (key: string): number => (previous === undefined ? 0 : (previous.get(key) ?? now));
-    this.#firstSeen = new Map(findings.map((finding) => [toKey(finding), getFirstSeen(toKey(finding))]));
+    const getFirstSeen = (key: string): number =>
+      previous === undefined ? 0 : (previous.get(key) ?? now);
+    this.#firstSeen = new Map(
+      findings.map((finding) => [toKey(finding), getFirstSeen(toKey(finding))]),
+    );
     const dated = findings.map((finding) => ({
       ...finding,
       since: finding.since ?? (this.#firstSeen?.get(toKey(finding)) || undefined),
@@ -32,10 +35,7 @@ export class FindingTracker {
  * Repeatedly displays the lines that `poll` returns until the user quits. On a dumb terminal, changed lines
  * are appended below the previous ones.
  */
-export async function watchStatus(
-  io: Io,
-  poll: () => Promise<readonly string[]>,
-): Promise<void> {
+export async function watchStatus(io: Io, poll: () => Promise<readonly string[]>): Promise<void> {
   requireTerminal(io, "status --watch", "omit --watch to print the status once");
   const { dim } = await io.loadStyle("stdout");
   const isDumb = isDumbTerminal(io.env);

@@ -1,7 +1,6 @@
 /**
- * `make-mirror`: replicates keys to another cluster. It first copies all keys at one revision, then replays
- * every later change. The changes of one revision form one transaction, or several if they exceed
- * `--max-txn-ops`.
+ * `make-mirror`: replicates keys to another cluster. It first copies all keys at one revision, then replays every later
+ * change. The changes of one revision form one transaction, or several if they exceed `--max-txn-ops`.
  */
 import { randomBytes } from "node:crypto";
 import {

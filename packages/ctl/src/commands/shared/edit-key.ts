@@ -39,7 +39,12 @@ function withoutAddedNewline(edited: Uint8Array, before: Uint8Array): Uint8Array
 }
 
 /** Writes the value if the key is unchanged since it was read. The key keeps its lease. */
-async function writeIfUnchanged(store: Store, key: Uint8Array, value: Uint8Array, before?: KeyValue) {
+async function writeIfUnchanged(
+  store: Store,
+  key: Uint8Array,
+  value: Uint8Array,
+  before?: KeyValue,
+) {
   const writer = new GuardedWriter<Step>(store);
   const operations = [putOp(key, value, { ignoreLease: before !== undefined })];
   await writer.add({ guards: [{ key, modRevision: before?.modRevision ?? 0 }], operations });

@@ -8,10 +8,7 @@ export function parseTimeFlag(name: string, text: string): TimeSpec {
   return value;
 }
 
-/**
- * Returns undefined if the flag is not set. An empty value is rejected, because it is usually an unset
- * variable.
- */
+/** Returns undefined if the flag is not set. An empty value is rejected, because it is usually an unset variable. */
 export function optionalTimeFlag(flags: FlagValues, name: string): TimeSpec | undefined {
   return flags.changed(name) ? parseTimeFlag(name, flags.string(name)) : undefined;
 }

@@ -1,7 +1,12 @@
 import type { Command } from "../../command.ts";
 import { quote } from "../../go/quote.ts";
 import { findCommand } from "../../grammar/find-command.ts";
-import { formatHelp, formatUsage, flagUsages, EXTENSION_FLAGS_HEADING } from "../../grammar/help-text.ts";
+import {
+  formatHelp,
+  formatUsage,
+  flagUsages,
+  EXTENSION_FLAGS_HEADING,
+} from "../../grammar/help-text.ts";
 import { markLineBreaks } from "../../io/escape.ts";
 import { getExamples } from "../examples.ts";
 

@@ -50,7 +50,10 @@ function parseKeyRange([key, end, ...extra]: readonly string[], prefix: boolean)
   return rangeBetween(key, end);
 }
 
-export function buildWatchOptions(keys: readonly string[], flags: FlagValues): WatchOptions & KeyRange {
+export function buildWatchOptions(
+  keys: readonly string[],
+  flags: FlagValues,
+): WatchOptions & KeyRange {
   return {
     ...parseKeyRange(keys, flags.bool("prefix")),
     startRevision: flags.number("rev"),

@@ -58,7 +58,10 @@ function finding(member: MemberState, isAuthEnabled: boolean): readonly Finding[
   const hasTls = plaintextUrl === undefined;
   const isAuthenticated = isAuthEnabled || (hasTls && requiresClientCertificates(member));
   if (hasTls && isAuthenticated) return [];
-  const missingProtections = [...(hasTls ? [] : ["no TLS"]), ...(isAuthenticated ? [] : ["no authentication"])];
+  const missingProtections = [
+    ...(hasTls ? [] : ["no TLS"]),
+    ...(isAuthenticated ? [] : ["no authentication"]),
+  ];
   const risk = isAuthenticated
     ? "anyone on the network path can read data and passwords"
     : "anyone who can reach it can read and write all keys";

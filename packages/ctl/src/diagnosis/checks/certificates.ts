@@ -3,8 +3,7 @@
  * certificate presented to clients is visible.
  */
 import type { CertificateValidity } from "@kvorum/proto";
-import type { MemberState } from "../observations.ts";
-import { responsiveMembers } from "../observations.ts";
+import { type MemberState, responsiveMembers } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
 
 const DAYS_MIN = 14;

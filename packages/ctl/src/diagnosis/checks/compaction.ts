@@ -28,7 +28,8 @@ function examine(state: ClusterState): readonly (Finding | Gap)[] {
     return [{ where: CLUSTER, reason: "no member reports its last compaction" }];
   }
   const lastCompactRevision = Math.max(0, ...compacted);
-  const retained = Math.max(...responsive.map(([, { header }]) => header?.revision ?? 0)) - lastCompactRevision;
+  const retained =
+    Math.max(...responsive.map(([, { header }]) => header?.revision ?? 0)) - lastCompactRevision;
   const isExcessive = retained >= REVISIONS_MIN && retained >= VERSIONS_MIN * state.keys.value;
   if (!isExcessive || !isCompactionInactive(state, lastCompactRevision)) return [];
   const size = humanizeBytes(Math.max(...responsive.map(([, { dbSizeInUse }]) => dbSizeInUse)));
@@ -59,7 +60,10 @@ function getCompactRevision({ deep: { hash }, metrics }: MemberState): number | 
  * Reports whether neither a client nor a member appears to be compacting. `lastCompactRevision` is 0 if there has never
  * been a compaction.
  */
-function isCompactionInactive({ members, now }: ClusterState, lastCompactRevision: number): boolean {
+function isCompactionInactive(
+  { members, now }: ClusterState,
+  lastCompactRevision: number,
+): boolean {
   const up = members.filter(({ status }) => "value" in status);
   const automatic = up.map(hasAutoCompaction);
   if (automatic.includes(true)) return false;

@@ -7,8 +7,7 @@ import { quotaUsage } from "./quota.ts";
 /** The minimum free fraction of the database for a finding. */
 const FREE_MIN = 0.5;
 /**
- * The minimum database size as a fraction of the quota. Below it, free space is harmless because later writes
- * reuse it.
+ * The minimum database size as a fraction of the quota. Below it, free space is harmless because later writes reuse it.
  */
 const SIZE_MIN = 0.5;
 

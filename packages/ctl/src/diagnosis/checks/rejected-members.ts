@@ -30,5 +30,5 @@ export function findRejection(
 ): RejectedMember | undefined {
   return responsiveMembers(state)
     .flatMap(([{ about }]) => about?.refused ?? [])
-    .find((one) => one.id === hexId(id));
+    .find((item) => item.id === hexId(id));
 }

@@ -40,7 +40,8 @@ function findDifferences({ members }: ClusterState, name: string): readonly Find
   if (byValue.size < 2) return [];
   const [[mostCommon] = [""]] = [...byValue].toSorted(([, a], [, b]) => b.length - a.length);
   const parts = [...byValue].map(
-    ([value, holders]) => `${value} (${holders.map(({ who: memberName }) => memberName).join(", ")})`,
+    ([value, holders]) =>
+      `${value} (${holders.map(({ who: memberName }) => memberName).join(", ")})`,
   );
   return [
     {
@@ -63,8 +64,7 @@ export function canSetClusterWide(members: readonly MemberState[], name: string)
 }
 
 /**
- * Reports whether auto-compaction is enabled. Undefined if unknown, because it may be set by an environment
- * variable.
+ * Reports whether auto-compaction is enabled. Undefined if unknown, because it may be set by an environment variable.
  */
 export function hasAutoCompaction({ deep }: MemberState): boolean | undefined {
   const retention = valueOf(deep.settings)?.get("auto-compaction-retention");

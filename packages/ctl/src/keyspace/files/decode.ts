@@ -12,7 +12,9 @@ const ARCHIVE_MAGICS = ["504b0304", "28b52ffd", "fd377a58", "425a6839"];
 
 export function countLines(text: string): number {
   let count = 0;
-  for (let offset = text.indexOf("\n"); offset >= 0; offset = text.indexOf("\n", offset + 1)) count++;
+  for (let offset = text.indexOf("\n"); offset >= 0; offset = text.indexOf("\n", offset + 1)) {
+    count++;
+  }
   return count;
 }
 

@@ -2,7 +2,13 @@
 import { formatKey } from "../../printers/format-key.ts";
 import { InputError } from "./input-error.ts";
 import { KeyIndex } from "./key-index.ts";
-import { formatCount, KEY_NAME_BYTES_MAX, KEYS_MAX, LEASES_MAX, formatSizeLimit } from "./limits.ts";
+import {
+  formatCount,
+  KEY_NAME_BYTES_MAX,
+  KEYS_MAX,
+  LEASES_MAX,
+  formatSizeLimit,
+} from "./limits.ts";
 import type { LocatedRecord, PrefixEntry } from "./record.ts";
 
 export class FileSummary {

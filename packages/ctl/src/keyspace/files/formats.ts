@@ -32,7 +32,9 @@ export interface OutputFormat {
 
 /** Loads the YAML library only if it is needed. */
 export async function loadFormat(name: FormatName): Promise<OutputFormat> {
-  if (name === "yaml") return { formatEntry: (await import("../../printers/yaml-writer.ts")).formatYamlEntry };
+  if (name === "yaml") {
+    return { formatEntry: (await import("../../printers/yaml-writer.ts")).formatYamlEntry };
+  }
   const { toSafeJson } = await import("../../plain-json.ts");
   return { formatEntry: (fields) => `${toSafeJson(fields)}\n` };
 }

@@ -50,7 +50,7 @@ test("entries may be spread over lines, in a sequence or in an array", async () 
   for (const text of [
     pretty(entries),
     entries.map(pretty).join("\n"),
-    entries.map((one) => `\ufeff${JSON.stringify(one)}\r\n`).join(""),
+    entries.map((entry) => `\ufeff${JSON.stringify(entry)}\r\n`).join(""),
     '[{"key":"a","value":1},{"key":"b","value":2}]',
     "[{key: a, value: 1}, {key: b, value: 2},]",
   ]) {

@@ -44,8 +44,7 @@ export interface KeyFile {
   /** The prefix that the file declares, or `--prefix` for a non-empty nested map or .env file. */
   readonly prefix: Uint8Array | undefined;
   /**
-   * True if the file may be missing keys of its range: a listing truncated by a limit, or exports of several
-   * prefixes.
+   * True if the file may be missing keys of its range: a listing truncated by a limit, or exports of several prefixes.
    */
   readonly isPartial: boolean;
   /** True if the keys in the file are relative to `--prefix`. */

@@ -45,7 +45,11 @@ async function assertParsesTo(
   return file;
 }
 
-async function exportRecords(format: FormatName, records: readonly KeyRecord[], prefix: Buffer = EMPTY_PREFIX) {
+async function exportRecords(
+  format: FormatName,
+  records: readonly KeyRecord[],
+  prefix: Buffer = EMPTY_PREFIX,
+) {
   const { formatEntry } = await loadFormat(format);
   return [prefixFields(prefix), ...records.map(recordFields)].map(formatEntry).join("");
 }
@@ -57,8 +61,15 @@ for (const format of FORMAT_NAMES) {
       arbitraryRecords,
       chunkSizes,
       async (prefix, generated, size) => {
-        const records = generated.map((one) => ({ ...one, key: Buffer.concat([prefix, one.key]) }));
-        const file = await assertParsesTo(await exportRecords(format, records, prefix), records, size);
+        const records = generated.map((item) => ({
+          ...item,
+          key: Buffer.concat([prefix, item.key]),
+        }));
+        const file = await assertParsesTo(
+          await exportRecords(format, records, prefix),
+          records,
+          size,
+        );
         assert.equal(hex(file.prefix!), hex(prefix));
       },
     );
@@ -99,8 +110,8 @@ for (const [name, load] of Object.entries(PRINTERS)) {
       fc.boolean(),
       async (records, size, isTerminal) => {
         fc.pre(records.length === 0 || records.some(({ value }) => value.length > 0));
-        const kvs = records.map((one) =>
-          KeyValue.create({ ...one, createRevision: 2, modRevision: 2, version: 1 }),
+        const kvs = records.map((record) =>
+          KeyValue.create({ ...record, createRevision: 2, modRevision: 2, version: 1 }),
         );
         const header = ResponseHeader.create({ revision: 2 });
         const response = RangeResponse.create({ header, kvs, count: kvs.length });
@@ -116,7 +127,11 @@ for (const [name, load] of Object.entries(PRINTERS)) {
 test("all values round-trip through a Consul export", async () => {
   const values = fc.array(edgeCaseBytes, { maxLength: 6 });
   const property = fc.asyncProperty(values, chunkSizes, async (generatedValues, size) => {
-    const records = generatedValues.map((value, i) => ({ key: Buffer.from(`app/${i}`), value, lease: 0n }));
+    const records = generatedValues.map((value, i) => ({
+      key: Buffer.from(`app/${i}`),
+      value,
+      lease: 0n,
+    }));
     const items = records.map(({ key, value }) => ({
       key: key.toString(),
       flags: 0,

@@ -45,15 +45,13 @@ async function* stdinChunks({ stdin }: Io): AsyncGenerator<Buffer> {
   try {
     yield* stdin as AsyncIterable<Buffer>;
   } catch (error) {
-    throw new CtlError(ExitCode.io, formatOsError("read", error, inputName(STDIN)), { cause: error });
+    throw new CtlError(ExitCode.io, formatOsError("read", error, inputName(STDIN)), {
+      cause: error,
+    });
   }
 }
 
-async function* rawChunks(
-  path: string,
-  io: Io,
-  onProgress?: OnProgress,
-): AsyncGenerator<Buffer> {
+async function* rawChunks(path: string, io: Io, onProgress?: OnProgress): AsyncGenerator<Buffer> {
   let total: number | undefined;
   let read = 0;
   const onSize = (bytes: number): void => {

@@ -38,13 +38,13 @@ export class MemoryStore {
     const isOpenEnded = rangeEnd.length === 1 && rangeEnd[0] === 0;
     const matching = this.keys
       .map((text) => Buffer.from(text))
-      .filter((one) => Buffer.compare(one, key) >= 0)
-      .filter((one) => isOpenEnded || Buffer.compare(one, rangeEnd) < 0);
+      .filter((item) => Buffer.compare(item, key) >= 0)
+      .filter((item) => isOpenEnded || Buffer.compare(item, rangeEnd) < 0);
     const returned =
       input.countOnly === true ? [] : matching.slice(0, limit === 0 ? undefined : limit);
     const response = RangeResponse.create({
       header: ResponseHeader.create({ revision: this.revision }),
-      kvs: returned.map((one) => ({ ...KV_DEFAULTS, key: one })),
+      kvs: returned.map((item) => ({ ...KV_DEFAULTS, key: item })),
       more: returned.length < matching.length,
       count: matching.length,
     });

@@ -59,7 +59,10 @@ const CONVERTERS: Converters = {
   },
   leaseLost: ({ id }) => toDocument({ id, exists: false }),
   leaseList: ({ response }) => {
-    return { fields: { leases: response.leases.map(({ ID }) => ({ id: ID })) }, listField: "leases" };
+    return {
+      fields: { leases: response.leases.map(({ ID }) => ({ id: ID })) },
+      listField: "leases",
+    };
   },
   memberAdd: membersDocument,
   memberRemove: membersDocument,
@@ -76,7 +79,10 @@ const CONVERTERS: Converters = {
     toDocument({ done: text, revision: response.header?.revision }),
   authStatus: ({ response: { enabled, authRevision } }) => toDocument({ enabled, authRevision }),
   roleGet: ({ role, response }) => {
-    return { fields: { role, permissions: response.perm.map(permission) }, listField: "permissions" };
+    return {
+      fields: { role, permissions: response.perm.map(permission) },
+      listField: "permissions",
+    };
   },
   roleList: ({ response }) => {
     return { fields: { roles: response.roles.map((name) => ({ name })) }, listField: "roles" };

@@ -23,7 +23,9 @@ function toYamlNodes(value: unknown): unknown {
   if (value instanceof JsonText) return fromJson(value);
   if (Array.isArray(value)) return value.map(toYamlNodes);
   if (typeof value !== "object" || value === null) return value;
-  return new Map(Object.entries(value).map(([name, member]) => [exactScalar(name), toYamlNodes(member)]));
+  return new Map(
+    Object.entries(value).map(([name, member]) => [exactScalar(name), toYamlNodes(member)]),
+  );
 }
 
 /** The result ends with a newline. */

@@ -67,11 +67,13 @@ export function delDocument(response: DeleteRangeResponse): Document {
 }
 
 function txn({ succeeded, responses }: TxnResponse): Fields {
-  const results = responses.map((one): Fields => {
-    if (one.responseRange !== undefined) return { get: rangeFields(one.responseRange) };
-    if (one.responsePut !== undefined) return { put: previous(one.responsePut.prevKv) };
-    if (one.responseDeleteRange !== undefined) return { del: deleteFields(one.responseDeleteRange) };
-    return { txn: one.responseTxn && txn(one.responseTxn) };
+  const results = responses.map((response): Fields => {
+    if (response.responseRange !== undefined) return { get: rangeFields(response.responseRange) };
+    if (response.responsePut !== undefined) return { put: previous(response.responsePut.prevKv) };
+    if (response.responseDeleteRange !== undefined) {
+      return { del: deleteFields(response.responseDeleteRange) };
+    }
+    return { txn: response.responseTxn && txn(response.responseTxn) };
   });
   return { succeeded, responses: results };
 }

@@ -1,7 +1,4 @@
-/**
- * A key's value, which formats display according to its content: JSON, text, a Kubernetes object or binary
- * data.
- */
+/** A key's value, which formats display according to its content: JSON, text, a Kubernetes object or binary data. */
 import { isUtf8 } from "node:buffer";
 import { textField } from "../format-key.ts";
 import { JsonText } from "./json-text.ts";

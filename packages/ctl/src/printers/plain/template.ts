@@ -73,14 +73,20 @@ export class Template {
   }
 
   /** Returns an empty string if this entry lacks a field that other entries have. */
-  #renderField(entry: Fields, [name = "", ...rest]: readonly string[], knownFields: ReadonlySet<string>): Part {
+  #renderField(
+    entry: Fields,
+    [name = "", ...rest]: readonly string[],
+    knownFields: ReadonlySet<string>,
+  ): Part {
     const encoded = entry[name + BASE64_SUFFIX];
     if (typeof encoded === "string") return Buffer.from(encoded, "base64");
     if (knownFields.has(name)) {
       return formatField(rest.length === 0 ? entry[name] : lookupPath(entry[name], rest));
     }
     if (knownFields.has(name + BASE64_SUFFIX)) return "";
-    throw templateError(`unknown field .${name}; available fields: .${[...knownFields].join(", .")}`);
+    throw templateError(
+      `unknown field .${name}; available fields: .${[...knownFields].join(", .")}`,
+    );
   }
 }
 

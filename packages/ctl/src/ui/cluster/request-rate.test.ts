@@ -20,8 +20,12 @@ function memberWithRequests(id: number, requests: number): MemberState {
 test("the rate is the sum over all members, except those that restarted", () => {
   const rate = new RequestRate();
   rate.add(cluster([memberWithRequests(1, 100), memberWithRequests(2, 10)]));
-  rate.add(cluster([memberWithRequests(1, 300), memberWithRequests(2, 50)], { now: NOW + 2 * SECOND }));
-  rate.add(cluster([memberWithRequests(1, 400), memberWithRequests(2, 3)], { now: NOW + 3 * SECOND }));
+  rate.add(
+    cluster([memberWithRequests(1, 300), memberWithRequests(2, 50)], { now: NOW + 2 * SECOND }),
+  );
+  rate.add(
+    cluster([memberWithRequests(1, 400), memberWithRequests(2, 3)], { now: NOW + 3 * SECOND }),
+  );
   assert.deepEqual([rate.kind, rate.history], ["requests", [120, 100]]);
   assert.equal(rate.forMember(member(2)), undefined);
 });

@@ -140,7 +140,11 @@ export class Directory {
     return () => this.#replace(first.name, until, reloaded);
   }
 
-  #replace(from: Uint8Array, until: Uint8Array | undefined, reloaded: readonly DirectoryItem[]): void {
+  #replace(
+    from: Uint8Array,
+    until: Uint8Array | undefined,
+    reloaded: readonly DirectoryItem[],
+  ): void {
     const start = this.indexOf(from);
     const end = until === undefined ? this.items.length : this.indexOf(until);
     const previous = new Map(this.items.slice(start, end).map((item) => [itemId(item), item]));
@@ -197,7 +201,10 @@ export class Directory {
   }
 
   /** Reads all entries from `from` up to `until`, or to the end of the directory. */
-  async #readBetween(from: Uint8Array, until: Uint8Array | undefined): Promise<readonly DirectoryItem[]> {
+  async #readBetween(
+    from: Uint8Array,
+    until: Uint8Array | undefined,
+  ): Promise<readonly DirectoryItem[]> {
     const isBefore = (name: Uint8Array): boolean =>
       until === undefined || Buffer.compare(name, until) < 0;
     const items: DirectoryItem[] = [];

@@ -164,7 +164,11 @@ async function countKeys(rows: readonly Row[]): Promise<void> {
   await Promise.all(counts);
 }
 
-function renderRow({ kind, directory, item, depth }: Row, isSelected: boolean, columns: number): Line {
+function renderRow(
+  { kind, directory, item, depth }: Row,
+  isSelected: boolean,
+  columns: number,
+): Line {
   const indent = "  ".repeat(Math.min(depth, Math.floor(columns / 6)));
   if (item === undefined) {
     const text = kind === "before" ? "… earlier keys: Enter" : placeholderText(directory);
@@ -205,7 +209,9 @@ const trailingRows = ({ isComplete, items }: Directory): number =>
   !isComplete || items.length === 0 ? 1 : 0;
 
 function rowCount(directory: Directory): number {
-  const nestedRows = directory.expanded.map(({ open }) => (open === undefined ? 0 : rowCount(open)));
+  const nestedRows = directory.expanded.map(({ open }) =>
+    open === undefined ? 0 : rowCount(open),
+  );
   const own = leadingRows(directory) + directory.items.length + trailingRows(directory);
   return nestedRows.reduce((sum, count) => sum + count, own);
 }

@@ -98,7 +98,9 @@ export class KeyWriter {
     const reason =
       skipped.leaseExpired.count > 0 ? "lease expired or key rewritten" : "rewritten since";
     if (length === 0) throw new Error(`nothing to restore (${reason}): ${formatKey(name)}`);
-    const description = isDirectory ? `${formatKeyCount(length)} in ${formatKey(name)}` : formatKey(name);
+    const description = isDirectory
+      ? `${formatKeyCount(length)} in ${formatKey(name)}`
+      : formatKey(name);
     const skippedNote = length < count ? `, skipping ${count - length} (${reason})` : "";
     return {
       question: `undo the deletion: restore ${description}${skippedNote}?`,
@@ -142,7 +144,9 @@ export class KeyWriter {
       return {
         question: `delete the ${formatKeyCount(count)} in ${formatKey(name)}?`,
         run: async () => {
-          const { deleted, header } = await call((options) => client.kv.deleteRange(range, options));
+          const { deleted, header } = await call((options) =>
+            client.kv.deleteRange(range, options),
+          );
           // If nothing was deleted, the header's revision belongs to another client's write.
           if (deleted === 0) throw new Error(`${formatKey(name)} is already deleted`);
           return { target, revision: header?.revision ?? 0, count: deleted };
@@ -165,7 +169,10 @@ export class KeyWriter {
     await this.#plan?.close();
     const plan = new Plan();
     this.#plan = plan;
-    return { plan, skipped: await planUndo(plan, this.#store, { ...undoRequest, withoutLease: false }) };
+    return {
+      plan,
+      skipped: await planUndo(plan, this.#store, { ...undoRequest, withoutLease: false }),
+    };
   }
 
   async #write(plan: Plan): Promise<void> {

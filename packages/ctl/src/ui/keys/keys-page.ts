@@ -1,8 +1,7 @@
 /** The keys page: a tree of keys, next to the selected key's value or history. */
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { startsWith } from "../../input/key-range.ts";
-import { formatKeyCount } from "../../printers/format-key.ts";
-import { formatKey } from "../../printers/format-key.ts";
+import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import { type Hint, type Page, READ_ONLY_MESSAGE, type UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
@@ -25,7 +24,8 @@ const WRITE_HINTS: readonly Hint[] = [
   ["^D", "delete"],
 ];
 
-const NO_DIRECTORY_HISTORY_MESSAGE = "select a key; for a directory, use kvorumctl history --prefix";
+const NO_DIRECTORY_HISTORY_MESSAGE =
+  "select a key; for a directory, use kvorumctl history --prefix";
 
 export class KeysPage implements Page {
   readonly name = "keys";

@@ -37,7 +37,7 @@ export function valueLines(value: Uint8Array): readonly string[] {
   const canPrettyPrint = lines.length === 1 && value.length <= JSON_MAX;
   const pretty = canPrettyPrint ? prettyJsonLines(fromBytes(value)) : undefined;
   const isPlain = pretty === undefined;
-  return (isPlain ? lines : pretty.flatMap((line) => toDisplayLines(Buffer.from(line, "utf8")))).map(
-    normalizeWidth,
-  );
+  return (
+    isPlain ? lines : pretty.flatMap((line) => toDisplayLines(Buffer.from(line, "utf8")))
+  ).map(normalizeWidth);
 }

@@ -3,7 +3,14 @@ import type { WatchResponse } from "@kvorum/proto";
 import { escapeCell } from "../../io/escape.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { displayWidth } from "../../printers/display-width.ts";
-import { type CellStyle, escapeFrame, type Frame, singlePaneFrame, type Line, textLine } from "../frame.ts";
+import {
+  type CellStyle,
+  escapeFrame,
+  type Frame,
+  singlePaneFrame,
+  type Line,
+  textLine,
+} from "../frame.ts";
 import { terminalSize } from "../terminal/terminal.ts";
 import type { LiveRow, LiveRows } from "./live-rows.ts";
 

@@ -69,7 +69,10 @@ function toCampaignResponse({ name, key, lease, entry }: HeldKey): CampaignRespo
   return CampaignResponse.create({ header: entry.header, leader });
 }
 
-function toLeaderResponse(headers: ResponseHeaders, { revision, kv }: ObservedLeader): LeaderResponse {
+function toLeaderResponse(
+  headers: ResponseHeaders,
+  { revision, kv }: ObservedLeader,
+): LeaderResponse {
   return LeaderResponse.create({ header: headers.create(revision), kv });
 }
 

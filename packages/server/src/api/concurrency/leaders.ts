@@ -56,13 +56,25 @@ export async function* observeLeader(
 }
 
 /** Historical revisions use a serializable read. Falls back to the latest revision if `readRevision` is compacted. */
-async function readHead(member: KvInterface, prefix: Uint8Array, readRevision: number): Promise<QueueHead> {
-  const requestRange = { ...queueHead(prefix), revision: readRevision, serializable: readRevision !== LATEST };
+async function readHead(
+  member: KvInterface,
+  prefix: Uint8Array,
+  readRevision: number,
+): Promise<QueueHead> {
+  const requestRange = {
+    ...queueHead(prefix),
+    revision: readRevision,
+    serializable: readRevision !== LATEST,
+  };
   const success = [RequestOp.create({ requestRange })];
   try {
     const { header, responses } = await member.txn(TxnRequest.create({ success }));
     const revision = header?.revision ?? 0;
-    return { readRevision: readRevision || revision, revision, leader: responses[0]?.responseRange?.kvs[0] };
+    return {
+      readRevision: readRevision || revision,
+      revision,
+      leader: responses[0]?.responseRange?.kvs[0],
+    };
   } catch (error) {
     const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
     if (readRevision === LATEST || !isCompacted) throw error;

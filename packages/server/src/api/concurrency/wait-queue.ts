@@ -74,7 +74,9 @@ export class WaitQueue {
   acquire({ name, lease, value }: AcquireRequest, signal: AbortSignal): Promise<HeldKey> {
     // Copy the bytes, because they would pin the whole request buffer during a potentially long wait.
     const current = { name: Buffer.from(name), lease, value: value && Buffer.from(value) };
-    return lease === 0n ? this.#acquireWithNewLease(current, signal) : this.#acquire(current, signal);
+    return lease === 0n
+      ? this.#acquireWithNewLease(current, signal)
+      : this.#acquire(current, signal);
   }
 
   async #acquireWithNewLease(params: AcquireRequest, signal: AbortSignal): Promise<HeldKey> {

@@ -15,10 +15,9 @@ import { TreeWriter } from "./tree-writer.ts";
 const IMAGE_TXID = 2;
 
 /**
- * Yields whole pages in file order, one slab at a time and `plan.bytes` in total. Entries are read lazily as
- * slabs are pulled. A chunk may be released to `slabs` once the next one has been pulled. Throws if the
- * buckets have changed since they were planned, in which case the caller must discard the chunks it has
- * received.
+ * Yields whole pages in file order, one slab at a time and `plan.bytes` in total. Entries are read lazily as slabs are
+ * pulled. A chunk may be released to `slabs` once the next one has been pulled. Throws if the buckets have changed
+ * since they were planned, in which case the caller must discard the chunks it has received.
  */
 export async function* writeImage(
   buckets: readonly BucketSource[],

@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { bytesSource } from "../random-access-source.ts";
-import { anyBuckets, buildImage, numberedBucket, toHexEntries, readImage } from "../testing/images.ts";
+import {
+  anyBuckets,
+  buildImage,
+  numberedBucket,
+  toHexEntries,
+  readImage,
+} from "../testing/images.ts";
 import { type BucketSource, memoryBucket } from "./bucket-source.ts";
 import { planImage } from "./image-plan.ts";
 import { ImageReader } from "./image-reader.ts";

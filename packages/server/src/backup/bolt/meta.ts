@@ -77,8 +77,7 @@ function isValidPageSize(bytes: number): boolean {
 }
 
 /**
- * 64-bit FNV-1a, the checksum of a bbolt meta page. The input is only 56 bytes, so bigint arithmetic is fast
- * enough.
+ * 64-bit FNV-1a, the checksum of a bbolt meta page. The input is only 56 bytes, so bigint arithmetic is fast enough.
  */
 export function fnv64a(bytes: Uint8Array): bigint {
   let hash = FNV_OFFSET_BASIS;

@@ -1,7 +1,6 @@
 /**
- * Decodes and validates a page. Throws `CorruptionError` for an element array longer than the page, a key or
- * value outside the page, an empty key, out-of-order keys or unknown flags. Keys and values are views into
- * the page.
+ * Decodes and validates a page. Throws `CorruptionError` for an element array longer than the page, a key or value
+ * outside the page, an empty key, out-of-order keys or unknown flags. Keys and values are views into the page.
  */
 import { asBuffer, compareBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -100,7 +99,9 @@ export function decodeBranch(page: Page): BranchElement[] {
     const key = bytes.subarray(keyStart, end);
     const last = elements.at(-1)?.key;
     // Keys are short, so comparing them in JavaScript is cheaper than a native call.
-    if (last !== undefined && compareBytes(last, key) >= 0) throw keyOrderError(page, pos, last, key);
+    if (last !== undefined && compareBytes(last, key) >= 0) {
+      throw keyOrderError(page, pos, last, key);
+    }
     elements.push({ key, child: readUint64(bytes, pos + 8), offset: page.offset + pos });
   }
   return elements;
@@ -129,10 +130,17 @@ function assertInside(page: Page, { index, pos, keyStart, valueStart, end }: Ele
     const range = `[${keyStart}, ${end})`;
     throw corruptPageError(page, pos, `element ${index} points outside of the page: ${range}`);
   }
-  if (valueStart === keyStart) throw corruptPageError(page, pos, `element ${index} has an empty key`);
+  if (valueStart === keyStart) {
+    throw corruptPageError(page, pos, `element ${index} has an empty key`);
+  }
 }
 
-function keyOrderError(page: Page, pos: number, last: Uint8Array, key: Uint8Array): CorruptionError {
+function keyOrderError(
+  page: Page,
+  pos: number,
+  last: Uint8Array,
+  key: Uint8Array,
+): CorruptionError {
   const [before, after] = [last, key].map((bytes) => asBuffer(bytes).toString("hex"));
   return corruptPageError(page, pos, `key ${after} after ${before}`);
 }

@@ -82,7 +82,11 @@ export class PageReader {
     const { id, overflow } = page.header;
     const { pageSize, highWater } = this.#meta;
     if (id + 1 + overflow > highWater) {
-      throw corruptPageError(page, 12, `overflow ${overflow} exceeds the high water mark ${highWater}`);
+      throw corruptPageError(
+        page,
+        12,
+        `overflow ${overflow} exceeds the high water mark ${highWater}`,
+      );
     }
     return (1 + overflow) * pageSize;
   }

@@ -105,7 +105,11 @@ class PageStream {
   #readAhead(offset: number, previousWindow: Buffer): void {
     const length = Math.min(READ_AHEAD_BYTES_MAX, this.#end - offset);
     if (length > 0 && this.#readAheadBytes === READ_AHEAD_BYTES_MAX) {
-      const bytes = this.#source.read(offset, length, previousWindow.length === length ? previousWindow : undefined);
+      const bytes = this.#source.read(
+        offset,
+        length,
+        previousWindow.length === length ? previousWindow : undefined,
+      );
       // An error surfaces in the read that needs this window.
       bytes.catch(() => undefined);
       this.#prefetch = { offset, length, bytes };

@@ -22,7 +22,9 @@ export class PageUsage implements PageVisitor {
 
   visit(page: Page, pages: number): void {
     for (let id = page.header.id; id < page.header.id + pages; id++) {
-      if (this.#reached.has(id)) throw corruptPageError(page, 0, `page ${id} has multiple references`);
+      if (this.#reached.has(id)) {
+        throw corruptPageError(page, 0, `page ${id} has multiple references`);
+      }
       this.#reached.add(id);
     }
   }

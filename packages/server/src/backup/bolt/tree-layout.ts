@@ -1,17 +1,16 @@
 /**
- * Computes the page boundaries of a B+ tree from the lengths of its ordered keys and values alone. It runs
- * twice on the same lengths: first without the data, to count the pages, and then with the data, to split it
- * into those pages.
+ * Computes the page boundaries of a B+ tree from the lengths of its ordered keys and values alone. It runs twice on the
+ * same lengths: first without the data, to count the pages, and then with the data, to split it into those pages.
  *
- * Pages are emitted in post-order: a branch page follows its children, and the root comes last. The ids of a
- * page's children are therefore known when it is written, and only one page per level is open at a time.
+ * Pages are emitted in post-order: a branch page follows its children, and the root comes last. The ids of a page's
+ * children are therefore known when it is written, and only one page per level is open at a time.
  *
  *     file order:  L1 L2 L3 B1 L4 L5 B2 R        R -> B1 B2,  B1 -> L1 L2 L3,  B2 -> L4 L5
  *
- * Pages are filled completely. An element larger than a page gets its own page with overflow. A branch page
- * has at least two children, regardless of their key lengths: bbolt asserts this of every page whose child it
- * rebalances, and would panic in the first compaction after a restore. A full branch page stays open until
- * the next page has two children, so that the last page can borrow children from it.
+ * Pages are filled completely. An element larger than a page gets its own page with overflow. A branch page has at
+ * least two children, regardless of their key lengths: bbolt asserts this of every page whose child it rebalances, and
+ * would panic in the first compaction after a restore. A full branch page stays open until the next page has two
+ * children, so that the last page can borrow children from it.
  */
 import type { PageAllocator } from "./page-allocator.ts";
 import { ELEMENT_BYTES, PAGE_HEADER_BYTES, pagesFor } from "./page.ts";

@@ -75,7 +75,9 @@ function descend(path: Position[], page: Page, range: SubtreeBounds): void {
   const children = decodeBranch({ ...page, bytes: Buffer.from(page.bytes) });
   assertInRange(page, children, range);
   path.push({ children, to: range.to, next: 0 });
-  if (path.length > DEPTH_MAX) throw corruptPageError(page, 0, `tree deeper than ${DEPTH_MAX} pages`);
+  if (path.length > DEPTH_MAX) {
+    throw corruptPageError(page, 0, `tree deeper than ${DEPTH_MAX} pages`);
+  }
 }
 
 /** Advances to the next unvisited child. */

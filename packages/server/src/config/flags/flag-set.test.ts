@@ -78,6 +78,9 @@ test("a Kvorum-only flag neither takes a flag as its value nor is taken as a val
 test("all flags of a Kvorum-only subcommand are Kvorum-only", () => {
   const command = { words: "x", flags: [supported("data-dir", "string", "", "")] };
   const argv = ["x", "--data-dir", "--verbose"];
-  assert.throws(() => parseSubcommand({ ...command, extension: true }, argv), /is followed by a flag/);
+  assert.throws(
+    () => parseSubcommand({ ...command, extension: true }, argv),
+    /is followed by a flag/,
+  );
   assert.equal(parseSubcommand(command, argv).get("data-dir", "string"), "--verbose");
 });

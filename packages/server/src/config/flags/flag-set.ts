@@ -1,6 +1,5 @@
 /**
- * The parts of Go's `flag` package that the server needs: parsing, error messages, and tracking which flags
- * were set.
+ * The parts of Go's `flag` package that the server needs: parsing, error messages, and tracking which flags were set.
  */
 import { looksLikeFlag, toGoDuration } from "@kvorum/proto";
 import {

@@ -1,7 +1,6 @@
 /**
- * Every flag of the daemon, with etcd's names, types and defaults. Flags that are not supported yet are
- * defined too, but accept only their default: silently ignoring a certificate or a token would be worse than
- * refusing to start.
+ * Every flag of the daemon, with etcd's names, types and defaults. Flags that are not supported yet are defined too,
+ * but accept only their default: silently ignoring a certificate or a token would be worse than refusing to start.
  */
 import type { FlagDefinition, FlagSection } from "./definition.ts";
 import { CLUSTERING_FLAGS } from "./clustering-flags.ts";

@@ -35,7 +35,9 @@ function formatUsage({ words, summary, flags }: Subcommand): string {
 /** Flags may appear before, between and after the subcommand words. Throws `UsageRequested`. */
 export function parseSubcommand(command: Subcommand, argv: readonly string[]): FlagSet {
   const extension = command.extension === true;
-  const flags = new FlagSet(new Map(command.flags.map((flag) => [flag.name, { extension, ...flag }])));
+  const flags = new FlagSet(
+    new Map(command.flags.map((flag) => [flag.name, { extension, ...flag }])),
+  );
   const words: string[] = [];
   try {
     for (let rest = [...argv]; rest.length > 0; ) {

@@ -90,8 +90,13 @@ export class LogBackups {
   /** Returns undefined for a file that is not a rotated log file. */
   #parseStamp(name: string): string | undefined {
     const uncompressedName = name.endsWith(GZIP_SUFFIX) ? name.slice(0, -GZIP_SUFFIX.length) : name;
-    if (!uncompressedName.startsWith(this.#prefix) || !uncompressedName.endsWith(this.#extension)) return undefined;
-    const stamp = uncompressedName.slice(this.#prefix.length, uncompressedName.length - this.#extension.length);
+    if (!uncompressedName.startsWith(this.#prefix) || !uncompressedName.endsWith(this.#extension)) {
+      return undefined;
+    }
+    const stamp = uncompressedName.slice(
+      this.#prefix.length,
+      uncompressedName.length - this.#extension.length,
+    );
     return STAMP.test(stamp) ? stamp : undefined;
   }
 }

@@ -94,19 +94,15 @@ test("a file that cannot be renamed keeps growing, and rotation is retried later
 });
 
 test("the newest rotated files are retained and compressed, and unrelated files are left alone", async () => {
-  const {
-    names,
-    path,
-    put,
-    directory,
-    rotation,
-    warnings,
-    env,
-  } = fixture({
+  const { names, path, put, directory, rotation, warnings, env } = fixture({
     backupsMax: 2,
     compress: true,
   });
-  const unrelated = ["a-2026.log", "b-2026-01-01T00-00-00.000.log", "a-2026-01-01T00-00-00.000.txt"];
+  const unrelated = [
+    "a-2026.log",
+    "b-2026-01-01T00-00-00.000.log",
+    "a-2026-01-01T00-00-00.000.txt",
+  ];
   for (const name of unrelated) put(name);
   put("a-2026-01-01T00-00-00.000.log");
   put("a-2026-01-01T00-00-00.001.log.gz", "half done");

@@ -5,8 +5,8 @@ import {
   SpanKind,
   SpanStatusCode,
   trace,
+  type Tracer,
 } from "@opentelemetry/api";
-import type { Tracer } from "@opentelemetry/api";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { GrpcCode, grpcCodeName } from "@kvorum/proto";
 import type { Interceptor } from "../../rpc/interceptor.ts";
@@ -35,9 +35,8 @@ interface Spans {
 }
 
 /**
- * Creates a span for every sampled call, as a child of the client's span if the metadata has a `traceparent`,
- * and a child span for the request. For a stream, request spans only mark the arrival of each request and
- * have no duration.
+ * Creates a span for every sampled call, as a child of the client's span if the metadata has a `traceparent`, and a
+ * child span for the request. For a stream, request spans only mark the arrival of each request and have no duration.
  */
 export class CallSpans implements Interceptor {
   readonly #tracer: Tracer;

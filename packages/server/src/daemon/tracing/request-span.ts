@@ -89,7 +89,7 @@ function rangeAttributes({ key, rangeEnd }: { key: Uint8Array; rangeEnd: Uint8Ar
 
 function firstKey(keyed: readonly (Pick<Compare, "key"> | undefined)[]): string {
   return decodeKey(
-    keyed.find((one) => one !== undefined && one.key.length > 0)?.key ?? new Uint8Array(0),
+    keyed.find((item) => item !== undefined && item.key.length > 0)?.key ?? new Uint8Array(0),
   );
 }
 

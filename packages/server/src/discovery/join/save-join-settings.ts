@@ -1,6 +1,5 @@
 /**
- * Persists the settings that a member receives when it joins. `config/joined-settings.ts` reads them at every
- * start.
+ * Persists the settings that a member receives when it joins. `config/joined-settings.ts` reads them at every start.
  */
 import { resolve } from "node:path";
 import { type JoinResponse, withScheme } from "@kvorum/proto";
@@ -62,10 +61,7 @@ function sharedFlags({ settings }: JoinResponse): Record<string, string> {
   return Object.fromEntries(settings.map(({ flag, value }) => [flag, value]));
 }
 
-/**
- * Returns the TLS files given on the command line, which are needed when the cluster cannot sign
- * certificates.
- */
+/** Returns the TLS files given on the command line, which are needed when the cluster cannot sign certificates. */
 function explicitFileFlags({ join }: JoinResult): Record<string, string> {
   const files = [...join.explicitFlags].filter(([flag]) => /(?:cert|key|ca|crl)-file$/.test(flag));
   return Object.fromEntries(files.map(([flag, path]) => [flag, resolve(path)]));

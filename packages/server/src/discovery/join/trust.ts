@@ -23,8 +23,7 @@ export async function resolveTlsOptions(
   if (token.caFingerprint === "") return configuredTls(config, env);
   const pair = tokenKeyPair(token);
   const { authority: caCert, time } = await fetchCa(token, pair);
-  // Check the clock first: a wrong clock would make every certificate look invalid, which is harder to
-  // diagnose.
+  // Check the clock first: a wrong clock would make every certificate look invalid, which is harder to diagnose.
   const skewMs = Math.abs(env.clock.wallMs() - time);
   if (skewMs > DAY_MS) {
     const days = Math.round(skewMs / DAY_MS);

@@ -92,9 +92,9 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
     test("entries can be listed in sorted order, renamed, unlinked and removed", () =>
       withFs(async (fs, root) => {
         await fs.mkdir(`${root}/d`, 0o700);
-        for (const each of ["b", "a", "c"]) {
-          const file = await fs.open(`${root}/d/${each}`, writable);
-          await file.write(bytes(each), 0);
+        for (const item of ["b", "a", "c"]) {
+          const file = await fs.open(`${root}/d/${item}`, writable);
+          await file.write(bytes(item), 0);
           await file.close();
         }
         assert.deepEqual(await fs.readdir(`${root}/d`), ["a", "b", "c"]);

@@ -1,9 +1,6 @@
 import type { Clock, Timer } from "../env.ts";
 
-/**
- * A clock that moves only when `advance` is called. Deferred calls still run in the next event-loop
- * iteration.
- */
+/** A clock that moves only when `advance` is called. Deferred calls still run in the next event-loop iteration. */
 export class ManualClock implements Clock {
   #nowMs = 1000;
   readonly #timers = new Set<{ readonly atMs: number; readonly callback: () => void }>();

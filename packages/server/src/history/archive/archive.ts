@@ -78,10 +78,7 @@ export class Archive implements VersionArchive {
   #compactedTo = 0;
   #lastTickMs = -Infinity;
   #isReadable = false;
-  /**
-   * Settles when the running merge or backfill finishes. Purges wait for it, or purged versions could
-   * reappear.
-   */
+  /** Settles when the running merge or backfill finishes. Purges wait for it, or purged versions could reappear. */
   #rewriting: Promise<unknown> | undefined = undefined;
   #backfill: AbortController | undefined = undefined;
   /** Settles when all pending purges have been applied to the segments; undefined if none is pending. */

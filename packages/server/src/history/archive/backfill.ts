@@ -4,9 +4,8 @@
  *     peer's segments     ┤ 0–100 ├──┤ 100–300 ├──┤ 300–400
  *     own segments                     ┤ 200–300 ├──┤ 300–400       100–300 is fetched, and merged with 200–300
  *
- * Members compact at the same revisions, but merge their segments independently, so the fetched one may
- * overlap our own. It is downloaded to a temporary file and renamed once verified. Leftovers are removed at
- * startup.
+ * Members compact at the same revisions, but merge their segments independently, so the fetched one may overlap our
+ * own. It is downloaded to a temporary file and renamed once verified. Leftovers are removed at startup.
  */
 import type { Clock } from "../../env/env.ts";
 import { writeFully } from "../../env/file-io.ts";
@@ -66,7 +65,11 @@ export async function fetchSegment(
 
 async function download(offered: OfferedSegment, path: string, transfer: Transfer): Promise<void> {
   const { files, source, clock, signal } = transfer;
-  const file = await files.fs.open(path, { access: "read-write", create: "if-missing", truncate: true });
+  const file = await files.fs.open(path, {
+    access: "read-write",
+    create: "if-missing",
+    truncate: true,
+  });
   try {
     for (let offset = 0; offset < offered.bytes; ) {
       const chunk = await raceAbort(source.read(offered, offset), signal);

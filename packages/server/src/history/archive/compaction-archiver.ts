@@ -144,7 +144,11 @@ async function* segmentRevisionMeta(
   let page = new RevisionMetaPage();
   let next = 0;
   for (const source of revisionMeta.pagesUpTo(revision)) {
-    for (let position = 0; position < source.length && source.mainAt(position) <= revision; position++) {
+    for (
+      let position = 0;
+      position < source.length && source.mainAt(position) <= revision;
+      position++
+    ) {
       const main = source.mainAt(position);
       while (mains[next]! < main) next++;
       if (main < previous && mains[next] !== main) continue;
@@ -174,7 +178,9 @@ async function pruneRevisionMeta(
   let next: string | undefined = "";
   while (next !== undefined) {
     next = state.index.visitSlice(next, undefined, SLICE_KEYS, (_key, keyIndex) => {
-      for (let position = keyIndex.positionAt(revision); position >= 0; position--) mains.push(keyIndex.mainAt(position));
+      for (let position = keyIndex.positionAt(revision); position >= 0; position--) {
+        mains.push(keyIndex.mainAt(position));
+      }
     });
     await slicer.pause();
   }

@@ -32,7 +32,11 @@ export function coalesceGaps(gaps: readonly Gap[]): Gap[] {
   const merged: Gap[] = [];
   for (let i = 0; i < sorted.length; i += groupSize) {
     const group = sorted.slice(i, i + groupSize);
-    merged.push(group.reduce((combined, gap) => extendGap(combined, boundingRange(combined, gap), gap.from, gap.to)));
+    merged.push(
+      group.reduce((combined, gap) =>
+        extendGap(combined, boundingRange(combined, gap), gap.from, gap.to),
+      ),
+    );
   }
   return merged;
 }

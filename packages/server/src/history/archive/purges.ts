@@ -1,9 +1,8 @@
 /**
- * Tracks the purges whose versions may still be in the store. A purge at revision P removes every version of
- * its keys that was overwritten or deleted up to P. Segments are rewritten immediately. Versions in the store
- * must remain for the etcd API, so history readers skip them until a compaction drops them and records a gap
- * in its segment. Until then, the purge is stored in the `meta` bucket so that it survives restarts and is
- * included in peer snapshots.
+ * Tracks the purges whose versions may still be in the store. A purge at revision P removes every version of its keys
+ * that was overwritten or deleted up to P. Segments are rewritten immediately. Versions in the store must remain for
+ * the etcd API, so history readers skip them until a compaction drops them and records a gap in its segment. Until
+ * then, the purge is stored in the `meta` bucket so that it survives restarts and is included in peer snapshots.
  */
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
@@ -76,7 +75,9 @@ export class Purges {
   #addName(key: string): void {
     const names = [key, ...this.#names.filter((name) => name !== key)].slice(0, NAMES_MAX);
     let bytes = 0;
-    this.#names = names.filter((name, index) => (bytes += name.length) <= NAMES_BYTES_MAX || index === 0);
+    this.#names = names.filter(
+      (name, index) => (bytes += name.length) <= NAMES_BYTES_MAX || index === 0,
+    );
     this.#backend.put(buckets.meta, PURGED_KEYS_KEY, Buffer.from(JSON.stringify(this.#names)));
   }
 

@@ -13,10 +13,7 @@ export function readRemovalMark(backend: Backend): number {
   return readCompactRevision(backend, KEY) ?? 0;
 }
 
-/**
- * Call this before the compaction removes anything, so that no checkpoint contains a removal without the
- * mark.
- */
+/** Call this before the compaction removes anything, so that no checkpoint contains a removal without the mark. */
 export function writeRemovalMark(backend: Backend, revision: number): void {
   if (revision > readRemovalMark(backend)) writeCompactRevision(backend, KEY, revision);
 }

@@ -98,7 +98,9 @@ async function mergeRevisionMeta(
   const locations = new Map<number, readonly [RevisionMetaPage, number]>();
   for (const reader of readers) {
     for await (const page of reader.revisionMetaPages()) {
-      for (let position = 0; position < page.length; position++) locations.set(page.mainAt(position), [page, position]);
+      for (let position = 0; position < page.length; position++) {
+        locations.set(page.mainAt(position), [page, position]);
+      }
       await slicer.pause();
     }
   }

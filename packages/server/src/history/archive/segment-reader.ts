@@ -225,8 +225,7 @@ export class SegmentReader {
 }
 
 /**
- * Binary search for the last item that satisfies `predicate`, which must hold for a prefix. Returns −1 if
- * none does.
+ * Binary search for the last item that satisfies `predicate`, which must hold for a prefix. Returns −1 if none does.
  */
 function searchLast<T>(items: readonly T[], predicate: (item: T) => boolean): number {
   let low = 0;

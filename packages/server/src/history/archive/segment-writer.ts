@@ -60,7 +60,11 @@ export class SegmentWriter {
   }
 
   static async create(fs: FileSystem, path: string, bytesMax: number): Promise<SegmentWriter> {
-    const file = await fs.open(path, { access: "read-write", create: "if-missing", truncate: true });
+    const file = await fs.open(path, {
+      access: "read-write",
+      create: "if-missing",
+      truncate: true,
+    });
     return new SegmentWriter(file, bytesMax);
   }
 

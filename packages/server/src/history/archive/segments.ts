@@ -70,9 +70,8 @@ export class Segments {
   }
 
   /**
-   * Reuses the segments written by an interrupted compaction that is being retried. The store may be missing
-   * versions dropped by compactions up to `removedTo`. Returns the revision up to which everything is
-   * archived or lost.
+   * Reuses the segments written by an interrupted compaction that is being retried. The store may be missing versions
+   * dropped by compactions up to `removedTo`. Returns the revision up to which everything is archived or lost.
    */
   async resume({ previousRevision, revision }: CompactionJob, removedTo: number): Promise<number> {
     // `previousRevision` is −1 before the first compaction.
@@ -153,8 +152,7 @@ export class Segments {
   }
 
   /**
-   * Removes the purged keys from all segments up to the purge's revision. Resolves to the number of versions
-   * removed.
+   * Removes the purged keys from all segments up to the purge's revision. Resolves to the number of versions removed.
    */
   async purge(purge: Purge, nextChange: NextChange): Promise<number> {
     const { files, clock } = this.#options;

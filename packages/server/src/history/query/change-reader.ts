@@ -31,10 +31,7 @@ export interface ChangesQuery {
   /** First and last revision, inclusive. */
   readonly from: number;
   readonly to: number;
-  /**
-   * The oldest readable revision as reported to the client. If `from` is above it, the client expects all
-   * changes.
-   */
+  /** The oldest readable revision as reported to the client. If `from` is above it, the client expects all changes. */
   readonly oldestRevision: number;
   readonly newestFirst: boolean;
   readonly limit: number;
@@ -84,8 +81,7 @@ export class ChangeReader {
   }
 
   /**
-   * Returns the next batch; empty at the end. Throws the compacted error if expected changes have since been
-   * removed.
+   * Returns the next batch; empty at the end. Throws the compacted error if expected changes have since been removed.
    */
   async next(view: HistoryView): Promise<KeyChange[]> {
     if (this.#remaining === 0 || this.#isExhausted) return [];
@@ -154,7 +150,11 @@ export class ChangeReader {
     const { keys, from, to, newestFirst, withPrevious } = this.#query;
     this.#found = undefined;
     this.#prefetched = [];
-    if (this.#budget === SMALL_BUDGET && this.#remaining > SMALL_BUDGET.changes && this.#largeSlots.free > 0) {
+    if (
+      this.#budget === SMALL_BUDGET &&
+      this.#remaining > SMALL_BUDGET.changes &&
+      this.#largeSlots.free > 0
+    ) {
       this.#largeSlots.free--;
       this.#budget = LARGE_BUDGET;
     }

@@ -43,10 +43,7 @@ export class HistoryReader {
     }));
   }
 
-  /**
-   * Returns the timestamp of a revision, or 0 if unknown. Rejects with the compacted or future-revision
-   * error.
-   */
+  /** Returns the timestamp of a revision, or 0 if unknown. Rejects with the compacted or future-revision error. */
   getTimestamp(revision: number): Promise<number> {
     return this.#read((view) => {
       view.checkReadable(revision);
@@ -97,7 +94,10 @@ export class HistoryReader {
   }
 
   /** Yields a range in batches, like `changes`. Rejects with the compacted or future-revision error. */
-  async *rangeAt(query: RangeAtQuery, check: () => void): AsyncGenerator<ResultBatch<HistoricalKey>> {
+  async *rangeAt(
+    query: RangeAtQuery,
+    check: () => void,
+  ): AsyncGenerator<ResultBatch<HistoricalKey>> {
     const range = new RangeAtReader(query);
     yield { items: [], unknown: await this.#read((view) => range.begin(view)) };
     let found = 0;

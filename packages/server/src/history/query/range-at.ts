@@ -70,7 +70,9 @@ export class RangeAtReader {
       this.#purgeCount = view.purgeCount;
     }
     const isCounting = this.#remaining === 0;
-    const maxKeys = isCounting ? COUNT_BATCH_KEYS : Math.min(this.#remaining, this.#batchSizer.versions);
+    const maxKeys = isCounting
+      ? COUNT_BATCH_KEYS
+      : Math.min(this.#remaining, this.#batchSizer.versions);
     const { versions, next } = await this.#find(view, maxKeys);
     const records = isCounting ? new Map() : await view.readRecords(versions);
     const found = isCounting ? [] : await this.#toResults(view, versions, records);

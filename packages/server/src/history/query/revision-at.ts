@@ -1,8 +1,7 @@
 /**
- * Finds the revision that was current at a given time. Timestamps come from the clocks of all members, so
- * they can contradict revision order. A timestamp in the future is certainly wrong and is ignored. For any
- * other conflict there is no way to tell which clock was right, so the lookup fails, because a guess could
- * restore the wrong data.
+ * Finds the revision that was current at a given time. Timestamps come from the clocks of all members, so they can
+ * contradict revision order. A timestamp in the future is certainly wrong and is ignored. For any other conflict there
+ * is no way to tell which clock was right, so the lookup fails, because a guess could restore the wrong data.
  */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { TimedPage } from "../revision-meta/revision-meta-page.ts";
@@ -17,10 +16,7 @@ interface RevisionMatch extends TimedRevision {
   readonly laterMs: number;
 }
 
-/**
- * Returns the newest revision with a timestamp ≤ `timeMs`, or undefined if the history does not go back that
- * far.
- */
+/** Returns the newest revision with a timestamp ≤ `timeMs`, or undefined if the history does not go back that far. */
 export async function lastRevisionUpTo(
   view: HistoryView,
   timeMs: number,
@@ -37,7 +33,11 @@ export async function lastRevisionUpTo(
     }
     if (found !== undefined && (latestMs <= found.timeMs || earliestMs > futureMs)) continue;
     const page = await read();
-    for (let position = page.length - 1; position >= 0 && page.mainAt(position) >= oldest; position--) {
+    for (
+      let position = page.length - 1;
+      position >= 0 && page.mainAt(position) >= oldest;
+      position--
+    ) {
       const [revision, timestampMs] = [page.mainAt(position), page.timeAt(position)];
       if (found === undefined && timestampMs > timeMs) {
         laterMs = Math.min(laterMs, timestampMs);

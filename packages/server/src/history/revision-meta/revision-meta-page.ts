@@ -1,6 +1,5 @@
 /**
- * A page of revision metadata: the timestamp and author of each revision. Most revisions take two or three
- * bytes.
+ * A page of revision metadata: the timestamp and author of each revision. Most revisions take two or three bytes.
  *
  *     page:      varint author count · author … · varint revision count · revision … · [lags]
  *     author:    kind · text user · text address                                    (text: varint length, UTF-8)
@@ -118,7 +117,11 @@ export class RevisionMetaPage {
     let authorIndex = 0;
     for (let i = 0; i < this.length; i++) {
       const authorChanged = this.#authorIndexes[i] !== authorIndex;
-      offset = writeVarint(revisions, offset, (this.#mains[i]! - main) * 2 + (authorChanged ? 1 : 0));
+      offset = writeVarint(
+        revisions,
+        offset,
+        (this.#mains[i]! - main) * 2 + (authorChanged ? 1 : 0),
+      );
       if (authorChanged) offset = writeVarint(revisions, offset, this.#authorIndexes[i]!);
       offset = writeVarint(revisions, offset, this.#highWaters[i]! - timeMs);
       [main, timeMs, authorIndex] = [

@@ -1,10 +1,9 @@
 /**
- * Stores the timestamp and author of each revision. Both come from the Raft log, so all members agree on
- * them.
+ * Stores the timestamp and author of each revision. Both come from the Raft log, so all members agree on them.
  *
- * The metadata is stored as pages in the `meta` bucket, which is included in peer snapshots but not in
- * backups. The newest page is also held in memory and rewritten at each checkpoint until it is full.
- * Revisions created before members recorded timestamps have no metadata.
+ * The metadata is stored as pages in the `meta` bucket, which is included in peer snapshots but not in backups. The
+ * newest page is also held in memory and rewritten at each checkpoint until it is full. Revisions created before
+ * members recorded timestamps have no metadata.
  */
 import { EMPTY, getUint64, prefixEnd, putUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -120,10 +119,7 @@ export class RevisionMetaStore {
     return position >= 0 && page.mainAt(position) === revision ? page.metaAt(position) : undefined;
   }
 
-  /**
-   * Returns the timestamp high-water mark at the first known revision ≥ `revision`. A slow clock cannot lower
-   * it.
-   */
+  /** Returns the timestamp high-water mark at the first known revision ≥ `revision`. A slow clock cannot lower it. */
   highWaterFrom(revision: number): number | undefined {
     const first = Math.max(0, searchLastAtMost(this.#firstRevisions, revision));
     for (let pageIndex = first; pageIndex <= this.#firstRevisions.length; pageIndex++) {
@@ -179,10 +175,7 @@ export class RevisionMetaStore {
     return this.#firstRevisions.length > SPARSE_PAGES_MAX + (2 * keysTotal) / PAGE_REVISIONS;
   }
 
-  /**
-   * Removes revisions below `revision` that are not in the sorted list `live`, and merges the remaining
-   * pages.
-   */
+  /** Removes revisions below `revision` that are not in the sorted list `live`, and merges the remaining pages. */
   async prune(live: Float64Array, revision: number, pause: () => Promise<void>): Promise<void> {
     let next = 0;
     const isLive = (main: number): boolean => {

@@ -5,9 +5,8 @@ import type { StateMachine } from "./state-machine.ts";
 type AuthRequest = Extract<RaftRequest, { kind: AuthChangeKind | "authenticate" }>;
 
 /**
- * Applies a change to users, roles or the auth-enabled flag. Throws an `EtcdError` if the change is rejected.
- * Deleting a user or changing a password also invalidates the user's tokens, so clients must authenticate
- * again.
+ * Applies a change to users, roles or the auth-enabled flag. Throws an `EtcdError` if the change is rejected. Deleting
+ * a user or changing a password also invalidates the user's tokens, so clients must authenticate again.
  */
 export function applyAuthChange({ auth, tokens }: StateMachine, request: AuthRequest): void {
   switch (request.kind) {

@@ -120,7 +120,11 @@ test("a snapshot supersedes the entries after a long apply, which runs to comple
   await time.run(2000);
   await waiting;
   assert.deepEqual(events.slice(0, 3), ["1 runs", "done", "1"]);
-  assert.deepEqual(events.filter((each) => each !== "no longer").slice(3), ["8", "9", "new done"]);
+  assert.deepEqual(events.filter((event) => event !== "no longer").slice(3), [
+    "8",
+    "9",
+    "new done",
+  ]);
 });
 
 test("a long apply is not finished after stop, and a failed one is fatal", async () => {

@@ -27,12 +27,7 @@ import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
 import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
 import { toKeyInterval } from "../../mvcc/key-interval.ts";
 import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
-import type {
-  ApplyResponse,
-  CompactionResult,
-  PurgeResult,
-  RaftRequest,
-} from "../raft-request.ts";
+import type { ApplyResponse, CompactionResult, PurgeResult, RaftRequest } from "../raft-request.ts";
 import { applyAuthChange } from "./apply-auth.ts";
 import { authorize } from "./authorize.ts";
 import { hasPut } from "./quota.ts";

@@ -3,9 +3,8 @@ import type { RaftRequest } from "../raft-request.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 /**
- * Throws an `EtcdError` if the caller is not authorized to make the request. Every member checks this at
- * apply time, because permissions may have changed since the proposal. Requests not listed here require the
- * root role.
+ * Throws an `EtcdError` if the caller is not authorized to make the request. Every member checks this at apply time,
+ * because permissions may have changed since the proposal. Requests not listed here require the root role.
  */
 export function authorize({ auth, permissions }: StateMachine, request: RaftRequest): void {
   const { caller } = request;

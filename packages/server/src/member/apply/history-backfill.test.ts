@@ -27,7 +27,10 @@ async function writeRound(log: HistoryLog): Promise<void> {
 }
 
 function toSegmentSource({ state: { archive } }: Replica): SegmentSource {
-  return { list: () => archive!.listOffered(), read: (segment, offset) => archive!.readChunk(segment, offset) };
+  return {
+    list: () => archive!.listOffered(),
+    read: (segment, offset) => archive!.readChunk(segment, offset),
+  };
 }
 
 /** Resolves to the number of fetched segments. */
@@ -84,7 +87,9 @@ test("a corrupt or interrupted transfer leaves nothing behind", async () => {
   const { log, old, fresh } = await setUp();
   const source = toSegmentSource(old);
   const flipped: SegmentSource["read"] = async (segment, offset) =>
-    (await source.read(segment, offset)).map((byte, position) => (position === 5 ? byte ^ 1 : byte));
+    (await source.read(segment, offset)).map((byte, position) =>
+      position === 5 ? byte ^ 1 : byte,
+    );
   await assert.rejects(backfill(fresh, { ...source, read: flipped }), /checksum/);
   assert.deepEqual(await fresh.fs.readdir("/history"), []);
 

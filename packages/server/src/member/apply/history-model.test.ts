@@ -85,12 +85,12 @@ class Trace {
     const message = DeleteRangeRequest.create({ key, rangeEnd });
     const user = this.#add({ kind: "deleteRange", message });
     const deleted = [...this.#state.keys()]
-      .filter((one) => one >= bytesToKey(key) && one < bytesToKey(rangeEnd))
+      .filter((k) => k >= bytesToKey(key) && k < bytesToKey(rangeEnd))
       .sort();
     if (deleted.length > 0) {
       this.#record(
         user,
-        deleted.map((one) => [one, undefined]),
+        deleted.map((item) => [item, undefined]),
       );
     }
   }

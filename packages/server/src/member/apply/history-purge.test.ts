@@ -10,7 +10,7 @@ import type { Replica } from "../testing/replica.ts";
 
 /** Returns each change as "value previousValue". */
 async function readValues(replica: Replica): Promise<string[]> {
-  return (await changesOf(replica)).map((one) => one.split(" ").slice(1, 3).join(" ").trim());
+  return (await changesOf(replica)).map((item) => item.split(" ").slice(1, 3).join(" ").trim());
 }
 
 test("purged versions are hidden and reported as unknown, before and after compactions and crashes", async () => {
@@ -31,7 +31,9 @@ test("purged versions are hidden and reported as unknown, before and after compa
       assert.deepEqual(await unknownRangesAt(replica, revision), [singleKey("pw")]);
       assert.deepEqual(await unknownRangesAt(replica, revision, singleKey("pw2")), []);
     }
-    for (const revision of [empty, third]) assert.deepEqual(await unknownRangesAt(replica, revision), []);
+    for (const revision of [empty, third]) {
+      assert.deepEqual(await unknownRangesAt(replica, revision), []);
+    }
   };
   await check();
   await replica.crash(new Prng(1), "lost");
@@ -113,7 +115,9 @@ test("a corrupt record is reported as unknown, not as a deletion", async () => {
   };
   await log.compact();
   assert.deepEqual(await unknownRangesAt(replica, corrupt), [singleKey("key")]);
-  for (const revision of [first, last]) assert.deepEqual(await unknownRangesAt(replica, revision), []);
+  for (const revision of [first, last]) {
+    assert.deepEqual(await unknownRangesAt(replica, revision), []);
+  }
   assert.deepEqual(await readValues(replica), ["key=1@1", "key=3@3"]);
 });
 

@@ -65,10 +65,7 @@ class Fixture {
     await this.replica.state.store.compacted;
   }
 
-  /**
-   * Simulates a power failure after the last compaction removed its revisions but before it recorded
-   * completion.
-   */
+  /** Simulates a power failure after the last compaction removed its revisions but before it recorded completion. */
   async crashBeforeEndOfCompaction(previousCompaction: number): Promise<void> {
     const { state } = this.replica;
     writeCompactRevision(state.backend, finishedCompactKey, previousCompaction);
@@ -150,7 +147,10 @@ test("the oldest history is evicted at the size limit, and an oversized compacti
     await fixture.compact();
   }
   const { revision: oldestRevision } = await fixture.replica.history.oldestRevision();
-  assert.ok(oldestRevision > revisions[3]! && oldestRevision < revisions[9]!, `the oldest revision is ${oldestRevision}`);
+  assert.ok(
+    oldestRevision > revisions[3]! && oldestRevision < revisions[9]!,
+    `the oldest revision is ${oldestRevision}`,
+  );
   assert.equal((await stateAt(fixture.replica, oldestRevision)).count, 1);
   await write(30_000);
   await write(1);
@@ -168,8 +168,8 @@ test("a purge takes effect immediately and applies to later compactions", async 
   await fixture.purge("secret", "secret0");
   const expected = ["a=a1@1", "secret=newest@3"];
   const values = async (): Promise<string[]> =>
-    (await changesOf(fixture.replica, { withPrevious: false })).map((one) =>
-      one.split(" ").slice(1, -3).join(" "),
+    (await changesOf(fixture.replica, { withPrevious: false })).map((item) =>
+      item.split(" ").slice(1, -3).join(" "),
     );
   assert.deepEqual((await values()).sort(), expected);
 

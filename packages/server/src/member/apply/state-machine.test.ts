@@ -65,7 +65,11 @@ test("a checkpoint of a replaced backend is never attributed to the snapshot tha
   const second = state.checkpoint();
   await runUntilSettled(time, state.replace(staged));
   assert.equal(state.applied.index, 100);
-  assert.equal(await runUntilSettled(time, first), undefined, "the checkpoint belongs to the replaced backend");
+  assert.equal(
+    await runUntilSettled(time, first),
+    undefined,
+    "the checkpoint belongs to the replaced backend",
+  );
   assert.equal(await runUntilSettled(time, second), undefined);
   const { applied } = await runUntilSettled(time, view);
   assert.equal(decodeApplied(applied).index, 7);
@@ -98,7 +102,10 @@ test("a store stays intact if its replacement does not complete", async () => {
   await runUntilSettled(time, Promise.all([first, second]));
   await runUntilSettled(time, old.close());
 
-  const reloaded = await runUntilSettled(time, StateMachine.load(createOptions(await runUntilSettled(time, open()))));
+  const reloaded = await runUntilSettled(
+    time,
+    StateMachine.load(createOptions(await runUntilSettled(time, open()))),
+  );
   assert.equal(reloaded.lessor.size, 1);
 });
 
@@ -132,7 +139,10 @@ test("a checkpoint of a replaced and closed backend is not treated as a failure"
 test("a snapshot invalidates the tokens issued before it", async () => {
   const time = new SimTime();
   const clock = time.createClock();
-  const [backend, staged] = [await runUntilSettled(time, openStore(clock)), await runUntilSettled(time, openStore(clock))];
+  const [backend, staged] = [
+    await runUntilSettled(time, openStore(clock)),
+    await runUntilSettled(time, openStore(clock)),
+  ];
   const options = { backend, clock, leaseTtlSecondsMin: 1, onFatal: assert.ifError };
   const state = await runUntilSettled(time, StateMachine.load(options));
   state.tokens.assign(hashToken("token"), "ann");

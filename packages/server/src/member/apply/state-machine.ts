@@ -240,8 +240,7 @@ export class StateMachine {
   }
 
   /**
-   * Takes a checkpoint and returns a view of exactly that state, to be read in time slices. The caller must
-   * close it.
+   * Takes a checkpoint and returns a view of exactly that state, to be read in time slices. The caller must close it.
    */
   async freeze(): Promise<FrozenView> {
     const live = this.#live;
@@ -282,7 +281,9 @@ export class StateMachine {
    * invitations, because a member that does not support those would diverge.
    */
   #inferMinRelease(): void {
-    if (this.#settings.rawValues.size > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.settingsChange);
+    if (this.#settings.rawValues.size > 0) {
+      this.#cluster.requireRelease(SUPPORTED_SINCE.settingsChange);
+    }
     if (this.#invitations.all.length > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.invitation);
   }
 

@@ -52,8 +52,7 @@ export class YieldingView implements FrozenView {
 }
 
 /**
- * Yields after each read instead of before it, because the expensive part is the caller's processing of the
- * entries.
+ * Yields after each read instead of before it, because the expensive part is the caller's processing of the entries.
  */
 class YieldingIterator implements BucketIterator {
   readonly #inner: BucketIterator;

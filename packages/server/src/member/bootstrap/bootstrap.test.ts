@@ -28,7 +28,10 @@ function createMember(name: string, clientURLs: string[] = []): Member {
 }
 
 /** Returns a `fetchMembership` stub that responds only at `urls`. */
-function stubFetchMembership(members: Member[], urls: readonly string[]): BootstrapOptions["fetchMembership"] {
+function stubFetchMembership(
+  members: Member[],
+  urls: readonly string[],
+): BootstrapOptions["fetchMembership"] {
   const response: RemoteMembership = { clusterId: 7n, members };
   return (url) => Promise.resolve(urls.includes(url) ? response : undefined);
 }
@@ -80,7 +83,11 @@ test("an empty member does not bootstrap a new cluster next to its restored peer
 
 test("a member that was added to a running cluster does not bootstrap a new one", async () => {
   const added = { ...createMember("a"), id: 99n, name: "" };
-  const members = [added, createMember("b", ["http://b:2379"]), createMember("c", ["http://c:2379"])];
+  const members = [
+    added,
+    createMember("b", ["http://b:2379"]),
+    createMember("c", ["http://c:2379"]),
+  ];
   const fetchMembership = stubFetchMembership(members, ["http://c:2380"]);
   await assertRejects(
     { fetchMembership },
@@ -88,7 +95,10 @@ test("a member that was added to a running cluster does not bootstrap a new one"
   );
   // A peer may still belong to an old cluster that is being replaced member by member. That does not block the
   // bootstrap.
-  const oldCluster = stubFetchMembership([{ ...added, clientURLs: ["http://a:2379"] }], ["http://c:2380"]);
+  const oldCluster = stubFetchMembership(
+    [{ ...added, clientURLs: ["http://a:2379"] }],
+    ["http://c:2380"],
+  );
   await bootstrap(options({ fetchMembership: oldCluster }));
 });
 
@@ -123,7 +133,11 @@ test("peer URLs match if they resolve to the same address", async () => {
   const state = await bootstrap(options(byAddress));
   assert.deepEqual(state, await bootstrap(options({})));
 
-  const members = [createMember("a"), { ...createMember("b"), peerURLs: ["http://10.0.0.2:2380"] }, createMember("c")];
+  const members = [
+    createMember("a"),
+    { ...createMember("b"), peerURLs: ["http://10.0.0.2:2380"] },
+    createMember("c"),
+  ];
   const fetchMembership = stubFetchMembership(members, ["http://c:2380"]);
   const joining = { ...byAddress, initialClusterState: "existing", fetchMembership } as const;
   assert.equal((await bootstrap(options(joining))).memberId, members[0]!.id);
@@ -151,7 +165,10 @@ test("contradictory settings are rejected", async () => {
   await assertRejects(existing, /cannot fetch cluster info/);
   const two = stubFetchMembership([createMember("a"), createMember("b")], ["http://b:2380"]);
   await assertRejects({ ...existing, fetchMembership: two }, /member count is unequal/);
-  const other = stubFetchMembership([createMember("a"), createMember("b"), createMember("z")], ["http://b:2380"]);
+  const other = stubFetchMembership(
+    [createMember("a"), createMember("b"), createMember("z")],
+    ["http://b:2380"],
+  );
   await assertRejects(
     { ...existing, fetchMembership: other },
     /no match found for existing member/,

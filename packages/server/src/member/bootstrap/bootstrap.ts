@@ -169,10 +169,7 @@ function checkNotAddedElsewhere(
   );
 }
 
-/**
- * A member that lost its data has forgotten its votes and acknowledged entries, so it must join as a new
- * member.
- */
+/** A member that lost its data has forgotten its votes and acknowledged entries, so it must join as a new member. */
 function lostDataHint(member: Member, { dataDirectory = "" }: BootstrapOptions): string {
   const location = dataDirectory === "" ? "" : ` (${dataDirectory})`;
   return (

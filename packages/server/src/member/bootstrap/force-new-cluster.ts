@@ -129,7 +129,10 @@ export function membersAfter(
   return members;
 }
 
-function createConfChange(type: "ConfChangeRemoveNode" | "ConfChangeAddNode", member: Member): ConfChange {
+function createConfChange(
+  type: "ConfChangeRemoveNode" | "ConfChangeAddNode",
+  member: Member,
+): ConfChange {
   const isPromote = type === "ConfChangeAddNode";
   const subject = isPromote ? { ...member, isLearner: false } : member;
   const context = encodeMemberChange({ requestId: 0n, isPromote, member: subject });

@@ -50,7 +50,9 @@ export class Candidates {
   /** True if the member is connected and enough voters, including this one, are available to elect it. */
   canLead(id: bigint): boolean {
     const { memberId, voters } = this.#options;
-    const available = voters().filter((each) => each.id === memberId || this.#isConnected(each.id));
+    const available = voters().filter(
+      (voter) => voter.id === memberId || this.#isConnected(voter.id),
+    );
     return this.#isConnected(id) && this.isQuorum(available.length);
   }
 

@@ -1,11 +1,10 @@
 /**
- * Transfers leadership away from a leader whose disk has stalled. Such a leader still sends heartbeats, so no
- * follower starts an election, but it cannot apply entries and so serves neither client requests nor lease
- * keep-alives.
+ * Transfers leadership away from a leader whose disk has stalled. Such a leader still sends heartbeats, so no follower
+ * starts an election, but it cannot apply entries and so serves neither client requests nor lease keep-alives.
  *
- * The transfer does not depend on the local disk. The transferee and a quorum to elect it must already have
- * synced the stalled write, which also shows that their disks are faster. If all disks are slow, either no
- * member qualifies or transfers back off exponentially.
+ * The transfer does not depend on the local disk. The transferee and a quorum to elect it must already have synced the
+ * stalled write, which also shows that their disks are faster. If all disks are slow, either no member qualifies or
+ * transfers back off exponentially.
  */
 import type { Candidates } from "./candidates.ts";
 import type { ExponentialBackoff } from "./exponential-backoff.ts";

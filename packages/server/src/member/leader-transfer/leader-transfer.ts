@@ -1,7 +1,6 @@
 /**
- * Manages leader transfers. A leader transfers leadership when it stops, when its disk stalls, when it cannot
- * send a snapshot, and when another member has a higher priority. Raft handles elections after a leader
- * fails.
+ * Manages leader transfers. A leader transfers leadership when it stops, when its disk stalls, when it cannot send a
+ * snapshot, and when another member has a higher priority. Raft handles elections after a leader fails.
  */
 import type { Log } from "../../env/env.ts";
 import { formatId } from "../../membership/member.ts";
@@ -98,8 +97,7 @@ export class LeaderTransfer {
   }
 
   /**
-   * If this member is the leader, transfers leadership to another voter, limited to `allowed` if given. Never
-   * rejects.
+   * If this member is the leader, transfers leadership to another voter, limited to `allowed` if given. Never rejects.
    */
   async transferLeadership(allowed?: readonly bigint[]): Promise<void> {
     const { maintenance, log } = this.#options;
@@ -113,9 +111,8 @@ export class LeaderTransfer {
   }
 
   /**
-   * Transfers leadership so that another member sends snapshots. Returns false if there is no eligible
-   * transferee. Runs only once, because leadership would cycle forever if the other members were also
-   * corrupt.
+   * Transfers leadership so that another member sends snapshots. Returns false if there is no eligible transferee. Runs
+   * only once, because leadership would cycle forever if the other members were also corrupt.
    */
   delegateSnapshots(): boolean {
     if (this.#hasDelegatedSnapshots || this.#pickTransferee() === undefined) return false;

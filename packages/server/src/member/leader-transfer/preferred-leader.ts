@@ -31,7 +31,7 @@ export class PreferredLeader {
     if (!backoff.hasElapsed(nowMs)) return;
     const preferred = candidates
       .list()
-      .find((each) => each.priority > priority && each.caughtUpTimeouts >= CAUGHT_UP_TIMEOUTS_MIN);
+      .find((item) => item.priority > priority && item.caughtUpTimeouts >= CAUGHT_UP_TIMEOUTS_MIN);
     if (preferred === undefined || isSendingSnapshot()) return;
     backoff.start(nowMs);
     transferTo(preferred.id);

@@ -131,8 +131,8 @@ test("leader-only reads are rejected on loss of leadership, and other reads cont
   rejected.push(asLeader());
   const read = reads.wait();
   reads.rejectLeaderOnly();
-  for (const each of rejected) {
-    await assert.rejects(Promise.resolve(each), hasStatus(EtcdErrors.notLeader));
+  for (const item of rejected) {
+    await assert.rejects(Promise.resolve(item), hasStatus(EtcdErrors.notLeader));
   }
   state.applied = 11;
   reads.onApplied(11);

@@ -23,7 +23,10 @@ test("packed entries round-trip under truncation at either end", () => {
     isNewTerm: fc.boolean(),
     isChange: fc.boolean(),
   });
-  const truncation = fc.record({ keep: fc.double({ min: 0, max: 1, noNaN: true }), end: fc.boolean() });
+  const truncation = fc.record({
+    keep: fc.double({ min: 0, max: 1, noNaN: true }),
+    end: fc.boolean(),
+  });
   fc.assert(
     fc.property(fc.array(fc.oneof(run, truncation), { maxLength: 12 }), (steps) => {
       const packed = new PackedEntries();
@@ -71,10 +74,10 @@ test("an entry that was read does not change when memory is reused", () => {
   const packed = new PackedEntries();
   const size = 20_000;
   const model = Array.from({ length: size }, (_none, at) => entry(at + 1, 1, 1 + (at % 200)));
-  for (const one of model.slice(0, size / 2)) packed.push(one);
+  for (const item of model.slice(0, size / 2)) packed.push(item);
   const entriesRead = readAll(packed, 1);
   packed.dropBefore(size / 2 + 1);
-  for (const one of model.slice(size / 2)) packed.push(one);
+  for (const item of model.slice(size / 2)) packed.push(item);
   assert.deepEqual(entriesRead, model.slice(0, size / 2));
   assert.deepEqual(readAll(packed, size / 2 + 1), model.slice(size / 2));
 });

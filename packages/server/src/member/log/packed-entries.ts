@@ -48,16 +48,16 @@ export class PackedEntries {
   /** Appends an entry, which must follow the last one. Its payload must not be modified afterward. */
   push(entry: Entry): void {
     if (this.size === 0) this.#reset(entry.index);
-    assert(entry.index === this.#nextIndex, `packed entry ${entry.index}, expected ${this.#nextIndex}`);
+    assert(
+      entry.index === this.#nextIndex,
+      `packed entry ${entry.index}, expected ${this.#nextIndex}`,
+    );
     if (isLarge(entry.data)) this.#slabs.push(newSlab(entry, asBuffer(entry.data), true));
     else this.#copyIn(entry);
     this.#nextIndex += 1;
   }
 
-  /**
-   * Returns a new object that the caller may retain. Its payload must not be modified. The index must be
-   * present.
-   */
+  /** Returns a new object that the caller may retain. Its payload must not be modified. The index must be present. */
   at(index: number): Entry {
     const slab = this.#findSlab(index);
     const slot = index - slab.first;

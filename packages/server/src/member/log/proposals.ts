@@ -1,10 +1,8 @@
 /**
- * Tracks pending proposals. Each is queued until Raft accepts it, then awaited until its entry is applied
- * locally or it times out. After a timeout the outcome is unknown, as the error indicates, because the entry
- * may still be applied.
+ * Tracks pending proposals. Each is queued until Raft accepts it, then awaited until its entry is applied locally or it
+ * times out. After a timeout the outcome is unknown, as the error indicates, because the entry may still be applied.
  *
- * Pending proposals are limited by count and bytes. Beyond that, new ones are rejected with
- * `too many requests`.
+ * Pending proposals are limited by count and bytes. Beyond that, new ones are rejected with `too many requests`.
  */
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import type { Caller } from "../../auth/caller.ts";
@@ -257,7 +255,10 @@ export class Proposals {
   }
 
   #listPending(): PendingProposal[] {
-    const ring = Array.from({ length: this.#inOrder.size }, (_none, position) => this.#inOrder.at(position)!);
+    const ring = Array.from(
+      { length: this.#inOrder.size },
+      (_none, position) => this.#inOrder.at(position)!,
+    );
     return [...this.#outOfOrder.values(), ...ring.filter(({ reply }) => !reply.isSettled)];
   }
 

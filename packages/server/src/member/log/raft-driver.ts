@@ -1,11 +1,10 @@
 /**
  * Drives the Raft core: feeds it ticks, messages, proposals and reads, and processes its output.
  *
- * The core uses asynchronous storage writes. Entries go to the WAL as `MsgStorageAppend`, and this member
- * acknowledges them only once they are durable. Committed entries go to the apply queue as `MsgStorageApply`.
- * Messages that do not depend on the local disk (a leader's appends) are sent in parallel with the disk
- * write. All input from one event-loop iteration is processed together at its end, so proposals share one WAL
- * write and reads share one round.
+ * The core uses asynchronous storage writes. Entries go to the WAL as `MsgStorageAppend`, and this member acknowledges
+ * them only once they are durable. Committed entries go to the apply queue as `MsgStorageApply`. Messages that do not
+ * depend on the local disk (a leader's appends) are sent in parallel with the disk write. All input from one event-loop
+ * iteration is processed together at its end, so proposals share one WAL write and reads share one round.
  *
  * Any write failure is fatal: `onFatal` is called and nothing more is acknowledged.
  */
@@ -82,10 +81,7 @@ export class RaftDriver {
   #lateHeartbeats = 0;
   /** Monotonic time at which the next tick is due. */
   #nextTickMs: number;
-  /**
-   * Proposals do not time out before this time, because responses may be about to arrive after a process
-   * pause.
-   */
+  /** Proposals do not time out before this time, because responses may be about to arrive after a process pause. */
   #graceUntilMs = 0;
 
   constructor(options: RaftDriverOptions) {

@@ -78,9 +78,11 @@ test("packing is limited by size but keeps up with appends", () => {
   const largeEntries = Array.from({ length: 5000 }, (_none, index): Entry => {
     return { index: 11 + index, term: 1, type: "EntryNormal", data };
   });
-  const isPacked = (index: number): boolean => log.entries(11 + index, 12 + index, 1)[0] !== largeEntries[index];
-  const packed = (): number => largeEntries.slice(0, 100).filter((_entry, index) => isPacked(index)).length;
-  for (const each of largeEntries.slice(0, 4091)) log.append([each]);
+  const isPacked = (index: number): boolean =>
+    log.entries(11 + index, 12 + index, 1)[0] !== largeEntries[index];
+  const packed = (): number =>
+    largeEntries.slice(0, 100).filter((_entry, index) => isPacked(index)).length;
+  for (const entry of largeEntries.slice(0, 4091)) log.append([entry]);
   assert.equal(packed(), 0);
   log.append(largeEntries.slice(4091, 4092));
   assert.ok(packed() <= 4);

@@ -49,10 +49,7 @@ export class CorruptionCheck {
     this.#options = options;
   }
 
-  /**
-   * Compares hashes at the current revision. Resolves after all members are queried and any alarms are
-   * raised.
-   */
+  /** Compares hashes at the current revision. Resolves after all members are queried and any alarms are raised. */
   async check(): Promise<void> {
     await this.#compare(this.#options.currentRevision());
   }
@@ -114,7 +111,9 @@ export class CorruptionCheck {
       await this.#raiseAlarm(id);
     }
     const [first] = responses;
-    const isComparable = responses.every((one) => one.compactRevision === first?.compactRevision);
+    const isComparable = responses.every(
+      (response) => response.compactRevision === first?.compactRevision,
+    );
     return responses.length === ids.length && isComparable;
   }
 
@@ -166,7 +165,7 @@ export function findMismatched(
     const hashes = comparable.map(({ hash }) => hash);
     if (new Set(hashes).size <= 1) continue;
     const majorityHash = hashes.find(
-      (hash) => hashes.filter((one) => one === hash).length * 2 > members,
+      (hash) => hashes.filter((h) => h === hash).length * 2 > members,
     );
     return comparable.filter(({ hash }) => hash !== majorityHash);
   }

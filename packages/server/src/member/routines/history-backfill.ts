@@ -1,7 +1,6 @@
 /**
- * Fetches older history from peers in the background, and serves their backfill requests. A member that joins
- * or receives a snapshot starts with no history, so without backfill a rolling replacement of all members
- * would lose it.
+ * Fetches older history from peers in the background, and serves their backfill requests. A member that joins or
+ * receives a snapshot starts with no history, so without backfill a rolling replacement of all members would lose it.
  */
 import type { Log } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
@@ -10,7 +9,12 @@ import type { SegmentSource } from "../../history/archive/backfill.ts";
 import { formatId } from "../../membership/member.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
-import type { OfferedSegment, PeerRequests, SegmentChunkRequest, Transport } from "../interfaces.ts";
+import type {
+  OfferedSegment,
+  PeerRequests,
+  SegmentChunkRequest,
+  Transport,
+} from "../interfaces.ts";
 
 export interface HistoryBackfillOptions {
   readonly state: StateMachine;

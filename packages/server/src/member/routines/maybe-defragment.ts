@@ -8,8 +8,7 @@ export interface DefragmentOptions {
 }
 
 /**
- * Defragments the store if that would free at least `bytesMin`, based on the sizes reported by Status. Never
- * rejects.
+ * Defragments the store if that would free at least `bytesMin`, based on the sizes reported by Status. Never rejects.
  */
 export async function maybeDefragment(
   bytesMin: number,

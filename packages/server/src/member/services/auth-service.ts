@@ -170,8 +170,7 @@ export class AuthService {
   }
 
   /**
-   * Rejecting an unknown user takes as long as rejecting a wrong password, so timing does not reveal which
-   * users exist.
+   * Rejecting an unknown user takes as long as rejecting a wrong password, so timing does not reveal which users exist.
    */
   async #checkPassword(auth: AuthStore, name: string, password: string): Promise<void> {
     const isKnown = auth.hasUser(name);

@@ -1,11 +1,10 @@
 /**
- * Erases purged values from all members' files. The member that received the request coordinates the others
- * over the peer port. Only an ordinary compaction enters the log, so members on older releases are
- * unaffected.
+ * Erases purged values from all members' files. The member that received the request coordinates the others over the
+ * peer port. Only an ordinary compaction enters the log, so members on older releases are unaffected.
  *
- * Erasure has two phases. First, all members apply the log and finish the compaction. Only then does any
- * member release its log, since doing so earlier would force a snapshot on a slightly lagging follower. No
- * snapshot taken from that point on contains the values.
+ * Erasure has two phases. First, all members apply the log and finish the compaction. Only then does any member release
+ * its log, since doing so earlier would force a snapshot on a slightly lagging follower. No snapshot taken from that
+ * point on contains the values.
  */
 import {
   CompactionRequest,

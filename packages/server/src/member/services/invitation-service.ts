@@ -214,10 +214,10 @@ export class InvitationService {
   #nextUnusedName(): string {
     const { cluster, invitations } = this.#options.state;
     const nowMs = this.#options.env.clock.wallMs();
-    const pending = invitations.all.filter((one) => {
-      return one.memberId === undefined && one.expiresMs > nowMs;
+    const pending = invitations.all.filter((item) => {
+      return item.memberId === undefined && item.expiresMs > nowMs;
     });
-    const taken = new Set([...this.#names(), ...pending.map((one) => one.name)]);
+    const taken = new Set([...this.#names(), ...pending.map((item) => item.name)]);
     let number = cluster.size + 1;
     while (taken.has(`m${number}`)) number += 1;
     return `m${number}`;

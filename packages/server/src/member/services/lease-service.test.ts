@@ -48,7 +48,11 @@ test("a lease's keys are read before or after a long deletion, never during it",
   const { state, leases } = await setUp();
   const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const bounds = { clock: nodeClock, keysMin: KEYS - 1 };
-  const deletion = IncrementalDelete.tryBegin(state.store, DeleteRangeRequest.create(range), bounds);
+  const deletion = IncrementalDelete.tryBegin(
+    state.store,
+    DeleteRangeRequest.create(range),
+    bounds,
+  );
   assert.ok(deletion !== undefined);
   const request = LeaseTimeToLiveRequest.create({ ID: LEASE, keys: true });
   assert.equal((await leases.timeToLiveAsLeader(request)).keys.length, KEYS);

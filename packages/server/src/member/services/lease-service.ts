@@ -138,8 +138,7 @@ export class LeaseService {
   async timeToLiveAsLeader(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse> {
     await this.#confirmLeadership();
     const { state } = this.#options;
-    // A long deletion removes the lease's keys one by one. Wait, so that the response has all of them or
-    // none.
+    // A long deletion removes the lease's keys one by one. Wait, so that the response has all of them or none.
     while (request.keys && state.store.incrementalWrite !== undefined) {
       await state.store.incrementalWrite;
       this.#checkIsLeader();

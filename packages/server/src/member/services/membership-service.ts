@@ -2,7 +2,11 @@
 import { EtcdError, EtcdErrors, Member as MemberMessage } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import type { Cluster } from "../../membership/cluster.ts";
-import { encodeMemberChange, toChangeKind, type MemberChange } from "../../membership/member-change.ts";
+import {
+  encodeMemberChange,
+  toChangeKind,
+  type MemberChange,
+} from "../../membership/member-change.ts";
 import { computeMemberId, type Member } from "../../membership/member.ts";
 import type { ConfChangeType } from "../../raft/messages.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";

@@ -1,10 +1,11 @@
-import type {
-  HashKVRequest,
-  HashKVResponse,
-  LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
+import {
+  type HashKVRequest,
+  type HashKVResponse,
+  type LeaseTimeToLiveRequest,
+  type LeaseTimeToLiveResponse,
+  EtcdError,
+  GrpcCode,
 } from "@kvorum/proto";
-import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { Clock, Log } from "../../env/env.ts";
 import { formatId, type Member as ClusterMember } from "../../membership/member.ts";
 import { type Message, NONE, type NodeId } from "../../raft/messages.ts";

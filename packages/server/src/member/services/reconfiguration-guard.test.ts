@@ -25,7 +25,7 @@ async function createGuard(others: readonly Voter[], strict = true): Promise<Rec
   const time = new SimTime();
   await time.run(NOW_MS);
   const activeSince = (id: bigint): number | undefined => {
-    const voter = voters.find((each) => each.id === id);
+    const voter = voters.find((voter) => voter.id === id);
     if (voter === undefined || ("connectedMs" in voter && voter.connectedMs === undefined)) {
       return undefined;
     }
@@ -33,7 +33,7 @@ async function createGuard(others: readonly Voter[], strict = true): Promise<Rec
   };
   const cluster = {
     voters: () => voters,
-    member: (id: bigint) => [...voters, learner].find((each) => each.id === id),
+    member: (id: bigint) => [...voters, learner].find((item) => item.id === id),
   } as unknown as Cluster;
   const clock = time.createClock();
   return new ReconfigurationGuard({

@@ -1,7 +1,6 @@
 /**
- * Rejects membership changes that would leave the cluster without a working quorum (etcd's strict
- * reconfiguration check). It counts the members that have ever started and those that are currently
- * connected.
+ * Rejects membership changes that would leave the cluster without a working quorum (etcd's strict reconfiguration
+ * check). It counts the members that have ever started and those that are currently connected.
  */
 import { EtcdError, EtcdErrors, quorumSize } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";

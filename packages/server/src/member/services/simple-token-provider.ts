@@ -15,8 +15,7 @@ export interface SimpleTokenProviderOptions {
 }
 
 /**
- * Issues simple (random) tokens. They are replicated through the log, because a client can use its token on
- * any member.
+ * Issues simple (random) tokens. They are replicated through the log, because a client can use its token on any member.
  */
 export class SimpleTokenProvider implements TokenProvider {
   readonly #options: SimpleTokenProviderOptions;

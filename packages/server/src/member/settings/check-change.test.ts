@@ -82,7 +82,10 @@ test("compaction mode and retention are set and unset together", () => {
   const thousand = { [mode]: "revision", [retention]: "1000" };
   assert.deepEqual(normalize({ set: thousand }, hourly).set, thousand);
   assert.deepEqual(normalize({ set: { [retention]: "500" } }, thousand).set?.[mode], "revision");
-  assert.deepEqual(normalize({ unset: [retention] }, hourly), { set: {}, unset: [retention, mode] });
+  assert.deepEqual(normalize({ unset: [retention] }, hourly), {
+    set: {},
+    unset: [retention, mode],
+  });
   assert.deepEqual(normalize({ set: { [retention]: "2h" }, unset: [mode] }, thousand), {
     set: { [mode]: "periodic", [retention]: "2h" },
     unset: [],

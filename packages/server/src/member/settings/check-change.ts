@@ -38,7 +38,9 @@ export function checkChange(
   const next = completeCompactionPair(requested, isCompactionUnset ? new Map() : current);
   const removed = new Set([...unset, ...(isCompactionUnset ? [MODE, RETENTION] : [])]);
   return SettingsChangeRequest.create({
-    set: [...formatSettings(parseSettings(next))].map(([flag, value]) => Setting.create({ flag, value })),
+    set: [...formatSettings(parseSettings(next))].map(([flag, value]) =>
+      Setting.create({ flag, value }),
+    ),
     unset: [...removed].filter((name) => !next.has(name)),
   });
 }
@@ -51,7 +53,9 @@ function completeCompactionPair(requested: RawSettings, current: RawSettings): R
   if (retention === undefined) throw invalidArgument(`${MODE} requires ${RETENTION}`);
   if (parseCompaction({ mode, retention }) === undefined) {
     const expectedForm = mode === "revision" ? "a number of revisions" : "a duration such as 1h";
-    throw invalidArgument(`in ${mode} mode, ${RETENTION} must be ${expectedForm}, got ${quote(retention)}`);
+    throw invalidArgument(
+      `in ${mode} mode, ${RETENTION} must be ${expectedForm}, got ${quote(retention)}`,
+    );
   }
   return new Map([...requested, [MODE, mode], [RETENTION, retention]]);
 }

@@ -19,7 +19,9 @@ export function getFlagValues({
 /** Logs one line listing the flags that cluster settings override. */
 export function logOverriddenFlags(flags: SettingValues, overrides: RawSettings, log: Log): void {
   const local = formatSettings(flags);
-  const overridden = [...overrides].filter(([name, text]) => local.has(name) && local.get(name) !== text);
+  const overridden = [...overrides].filter(
+    ([name, text]) => local.has(name) && local.get(name) !== text,
+  );
   if (overridden.length === 0) return;
   const fields = overridden.map(([name, text]) => [name, `${text}, not ${local.get(name)}`]);
   log.info("cluster settings override this member's flags", Object.fromEntries(fields));

@@ -69,7 +69,10 @@ export function formatSettings(values: PartialSettings): RawSettings {
   return new Map(Object.entries(raw).filter(isSet));
 }
 
-function formatOptional(value: number | undefined, format: (value: number) => string): string | undefined {
+function formatOptional(
+  value: number | undefined,
+  format: (value: number) => string,
+): string | undefined {
   return value === undefined ? undefined : format(value);
 }
 

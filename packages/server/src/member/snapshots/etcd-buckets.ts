@@ -3,8 +3,11 @@
  * hash. Most records are already stored in etcd's format; those in `meta` and `members` are generated here.
  */
 import { encodeAuth, INITIAL_AUTH } from "../../auth/auth-records.ts";
-import type { BucketEntry, BucketSource } from "../../backup/bolt/bucket-source.ts";
-import { memoryBucket } from "../../backup/bolt/bucket-source.ts";
+import {
+  type BucketEntry,
+  type BucketSource,
+  memoryBucket,
+} from "../../backup/bolt/bucket-source.ts";
 import { encodeMeta } from "../../backup/buckets/meta-bucket.ts";
 import { BUCKET_NAME } from "../../backup/buckets/names.ts";
 import { crc32c } from "../../lib/crc32c.ts";

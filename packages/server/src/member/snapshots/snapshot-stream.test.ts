@@ -163,7 +163,9 @@ test("the backend's internal records are neither sent nor accepted", async () =>
   const records = decode(await encode(all), 1000);
   const internal = [buckets.backend, buckets.keyValueBlocks];
   const sent = records.map((record) => Number(record.split(" ")[0]));
-  const others = Object.values(buckets).filter((bucket) => !internal.some((one) => one === bucket));
+  const others = Object.values(buckets).filter(
+    (bucket) => !internal.some((item) => item === bucket),
+  );
   assert.deepEqual(sent, others);
   const stream = await encode(new Map([[buckets.lease, [entry]]]));
   // Bucket 3 is retired. Records in it would leave keys without values.

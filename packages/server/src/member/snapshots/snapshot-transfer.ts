@@ -104,10 +104,7 @@ export class SnapshotTransfer {
     return this.#isReceiving;
   }
 
-  /**
-   * Deletes a received snapshot that Raft rejected. Must not be called while one is being received or
-   * installed.
-   */
+  /** Deletes a received snapshot that Raft rejected. Must not be called while one is being received or installed. */
   discardRejected(): Promise<void> {
     return this.#discardReceived();
   }
@@ -158,9 +155,8 @@ export interface InstallTarget {
 }
 
 /**
- * Installs the snapshot that Raft accepted, replacing the in-memory state, the durable store and the log, in
- * that order. A crash in between leaves the store ahead of the log, and the next start continues from the
- * store.
+ * Installs the snapshot that Raft accepted, replacing the in-memory state, the durable store and the log, in that
+ * order. A crash in between leaves the store ahead of the log, and the next start continues from the store.
  */
 export async function installSnapshot(
   message: Message,

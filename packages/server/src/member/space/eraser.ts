@@ -55,8 +55,16 @@ export class Eraser {
     const isApplied = (): boolean =>
       core.driver.basicStatus().applied >= index && !core.driver.isInstalling;
     await this.#waitUntil(isApplied, PROGRESS_TIMEOUT_MS, "it has not caught up with the cluster");
-    await this.#withTimeout(state.store.compacted, PROGRESS_TIMEOUT_MS, "its compaction has not finished");
-    await this.#withTimeout(state.checkpoint(), PROGRESS_TIMEOUT_MS, "its disk is full or too slow");
+    await this.#withTimeout(
+      state.store.compacted,
+      PROGRESS_TIMEOUT_MS,
+      "its compaction has not finished",
+    );
+    await this.#withTimeout(
+      state.checkpoint(),
+      PROGRESS_TIMEOUT_MS,
+      "its disk is full or too slow",
+    );
   }
 
   async #erase(step: EraseStep): Promise<void> {
@@ -81,7 +89,11 @@ export class Eraser {
   async #eraseLog(index: number): Promise<void> {
     const { wal } = this.#options.opened;
     const { checkpointer } = this.#options.core;
-    const last = await this.#withTimeout(wal.cut(), PROGRESS_TIMEOUT_MS, "its disk is full or too slow");
+    const last = await this.#withTimeout(
+      wal.cut(),
+      PROGRESS_TIMEOUT_MS,
+      "its disk is full or too slow",
+    );
     // The old segments may end with uncommitted or unapplied entries that exist nowhere else.
     const isCovered = (): boolean => checkpointer.durableIndex >= Math.max(index, last);
     await this.#waitUntil(isCovered, PROGRESS_TIMEOUT_MS, "its log has uncommitted entries");

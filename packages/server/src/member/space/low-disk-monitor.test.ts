@@ -59,7 +59,7 @@ test("a member that is not needed for quorum transfers leadership and raises no 
   ] as const) {
     const { disk, transferees } = await runCheck(...others);
     assert.equal(disk.needsAlarm, false);
-    assert.equal(transferees.length, others.filter((one) => one !== false).length);
+    assert.equal(transferees.length, others.filter((item) => item !== false).length);
   }
 });
 

@@ -47,13 +47,21 @@ test("the alarm clears a few seconds after space becomes available", async () =>
   fixture.alarm.raise("full", 100);
   assert.deepEqual(await fixture.advance(60), [LOCAL_ALARM]);
   fixture.freeBytes = 50;
-  assert.deepEqual(await fixture.advance(60), [LOCAL_ALARM], "the rejected write still does not fit");
+  assert.deepEqual(
+    await fixture.advance(60),
+    [LOCAL_ALARM],
+    "the rejected write still does not fit",
+  );
   fixture.freeBytes = 500;
   assert.deepEqual(await fixture.advance(3), [LOCAL_ALARM]);
   fixture.freeBytes = 0;
   await fixture.advance(1);
   fixture.freeBytes = 500;
-  assert.deepEqual(await fixture.advance(4), [LOCAL_ALARM], "the delay restarts when space runs out again");
+  assert.deepEqual(
+    await fixture.advance(4),
+    [LOCAL_ALARM],
+    "the delay restarts when space runs out again",
+  );
   assert.deepEqual(await fixture.advance(2), []);
 });
 

@@ -1,7 +1,4 @@
-/**
- * Measures the store, and rejects writes that would take its live data over the quota. Garbage is not
- * counted.
- */
+/** Measures the store, and rejects writes that would take its live data over the quota. Garbage is not counted. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
@@ -40,10 +37,7 @@ const MEASURE_INTERVAL_MS = 1_000;
  * with `too many requests`.
  */
 const QUOTA_OVERSHOOT_FACTOR = 2;
-/**
- * There is compaction debt once the store has grown by this fraction of its live data since the compaction
- * started.
- */
+/** There is compaction debt once the store has grown by this fraction of its live data since the compaction started. */
 const DEBT_FRACTION = 1 / 8;
 const DEBT_BYTES_MIN = 4 * 1024 * 1024;
 /**
@@ -212,7 +206,7 @@ export class QuotaWarnings {
   /** Call after each measurement. A quota of 0 means no quota. */
   update(sizeBytes: number, quotaBytes: number): void {
     const percent = quotaBytes === 0 ? 0 : (sizeBytes / quotaBytes) * 100;
-    const level = WARNING_PERCENTS.find((each) => percent >= each) ?? 0;
+    const level = WARNING_PERCENTS.find((p) => percent >= p) ?? 0;
     if (level > this.#level) {
       this.#log.warn(`the database has reached ${level}% of its quota; puts are rejected at 100%`, {
         size: sizeBytes,

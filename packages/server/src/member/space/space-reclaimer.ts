@@ -27,8 +27,7 @@ export interface SpaceReclaimerOptions {
 
 const MIB = 1024 * 1024;
 /**
- * Garbage is tolerated up to this fraction of the live data, because reclaiming it rewrites the live data
- * around it.
+ * Garbage is tolerated up to this fraction of the live data, because reclaiming it rewrites the live data around it.
  */
 const TOLERATED_FRACTION = 1 / 4;
 /** The minimum tolerated garbage is one engine write buffer, capped at `TOLERATED_QUOTA_FRACTION` of the quota. */
@@ -73,7 +72,10 @@ export class SpaceReclaimer {
         this.#reopenBackoff,
         "failed to rotate the manifest of the store",
       );
-    } else if (this.#garbageBytes > this.#toleratedBytes && this.#reclaimBackoff.hasElapsed(nowMs)) {
+    } else if (
+      this.#garbageBytes > this.#toleratedBytes &&
+      this.#reclaimBackoff.hasElapsed(nowMs)
+    ) {
       void this.#run(() => this.#reclaim(scan), this.#reclaimBackoff, "failed to free space");
     }
   }
@@ -104,7 +106,11 @@ export class SpaceReclaimer {
     return Math.max(floor, space.sizeInUseBytes * TOLERATED_FRACTION);
   }
 
-  async #run(work: () => Promise<void>, backoff: ExponentialBackoff, failureMessage: string): Promise<void> {
+  async #run(
+    work: () => Promise<void>,
+    backoff: ExponentialBackoff,
+    failureMessage: string,
+  ): Promise<void> {
     const { log, state } = this.#options;
     const { backend } = state;
     this.#isRunning = true;

@@ -50,7 +50,9 @@ export async function changesOf(
   for await (const { items } of parts) {
     for (const { version, record, previous, meta } of items) {
       const change = formatRecord(record) ?? version.key;
-      found.push([version.main, change, formatRecord(previous), meta?.user, meta?.timeMs].join(" "));
+      found.push(
+        [version.main, change, formatRecord(previous), meta?.user, meta?.timeMs].join(" "),
+      );
     }
   }
   return found;

@@ -52,7 +52,11 @@ test("revisions written between two checkpoints share a page", async () => {
   t.put("b", "1");
   t.delete("a");
   await t.checkpoint();
-  assert.deepEqual(await readEngine(t), { pages: [3], puts: ["2.0", "3.0"], records: ["2.0", "3.0"] });
+  assert.deepEqual(await readEngine(t), {
+    pages: [3],
+    puts: ["2.0", "3.0"],
+    records: ["2.0", "3.0"],
+  });
   await t.close();
 });
 

@@ -144,10 +144,7 @@ async function archiveAndCompactIndex(
   }
 }
 
-/**
- * Reports the revisions that `compactIndex` will drop. Concurrent writes are newer and do not affect the
- * result.
- */
+/** Reports the revisions that `compactIndex` will drop. Concurrent writes are newer and do not affect the result. */
 async function reportDropped(
   state: StoreState,
   revision: number,

@@ -50,7 +50,10 @@ class ExtentBuilder {
  * Returns the extents of all buckets, in key order per bucket. The view must contain `revision`. Revisions
  * written after the view are outside all extents, so that they are not mistaken for garbage.
  */
-export async function measureLiveExtents(view: FrozenView, revision: number): Promise<LiveExtent[]> {
+export async function measureLiveExtents(
+  view: FrozenView,
+  revision: number,
+): Promise<LiveExtent[]> {
   const records = new ExtentBuilder(buckets.keyValue);
   const meta = new KeyMetaReader();
   const addRecords = (page: Uint8Array): void => {

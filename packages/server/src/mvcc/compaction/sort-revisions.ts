@@ -5,10 +5,7 @@ import { sortAllPositions } from "../range/sort-by-revision.ts";
 /** Revisions copied between yields, which takes a fraction of a millisecond. */
 const YIELD_INTERVAL = 8192;
 
-/**
- * Sorts revisions in ascending order, yielding periodically. Sorting a million at once would block for 100
- * ms.
- */
+/** Sorts revisions in ascending order, yielding periodically. Sorting a million at once would block for 100 ms. */
 export async function sortRevisions(
   mains: ChunkedNumberList,
   pause: MaybeYield,

@@ -1,10 +1,9 @@
 /**
- * Decides when the index image (the persisted key index) can be trusted. Startup accepts an image in two
- * cases:
+ * Decides when the index image (the persisted key index) can be trusted. Startup accepts an image in two cases:
  *
  * - It was written by a clean shutdown, and the store is still exactly at the checkpoint recorded in it.
- * - The store references it: its header is stored in the backend bucket. `periodic-images.ts` ensures that
- *   all later changes are in the key-meta bucket.
+ * - The store references it: its header is stored in the backend bucket. `periodic-images.ts` ensures that all later
+ *   changes are in the key-meta bucket.
  *
  * An image is redundant with the store, so startup without one is only slower.
  */
@@ -116,10 +115,7 @@ export async function dropImage(images: IndexImageOptions): Promise<void> {
   });
 }
 
-/**
- * Returns undefined if a compaction is unfinished or nothing has been applied. No image is written in those
- * cases.
- */
+/** Returns undefined if a compaction is unfinished or nothing has been applied. No image is written in those cases. */
 function getOrigin(backend: Backend): ImageOrigin | undefined {
   const applied = backend.loadApplied();
   const compactRevision = readCompactRevision(backend, finishedCompactKey) ?? -1;

@@ -51,8 +51,7 @@ export interface LoadedImage {
 }
 
 /**
- * Writes the image durably. The index must not change concurrently. On failure, removes any files it can and
- * rejects.
+ * Writes the image durably. The index must not change concurrently. On failure, removes any files it can and rejects.
  */
 export async function writeIndexImage(
   location: ImageLocation,
@@ -103,10 +102,7 @@ export async function discardPreparedImage({ fs, directory }: ImageLocation): Pr
   await fs.unlink(`${directory}/${TEMP_FILE_NAME}`).catch(() => undefined);
 }
 
-/**
- * Reads the image if there is one. Rejects with `ImageError` if it is incomplete or `validate` rejects its
- * header.
- */
+/** Reads the image if there is one. Rejects with `ImageError` if it is incomplete or `validate` rejects its header. */
 export async function readIndexImage(
   { fs, directory }: ImageLocation,
   validate: (header: ImageHeader, id: Uint8Array) => void,

@@ -64,7 +64,10 @@ function applyRandomChange(index: TreeIndex, main: number, keys: number, prng: P
   return key;
 }
 
-async function assertSameIndex({ leaves, live, size }: LoadedIndex, original: TreeIndex): Promise<void> {
+async function assertSameIndex(
+  { leaves, live, size }: LoadedIndex,
+  original: TreeIndex,
+): Promise<void> {
   const leases = new Map<string, bigint>();
   for (const leaf of leaves) visitLeases(leaf, (lease, key) => leases.set(key, lease));
   const loaded = new TreeIndex();
@@ -115,7 +118,12 @@ for (const keys of [50, 3000, 100_000]) {
       main <= revision + (key < "k2" ? 500 : 1500);
     for (let main = 2; main < revision + 2000; main++) {
       // The last changes are clustered, so that most leaves have none.
-      const key = applyRandomChange(original, main, main > revision ? Math.ceil(keys / 8) : keys, prng);
+      const key = applyRandomChange(
+        original,
+        main,
+        main > revision ? Math.ceil(keys / 8) : keys,
+        prng,
+      );
       const { sub, created, version, lease } = original.get(key)!;
       const stored = Object.assign(new KeyIndex(), { main, sub, created, version, lease });
       if (isInBase(key, main)) base.add(key, stored);

@@ -241,10 +241,7 @@ export class PackedLeaf implements BlockStats {
     return right;
   }
 
-  /**
-   * Appends copies of another leaf's keys, starting at slot `first`. They must sort after all keys of this
-   * leaf.
-   */
+  /** Appends copies of another leaf's keys, starting at slot `first`. They must sort after all keys of this leaf. */
   appendFrom(other: PackedLeaf, first: number): void {
     other.#unfreeze();
     this.#unfreeze();

@@ -107,8 +107,7 @@ test("a lease detached after the image stays detached, even if a metadata page i
   await waitForImages(t);
   t.put("k7", "without a lease");
   await t.store.compact(t.store.currentRevision);
-  // A corrupt page can be rebuilt from the records if it is below the last compaction and another page
-  // follows.
+  // A corrupt page can be rebuilt from the records if it is below the last compaction and another page follows.
   t.put("next", "v");
   await t.checkpoint();
   await t.store.compact(t.store.currentRevision);

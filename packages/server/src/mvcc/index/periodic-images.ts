@@ -20,8 +20,13 @@ import {
   imageLocation,
   logImageFailure,
 } from "./image-policy.ts";
-import type { ImageMetadata, LoadedImage } from "./index-image.ts";
-import { discardPreparedImage, prepareIndexImage, publishIndexImage } from "./index-image.ts";
+import {
+  type ImageMetadata,
+  type LoadedImage,
+  discardPreparedImage,
+  prepareIndexImage,
+  publishIndexImage,
+} from "./index-image.ts";
 import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 

@@ -137,7 +137,10 @@ async function readPages(
   try {
     let pages = await iterator.next(PAGES_PER_READ);
     while (pages.length > 0) {
-      const [next] = await Promise.all([iterator.next(PAGES_PER_READ), addPages(loader, pages, pause)]);
+      const [next] = await Promise.all([
+        iterator.next(PAGES_PER_READ),
+        addPages(loader, pages, pause),
+      ]);
       pages = next;
       if (loader.isFull) await loader.mergePending(pause);
     }

@@ -9,12 +9,7 @@ const pause = (): Promise<void> => Promise.resolve();
 
 function formatEntry(key: string, keyIndex: KeyIndex): string {
   const revisions = Array.from({ length: keyIndex.length }, (_none, i) =>
-    [
-      keyIndex.mainAt(i),
-      keyIndex.subAt(i),
-      keyIndex.createdAt(i),
-      keyIndex.versionAt(i),
-    ].join(),
+    [keyIndex.mainAt(i), keyIndex.subAt(i), keyIndex.createdAt(i), keyIndex.versionAt(i)].join(),
   );
   return `${key} #${keyIndex.lease} @${keyIndex.cacheHandle} ${revisions.join(" ")}`;
 }

@@ -4,11 +4,10 @@
  *     B+ tree   →  leaves     64 keys and their histories as bytes, so that a key needs no object
  *     KeyShards →  KeyIndex   the histories of recently requested keys
  *
- * A history is either packed in its leaf or loaded. Loaded histories are eventually packed again, so a
- * `KeyIndex` may be modified only until the next call to the index.
+ * A history is either packed in its leaf or loaded. Loaded histories are eventually packed again, so a `KeyIndex` may
+ * be modified only until the next call to the index.
  *
- * Keys are latin1 strings, one character per byte. A range is [key, end), and an undefined `end` means no
- * upper bound.
+ * Keys are latin1 strings, one character per byte. A range is [key, end), and an undefined `end` means no upper bound.
  */
 import { assert } from "../../lib/assert.ts";
 import { BPlusTree } from "../../lib/b-plus-tree.ts";
@@ -93,7 +92,10 @@ export class TreeIndex {
     for (const [i, content] of leaves.entries()) {
       const lowerBound = i === 0 ? "" : getFirstKey(content);
       if (content instanceof FrozenBlock) {
-        this.#leaves.set(lowerBound, PackedLeaf.fromBlock(lowerBound, this.#allocator, content, maxRevision));
+        this.#leaves.set(
+          lowerBound,
+          PackedLeaf.fromBlock(lowerBound, this.#allocator, content, maxRevision),
+        );
         this.#size += content.size;
       } else {
         const leaf = new PackedLeaf(lowerBound, this.#allocator);

@@ -17,7 +17,9 @@ test("growing the buffers yields periodically and preserves existing versions", 
     pauses++;
     return Promise.resolve();
   };
-  for (let version = 0; version < VERSIONS; version++) await versions.add(encodePage(version), pause);
+  for (let version = 0; version < VERSIONS; version++) {
+    await versions.add(encodePage(version), pause);
+  }
   assert.ok(pauses > 20, `${pauses} pauses`);
   const { bytes, entries, order } = await versions.sorted(pause);
   assert.equal(order.length, VERSIONS);

@@ -1,7 +1,6 @@
 /**
- * Collects the stored metadata of many versions and sorts it by key. Adjacent index keys are close in memory,
- * so any other order would cause a cache miss per key. Pages stay encoded, so that no version needs an
- * object.
+ * Collects the stored metadata of many versions and sorts it by key. Adjacent index keys are close in memory, so any
+ * other order would cause a cache miss per key. Pages stay encoded, so that no version needs an object.
  */
 import { sortKeyIndexes, type MaybeYield } from "../../lib/key-order.ts";
 import { KeyMetaReader } from "../records/key-meta.ts";
@@ -100,7 +99,11 @@ export class VersionSorter {
   }
 }
 
-async function growArray(numbers: Uint32Array, length: number, pause: MaybeYield): Promise<Uint32Array> {
+async function growArray(
+  numbers: Uint32Array,
+  length: number,
+  pause: MaybeYield,
+): Promise<Uint32Array> {
   const grown = new Uint32Array(Math.max(numbers.length * 2, length));
   await copy(new Uint8Array(numbers.buffer), new Uint8Array(grown.buffer), pause);
   return grown;

@@ -56,7 +56,9 @@ export class LargeRangeResponse implements RangeResponse {
   }
 
   /** Returns a response with the same records and the given fields. This response must not be used afterward. */
-  withFields(fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>): LargeRangeResponse {
+  withFields(
+    fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>,
+  ): LargeRangeResponse {
     const { header, more = false, count = 0 } = fields;
     return new LargeRangeResponse(header, { more, count }, this.#records);
   }

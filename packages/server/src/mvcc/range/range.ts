@@ -1,11 +1,10 @@
 /**
- * Implements Range. The index selects revisions and their records are read. Revision filters, sorting and the
- * limit are then applied in the same order as in etcd. `count` comes from the index and ignores filters and
- * limit.
+ * Implements Range. The index selects revisions and their records are read. Revision filters, sorting and the limit are
+ * then applied in the same order as in etcd. `count` comes from the index and ignores filters and limit.
  *
- * Two etcd quirks are preserved on purpose. With a sort target other than KEY and order NONE, the limit is
- * applied before the result is sorted ascending. And keys_only is served from the index alone (with lease 0),
- * unless sorting by value.
+ * Two etcd quirks are preserved on purpose. With a sort target other than KEY and order NONE, the limit is applied
+ * before the result is sorted ascending. And keys_only is served from the index alone (with lease 0), unless sorting by
+ * value.
  */
 import {
   EtcdError,
@@ -43,10 +42,7 @@ export interface RangePlan {
   readonly needsRecords: boolean;
 }
 
-/**
- * Throws the compacted or future-revision error. `currentRevision` is the newest revision visible to the
- * reader.
- */
+/** Throws the compacted or future-revision error. `currentRevision` is the newest revision visible to the reader. */
 export function planRange(
   state: StoreState,
   request: RangeRequest,

@@ -79,7 +79,9 @@ export class RepeatedReads {
         concurrent++;
         continue;
       }
-      if (last !== undefined && this.#diskBytesRead - last.bytes <= this.#cache.growthBytesMax) repeated++;
+      if (last !== undefined && this.#diskBytesRead - last.bytes <= this.#cache.growthBytesMax) {
+        repeated++;
+      }
       this.#addSample(version, { reader: read, bytes: this.#diskBytesRead });
     }
     // Concurrent reads of the same range are common and do not predict another read.

@@ -60,8 +60,7 @@ async function countingSort(
   getDigit: SortKeyAt,
   pause: MaybeYield,
 ): Promise<Uint32Array> {
-  // A counting sort. After the prefix sum, `offsets[digit]` is the output index of the next position with
-  // that digit.
+  // A counting sort. After the prefix sum, `offsets[digit]` is the output index of the next position with that digit.
   const offsets = new Uint32Array(RADIX + 1);
   await forEachYielding(order, pause, (position) => {
     offsets[getDigit(position) + 1]!++;

@@ -19,7 +19,9 @@ import { TestWatch } from "../testing/test-watch.ts";
 
 const leases = { has: () => true };
 const range = (t: TestStore, key: string, end = "", overrides = {}): Promise<string[]> =>
-  Promise.resolve(t.store.range(rangeRequest(key, end, overrides))).then(({ kvs }) => formatKvs(kvs));
+  Promise.resolve(t.store.range(rangeRequest(key, end, overrides))).then(({ kvs }) =>
+    formatKvs(kvs),
+  );
 const corrupt = (names: string) => ({
   name: "CorruptRecordError",
   code: 15,
@@ -101,7 +103,10 @@ test("a transaction whose outcome depends on a corrupt record changes nothing", 
     success: [RequestOp.create({ requestPut: put })],
   });
   assert.throws(() => applyTxn(t.store, request, { leases }), corruptError);
-  assert.throws(() => applyPut(t.store, putRequest("c", "", { ignoreValue: true }), leases), corruptError);
+  assert.throws(
+    () => applyPut(t.store, putRequest("c", "", { ignoreValue: true }), leases),
+    corruptError,
+  );
   assert.equal(t.store.currentRevision, 6);
   // Unlike ignoreValue, ignoreLease does not need the value.
   applyPut(t.store, putRequest("c", "c2", { ignoreLease: true }), leases);
@@ -138,7 +143,10 @@ test("a write whose response needs a corrupt record is applied, and its error sa
           rangeEnd: Buffer.from("z"),
           prevKv: true,
         });
-        const deletion = IncrementalDelete.tryBegin(t.store, request, { clock: nodeClock, keysMin: 3 });
+        const deletion = IncrementalDelete.tryBegin(t.store, request, {
+          clock: nodeClock,
+          keysMin: 3,
+        });
         await deletion!.run();
         return deletion!.finish();
       },
@@ -179,7 +187,10 @@ test("a corrupt record cancels only the watchers that need it", async () => {
   const client = w.client();
   const watch = (overrides: Partial<WatchCreateRequest>): number => {
     const all = { key: Buffer.from("a"), rangeEnd: Buffer.from("z"), startRevision: 2 };
-    return client.stream.create(WatchCreateRequest.create({ ...all, ...overrides }), () => undefined);
+    return client.stream.create(
+      WatchCreateRequest.create({ ...all, ...overrides }),
+      () => undefined,
+    );
   };
   const fullHistory = watch({});
   const lagging = watch({ startRevision: 5 });
@@ -191,7 +202,10 @@ test("a corrupt record cancels only the watchers that need it", async () => {
   const getResults = (id: number): [number[], string[]] => {
     const responses = client.responses.filter(({ watchId }) => watchId === id);
     const events = responses.flatMap(({ events: batch }) => batch.map(({ kv }) => kv!.modRevision));
-    return [events, responses.filter(({ canceled }) => canceled).map(({ cancelReason }) => cancelReason)];
+    return [
+      events,
+      responses.filter(({ canceled }) => canceled).map(({ cancelReason }) => cancelReason),
+    ];
   };
   assert.deepEqual(getResults(fullHistory), [[2, 3], [reason]]);
   assert.deepEqual(getResults(lagging), [[5, 6, 7], []]);

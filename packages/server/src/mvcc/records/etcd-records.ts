@@ -96,10 +96,7 @@ export function salvagedRecords(
   });
 }
 
-/**
- * Yields the records of the key-value bucket in order. Corrupt records are skipped and reported to
- * `onCorrupt`.
- */
+/** Yields the records of the key-value bucket in order. Corrupt records are skipped and reported to `onCorrupt`. */
 export async function* storedRecords(
   view: FrozenView,
   onCorrupt: (version: VersionId) => void,

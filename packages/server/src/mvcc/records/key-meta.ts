@@ -1,15 +1,13 @@
 /**
- * The key-meta bucket holds the metadata of every revision that startup needs, without the values. It
- * consists of pages of entries in revision order. Each page is stored under the revision key of its first
- * entry.
+ * The key-meta bucket holds the metadata of every revision that startup needs, without the values. It consists of pages
+ * of entries in revision order. Each page is stored under the revision key of its first entry.
  *
  *     page:       entry …
  *     entry:      varint main · varint sub << 1 | isTombstone · [put] · varint key bytes · key
  *     put:        varint created · varint version · varint record bytes << 1 | hasLease · [8 bytes lease]
  *
- * The record is the version's protobuf-encoded `mvccpb.KeyValue`, as stored in the key-value bucket. Varints
- * are unsigned LEB128. Only a compaction modifies an intact page, by dropping entries and merging it with its
- * neighbors.
+ * The record is the version's protobuf-encoded `mvccpb.KeyValue`, as stored in the key-value bucket. Varints are
+ * unsigned LEB128. Only a compaction modifies an intact page, by dropping entries and merging it with its neighbors.
  */
 import { assert } from "../../lib/assert.ts";
 import { asBuffer, getBigUint64, putBigUint64 } from "../../lib/bytes.ts";

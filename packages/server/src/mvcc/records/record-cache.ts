@@ -49,8 +49,7 @@ export class RecordCache {
   }
 
   /**
-   * Caches the record of the key's newest version. Returns an immutable copy, even if the record is too large
-   * to cache.
+   * Caches the record of the key's newest version. Returns an immutable copy, even if the record is too large to cache.
    */
   put(keyIndex: KeyIndex, record: Uint8Array): Uint8Array {
     const bytes = RecordPage.bytesFor(record);
@@ -66,10 +65,7 @@ export class RecordCache {
     return this.#lastPage.recordAt(slot);
   }
 
-  /**
-   * Like `put`, for a record that large reads request repeatedly. Grows the cache, if allowed, instead of
-   * evicting.
-   */
+  /** Like `put`, for a record that large reads request repeatedly. Grows the cache, if allowed, instead of evicting. */
   putRepeated(keyIndex: KeyIndex, record: Uint8Array): void {
     const bytes = this.#bytes + Math.max(this.#pageBytes, RecordPage.bytesFor(record));
     this.#bytesMax = Math.max(this.#bytesMax, Math.min(this.#grownBytesMax, bytes));

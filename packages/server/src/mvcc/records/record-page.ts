@@ -9,8 +9,7 @@ export const SLOTS_PER_PAGE = 2048;
 const NO_BYTES = Buffer.alloc(0);
 
 /**
- * A slotted cache page. Records fill it from the front and their offsets from the back. Records are never
- * overwritten.
+ * A slotted cache page. Records fill it from the front and their offsets from the back. Records are never overwritten.
  */
 export class RecordPage {
   /** The page's original size. */

@@ -60,7 +60,7 @@ test("a compaction gives the same result with corrupt and intact metadata", asyn
     }
     assert.deepEqual(t.errors, []);
     assert.deepEqual(rangeAll(t), rangeAll(intact));
-    const hashes = await Promise.all([t, intact].map((each) => each.store.hashByRevision(0)));
+    const hashes = await Promise.all([t, intact].map((item) => item.store.hashByRevision(0)));
     assert.equal(hashes[0]!.hash, hashes[1]!.hash);
     await t.close();
     await intact.close();

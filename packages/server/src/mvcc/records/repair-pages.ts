@@ -69,10 +69,7 @@ export async function needsRepair(ctx: CompactionContext): Promise<boolean> {
   }
 }
 
-/**
- * Repairs corrupt pages. Resolves to false if nothing was repaired. No compaction may modify pages
- * concurrently.
- */
+/** Repairs corrupt pages. Resolves to false if nothing was repaired. No compaction may modify pages concurrently. */
 export async function repairPages(state: StoreState, ctx: CompactionContext): Promise<boolean> {
   const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
   for (;;) {
@@ -94,7 +91,9 @@ export async function repairPages(state: StoreState, ctx: CompactionContext): Pr
         writePages(state.backend, corruptPage, entries);
         // Delete the remaining records, which a compaction has already removed from the index.
         for (const [revision] of records) {
-          if (!indexedRevisions.has(bytesToKey(revision))) state.backend.delete(buckets.keyValue, revision);
+          if (!indexedRevisions.has(bytesToKey(revision))) {
+            state.backend.delete(buckets.keyValue, revision);
+          }
         }
       }
       return true;
@@ -104,10 +103,7 @@ export async function repairPages(state: StoreState, ctx: CompactionContext): Pr
   }
 }
 
-/**
- * Repairs pages before the index is loaded. Resolves to false if the records are insufficient to rebuild
- * them.
- */
+/** Repairs pages before the index is loaded. Resolves to false if the records are insufficient to rebuild them. */
 export async function repairPagesFromRecords(backend: Backend): Promise<boolean> {
   const applied = backend.loadApplied();
   const compacted = readCompactRevision(backend, finishedCompactKey);
@@ -138,7 +134,9 @@ async function findCorruptPages(view: FrozenView, slicer?: TimeSlicer): Promise<
     }
     await slicer?.pause();
   }
-  return corruptKey === undefined ? corruptPages : [...corruptPages, { key: corruptKey, endKey: undefined }];
+  return corruptKey === undefined
+    ? corruptPages
+    : [...corruptPages, { key: corruptKey, endKey: undefined }];
 }
 
 function coversRevision({ key, endKey }: CorruptPage, revision: Uint8Array): boolean {

@@ -19,10 +19,7 @@ import { Store, type StoreOptions } from "../store.ts";
 
 export const DIRECTORY = "/store";
 
-/**
- * Returns a clock on which every time slice expires immediately, so that background work yields at every
- * step.
- */
+/** Returns a clock on which every time slice expires immediately, so that background work yields at every step. */
 export function alwaysYieldClock(): Clock {
   let nowMs = 0;
   return { ...nodeClock, monotonicMs: () => (nowMs += 10) };

@@ -150,10 +150,7 @@ function applyCompare(store: Store, compare: Compare): boolean {
   return !isValue && satisfies(compare.result, compareKey(store, compare, "", undefined));
 }
 
-/**
- * Compares the key's target field with the one in `compare`. Returns a negative number, zero or a positive
- * number.
- */
+/** Compares the key's target field with the one in `compare`. Returns a negative number, zero or a positive number. */
 function compareKey(
   store: Store,
   compare: Compare,

@@ -11,10 +11,7 @@ import { formatKvs, alwaysYieldClock, TestStore } from "../testing/test-store.ts
 
 const KEYS = 5000;
 
-/**
- * Creates the `k…` keys and one key on each side. Every tenth is already deleted, and every third has a
- * lease.
- */
+/** Creates the `k…` keys and one key on each side. Every tenth is already deleted, and every third has a lease. */
 async function openPopulatedStore(): Promise<TestStore> {
   const t = await TestStore.open({ clock: alwaysYieldClock(), cacheBytesMax: 50_000 });
   t.put("j", "stays");
@@ -41,7 +38,10 @@ function begin(t: TestStore, request = deleteRequest()): IncrementalDelete {
 }
 
 /** Calls `onIteration` on every event-loop iteration until `task` finishes. Returns the number of calls. */
-async function pollUntilDone(task: Promise<void>, onIteration: (iteration: number) => unknown): Promise<number> {
+async function pollUntilDone(
+  task: Promise<void>,
+  onIteration: (iteration: number) => unknown,
+): Promise<number> {
   let isDone = false;
   let iterations = 0;
   void task.then(() => (isDone = true));
@@ -91,7 +91,10 @@ test("a crash during an incremental delete leaves the store unchanged", async ()
 });
 
 test("an incremental delete stores the same data as a synchronous one", async () => {
-  const [incremental, synchronous] = await Promise.all([openPopulatedStore(), openPopulatedStore()]);
+  const [incremental, synchronous] = await Promise.all([
+    openPopulatedStore(),
+    openPopulatedStore(),
+  ]);
   const task = begin(incremental);
   await task.run();
   task.finish();
@@ -163,7 +166,10 @@ test("other transactions can wait for an incremental write to finish", async () 
 test("small deletes are not incremental", async () => {
   const t = await openPopulatedStore();
   const singleKey = DeleteRangeRequest.create({ key: Buffer.from("k1") });
-  const smallRange = DeleteRangeRequest.create({ key: Buffer.from("k1"), rangeEnd: Buffer.from("k2") });
+  const smallRange = DeleteRangeRequest.create({
+    key: Buffer.from("k1"),
+    rangeEnd: Buffer.from("k2"),
+  });
   for (const request of [singleKey, smallRange]) {
     assert.equal(IncrementalDelete.tryBegin(t.store, request, deleteOptions()), undefined);
   }

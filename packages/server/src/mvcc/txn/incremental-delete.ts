@@ -68,10 +68,7 @@ export class IncrementalDelete {
     return isLarge ? new IncrementalDelete(store, request, options) : undefined;
   }
 
-  /**
-   * Performs the slow part. The delete stays invisible until `finish`, and nothing else may be applied in
-   * between.
-   */
+  /** Performs the slow part. The delete stays invisible until `finish`, and nothing else may be applied in between. */
   async run(): Promise<void> {
     if (this.#request.prevKv) {
       await this.#readPrevious().catch((error: unknown) => this.#recordCorruption(error));

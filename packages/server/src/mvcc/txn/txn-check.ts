@@ -1,6 +1,5 @@
 /**
- * Validates requests before they are proposed, independently of the store's state. Authorization is checked
- * elsewhere.
+ * Validates requests before they are proposed, independently of the store's state. Authorization is checked elsewhere.
  */
 import {
   Compare_CompareTarget,

@@ -45,7 +45,11 @@ export function measureTxn(store: Store, request: TxnRequest, bytesMax: number):
 type RangeSizer = (read: RangeRequest, bytesMax: number) => number;
 
 /** Uses the larger branch, because the comparisons may have a different outcome at apply time. */
-function sumReadSizes({ success, failure }: TxnRequest, bytesMax: number, sizeOf: RangeSizer): number {
+function sumReadSizes(
+  { success, failure }: TxnRequest,
+  bytesMax: number,
+  sizeOf: RangeSizer,
+): number {
   const sizes = [success, failure].map((ops) => {
     let bytes = 0;
     for (const op of ops) {

@@ -1,11 +1,10 @@
 /**
- * A write transaction. All its changes share the next main revision and are numbered by sub revision. They
- * update the index immediately, but only the transaction sees them, because no other code runs before `end`.
- * A transaction that changes nothing does not advance the revision.
+ * A write transaction. All its changes share the next main revision and are numbered by sub revision. They update the
+ * index immediately, but only the transaction sees them, because no other code runs before `end`. A transaction that
+ * changes nothing does not advance the revision.
  *
- * An incremental transaction spans many event-loop iterations. Other code reads at the current revision,
- * which is below the transaction's, and so does not see its changes. Its entries are buffered and reach the
- * backend at `end`.
+ * An incremental transaction spans many event-loop iterations. Other code reads at the current revision, which is below
+ * the transaction's, and so does not see its changes. Its entries are buffered and reach the backend at `end`.
  */
 import { KeyValue, type RangeRequest, RangeResponse } from "@kvorum/proto";
 import { assert } from "../../lib/assert.ts";
@@ -42,18 +41,12 @@ const NO_CHANGES: readonly Change[] = [];
 
 export class WriteTxn {
   readonly beginRevision: number;
-  /**
-   * Allocated with the first change, because most transactions make only one and a growing array
-   * over-allocates.
-   */
+  /** Allocated with the first change, because most transactions make only one and a growing array over-allocates. */
   #changes: Change[] | undefined = undefined;
   readonly #state: StoreState;
   readonly #owner: TxnOwner;
   readonly #buffer: KeyMetaBuffer | undefined;
-  /**
-   * Set if a record needed for the response is corrupt. The write is still applied, because other members
-   * apply it.
-   */
+  /** Set if a record needed for the response is corrupt. The write is still applied, because other members apply it. */
   #corruption: CorruptRecordError | undefined = undefined;
 
   /** With `buffer`, the transaction buffers its entries and may only delete. */
@@ -128,8 +121,7 @@ export class WriteTxn {
   }
 
   /**
-   * Reads a range for the response, including the transaction's writes. Throws the compacted or
-   * future-revision error.
+   * Reads a range for the response, including the transaction's writes. Throws the compacted or future-revision error.
    */
   range(request: RangeRequest): RangeResponse {
     this.#owner.counts.ranges += 1;

@@ -8,9 +8,7 @@ export interface Cohort {
   readonly changes: Change[];
 }
 
-/**
- * Collects changes for many watchers. Watchers with the same range, next revision and options share one list.
- */
+/** Collects changes for many watchers. Watchers with the same range, next revision and options share one list. */
 export class Cohorts {
   readonly all: Cohort[] = [];
   readonly #byRange = new RangeMap<Cohort[]>();

@@ -40,9 +40,8 @@ interface IndexedChange {
 }
 
 /**
- * `fromRevision` must not be compacted, and it stays pinned until the generator finishes. The last batch
- * extends to the revision that was current when the scan started, or to an earlier one if the history is
- * long.
+ * `fromRevision` must not be compacted, and it stays pinned until the generator finishes. The last batch extends to the
+ * revision that was current when the scan started, or to an earlier one if the history is long.
  */
 export async function* readHistory(
   state: StoreState,

@@ -8,10 +8,7 @@ export interface WatchedRange {
   readonly isPoint: boolean;
 }
 
-/**
- * Maps ranges to values. Finding the ranges that contain a key takes time proportional to the number of
- * matches.
- */
+/** Maps ranges to values. Finding the ranges that contain a key takes time proportional to the number of matches. */
 export class RangeMap<V> {
   readonly #byKey = new Map<string, V>();
   readonly #byRange = new IntervalTree<V>();
@@ -37,8 +34,7 @@ export class RangeMap<V> {
   }
 
   /**
-   * Visits the values of all ranges that contain the key, in a deterministic order. The map must not change
-   * meanwhile.
+   * Visits the values of all ranges that contain the key, in a deterministic order. The map must not change meanwhile.
    */
   visit(key: string, visit: (value: V) => void): void {
     const value = this.#byKey.get(key);

@@ -1,9 +1,8 @@
 /**
- * Checks watchers against a model (a plain list of changes) under random writes, compactions, slow clients,
- * progress requests, and a follower that falls behind and receives a snapshot. Each watcher must receive the
- * events of its range from its start revision: ordered, unique, complete and in whole revisions. Otherwise it
- * must receive a prefix of them followed by a cancellation with the compact revision. A progress notification
- * at R must follow all events up to R.
+ * Checks watchers against a model (a plain list of changes) under random writes, compactions, slow clients, progress
+ * requests, and a follower that falls behind and receives a snapshot. Each watcher must receive the events of its range
+ * from its start revision: ordered, unique, complete and in whole revisions. Otherwise it must receive a prefix of them
+ * followed by a cancellation with the compact revision. A progress notification at R must follow all events up to R.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -245,7 +244,9 @@ class WatchHarness {
 
   #cancel(clientIndex: number, id: number): void {
     const client = this.#clients[clientIndex]!;
-    const watcher = this.#watchers.find((each) => each.client === client && each.id === id);
+    const watcher = this.#watchers.find(
+      (watcher) => watcher.client === client && watcher.id === id,
+    );
     if (client.stream.cancel(id) && watcher !== undefined) {
       watcher.canceledIndex = client.responses.length;
     }
@@ -272,7 +273,9 @@ class WatchHarness {
       const main = event.kv!.modRevision;
       // The previous version may be compacted by the time the event is sent.
       const mayLackPrevKv = event.prevKv === undefined && main - 1 < this.model.compactRevision;
-      return mayLackPrevKv && expectedPrefix[i]?.startsWith(`${formatted}<-`) ? expectedPrefix[i] : formatted;
+      return mayLackPrevKv && expectedPrefix[i]?.startsWith(`${formatted}<-`)
+        ? expectedPrefix[i]
+        : formatted;
     });
     assert.deepEqual(actual, expectedPrefix);
     if (isCompacted) {
@@ -302,7 +305,9 @@ class WatchHarness {
       for (const watcher of alive) {
         const sent = before.filter((response) => response.watchId === watcher.id);
         const count = sent.flatMap(({ events }) => events).length;
-        const due = this.#expected(watcher).filter((formatted) => parseRevision(formatted) <= header!.revision);
+        const due = this.#expected(watcher).filter(
+          (formatted) => parseRevision(formatted) <= header!.revision,
+        );
         if (watcher.createdIndex < index) {
           assert.equal(
             count,

@@ -84,10 +84,7 @@ export class ResponseEncoder {
   readonly #headerFields: () => HeaderFields;
   #header: ResponseHeader = ResponseHeader.create();
   #headerBytes: Uint8Array = Buffer.alloc(0);
-  /**
-   * The last response, its encoded events, and the encoded responses that differ from it only in the watch
-   * ID.
-   */
+  /** The last response, its encoded events, and the encoded responses that differ from it only in the watch ID. */
   #last: EventsResponse | undefined = undefined;
   #lastHeader: ResponseHeader | undefined = undefined;
   #lastEvents: Uint8Array = Buffer.alloc(0);

@@ -160,10 +160,7 @@ export class WatchStream implements Throttled {
     this.#store.removeStream(this);
   }
 
-  /**
-   * Called by the store to send changes at or above the watcher's next revision. The stream must not be
-   * paused.
-   */
+  /** Called by the store to send changes at or above the watcher's next revision. The stream must not be paused. */
   sendEvents(watcher: Watcher, revision: number, changes: readonly Change[]): void {
     watcher.wasActive = true;
     const { fragmentBytes } = this.#store;

@@ -220,7 +220,8 @@ export class WatchSync {
     const { withPrevious } = watchers[0]!;
     if (withPrevious) this.findPrevious(changes);
     const corrupt = changes.find((change) => change.corruptionFor(withPrevious) !== undefined);
-    const intactEnd = corrupt === undefined ? changes.length : indexOfRevision(corrupt.main, changes);
+    const intactEnd =
+      corrupt === undefined ? changes.length : indexOfRevision(corrupt.main, changes);
     let sentBelow = 0;
     for (let start = 0; start < intactEnd; ) {
       const end = Math.min(intactEnd, findResponseEnd(changes, start, withPrevious));

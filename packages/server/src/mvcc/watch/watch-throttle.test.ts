@@ -152,7 +152,9 @@ test("throttled watchers share encoded events across streams", async () => {
   clock.advance(3);
   await w.settle();
   assert.equal(encodings.length, 6);
-  assert.ok(encodings[3] !== undefined && encodings.slice(3).every((bytes) => bytes === encodings[3]));
+  assert.ok(
+    encodings[3] !== undefined && encodings.slice(3).every((bytes) => bytes === encodings[3]),
+  );
 });
 
 const watchA = {

@@ -140,7 +140,12 @@ test("events include the previous version, except for creations", async () => {
     "DELETE a@4<-2",
     "PUT a=3@5",
   ]);
-  assert.deepEqual(client.formatEvents(plain), ["PUT a=1@2", "PUT a=2@3", "DELETE a@4", "PUT a=3@5"]);
+  assert.deepEqual(client.formatEvents(plain), [
+    "PUT a=1@2",
+    "PUT a=2@3",
+    "DELETE a@4",
+    "PUT a=3@5",
+  ]);
 });
 
 test("a compacted previous version is omitted even if another watcher received it earlier", async () => {
@@ -276,7 +281,10 @@ test("a watch may start at the compact revision and sees a delete there, but not
     await current.settle();
     assert.deepEqual(client.formatEvents(atCompaction), ["DELETE a@3", "PUT b=1@4"]);
     assert.deepEqual(client.formatEvents(belowCompaction), []);
-    assert.equal(client.responses.find(({ watchId }) => watchId === belowCompaction)?.compactRevision, 3);
+    assert.equal(
+      client.responses.find(({ watchId }) => watchId === belowCompaction)?.compactRevision,
+      3,
+    );
   }
 });
 
@@ -398,9 +406,9 @@ test("a restore never rewinds a synced, future or blocked watcher", async () => 
   // etcd #15271, #20221: watchers received old events again after a snapshot was installed.
   const w = await TestWatch.open({ windowBytesMax: 0 });
   const other = await TestWatch.open();
-  for (const each of [w, other]) {
+  for (const item of [w, other]) {
     for (let i = 0; i < 5; i++) {
-      each.t.put("a", String(i));
+      item.t.put("a", String(i));
     }
   }
   const client = w.client();
@@ -409,9 +417,9 @@ test("a restore never rewinds a synced, future or blocked watcher", async () => 
   const future = client.watch("a", "", { startRevision: 9 });
   const slow = w.client(1);
   slow.watch("a");
-  for (const each of [w, other]) {
-    each.t.put("a", "5");
-    each.t.put("a", "6");
+  for (const item of [w, other]) {
+    item.t.put("a", "5");
+    item.t.put("a", "6");
   }
   for (let i = 7; i < 10; i++) {
     other.t.put("a", String(i));

@@ -1,11 +1,10 @@
 /**
  * Delivers the store's changes to watchers. Each revision is delivered exactly once, in order and complete.
  *
- * A synced watcher receives changes synchronously with the write. The cost of finding the watchers of a
- * change depends on the number of matches, not on the total number of watchers. A watcher whose stream is
- * full retains only its next revision and catches up from history when the stream resumes, like a watcher
- * that starts at an old revision. If that history has been compacted, the watcher is canceled with that
- * reason. Events are never skipped.
+ * A synced watcher receives changes synchronously with the write. The cost of finding the watchers of a change depends
+ * on the number of matches, not on the total number of watchers. A watcher whose stream is full retains only its next
+ * revision and catches up from history when the stream resumes, like a watcher that starts at an old revision. If that
+ * history has been compacted, the watcher is canceled with that reason. Events are never skipped.
  */
 import type { Clock, Random } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
@@ -24,10 +23,7 @@ import { WatcherGroup } from "./watcher-group.ts";
 
 const WINDOW_BYTES_MAX = 8 * 1024 * 1024;
 const PROGRESS_INTERVAL_MS = 10 * 60 * 1000;
-/**
- * A revision with more matching watchers is delivered in time slices by the sync loop, as if they were
- * unsynced.
- */
+/** A revision with more matching watchers is delivered in time slices by the sync loop, as if they were unsynced. */
 const LIVE_WATCHERS_MAX = 2000;
 
 export interface WatchableOptions {
@@ -179,8 +175,7 @@ export class WatchableStore {
   /** Called by a closed stream. Its watchers receive no more events and are removed in time slices. */
   removeStream(stream: WatchStream): void {
     this.#streams.delete(stream);
-    // Otherwise the queue would retain the stream, its call and its connection until the next notification is
-    // due.
+    // Otherwise the queue would retain the stream, its call and its connection until the next notification is due.
     if (stream.progressDue !== undefined) this.#progress.delete(stream.progressDue);
     this.#reaper.add(stream.watchers[Symbol.iterator]());
   }

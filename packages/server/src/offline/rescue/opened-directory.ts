@@ -20,9 +20,8 @@ export interface OpenedDirectory {
 }
 
 /**
- * Runs `fn` with the directory locked against other processes. `store.accept` is never called, so the
- * store's files stay unchanged. Rejects with the errors of `requireStore`, `openStoreDir`,
- * `StateMachine.load` and `fn`.
+ * Runs `fn` with the directory locked against other processes. `store.accept` is never called, so the store's files
+ * stay unchanged. Rejects with the errors of `requireStore`, `openStoreDir`, `StateMachine.load` and `fn`.
  */
 export async function withDirectory<T>(
   { env, engines }: RescueDeps,

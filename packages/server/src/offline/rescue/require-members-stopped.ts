@@ -17,7 +17,9 @@ export async function requireMembersStopped(
   survivors: readonly Survivor[],
   probe: ProbePeer,
 ): Promise<void> {
-  const members = new Map(survivors.flatMap((one) => one.members.map((each) => [each.id, each])));
+  const members = new Map(
+    survivors.flatMap((survivor) => survivor.members.map((member) => [member.id, member])),
+  );
   const clusterId = survivors[0]?.clusterId;
   const results = await Promise.all(
     [...members.values()].map(async (member) => {

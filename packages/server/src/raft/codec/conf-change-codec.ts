@@ -54,8 +54,7 @@ export function readConfChangeV2(reader: ByteReader): ConfChangeV2 {
 }
 
 /**
- * True for the change that leaves a joint configuration. It encodes to zero bytes, so that no size limit can
- * reject it.
+ * True for the change that leaves a joint configuration. It encodes to zero bytes, so that no size limit can reject it.
  */
 function isZero(change: ConfChangeV2): boolean {
   return (

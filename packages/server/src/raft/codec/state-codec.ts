@@ -47,10 +47,7 @@ export function readHardState(reader: ByteReader): HardState {
   return { term, vote, commit: reader.varint() };
 }
 
-/**
- * `voters · learners · votersOutgoing · learnersNext · autoLeave u8`; each id list is prefixed with a varint
- * count.
- */
+/** `voters · learners · votersOutgoing · learnersNext · autoLeave u8`; each id list is prefixed with a varint count. */
 export function writeConfState(writer: ByteWriter, state: ConfState): void {
   writeIds(writer, state.voters);
   writeIds(writer, state.learners);

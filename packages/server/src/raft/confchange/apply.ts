@@ -19,19 +19,22 @@ import { restoreConfState, sameConfState } from "./restore.ts";
  */
 export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
   const tracker = raft.supersededTracker ?? raft.tracker;
-  const { config, progress } = failOnConfChangeError(raft, () => computeChange(raft, tracker, change));
+  const { config, progress } = failOnConfChangeError(raft, () =>
+    computeChange(raft, tracker, change),
+  );
   tracker.install(config, progress);
   return tracker === raft.tracker ? onConfigSwitched(raft) : toConfState(config);
 }
 
-function computeChange(raft: Raft, tracker: ProgressTracker, change: ConfChangeV2): ConfChangeResult {
+function computeChange(
+  raft: Raft,
+  tracker: ProgressTracker,
+  change: ConfChangeV2,
+): ConfChangeResult {
   return changeConfig(new Changer(tracker, raft.log.lastIndex()), change);
 }
 
-/**
- * Computes the configuration after a change, using the transition that the change requests. Throws
- * ConfChangeError.
- */
+/** Computes the configuration after a change, using the transition that the change requests. Throws ConfChangeError. */
 export function changeConfig(changer: Changer, change: ConfChangeV2): ConfChangeResult {
   if (leavesJoint(change)) return changer.leaveJoint();
   return entersJoint(change)

@@ -263,17 +263,20 @@ function buildTracker(steps: readonly ConfChangeSingle[][]): ProgressTracker {
 
 test("every reachable configuration can be stored and restored", () => {
   fc.assert(
-    fc.property(fc.array(fc.array(singleChangeArb, { maxLength: 5 }), { maxLength: 6 }), (steps) => {
-      const tracker = buildTracker(steps);
-      const state = toConfState(tracker.config);
-      const restored = new ProgressTracker(8, NO_LIMIT);
-      restoreConfState(restored, state, 1);
-      assert.ok(sameConfState(toConfState(restored.config), state));
-      assert.deepEqual(
-        restored.ordered.map(({ id, isLearner }) => [id, isLearner]),
-        tracker.ordered.map(({ id, isLearner }) => [id, isLearner]),
-      );
-    }),
+    fc.property(
+      fc.array(fc.array(singleChangeArb, { maxLength: 5 }), { maxLength: 6 }),
+      (steps) => {
+        const tracker = buildTracker(steps);
+        const state = toConfState(tracker.config);
+        const restored = new ProgressTracker(8, NO_LIMIT);
+        restoreConfState(restored, state, 1);
+        assert.ok(sameConfState(toConfState(restored.config), state));
+        assert.deepEqual(
+          restored.ordered.map(({ id, isLearner }) => [id, isLearner]),
+          tracker.ordered.map(({ id, isLearner }) => [id, isLearner]),
+        );
+      },
+    ),
     { numRuns: 1000 },
   );
 });
@@ -287,8 +290,8 @@ test("one joint change equals the same changes made one by one", () => {
       const start = { ...createConfState(), voters: [1n] };
       const single = new ProgressTracker(8, NO_LIMIT);
       restoreConfState(single, start, 1);
-      for (const one of changes) {
-        const { config, progress } = new Changer(single, 1).simple([one]);
+      for (const change of changes) {
+        const { config, progress } = new Changer(single, 1).simple([change]);
         single.install(config, progress);
       }
       const joint = new ProgressTracker(8, NO_LIMIT);

@@ -45,8 +45,7 @@ function hasUnappliedConfChanges(raft: Raft): boolean {
 }
 
 /**
- * Requests a vote from every voter, including this member. Like any other, its own vote counts only once it
- * is durable.
+ * Requests a vote from every voter, including this member. Like any other, its own vote counts only once it is durable.
  */
 export function campaign(raft: Raft, type: CampaignType): void {
   const preElection = type === "PreElection";
@@ -80,10 +79,7 @@ function requestVote(raft: Raft, id: NodeId, term: number, type: CampaignType): 
   raft.send(request);
 }
 
-/**
- * True while this member must not vote, because it received a message from its leader within the election
- * timeout.
- */
+/** True while this member must not vote, because it received a message from its leader within the election timeout. */
 export function inLease(raft: Raft): boolean {
   return (
     raft.config.checkQuorum && raft.lead !== NONE && raft.electionElapsed < raft.config.electionTick

@@ -20,8 +20,7 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
     message.type === "MsgVote" ? "MsgVoteResp" : "MsgPreVoteResp",
     message.from,
   );
-  // A granted pre-vote carries the candidate's future term. With the local term, the response would be
-  // ignored.
+  // A granted pre-vote carries the candidate's future term. With the local term, the response would be ignored.
   response.term = granted ? message.term : raft.term;
   response.reject = !granted;
   raft.send(response);

@@ -110,10 +110,7 @@ export class RaftLog {
     this.unstable.truncateAndAppend(entries, from);
   }
 
-  /**
-   * Returns the index of the first entry that is missing locally or has a different term, or zero if there is
-   * none.
-   */
+  /** Returns the index of the first entry that is missing locally or has a different term, or zero if there is none. */
   #findConflict(entries: readonly Entry[]): number {
     for (let i = 0; i < entries.length; i++) {
       const entry = entries[i]!;
@@ -212,10 +209,7 @@ export class RaftLog {
     this.#applyingPaused = this.#applyingBytes >= this.#applyingBytesMax;
   }
 
-  /**
-   * Returns the unstable snapshot if there is one, otherwise the storage's latest snapshot. The storage may
-   * throw.
-   */
+  /** Returns the unstable snapshot if there is one, otherwise the storage's latest snapshot. The storage may throw. */
   snapshot(): Snapshot {
     return this.unstable.snapshot ?? this.#storage.snapshot();
   }

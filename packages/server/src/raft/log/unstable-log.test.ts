@@ -42,7 +42,10 @@ test("an append extends, truncates or replaces the tail, and replaced entries ar
 });
 
 test("an append must not leave a gap", () => {
-  assert.throws(() => createUnstable(5, [1]).truncateAndAppend(makeEntries(7, [1])), InvariantError);
+  assert.throws(
+    () => createUnstable(5, [1]).truncateAndAppend(makeEntries(7, [1])),
+    InvariantError,
+  );
 });
 
 test("an acknowledgment drops entries only if their term matches", () => {

@@ -1,8 +1,7 @@
 /** Tests flow control toward followers, limits on the leader's own log, and snapshots. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isRaftError } from "../errors.ts";
-import { RaftError } from "../errors.ts";
+import { isRaftError, RaftError } from "../errors.ts";
 import { createConfState, type Message, type Snapshot } from "../messages.ts";
 import { drain, makeEntries, exchange, logTerms, messageFrom } from "../testing/direct.ts";
 import { type Member, type Overrides, startMember, TestCluster } from "../testing/test-cluster.ts";
@@ -56,7 +55,9 @@ test("a heartbeat response triggers an empty append when the window is full", ()
   const leader = startLeader({ maxInflightMsgs: 1 });
   propose(leader, "a");
   assert.deepEqual(propose(leader, "b"), []);
-  const [probe, ...rest] = appendsToFollower(exchange(leader, messageFrom(2, "MsgHeartbeatResp", 1)));
+  const [probe, ...rest] = appendsToFollower(
+    exchange(leader, messageFrom(2, "MsgHeartbeatResp", 1)),
+  );
   assert.deepEqual([probe?.entries.length, rest.length], [0, 0]);
 });
 
@@ -78,7 +79,10 @@ test("a probed follower gets one append per response", () => {
   leader.raw.reportUnreachable(2n);
   assert.equal(propose(leader, "a").length, 1);
   assert.equal(propose(leader, "b").length, 0);
-  assert.equal(appendsToFollower(exchange(leader, messageFrom(2, "MsgHeartbeatResp", 1))).length, 1);
+  assert.equal(
+    appendsToFollower(exchange(leader, messageFrom(2, "MsgHeartbeatResp", 1))).length,
+    1,
+  );
   const resumed = exchange(leader, messageFrom(2, "MsgAppResp", 1, { index: 4 }));
   assert.equal(leader.raw.status().progress.get(2n)?.state, "StateReplicate");
   assert.equal(appendsToFollower(resumed).length, 1, "an append carries the new commit index");

@@ -24,8 +24,7 @@ export function broadcastHeartbeat(raft: Raft): void {
 }
 
 /**
- * The commit index is capped at the follower's match index, because a heartbeat has no entry to check the log
- * against.
+ * The commit index is capped at the follower's match index, because a heartbeat has no entry to check the log against.
  */
 function sendHeartbeat(raft: Raft, progress: Progress, context: Uint8Array): void {
   const message = createMessage("MsgHeartbeat", progress.id);

@@ -4,8 +4,7 @@ import { hex, type Message, type Snapshot } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 
 /**
- * Handles the report that entries, and possibly a snapshot, are durable and that no in-flight write can
- * replace them.
+ * Handles the report that entries, and possibly a snapshot, are durable and that no in-flight write can replace them.
  */
 export function handleStorageAppendResponse(raft: Raft, message: Message): void {
   if (message.index !== 0) raft.log.unstable.stableTo(message.index, message.logTerm);

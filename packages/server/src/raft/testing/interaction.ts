@@ -63,8 +63,7 @@ export function startInteraction(): (command: ScriptCommand) => string {
 }
 
 /**
- * Returns the message of an expected rejection, which is part of the script's output. Any other error fails
- * the test.
+ * Returns the message of an expected rejection, which is part of the script's output. Any other error fails the test.
  */
 function catchRejection(fn: () => void): string {
   try {

@@ -2,8 +2,7 @@ import type { NodeId } from "../messages.ts";
 import type { VoteResult } from "../quorum/majority.ts";
 
 /**
- * Computes the committed index from its definition: the highest index that more than half of the voters have
- * reached.
+ * Computes the committed index from its definition: the highest index that more than half of the voters have reached.
  */
 export function naiveCommittedIndex(
   voters: ReadonlySet<NodeId>,

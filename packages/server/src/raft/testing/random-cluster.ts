@@ -303,7 +303,10 @@ export class RandomCluster {
     assert.equal(entry.index, member.appliedIndex + 1, "entries must be applied without a gap");
     const text = `${entry.term} ${entry.type} ${Buffer.from(entry.data).toString("hex")}`;
     const recorded = this.#history.get(entry.index);
-    assert.ok(recorded === undefined || recorded === text, `index ${entry.index}: ${recorded} | ${text}`);
+    assert.ok(
+      recorded === undefined || recorded === text,
+      `index ${entry.index}: ${recorded} | ${text}`,
+    );
     this.#history.set(entry.index, text);
     member.appliedIndex = entry.index;
     applyEntry(member, entry);
@@ -388,7 +391,10 @@ export class RandomCluster {
       const { term, raftState } = raw.basicStatus();
       if (raftState === "StateLeader") {
         const recorded = this.#leaderOfTerm.get(term);
-        assert.ok(recorded === undefined || recorded === id, `term ${term} has more than one leader`);
+        assert.ok(
+          recorded === undefined || recorded === id,
+          `term ${term} has more than one leader`,
+        );
         this.#leaderOfTerm.set(term, id);
       }
     }

@@ -3,12 +3,11 @@ import { type JointConfig, sortedIds } from "../quorum/joint.ts";
 import type { MajorityConfig } from "../quorum/majority.ts";
 
 /**
- * The members and their roles. Invariants: no learner is a voter of either half; every member in `learnersNext`
- * still votes in `voters.outgoing`; outside of a joint configuration `learnersNext` is empty and `autoLeave`
- * false.
+ * The members and their roles. Invariants: no learner is a voter of either half; every member in `learnersNext` still
+ * votes in `voters.outgoing`; outside of a joint configuration `learnersNext` is empty and `autoLeave` false.
  *
- * `learnersNext` holds voters that are being demoted. The outgoing half still counts them as voters, so they
- * become learners only when that half is dropped.
+ * `learnersNext` holds voters that are being demoted. The outgoing half still counts them as voters, so they become
+ * learners only when that half is dropped.
  */
 export interface TrackerConfig {
   readonly voters: JointConfig;

@@ -24,17 +24,17 @@ test("Inflights matches a list model", () => {
       let model: { index: number; size: number }[] = [];
       let index = 0;
       const sum = (): number => model.reduce((total, { size }) => total + size, 0);
-      for (const one of commands) {
-        if ("free" in one) {
-          const to = index - one.free;
+      for (const command of commands) {
+        if ("free" in command) {
+          const to = index - command.free;
           inflights.freeTo(to);
           model = model.filter((message) => message.index > to);
         } else if (inflights.isFull()) {
-          assert.throws(() => inflights.add(index + 1, one.add), InvariantError);
+          assert.throws(() => inflights.add(index + 1, command.add), InvariantError);
         } else {
-          index += 1 + (one.add % 3);
-          inflights.add(index, one.add);
-          model.push({ index, size: one.add });
+          index += 1 + (command.add % 3);
+          inflights.add(index, command.add);
+          model.push({ index, size: command.add });
         }
         assert.deepEqual([inflights.count, inflights.bytes], [model.length, sum()]);
         assert.equal(inflights.isFull(), model.length === count || sum() >= bytes);

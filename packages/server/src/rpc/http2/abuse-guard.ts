@@ -44,10 +44,7 @@ export class AbuseGuard {
     }
   }
 
-  /**
-   * Called for each WINDOW_UPDATE. `streams` and `dataFrames` are the totals opened and sent on this
-   * connection.
-   */
+  /** Called for each WINDOW_UPDATE. `streams` and `dataFrames` are the totals opened and sent on this connection. */
   recordWindowUpdate(streams: number, dataFrames: number): void {
     this.#windowUpdates += 1;
     const allowed =

@@ -114,7 +114,10 @@ export class ConnectionLoad {
     const { flow, sender, writer } = this.#parts;
     let bytes = this.#streamBytes + this.#runningBytes + flow.heldBytes;
     let responseBytes = 0;
-    if (this.#closedReservations.length > 0 && (this.#isClosed || writer.output.borrowedBytes === 0)) {
+    if (
+      this.#closedReservations.length > 0 &&
+      (this.#isClosed || writer.output.borrowedBytes === 0)
+    ) {
       for (const reservation of this.#closedReservations) reservation.release();
       this.#closedReservations = [];
     }

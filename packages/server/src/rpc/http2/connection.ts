@@ -212,9 +212,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
   }
 
   /**
-   * Starts a graceful shutdown: the connection closes once its streams have ended. The first GOAWAY allows
-   * any stream id, because the client may be opening a stream concurrently. The final GOAWAY follows one
-   * round trip later.
+   * Starts a graceful shutdown: the connection closes once its streams have ended. The first GOAWAY allows any stream
+   * id, because the client may be opening a stream concurrently. The final GOAWAY follows one round trip later.
    */
   drain(): void {
     if (this.#state !== "open" || this.#timer !== undefined) {
@@ -371,10 +370,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#server.onClose(this);
   }
 
-  /**
-   * Resets streams to free `bytes`. Streams with an exhausted window go first, and larger ones before smaller
-   * ones.
-   */
+  /** Resets streams to free `bytes`. Streams with an exhausted window go first, and larger ones before smaller ones. */
   #shed(bytes: number): void {
     const streams = this.#parts.table.open
       .all()

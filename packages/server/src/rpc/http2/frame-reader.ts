@@ -1,7 +1,6 @@
 /**
- * Splits a byte stream into frames. A frame contained in one chunk is passed on as a view of that chunk; a
- * frame that spans chunks is assembled in its own buffer. Buffers are never reused, so handlers may retain
- * views of a payload.
+ * Splits a byte stream into frames. A frame contained in one chunk is passed on as a view of that chunk; a frame that
+ * spans chunks is assembled in its own buffer. Buffers are never reused, so handlers may retain views of a payload.
  */
 import { frameSizeError } from "./error-codes.ts";
 import { FRAME_HEADER_BYTES, readUint31 } from "./frames.ts";

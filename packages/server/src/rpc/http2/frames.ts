@@ -29,12 +29,17 @@ export const PREFACE: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "
 
 export function readUint31(bytes: Uint8Array, offset: number): number {
   return (
-    ((bytes[offset]! & 0x7f) << 24) | (bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!
+    ((bytes[offset]! & 0x7f) << 24) |
+    (bytes[offset + 1]! << 16) |
+    (bytes[offset + 2]! << 8) |
+    bytes[offset + 3]!
   );
 }
 
 export function readUint32(bytes: Uint8Array, offset: number): number {
-  return (bytes[offset]! & 0x80) === 0 ? readUint31(bytes, offset) : readUint31(bytes, offset) + 0x8000_0000;
+  return (bytes[offset]! & 0x80) === 0
+    ? readUint31(bytes, offset)
+    : readUint31(bytes, offset) + 0x8000_0000;
 }
 
 function writeUint32(bytes: Uint8Array, offset: number, value: number): void {
@@ -45,8 +50,7 @@ function writeUint32(bytes: Uint8Array, offset: number, value: number): void {
 }
 
 /**
- * Writes a frame header and returns the offset of the payload. Takes separate arguments to avoid allocating
- * an object.
+ * Writes a frame header and returns the offset of the payload. Takes separate arguments to avoid allocating an object.
  */
 export function putFrameHeader(
   bytes: Uint8Array,

@@ -1,9 +1,8 @@
 /**
- * Reads header blocks: assembles HEADERS and CONTINUATION frames, decodes the block, and builds the
- * `RequestHead`.
+ * Reads header blocks: assembles HEADERS and CONTINUATION frames, decodes the block, and builds the `RequestHead`.
  *
- * Clients usually send the same headers repeatedly. While the dynamic table is unchanged, the same bytes
- * decode to the same head, so a few blocks are cached with their heads.
+ * Clients usually send the same headers repeatedly. While the dynamic table is unchanged, the same bytes decode to the
+ * same head, so a few blocks are cached with their heads.
  */
 import { enhanceYourCalm } from "./error-codes.ts";
 import { HeaderList } from "./hpack/header-list.ts";
@@ -90,8 +89,7 @@ export class HeaderReader {
   #addToCache(bytes: Buffer, start: number, end: number, head: RequestHead): void {
     const { version } = this.#decoder;
     if (version !== this.#tableVersion) {
-      // This block may itself have changed the table, so the same bytes may decode differently next
-      // time.
+      // This block may itself have changed the table, so the same bytes may decode differently next time.
       this.#tableVersion = version;
       if (this.#cache.length > 0) this.#cache = [];
       this.#nextCacheSlot = 0;

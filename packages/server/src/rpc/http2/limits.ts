@@ -111,10 +111,7 @@ export const CONNECTION_WINDOW_BYTES: number = 16 * MIB;
  * A single message always gets the window it needs, regardless of its size.
  */
 export const EXTRA_WINDOW_BYTES_MAX: number = 16 * MIB;
-/**
- * Replaces `EXTRA_WINDOW_BYTES_MAX` while requests and extra windows exceed `THROTTLE_FRACTION` of the
- * budget.
- */
+/** Replaces `EXTRA_WINDOW_BYTES_MAX` while requests and extra windows exceed `THROTTLE_FRACTION` of the budget. */
 export const THROTTLED_EXTRA_WINDOW_BYTES_MAX: number = MIB;
 /**
  * Buffered bytes of requests that are incomplete or waiting for their handler, on top of one maximum-size
@@ -134,10 +131,7 @@ export const SERVER_BYTES_MAX: number = 1024 * MIB;
  * on its way to disk.
  */
 export const THROTTLE_FRACTION = 0.25;
-/**
- * When requests exceed this fraction of the budget, new streams are refused on connections above
- * `EXEMPT_BYTES`.
- */
+/** When requests exceed this fraction of the budget, new streams are refused on connections above `EXEMPT_BYTES`. */
 export const PRESSURE_FRACTION = 0.75;
 /**
  * A connection that retains at most this much is exempt from memory pressure: its streams are not refused and it is not

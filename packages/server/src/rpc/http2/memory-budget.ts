@@ -1,12 +1,11 @@
 /**
- * The memory that a server retains across all its connections: incomplete requests, header blocks and unsent
- * responses. Each connection has its own limits; this budget guards against many connections that each stay
- * just below them.
+ * The memory that a server retains across all its connections: incomplete requests, header blocks and unsent responses.
+ * Each connection has its own limits; this budget guards against many connections that each stay just below them.
  *
- * When requests use a quarter of the budget, flow control throttles large messages. At three quarters, new
- * streams are refused on connections that retain more than `EXEMPT_BYTES`. Above the full budget, streams
- * with unsent responses are reset, and if that is not enough, connections are closed, largest first. Smaller
- * connections are exempt, so the total is bounded by the budget plus `EXEMPT_BYTES` per connection.
+ * When requests use a quarter of the budget, flow control throttles large messages. At three quarters, new streams are
+ * refused on connections that retain more than `EXEMPT_BYTES`. Above the full budget, streams with unsent responses are
+ * reset, and if that is not enough, connections are closed, largest first. Smaller connections are exempt, so the total
+ * is bounded by the budget plus `EXEMPT_BYTES` per connection.
  */
 import type { Clock } from "../../env/env.ts";
 import { EXEMPT_BYTES, THROTTLE_FRACTION, PRESSURE_FRACTION } from "./limits.ts";

@@ -1,7 +1,4 @@
-/**
- * Memory exhaustion attacks: clients that do not read, do not finish their requests, or open many
- * connections.
- */
+/** Memory exhaustion attacks: clients that do not read, do not finish their requests, or open many connections. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createDeferred } from "../../lib/deferred.ts";

@@ -21,15 +21,15 @@ test("lookup by id matches a Map, for any id gaps and any set of open streams", 
       const open = new OpenStreams();
       const model = new Map<number, Http2Stream>();
       let id = 1;
-      for (const one of operations) {
-        if ("skip" in one) {
-          id += 2 * one.skip;
+      for (const operation of operations) {
+        if ("skip" in operation) {
+          id += 2 * operation.skip;
           const stream = createStream(id);
           open.add(stream);
           model.set(id, stream);
           id += 2;
         } else if (model.size > 0) {
-          const closed = [...model.keys()][one.close % model.size]!;
+          const closed = [...model.keys()][operation.close % model.size]!;
           open.delete(closed);
           model.delete(closed);
           assert.equal(open.get(closed), undefined);

@@ -4,14 +4,12 @@ const SLOTS_MIN = 16;
 const SLOTS_MAX = 1024;
 
 /**
- * The open streams of a connection, by id. Stream ids increase, so each stream has its own slot in a small
- * array until the ids wrap around to that slot. A stream that is still open by then, such as a watch, moves
- * to an overflow map.
+ * The open streams of a connection, by id. Stream ids increase, so each stream has its own slot in a small array until
+ * the ids wrap around to that slot. A stream that is still open by then, such as a watch, moves to an overflow map.
  *
- * A plain Map would put pressure on the garbage collector. A Map with many insertions and deletions
- * repeatedly replaces its backing table, and each old table points to the next. Once an old table has been
- * promoted, it survives until the next full GC and keeps all later tables alive, along with every stream and
- * request in them.
+ * A plain Map would put pressure on the garbage collector. A Map with many insertions and deletions repeatedly replaces
+ * its backing table, and each old table points to the next. Once an old table has been promoted, it survives until the
+ * next full GC and keeps all later tables alive, along with every stream and request in them.
  */
 export class OpenStreams {
   #slots: (Http2Stream | undefined)[] = emptySlots(SLOTS_MIN);

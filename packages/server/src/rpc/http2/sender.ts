@@ -263,8 +263,7 @@ export class Sender {
       this.headers(stream, trailers, true);
       this.#onEnd(stream);
     } else {
-      // A TLS socket accepts one write per event-loop iteration, so that write must grow with the iteration's
-      // limit.
+      // A TLS socket accepts one write per event-loop iteration, so that write must grow with the iteration's limit.
       this.#writer.afterWrite(this.#iterationBytesMax / 2);
     }
     if (stream.isTracked) this.#track(stream, length);

@@ -59,9 +59,8 @@ function applySetting(settings: PeerSettings, id: number, value: number): void {
 }
 
 /**
- * Applies the payload of a SETTINGS frame, entry by entry. Throws `ConnectionError`. `onHeaderTable` receives
- * every table size, not just the last, because a table that shrinks and grows within one frame loses its
- * entries.
+ * Applies the payload of a SETTINGS frame, entry by entry. Throws `ConnectionError`. `onHeaderTable` receives every
+ * table size, not just the last, because a table that shrinks and grows within one frame loses its entries.
  */
 export function applySettings(
   settings: PeerSettings,

@@ -18,8 +18,7 @@ export function createDelivery(stream: Http2Stream, sender: Sender): Delivery {
   let connectionBytes = sender.dequeuedBytes;
   return {
     progress() {
-      // A stream with an open window is only waiting for its share of the connection, so use the connection's
-      // progress.
+      // A stream with an open window is only waiting for its share of the connection, so use the connection's progress.
       const bytes =
         stream.sendWindow > 0
           ? sender.dequeuedBytes - connectionBytes

@@ -27,8 +27,7 @@ export class StreamTable {
   }
 
   /**
-   * Reports whether the stream is in the idle state. Ids below the last one are not idle, even if they were
-   * skipped.
+   * Reports whether the stream is in the idle state. Ids below the last one are not idle, even if they were skipped.
    */
   isIdle(id: number): boolean {
     return id > this.lastId || id % 2 === 0;

@@ -77,10 +77,7 @@ export async function attack(
   );
 }
 
-/**
- * Simulates a client that does not read: writes on the server's end of the connection block. Returns both
- * ends.
- */
+/** Simulates a client that does not read: writes on the server's end of the connection block. Returns both ends. */
 export function openNonReadingClient(toy: ToyServer): [RawClient, HeldSocket] {
   const [clientSocket, serverSocket] = heldSocketPair();
   serverSocket.isHeld = true;
@@ -100,7 +97,9 @@ export async function flood(
     isClosed = true;
   });
   for (let iteration = 0; iteration < 2000 && !isClosed; iteration += 20) {
-    attacker.write(Buffer.concat(Array.from({ length: 20 }, (_, index) => chunk(iteration + index))));
+    attacker.write(
+      Buffer.concat(Array.from({ length: 20 }, (_, index) => chunk(iteration + index))),
+    );
     await nextIteration();
   }
 }

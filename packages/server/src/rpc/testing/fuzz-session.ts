@@ -144,14 +144,30 @@ class FrameGenerator {
       case 0:
         return [encodeFrame(FrameType.PING, this.#random.nextInt(2), 0, Buffer.alloc(8))];
       case 1:
-        return [encodeFrame(FrameType.RST_STREAM, 0, this.#randomStreamId(), Buffer.from([0, 0, 0, 8]))];
+        return [
+          encodeFrame(FrameType.RST_STREAM, 0, this.#randomStreamId(), Buffer.from([0, 0, 0, 8])),
+        ];
       case 2:
-        return [encodeFrame(FrameType.WINDOW_UPDATE, 0, this.#randomStreamId(), Buffer.from([0, 0, 1, 0]))];
+        return [
+          encodeFrame(
+            FrameType.WINDOW_UPDATE,
+            0,
+            this.#randomStreamId(),
+            Buffer.from([0, 0, 1, 0]),
+          ),
+        ];
       case 3:
         return [encodeSettings([[1 + this.#random.nextInt(7), this.#random.nextInt(2 ** 17)]])];
       case 4: {
         const type = this.#random.nextInt(12);
-        return [encodeFrame(type, this.#random.nextInt(256), this.#randomStreamId(), this.#randomBytes(40))];
+        return [
+          encodeFrame(
+            type,
+            this.#random.nextInt(256),
+            this.#randomStreamId(),
+            this.#randomBytes(40),
+          ),
+        ];
       }
       default:
         return this.#call();
@@ -213,7 +229,11 @@ export async function runFuzzSession(seed: number): Promise<void> {
     });
   });
   server.accept(socket as unknown as Socket);
-  const bytes = Buffer.concat([PREFACE, encodeSettings([]), ...new FrameGenerator(random).frames()]);
+  const bytes = Buffer.concat([
+    PREFACE,
+    encodeSettings([]),
+    ...new FrameGenerator(random).frames(),
+  ]);
   for (let pos = 0; pos < bytes.length; ) {
     const length = 1 + random.nextInt(random.nextInt(3) === 0 ? 20 : 4000);
     if (!socket.destroyed) socket.push(bytes.subarray(pos, pos + length));

@@ -238,7 +238,11 @@ test("rewriting a block leaves a corrupt record corrupt and the others intact", 
     await checkpoint(backend);
     // A record with a corrupt key cannot be matched by a delete.
     const isKeyIntact = offset !== 0 && offset !== 8;
-    assert.equal((await listEngineKeys(engine, keyValue)).length, isKeyIntact ? 0 : 1, `byte ${offset}`);
+    assert.equal(
+      (await listEngineKeys(engine, keyValue)).length,
+      isKeyIntact ? 0 : 1,
+      `byte ${offset}`,
+    );
     await backend.close();
   }
 });

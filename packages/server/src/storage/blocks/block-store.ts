@@ -16,10 +16,7 @@ import { findInBlock, withoutRecords } from "./record-block.ts";
 
 const { keyValue, keyValueBlocks } = buckets;
 const PAGES_PER_READ = 16;
-/**
- * Blocks rewritten per event-loop iteration. This takes a fraction of a millisecond unless the records are
- * large.
- */
+/** Blocks rewritten per event-loop iteration. This takes a fraction of a millisecond unless the records are large. */
 const BLOCKS_PER_READ = 16;
 /** Block lookups per event-loop iteration, about a millisecond of work. */
 const KEYS_PER_SLICE = 4096;

@@ -23,7 +23,11 @@ async function setUp(): Promise<Fixture> {
   const memory = new MemoryFileSystem({ clock: nodeClock });
   await memory.mkdir("store", 0o700);
   const engine = await new MemoryEngines(memory).open("store");
-  const fixture = { snapshotsTaken: 0, open: new Map<EngineSnapshot, EngineSnapshot>(), readsWithoutSnapshot: 0 };
+  const fixture = {
+    snapshotsTaken: 0,
+    open: new Map<EngineSnapshot, EngineSnapshot>(),
+    readsWithoutSnapshot: 0,
+  };
   const snapshot = engine.snapshot.bind(engine);
   const getMany = engine.getMany.bind(engine);
   const counted: Engine = Object.assign(engine, {
@@ -80,11 +84,20 @@ test("reads share a view across checkpoints as long as it contains the requested
   await append(fixture.backend, 0, 100);
   for (let round = 1; round <= 10; round++) {
     await append(fixture.backend, round * 100, round * 100 + 100);
-    await Promise.all([assertPresent(fixture.backend, [0, 99]), assertPresent(fixture.backend, [50])]);
+    await Promise.all([
+      assertPresent(fixture.backend, [0, 99]),
+      assertPresent(fixture.backend, [50]),
+    ]);
   }
-  assert.deepEqual([fixture.snapshotsTaken, fixture.open.size, fixture.readsWithoutSnapshot], [1, 1, 0]);
+  assert.deepEqual(
+    [fixture.snapshotsTaken, fixture.open.size, fixture.readsWithoutSnapshot],
+    [1, 1, 0],
+  );
   await assertPresent(fixture.backend, [3, 1099]);
-  assert.deepEqual([fixture.snapshotsTaken, fixture.open.size, fixture.readsWithoutSnapshot], [2, 1, 0]);
+  assert.deepEqual(
+    [fixture.snapshotsTaken, fixture.open.size, fixture.readsWithoutSnapshot],
+    [2, 1, 0],
+  );
   await fixture.backend.close();
 });
 
@@ -92,13 +105,18 @@ test("a view is closed after several checkpoints, but not during a read", async 
   const fixture = await setUp();
   await append(fixture.backend, 0, 100);
   await assertPresent(fixture.backend, [7]);
-  for (let round = 1; round < 16; round++) await append(fixture.backend, round * 100, round * 100 + 1);
+  for (let round = 1; round < 16; round++) {
+    await append(fixture.backend, round * 100, round * 100 + 1);
+  }
   assert.equal(fixture.open.size, 1);
   const reading = assertPresent(fixture.backend, [8, 42]);
   await Promise.all([append(fixture.backend, 1600, 1601), reading]);
   assert.deepEqual([fixture.snapshotsTaken, fixture.open.size], [1, 0]);
   await assertPresent(fixture.backend, [1600, 0]);
-  assert.deepEqual([fixture.snapshotsTaken, fixture.open.size, fixture.readsWithoutSnapshot], [2, 1, 0]);
+  assert.deepEqual(
+    [fixture.snapshotsTaken, fixture.open.size, fixture.readsWithoutSnapshot],
+    [2, 1, 0],
+  );
   await fixture.backend.close();
 });
 
@@ -112,7 +130,9 @@ test("records deleted by one checkpoint do not reappear when the next rewrites t
     await assertPresent(fixture.backend, [3, 4]);
   }
   let records = 0;
-  for await (const entries of entryBatches(fixture.backend.iterate(keyValue))) records += entries.length;
+  for await (const entries of entryBatches(fixture.backend.iterate(keyValue))) {
+    records += entries.length;
+  }
   assert.equal(records, 97);
   assert.equal(fixture.readsWithoutSnapshot, 0);
   await fixture.backend.close();

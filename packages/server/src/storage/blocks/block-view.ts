@@ -2,9 +2,8 @@ import type { Engine, EngineSnapshot } from "../engine.ts";
 import { readBlocks } from "./read-blocks.ts";
 
 /**
- * An engine snapshot shared by block reads. A read without a snapshot creates one, which takes LevelDB's
- * lock. LevelDB holds that lock while it deletes files and records compaction results, so taking it could
- * block the event loop.
+ * An engine snapshot shared by block reads. A read without a snapshot creates one, which takes LevelDB's lock. LevelDB
+ * holds that lock while it deletes files and records compaction results, so taking it could block the event loop.
  */
 export class BlockView {
   readonly #engine: Engine;

@@ -14,7 +14,9 @@ export async function readBlocks(
   if (blocks !== undefined && !blocks.includes(undefined)) return blocks;
   const found: (Uint8Array | undefined)[] = [];
   for (const [index, key] of keys.entries()) {
-    found.push(blocks?.[index] ?? (await ignoreCorruption(readWithIterator(engine, key, snapshot))));
+    found.push(
+      blocks?.[index] ?? (await ignoreCorruption(readWithIterator(engine, key, snapshot))),
+    );
   }
   return found;
 }

@@ -1,7 +1,6 @@
 /**
- * A block packs adjacent records of the key-value bucket into one engine value, because the engine's cost
- * grows with the number of entries. Each record has its own checksum, which covers the bucket, the lengths,
- * the key and the value.
+ * A block packs adjacent records of the key-value bucket into one engine value, because the engine's cost grows with
+ * the number of entries. Each record has its own checksum, which covers the bucket, the lengths, the key and the value.
  *
  *     block    record …          in key order; stored under the first record's key, or a lower one
  *     record   u16 key bytes · u32 value bytes · key · value · u32 CRC-32C
@@ -202,7 +201,10 @@ function corruptRecordEnd(block: Uint8Array, start: number): number {
   const end = start + RECORD_OVERHEAD_BYTES > block.length ? 0 : recordEnd(block, start);
   if (end > 0 && (end === block.length || intactRecordEnd(block, end) > 0)) return end;
   let pos = start + 1;
-  while (pos < block.length && (keyLengthAt(block, pos) === 0 || intactRecordEnd(block, pos) === 0)) {
+  while (
+    pos < block.length &&
+    (keyLengthAt(block, pos) === 0 || intactRecordEnd(block, pos) === 0)
+  ) {
     pos++;
   }
   return pos;

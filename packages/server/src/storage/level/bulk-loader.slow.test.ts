@@ -144,7 +144,9 @@ test("all files are synced before CURRENT is created", async (t) => {
   await loader.finish();
   const renameIndex = operations.findIndex(({ kind }) => kind === "rename");
   const pathsByKind = (operationKind: string) =>
-    operations.slice(0, renameIndex).flatMap(({ kind, path }) => (kind === operationKind ? [path] : []));
+    operations
+      .slice(0, renameIndex)
+      .flatMap(({ kind, path }) => (kind === operationKind ? [path] : []));
   const written = new Set(pathsByKind("write"));
   assert.ok(written.size > 4);
   assert.deepEqual(new Set(pathsByKind("sync")), written);

@@ -79,8 +79,7 @@ export class LevelBulkLoader implements EngineBulkLoader {
   }
 
   /**
-   * Writes a table in the background, first waiting if too many writes are in flight. Rejects if one of those
-   * failed.
+   * Writes a table in the background, first waiting if too many writes are in flight. Rejects if one of those failed.
    */
   async #startWrite({ memory, table }: OpenTable): Promise<void> {
     if (this.#writes.length === WRITES_MAX) await this.#writes.shift();

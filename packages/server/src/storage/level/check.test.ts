@@ -130,7 +130,10 @@ test("a torn last write is not corruption, but a hole before another write is", 
   assert.match(await checkCorruptCopy(zeroRange(size - 3000, size - 1000)), / files$/);
   assert.match(await checkCorruptCopy(zeroRange(size - 60_000, size - 56_000)), /^\d+\.log: /);
   // No record follows the last write, but all of its bytes were written, so it is not torn.
-  assert.match(await checkCorruptCopy(editFile(log, (bytes) => void (bytes[size - 2500]! ^= 1))), /^\d+\.log: /);
+  assert.match(
+    await checkCorruptCopy(editFile(log, (bytes) => void (bytes[size - 2500]! ^= 1))),
+    /^\d+\.log: /,
+  );
 });
 
 test("a whole record missing from the log is detected", async () => {
@@ -164,7 +167,9 @@ for (const [what, tail] of Object.entries(tornTails)) {
     const [directory, clone] = [join(root, `copy${copies++}`), join(root, `copy${copies++}`)];
     await cp(intact, directory, { recursive: true });
     await mkdir(clone);
-    for (const name of [/^MANIFEST/, /log$/]) await appendFile(join(directory, findFile(name)), tail);
+    for (const name of [/^MANIFEST/, /log$/]) {
+      await appendFile(join(directory, findFile(name)), tail);
+    }
     const engines = createLevelEngines({ clock: nodeClock, fs });
     for (const open of [() => engines.openClone(directory, clone), () => engines.open(directory)]) {
       const backend = await openBackend((await open())!);

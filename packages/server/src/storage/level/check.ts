@@ -65,10 +65,7 @@ export async function checkLevelFiles(
   return [current, liveFile(manifestName, manifest.patches, manifest.tornAt), ...tables, ...logs];
 }
 
-/**
- * Throws if there is any data. LevelDB writes `CURRENT` and syncs the directory before it writes anything
- * else.
- */
+/** Throws if there is any data. LevelDB writes `CURRENT` and syncs the directory before it writes anything else. */
 async function requireNoData(
   fs: FileSystem,
   directory: string,
@@ -78,7 +75,11 @@ async function requireNoData(
     const hasData =
       TABLE.test(name) || (LOG.test(name) && (await fs.stat(`${directory}/${name}`)).size > 0);
     if (!hasData) continue;
-    throw new CorruptionError(`${directory}/${CURRENT}`, 0, `the file is missing${formatRemedy(names)}`);
+    throw new CorruptionError(
+      `${directory}/${CURRENT}`,
+      0,
+      `the file is missing${formatRemedy(names)}`,
+    );
   }
 }
 
@@ -98,7 +99,7 @@ async function readCurrent(
 ): Promise<LiveFile & { readonly manifestName: string }> {
   const path = `${directory}/${CURRENT}`;
   const bytes = Buffer.from(await readFile(fs, path));
-  const manifests = names.filter((each) => MANIFEST.test(each));
+  const manifests = names.filter((name) => MANIFEST.test(name));
   const repaired = Buffer.from(`${manifests[0] ?? ""}\n`);
   if (manifests.length === 1 && differByOneBit(bytes, repaired)) {
     const patch = { offset: 0, bytes: repaired, reason: "a bit has flipped" };
@@ -110,7 +111,11 @@ async function readCurrent(
     throw new CorruptionError(path, 0, `it does not contain a manifest name${formatRemedy(names)}`);
   }
   if (!names.includes(name)) {
-    throw new CorruptionError(path, 0, `it points to ${name}, which is missing${formatRemedy(names)}`);
+    throw new CorruptionError(
+      path,
+      0,
+      `it points to ${name}, which is missing${formatRemedy(names)}`,
+    );
   }
   return { name: CURRENT, manifestName: name };
 }
@@ -217,7 +222,8 @@ async function checkLogs(
       return first !== undefined && first > (nextSequence ?? 0) && first <= expected + bytes.length;
     };
     const patches: Patch[] = [];
-    const isHarmless = (record: Buffer): boolean => hasOnlyCorruptRecords(decodeBatchEntries(record));
+    const isHarmless = (record: Buffer): boolean =>
+      hasOnlyCorruptRecords(decodeBatchEntries(record));
     // A tail that starts with the expected sequence number and ends in a nonzero byte was fully written, so it is
     // corrupt rather than torn. Dropping any other tail is safe: either the WAL replays the batch or startup fails.
     const isComplete = (tail: Buffer): boolean =>
@@ -225,7 +231,10 @@ async function checkLogs(
     const file = { path, bytes, mayFollow, isHarmless, isComplete };
     end = readRecords(file, patches, (record, offset) => {
       const first = firstSequence(record);
-      if (first === undefined || (nextSequence === undefined ? first > expected : first !== nextSequence)) {
+      if (
+        first === undefined ||
+        (nextSequence === undefined ? first > expected : first !== nextSequence)
+      ) {
         throw new CorruptionError(path, offset, "a preceding write is missing");
       }
       nextSequence = first + record.readUInt32LE(8);
@@ -252,5 +261,5 @@ const TEMPORARY = /^\d+\.dbtmp$/;
 
 /** True if LevelDB creates files with such a name. */
 export function isLevelFileName(name: string): boolean {
-  return FIXED_NAMES.has(name) || [TABLE, LOG, MANIFEST, TEMPORARY].some((each) => each.test(name));
+  return FIXED_NAMES.has(name) || [TABLE, LOG, MANIFEST, TEMPORARY].some((item) => item.test(name));
 }

@@ -139,6 +139,8 @@ test("an oversized manifest is replaced while views and writes continue", async 
     1,
   );
   const restarted = await openStoreDir(options);
-  for (let index = 0; index < count; index++) assert.ok(restarted.backend.get(buckets.lease, keyAt(index)));
+  for (let index = 0; index < count; index++) {
+    assert.ok(restarted.backend.get(buckets.lease, keyAt(index)));
+  }
   await restarted.close();
 });

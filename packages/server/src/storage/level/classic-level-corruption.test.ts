@@ -1,7 +1,4 @@
-/**
- * The backend must detect corruption that LevelDB misses: pages lost from its log and bit flips in its
- * tables.
- */
+/** The backend must detect corruption that LevelDB misses: pages lost from its log and bit flips in its tables. */
 import assert from "node:assert/strict";
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -90,7 +87,7 @@ async function runCorruptionTrials(
   for (let trial = 0; trial < TRIALS; trial++) {
     const copy = join(root, `copy${trial}`);
     await cp(join(root, "good"), copy, { recursive: true });
-    const name = (await readdir(copy)).find((each) => suffix.test(each))!;
+    const name = (await readdir(copy)).find((item) => suffix.test(item))!;
     const bytes = await readFile(join(copy, name));
     corrupt(bytes, trial);
     await writeFile(join(copy, name), bytes);

@@ -1,14 +1,12 @@
 /**
- * The LevelDB engine. LevelDB is trusted only as an ordered table with atomic batches. Every batch is synced.
- * A failed batch makes the engine reject further writes, because after one failed append LevelDB acknowledges
- * writes that are lost on the next open. Values carry their own checksums, because LevelDB does not verify
- * blocks on read.
+ * The LevelDB engine. LevelDB is trusted only as an ordered table with atomic batches. Every batch is synced. A failed
+ * batch makes the engine reject further writes, because after one failed append LevelDB acknowledges writes that are
+ * lost on the next open. Values carry their own checksums, because LevelDB does not verify blocks on read.
  *
- * Writes use chained batches, which are ten times cheaper per operation than arrays (0.7 vs. 9.5
- * microseconds) and can be built in slices that yield to the event loop.
+ * Writes use chained batches, which are ten times cheaper per operation than arrays (0.7 vs. 9.5 microseconds) and can
+ * be built in slices that yield to the event loop.
  */
-import { ClassicLevel } from "classic-level";
-import type { Iterator as ClassicIterator } from "classic-level";
+import { ClassicLevel, type Iterator as ClassicIterator } from "classic-level";
 import type { Clock, Log } from "../../env/env.ts";
 import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -21,17 +19,17 @@ import { errorCode, toError } from "../../lib/error-code.ts";
 import { Mutex } from "../../lib/mutex.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import { buckets } from "../buckets.ts";
-import { EngineError } from "../engine.ts";
-import type {
-  Engine,
-  EngineBatch,
-  EngineEntry,
-  EngineErrorCode,
-  EngineIterator,
-  EngineOpener,
-  EngineSnapshot,
-  IterateOptions,
-  KeyBounds,
+import {
+  EngineError,
+  type Engine,
+  type EngineBatch,
+  type EngineEntry,
+  type EngineErrorCode,
+  type EngineIterator,
+  type EngineOpener,
+  type EngineSnapshot,
+  type IterateOptions,
+  type KeyBounds,
 } from "../engine.ts";
 import { compactionMarkers } from "./compaction-markers.ts";
 import { DirectorySize } from "./directory-size.ts";
@@ -181,7 +179,10 @@ function toEngineError(thrown: unknown, directory: string): EngineError {
   if (thrown instanceof EngineError) return thrown;
   const error = toError(thrown);
   const inner = error.cause === undefined ? error : toError(error.cause);
-  const code = ENGINE_ERROR_CODES[errorCode(inner) ?? ""] ?? ENGINE_ERROR_CODES[errorCode(error) ?? ""] ?? "engine/io";
+  const code =
+    ENGINE_ERROR_CODES[errorCode(inner) ?? ""] ??
+    ENGINE_ERROR_CODES[errorCode(error) ?? ""] ??
+    "engine/io";
   const message =
     code === "engine/locked"
       ? `data directory ${directory} is in use by another process`
@@ -296,8 +297,7 @@ class ClassicLevelEngine implements Engine {
     return this.#writes.run(async () => {
       await this.#write(batch);
       if (this.#clock.monotonicMs() < this.#lastScanMs + SCAN_INTERVAL_MS) return;
-      // If the scan fails, new files are not held open. The batch is still written, and `sizeBytes` reports
-      // the error.
+      // If the scan fails, new files are not held open. The batch is still written, and `sizeBytes` reports the error.
       await this.#scanDirectory().catch(() => undefined);
     });
   }

@@ -54,9 +54,8 @@ export function createLevelEngines(options: ClassicLevelOptions): Engines {
 }
 
 /**
- * Opens a database without cloning it, and truncates torn tails if LevelDB rejects them. They cannot be
- * truncated earlier, because only LevelDB's open attempt proves that no other process holds the lock and is
- * still writing.
+ * Opens a database without cloning it, and truncates torn tails if LevelDB rejects them. They cannot be truncated
+ * earlier, because only LevelDB's open attempt proves that no other process holds the lock and is still writing.
  */
 async function openInPlace(options: ClassicLevelOptions, directory: string): Promise<Engine> {
   const open = classicLevelOpener(options);

@@ -33,8 +33,7 @@ export async function compactionMarkers(
   const values = await engine.getMany(keys);
   const markers = new ListBatch();
   for (const [index, key] of keys.entries()) if (values[index] === undefined) markers.delete(key);
-  // No other key can overlap a table that holds only versions of one key, so rewrite that key's current
-  // state.
+  // No other key can overlap a table that holds only versions of one key, so rewrite that key's current state.
   for (const [index, value] of (await engine.getMany(toRewrite)).entries()) {
     if (value === undefined) markers.delete(toRewrite[index]!);
     else markers.put(toRewrite[index]!, value);

@@ -1,7 +1,4 @@
-/**
- * Decodes LevelDB entries from possibly corrupt bytes. Returns undefined unless all of the bytes are
- * well-formed.
- */
+/** Decodes LevelDB entries from possibly corrupt bytes. Returns undefined unless all of the bytes are well-formed. */
 import { VarintReader } from "../../lib/varint.ts";
 import { buckets, revisionMetaPrefix } from "../buckets.ts";
 import { isSealed } from "../checked-value.ts";
@@ -118,10 +115,7 @@ function isRevisionMetaKey(key: Buffer): boolean {
   );
 }
 
-/**
- * Returns the buckets with corrupt entries. Undefined if there are none or if any corruption is not
- * tolerable.
- */
+/** Returns the buckets with corrupt entries. Undefined if there are none or if any corruption is not tolerable. */
 export function corruptBuckets(
   entries: readonly LevelEntry[] | undefined,
 ): ReadonlySet<number> | undefined {

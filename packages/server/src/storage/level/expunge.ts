@@ -1,6 +1,5 @@
 /**
- * Ensures that no LevelDB file contains deleted or overwritten data, which LevelDB's own compactions do not
- * guarantee.
+ * Ensures that no LevelDB file contains deleted or overwritten data, which LevelDB's own compactions do not guarantee.
  */
 import { EngineError } from "../engine.ts";
 import { isSingleValue } from "./compaction-markers.ts";
@@ -22,8 +21,14 @@ export interface ExpungeTarget {
  * background compaction may move garbage below that level, and errors are not reported. A pass therefore
  * succeeds only if the tree is no deeper afterward and all tables were replaced.
  */
-export async function expunge({ tables, tableCountAt, flush, compact }: ExpungeTarget): Promise<void> {
-  const deepestLevel = (): number => Math.max(1, ...LEVELS.filter((level) => tableCountAt(level) > 0));
+export async function expunge({
+  tables,
+  tableCountAt,
+  flush,
+  compact,
+}: ExpungeTarget): Promise<void> {
+  const deepestLevel = (): number =>
+    Math.max(1, ...LEVELS.filter((level) => tableCountAt(level) > 0));
   for (let pass = 0; pass < PASSES_MAX; pass++) {
     await flush();
     const depth = deepestLevel();

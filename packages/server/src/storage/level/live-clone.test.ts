@@ -13,7 +13,10 @@ test("openLiveClone writes the ENOSPC marker in the source directory and clones 
   const root = await mkdtemp(join(tmpdir(), "kvorum-clone-"));
   t.after(() => rm(root, { recursive: true }));
   const [from, into] = [join(root, "from"), join(root, "into")];
-  const { open, openLiveClone } = createLevelEngines({ clock: nodeClock, fs: new NodeFileSystem() });
+  const { open, openLiveClone } = createLevelEngines({
+    clock: nodeClock,
+    fs: new NodeFileSystem(),
+  });
   const old = await open(from);
   const batch = new ListBatch();
   batch.put(Buffer.from("a"), Buffer.from("1"));

@@ -1,6 +1,5 @@
 /**
- * The format of LevelDB's log and manifest: records split into fragments so that none crosses a 32 KiB
- * boundary.
+ * The format of LevelDB's log and manifest: records split into fragments so that none crosses a 32 KiB boundary.
  *
  *     fragment  u32 checksum of kind and payload · u16 payload length · u8 kind · payload
  */

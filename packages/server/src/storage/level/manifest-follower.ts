@@ -1,7 +1,4 @@
-/**
- * Tails the manifest of an open LevelDB database, because the API exposes neither its tables nor their
- * changes.
- */
+/** Tails the manifest of an open LevelDB database, because the API exposes neither its tables nor their changes. */
 import { readFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { applyEdit, type TableFile } from "./manifest.ts";

@@ -42,10 +42,7 @@ const TAG = {
 } as const;
 const COMPARATOR = Buffer.from("leveldb.BytewiseComparator");
 
-/**
- * The size limit of level 1, above which LevelDB moves tables down. Each further level holds ten times as
- * much.
- */
+/** The size limit of level 1, above which LevelDB moves tables down. Each further level holds ten times as much. */
 const FIRST_LEVEL_BYTES = 10 * 1024 * 1024;
 const LAST_LEVEL = 6;
 
@@ -68,10 +65,7 @@ export function encodeManifest(tables: readonly TableFile[], nextFileNumber: num
   return encodeRecords([numbers, ...files]);
 }
 
-/**
- * Returns the first level that can hold this many bytes, so that LevelDB does not have to move tables on
- * open.
- */
+/** Returns the first level that can hold this many bytes, so that LevelDB does not have to move tables on open. */
 function levelFor(bytes: number): number {
   let level = 1;
   for (let max = FIRST_LEVEL_BYTES; bytes >= max && level < LAST_LEVEL; max *= 10) {

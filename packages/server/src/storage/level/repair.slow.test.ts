@@ -68,7 +68,7 @@ test("garbage in a block loses only the affected records or page, and LevelDB re
   }
   await backend.defragment();
   await backend.close();
-  const name = (await readdir(intact)).find((each) => each.endsWith(".ldb"))!;
+  const name = (await readdir(intact)).find((item) => item.endsWith(".ldb"))!;
   // A leftover from an unfinished compaction makes the check verify all blocks.
   await writeFile(join(intact, "009999.ldb"), "");
   const [records, others] = await readClone(intact);

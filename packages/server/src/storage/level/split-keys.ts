@@ -42,7 +42,9 @@ export class SplitKeys {
   detectSplits(tables: readonly TableFile[]): void {
     for (const [index, { firstKey }] of tables.entries()) {
       const previousLastKey = tables[index - 1]?.lastKey;
-      if (previousLastKey && userKey(previousLastKey).equals(userKey(firstKey))) this.#splits.push(userKey(previousLastKey));
+      if (previousLastKey && userKey(previousLastKey).equals(userKey(firstKey))) {
+        this.#splits.push(userKey(previousLastKey));
+      }
     }
   }
 

@@ -1,6 +1,5 @@
 /**
- * Builds a LevelDB table in memory: data blocks in key order, an empty metaindex block (no filters), and the
- * index.
+ * Builds a LevelDB table in memory: data blocks in key order, an empty metaindex block (no filters), and the index.
  *
  *     index    the last key of each block → its handle
  *     footer   metaindex handle · index handle · zero padding to 40 bytes · magic
@@ -79,7 +78,10 @@ export class TableBuilder {
   /** Builds the part of the file that follows the data blocks and starts at `offset`. */
   #buildTail(offset: number): Buffer {
     const blocks = this.#blocks;
-    const indexBytes = blocks.reduce((sum, { lastKey }) => sum + lastKey.length + HANDLE_BYTES_MAX, 0);
+    const indexBytes = blocks.reduce(
+      (sum, { lastKey }) => sum + lastKey.length + HANDLE_BYTES_MAX,
+      0,
+    );
     const bytes = BlockBuilder.maxBytes(0, 0) + BlockBuilder.maxBytes(blocks.length, indexBytes);
     const tail = Buffer.alloc(bytes + FOOTER_BYTES);
     const filtersTrailer = new BlockBuilder(tail, 0).finish();

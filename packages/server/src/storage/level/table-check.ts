@@ -215,7 +215,8 @@ function readHandles(index: Buffer, table: TableKeys, needsCheck: BlockFilter): 
     const last = next === end ? table.lastKey : key;
     const lastBucket = next === end ? last[0]! : upperBucket;
     if (needsCheck(lowerBucket, lastBucket)) {
-      const isRecords = lowerBucket === buckets.keyValue && lastBucket === lowerBucket && shared === 0;
+      const isRecords =
+        lowerBucket === buckets.keyValue && lastBucket === lowerBucket && shared === 0;
       const recordsKey = isRecords ? last.subarray(0, -KEY_TRAILER_BYTES) : undefined;
       handles.push({ ...readHandle(reader), recordsKey });
     }

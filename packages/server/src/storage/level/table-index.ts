@@ -96,10 +96,7 @@ export class TableIndex {
     return low;
   }
 
-  /**
-   * Compares an entry's key, an upper bound of its block, with `key`. The first `from` bytes are known to
-   * match.
-   */
+  /** Compares an entry's key, an upper bound of its block, with `key`. The first `from` bytes are known to match. */
   #compare(entry: number, key: Uint8Array, from: number): number {
     const offset = this.#entryOffset(entry);
     const unshared = this.#index[offset + 1]!;
@@ -126,10 +123,7 @@ export class TableIndex {
     );
   }
 
-  /**
-   * Returns an entry's offset. In an index block every entry is a restart point, so its key is stored in
-   * full.
-   */
+  /** Returns an entry's offset. In an index block every entry is a restart point, so its key is stored in full. */
   #entryOffset(entry: number): number {
     const restarts = this.#index.length - RESTART_BYTES * (this.#count + 1);
     return this.#index.readUInt32LE(restarts + RESTART_BYTES * entry);

@@ -33,7 +33,9 @@ async function populatedEngine(t: TestContext): Promise<Engine> {
   });
   const batch = new ListBatch();
   batch.put(Buffer.from([buckets.lease, 1]), Buffer.alloc(3000, 1));
-  for (let keyNumber = 0; keyNumber < KEYS; keyNumber += 2) batch.put(keyAt(keyNumber), valueAt(keyNumber));
+  for (let keyNumber = 0; keyNumber < KEYS; keyNumber += 2) {
+    batch.put(keyAt(keyNumber), valueAt(keyNumber));
+  }
   batch.put(Buffer.from([buckets.keyValueBlocks, 1]), Buffer.alloc(100, 1));
   await engine.write(batch);
   await engine.compact();
@@ -73,7 +75,9 @@ test("getManyStale reads table values in any key order, and returns undefined fo
 test("an overwritten value is returned in either its old or its current version", async (t) => {
   const engine = await populatedEngine(t);
   const batch = new ListBatch();
-  for (let keyNumber = 0; keyNumber < KEYS; keyNumber += 4) batch.put(keyAt(keyNumber), valueAt(keyNumber, 1));
+  for (let keyNumber = 0; keyNumber < KEYS; keyNumber += 4) {
+    batch.put(keyAt(keyNumber), valueAt(keyNumber, 1));
+  }
   await engine.write(batch);
   const keys = Array.from({ length: KEYS / 4 }, (_none, keyNumber) => keyNumber * 4);
   for (const isCompacted of [false, true]) {
@@ -83,7 +87,11 @@ test("an overwritten value is returned in either its old or its current version"
     for (const [index, keyNumber] of keys.entries()) {
       const value = values[index];
       if (value === undefined) continue;
-      assert.ok([valueAt(keyNumber), valueAt(keyNumber, 1)].some((one) => Buffer.compare(one, value) === 0));
+      assert.ok(
+        [valueAt(keyNumber), valueAt(keyNumber, 1)].some(
+          (item) => Buffer.compare(item, value) === 0,
+        ),
+      );
     }
   }
 });

@@ -3,8 +3,13 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { bytesToKey, compareBytes } from "../../lib/bytes.ts";
 import { Prng } from "../../lib/prng.ts";
-import { ListBatch } from "../engine.ts";
-import type { Engine, EngineEntry, EngineOpener, IterateOptions } from "../engine.ts";
+import {
+  ListBatch,
+  type Engine,
+  type EngineEntry,
+  type EngineOpener,
+  type IterateOptions,
+} from "../engine.ts";
 
 export interface EngineSetup {
   readonly open: EngineOpener;

@@ -5,8 +5,7 @@ import { PendingBlocks } from "../blocks/pending-blocks.ts";
 import { BLOCK_BYTES, RECORD_OVERHEAD_BYTES } from "../blocks/record-block.ts";
 import { type Bucket, buckets, bucketsEnd } from "../buckets.ts";
 import type { EngineBatch } from "../engine.ts";
-import { PendingBucket } from "./pending-bucket.ts";
-import type { PendingChange } from "./pending-bucket.ts";
+import { PendingBucket, type PendingChange } from "./pending-bucket.ts";
 
 /** Approximate memory overhead per change. */
 const OVERHEAD_BYTES = 64;
@@ -77,10 +76,7 @@ export class PendingChanges {
     return bucket === buckets.keyValue ? this.#blocks.find(key) : this.#buckets[bucket]!.find(key);
   }
 
-  /**
-   * Returns all changes except `deletedRecords`, by bucket and in write order. No changes may be added
-   * afterward.
-   */
+  /** Returns all changes except `deletedRecords`, by bucket and in write order. No changes may be added afterward. */
   batches(): EngineBatch[] {
     return [...this.#buckets.flatMap((bucket) => bucket.batches()), this.#blocks.buildBatch()];
   }

@@ -24,14 +24,17 @@ import type {
 import { blockSlabs } from "../blocks/appended-blocks.ts";
 import type { BlockStore } from "../blocks/block-store.ts";
 import { engineKey, engineRange, failPending, iterateBucket } from "../bucket-iterator.ts";
-import { buckets } from "../buckets.ts";
-import type { Bucket } from "../buckets.ts";
+import { buckets, type Bucket } from "../buckets.ts";
 import { sealValue, unsealValue } from "../checked-value.ts";
 import { EngineView, getChecked } from "../engine-view.ts";
-import { ConcatBatch, ListBatch } from "../engine.ts";
-import type { Engine, EngineBatch } from "../engine.ts";
-import { appliedKey, encodeApplied, ringKey, ringValue } from "./applied-record.ts";
-import type { AppliedRecord } from "./applied-record.ts";
+import { ConcatBatch, ListBatch, type Engine, type EngineBatch } from "../engine.ts";
+import {
+  appliedKey,
+  encodeApplied,
+  ringKey,
+  ringValue,
+  type AppliedRecord,
+} from "./applied-record.ts";
 import { PendingChanges } from "./pending-changes.ts";
 
 /** Thrown by calls to a backend that has failed or is closed. */

@@ -16,7 +16,11 @@ const SAMPLES = 8;
  * Checks a sample of the retained revisions. Each must return exactly the versions that were not purged, and report the
  * purged keys as unknown.
  */
-export async function checkHistory(name: string, api: MemberInterface, model: ReferenceModel): Promise<void> {
+export async function checkHistory(
+  name: string,
+  api: MemberInterface,
+  model: ReferenceModel,
+): Promise<void> {
   const { store, purges } = model.state;
   const { reach } = await api.history.revisionAt({ revision: 0, time: 0 });
   const step = Math.ceil(store.currentRevision / SAMPLES);

@@ -1,7 +1,4 @@
-/**
- * The checks that every run must pass, regardless of the injected faults. Each throws a `Violation` on
- * failure.
- */
+/** The checks that every run must pass, regardless of the injected faults. Each throws a `Violation` on failure. */
 import { type KeyValue, RangeRequest } from "@kvorum/proto";
 import { Violation } from "./commit-record.ts";
 import type { CompletedRead, History, SeenEvent, WatchRecord } from "./history.ts";

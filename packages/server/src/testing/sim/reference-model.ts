@@ -68,10 +68,7 @@ export async function buildReferenceModel(
   return { state, events, leaseRevocations, findRevision: (text) => revisions.get(text) };
 }
 
-/**
- * Ignores rejections, because the members rejected the same requests. A large deletion is applied in one
- * step.
- */
+/** Ignores rejections, because the members rejected the same requests. A large deletion is applied in one step. */
 function tryApply(state: StateMachine, request: RaftRequest): void {
   try {
     const outcome = applyRequest(state, request, true);

@@ -76,8 +76,9 @@ export class Replacement {
   async #replace(api: MemberInterface, memberList: readonly MemberMessage[]): Promise<void> {
     const joiner = memberList.find(({ peerURLs }) => peerURLs.includes(PEER_URL));
     const hasExited = this.#machine?.isRetired === true;
-    if (memberList.some(({ ID }) => ID === this.#lostId)) await api.memberRemove(this.#lostId ?? 0n);
-    else if (joiner === undefined) await api.memberAdd([PEER_URL], true);
+    if (memberList.some(({ ID }) => ID === this.#lostId)) {
+      await api.memberRemove(this.#lostId ?? 0n);
+    } else if (joiner === undefined) await api.memberAdd([PEER_URL], true);
     else if (joiner.isLearner && hasExited) await this.#removeFailedJoiner(api, joiner);
     else if (joiner.name === "") this.#start(memberList);
     else if (joiner.isLearner) await api.memberPromote(joiner.ID);
@@ -90,8 +91,7 @@ export class Replacement {
   }
 
   /**
-   * A joining member exits if it cannot reach any member. Remove it, so that another machine can join as a
-   * new member.
+   * A joining member exits if it cannot reach any member. Remove it, so that another machine can join as a new member.
    */
   async #removeFailedJoiner(api: MemberInterface, { ID }: MemberMessage): Promise<void> {
     await api.memberRemove(ID);

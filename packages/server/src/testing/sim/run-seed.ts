@@ -109,7 +109,7 @@ class Simulation {
   async #runWithFaults(settings: MemberSettings, size: number): Promise<void> {
     const clock = this.#clock;
     const prng = this.#prng;
-    const members = (): readonly SimMember[] => this.#members.filter((each) => !each.isRetired);
+    const members = (): readonly SimMember[] => this.#members.filter((member) => !member.isRetired);
     const workload = new Workload({ members, clock, prng, history: this.#history });
     const report = (event: string): void => this.#report(event);
     const join: JoinCluster = (name, peerURL, cluster) => {
@@ -128,7 +128,8 @@ class Simulation {
       clock,
       prng,
       report,
-      changeMembership: changesMembership && !replacesMember ? () => reconfiguration.change() : undefined,
+      changeMembership:
+        changesMembership && !replacesMember ? () => reconfiguration.change() : undefined,
     });
     const replaced = this.#replacement?.run() ?? Promise.resolve();
     const all = [workload.run(CLIENTS), nemesis.run(), replaced];
@@ -290,7 +291,9 @@ class Simulation {
 
   async #checkHashes(): Promise<void> {
     // Query all members at the same revision, because leases may still expire in the meantime.
-    const revision = Math.min(...this.#healthyMembers().map(({ api }) => api?.currentRevision ?? Infinity));
+    const revision = Math.min(
+      ...this.#healthyMembers().map(({ api }) => api?.currentRevision ?? Infinity),
+    );
     const hashes = new Map<number, number>();
     for (const { api, name } of this.#healthyMembers()) {
       if (api === undefined) continue;

@@ -58,8 +58,7 @@ export class SimTime {
   }
 
   /**
-   * Runs events until `isDone` returns true or simulated time reaches `untilMs`. Returns the final value of
-   * `isDone`.
+   * Runs events until `isDone` returns true or simulated time reaches `untilMs`. Returns the final value of `isDone`.
    */
   async run(untilMs: number, isDone: () => boolean = () => false): Promise<boolean> {
     while (!isDone()) {

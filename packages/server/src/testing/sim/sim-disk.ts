@@ -78,7 +78,9 @@ export class SimDisk extends FaultFileSystem {
 
   #decide(operation: Operation): Fault | undefined {
     const failure = this.#pendingFailure;
-    if (this.isFull && ALLOCATING_KINDS.has(operation.kind)) return { kind: "error", code: "ENOSPC" };
+    if (this.isFull && ALLOCATING_KINDS.has(operation.kind)) {
+      return { kind: "error", code: "ENOSPC" };
+    }
     if (failure === undefined || !MUTATING_KINDS.has(operation.kind)) return undefined;
     this.#pendingFailure = undefined;
     this.#hasFailed = true;

@@ -128,10 +128,7 @@ export class SimMember {
     );
   }
 
-  /**
-   * Simulates a power failure. Some unsynced data is lost, and nothing that the process was awaiting
-   * completes.
-   */
+  /** Simulates a power failure. Some unsynced data is lost, and nothing that the process was awaiting completes. */
   crash(): void {
     const incarnation = this.#incarnation;
     if (incarnation === undefined) return;
@@ -162,8 +159,8 @@ export class SimMember {
     this.#options.report(`${this.name} is told to stop`);
     incarnation.isStopping = true;
     this.#expectExit(incarnation, "does not stop");
-    const stopped = (transferLeadership ? member.transferLeadership() : Promise.resolve()).then(() =>
-      member.stop(),
+    const stopped = (transferLeadership ? member.transferLeadership() : Promise.resolve()).then(
+      () => member.stop(),
     );
     stopped.then(
       () => this.#restartAfter(incarnation, restartMs),
@@ -208,8 +205,7 @@ export class SimMember {
   }
 
   /**
-   * Cancels a pending disk failure. If the disk has already failed, crashes the member, which may not have
-   * noticed yet.
+   * Cancels a pending disk failure. If the disk has already failed, crashes the member, which may not have noticed yet.
    */
   repairDisk(): void {
     const disk = this.#incarnation?.disk;

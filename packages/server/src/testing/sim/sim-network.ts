@@ -91,7 +91,12 @@ export class SimNetwork {
   /**
    * Runs `deliver` at the receiver after a delay. The message may be dropped, or duplicated unless `atMostOnce` is set.
    */
-  transmit(from: NodeId, to: NodeId, deliver: (host: PeerHandler) => void, atMostOnce = false): void {
+  transmit(
+    from: NodeId,
+    to: NodeId,
+    deliver: (host: PeerHandler) => void,
+    atMostOnce = false,
+  ): void {
     const { loss, duplicate } = this.faults;
     if (this.isDisconnected(from, to) || this.#prng.nextFloat() < loss) return;
     const copies = !atMostOnce && this.#prng.nextFloat() < duplicate ? 2 : 1;
@@ -112,10 +117,7 @@ export class SimNetwork {
     deliver(node.host);
   }
 
-  /**
-   * Returns the number of chunks that arrive before the connection breaks, or all of them if it does not
-   * break.
-   */
+  /** Returns the number of chunks that arrive before the connection breaks, or all of them if it does not break. */
   chunksDelivered(from: NodeId, to: NodeId, chunks: number): number {
     if (this.isDisconnected(from, to)) return 0;
     return this.#prng.nextFloat() < this.faults.loss * 2 ? this.#prng.nextInt(chunks + 1) : chunks;

@@ -40,7 +40,7 @@ export class StalledLeader {
     this.#options = options;
     const { members } = options;
     this.#leader = members.find(({ member }) => member?.isLeader === true);
-    this.#others = members.filter((each) => each !== this.#leader);
+    this.#others = members.filter((member) => member !== this.#leader);
   }
 
   /**

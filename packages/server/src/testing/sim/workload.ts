@@ -59,7 +59,12 @@ export class Workload {
   async run(clients: number): Promise<void> {
     const loops: Promise<void>[] = [];
     for (let client = 0; client < clients; client++) loops.push(this.#runClient());
-    loops.push(this.#runWatcher(), this.#runLeaseHolder(), this.#runLeaseHolder(), this.#runOperator());
+    loops.push(
+      this.#runWatcher(),
+      this.#runLeaseHolder(),
+      this.#runLeaseHolder(),
+      this.#runOperator(),
+    );
     loops.push(this.#runPurger());
     await Promise.all(loops);
   }
@@ -195,7 +200,13 @@ export class Workload {
     const allKeys = prng.chance(0.5);
     const key = allKeys ? "k" : this.#randomKey();
     const rangeEnd = allKeys ? "l" : "";
-    const record: WatchRecord = { key, rangeEnd, startRevision, events: [], compactRevision: undefined };
+    const record: WatchRecord = {
+      key,
+      rangeEnd,
+      startRevision,
+      events: [],
+      compactRevision: undefined,
+    };
     const stream = api.openWatchStream({
       send: (response) => {
         if (response.canceled) record.compactRevision = response.compactRevision;
@@ -279,10 +290,7 @@ export class Workload {
     }
   }
 
-  /**
-   * Purges keys, and makes the members truncate their logs and rewrite their stores while faults are
-   * injected.
-   */
+  /** Purges keys, and makes the members truncate their logs and rewrite their stores while faults are injected. */
   async #runPurger(): Promise<void> {
     const { clock, prng, history } = this.#options;
     while (this.#running) {
@@ -290,7 +298,9 @@ export class Workload {
       const api = await this.#connect();
       // A purge after the workload stops would invalidate the history check.
       if (api === undefined || this.#isStopped()) continue;
-      await this.#withTimeout(this.#purge(api)).catch((error: unknown) => history.recordFailure(error));
+      await this.#withTimeout(this.#purge(api)).catch((error: unknown) =>
+        history.recordFailure(error),
+      );
     }
   }
 

@@ -134,7 +134,11 @@ export function toDer(pem: string): Buffer {
   return Buffer.from(pem.replaceAll(/-----[^-]+-----|\n/g, ""), "base64");
 }
 
-export function writePair(directory: string, name: string, { cert, key }: IssuedCertificate): IssuedFiles {
+export function writePair(
+  directory: string,
+  name: string,
+  { cert, key }: IssuedCertificate,
+): IssuedFiles {
   mkdirSync(directory, { recursive: true });
   const files = {
     certFile: join(directory, `${name}.pem`),

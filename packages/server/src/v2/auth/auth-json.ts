@@ -45,12 +45,18 @@ function toPaths(permissions: unknown): Paths {
 }
 
 function toFields(value: unknown): Fields {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return throwInvalidJson();
+  if (typeof value !== "object" || value === null || Array.isArray(value)) {
+    return throwInvalidJson();
+  }
   return value as Fields;
 }
 
 function toStringField(value: unknown): string {
-  return typeof value === "string" ? value : value === undefined || value === null ? "" : throwInvalidJson();
+  return typeof value === "string"
+    ? value
+    : value === undefined || value === null
+      ? ""
+      : throwInvalidJson();
 }
 
 function toStringList(value: unknown): string[] {

@@ -39,7 +39,9 @@ test("roles can be created, granted paths, read and deleted", async () => {
   const granted = { read: ["/app/*", "/x"], write: ["/app/*"] };
   const changed = await call("PUT", "roles/dev", grant);
   assert.deepEqual(changed.body, { role: "dev", permissions: { kv: granted } });
-  const types = state.auth.rolePermissions("dev").map(({ key, permType }) => [String(key), permType]);
+  const types = state.auth
+    .rolePermissions("dev")
+    .map(({ key, permType }) => [String(key), permType]);
   assert.deepEqual(types, [
     ["/app/", Permission_Type.READWRITE],
     ["/x", Permission_Type.READ],
@@ -54,7 +56,10 @@ test("roles can be created, granted paths, read and deleted", async () => {
   });
   const { body } = await call("GET", "roles");
   assert.deepEqual(body, {
-    roles: [afterRevoke.body, { role: "root", permissions: { kv: { read: ["/*"], write: ["/*"] } } }],
+    roles: [
+      afterRevoke.body,
+      { role: "root", permissions: { kv: { read: ["/*"], write: ["/*"] } } },
+    ],
   });
   assert.deepEqual(await call("DELETE", "roles/dev"), { status: 200 });
   assert.deepEqual(statusAndMessage(await call("GET", "roles/dev")), [
@@ -176,7 +181,10 @@ test("enabling auth requires a root user; afterwards only root can access users 
   const { call, member, state } = await open();
   const noRootUser = [409, "auth: No root user available, please create one"];
   assert.deepEqual(statusAndMessage(await call("PUT", "enable")), noRootUser);
-  assert.deepEqual(statusAndMessage(await call("DELETE", "enable")), [409, "auth: already disabled"]);
+  assert.deepEqual(statusAndMessage(await call("DELETE", "enable")), [
+    409,
+    "auth: already disabled",
+  ]);
   await call("PUT", "users/root", { user: "root", password: "secret" });
   await call("PUT", "users/ann", { user: "ann", password: "secret" });
   assert.deepEqual(await call("PUT", "enable"), { status: 200 });
@@ -191,7 +199,10 @@ test("enabling auth requires a root user; afterwards only root can access users 
       ["PUT", "enable"],
       ["DELETE", "enable"],
     ] as const) {
-      assert.deepEqual(statusAndMessage(await nonRoot(method, path)), [401, "Insufficient credentials"]);
+      assert.deepEqual(statusAndMessage(await nonRoot(method, path)), [
+        401,
+        "Insufficient credentials",
+      ]);
     }
   }
   const root = callAs("root");

@@ -35,7 +35,9 @@ function getHandlers(request: V2Request): Handlers {
   }
   if (extraSegments.length === 0 && collection === "users") return userHandlers(request, name);
   if (extraSegments.length === 0 && collection === "roles") return roleHandlers(request, name);
-  throw extraSegments.length > 0 ? new V2AuthError(400, "Invalid path") : new V2AuthError(404, "Not found");
+  throw extraSegments.length > 0
+    ? new V2AuthError(400, "Invalid path")
+    : new V2AuthError(404, "Not found");
 }
 
 function enableHandlers(member: MemberInterface): Handlers {
@@ -72,8 +74,7 @@ function userHandlers({ member, body }: V2Request, name: string): Handlers {
         throw new V2AuthError(400, "User JSON contains both roles and grant/revoke");
       }
       if (isUpdate) return ok(await users.update(requested));
-      // A request with roles creates a user. A request with only a password creates the user or changes its
-      // password.
+      // A request with roles creates a user. A request with only a password creates the user or changes its password.
       if (requested.roles.length > 0) return ok(await users.create(requested));
       if (await users.exists(name)) return ok(await users.update(requested));
       return { status: 201, body: await users.create(requested) };

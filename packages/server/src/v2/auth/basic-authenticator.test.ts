@@ -24,7 +24,10 @@ async function open() {
 
 test("the password is checked once, and again after the token is invalidated", async () => {
   const { as: authenticate, state, compared } = await open();
-  const members = await Promise.all([authenticate(basic("root:a:b")), authenticate(basic("root:a:b"))]);
+  const members = await Promise.all([
+    authenticate(basic("root:a:b")),
+    authenticate(basic("root:a:b")),
+  ]);
   for (const member of [...members, await authenticate(basic("root:a:b"))]) member.checkRoot();
   assert.equal(compared(), 1);
   state.tokens.invalidateAll();

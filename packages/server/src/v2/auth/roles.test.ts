@@ -46,7 +46,7 @@ test("a pattern covers keys both with and without the leading slash", () => {
   ] as const) {
     const actual = patternToRanges(pattern);
     assert.deepEqual(actual.map(format), ranges, pattern);
-    for (const one of actual) assert.equal(rangeToPattern(one), normalized, pattern);
+    for (const item of actual) assert.equal(rangeToPattern(item), normalized, pattern);
   }
 });
 

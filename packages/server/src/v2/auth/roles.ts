@@ -122,7 +122,7 @@ export class Roles {
       );
       if (isSame) continue;
       for (const range of patternToRanges(path)) {
-        const isGranted = permissions.some((one) => isSameRange(one, range));
+        const isGranted = permissions.some((permission) => isSameRange(permission, range));
         if (accessTypes.length > 0) await this.#grant(name, range, accessTypes);
         else if (isGranted) await this.#revoke(name, range);
       }

@@ -60,7 +60,9 @@ test("an invalid parameter is rejected with its error code and name", () => {
     const isExpectedError = (error: unknown): boolean =>
       error instanceof TreeError && error.code === code && error.subject === cause;
     assert.throws(() => read(method, `/v2/keys/a?${parameters}`), isExpectedError, parameters);
-    if (method === "PUT") assert.throws(() => read(method, "/v2/keys/a", parameters), isExpectedError);
+    if (method === "PUT") {
+      assert.throws(() => read(method, "/v2/keys/a", parameters), isExpectedError);
+    }
   }
 });
 

@@ -18,8 +18,7 @@ const CHANGES_WITH_VALUE: ReadonlySet<string> = new Set([
 export interface KeysOptions {
   readonly getTree: (member: MemberInterface) => Tree;
   /**
-   * Starts a watch. Resolves once it is certain that no events were missed, and rejects with a `TreeError`
-   * otherwise.
+   * Starts a watch. Resolves once it is certain that no events were missed, and rejects with a `TreeError` otherwise.
    */
   readonly wait: (member: MemberInterface, request: KeyRequest) => Promise<EventSource>;
   /** Returns the Raft commit index. */

@@ -1,6 +1,5 @@
 /**
- * `/v2/stats`: statistics about the member and its peer connections. Fields that Kvorum does not measure are
- * omitted.
+ * `/v2/stats`: statistics about the member and its peer connections. Fields that Kvorum does not measure are omitted.
  */
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { formatGoDuration } from "../../lib/go-duration.ts";

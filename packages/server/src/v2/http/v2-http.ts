@@ -70,8 +70,7 @@ export class V2Http {
     this.#handle(request, memory)
       .then((result) => this.#send(result, { response, delivery, memory }))
       .catch((error: unknown) => {
-        // Expected errors: the client disconnected mid-request, or its watch fell behind the retained
-        // history.
+        // Expected errors: the client disconnected mid-request, or its watch fell behind the retained history.
         const isExpected = error === request.errored || error instanceof TreeError;
         if (!isExpected) this.#options.errorToStatus(error);
         response.destroy();

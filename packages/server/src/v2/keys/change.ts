@@ -33,8 +33,7 @@ export interface Change {
   /** The node's previous lease. It is revoked if no other key is attached to it. */
   readonly previousLease?: bigint | undefined;
   /**
-   * Key ranges of a large directory. They are deleted after the transaction, which would otherwise block the
-   * member.
+   * Key ranges of a large directory. They are deleted after the transaction, which would otherwise block the member.
    */
   readonly bulkDeletes?: readonly KeyRange[];
   /**
@@ -47,10 +46,7 @@ export interface Change {
 
 type Revisions = Pick<KeyValue, "createRevision" | "modRevision">;
 
-/**
- * Returns the revisions of a node written at `modRevision`. It counts as newly created unless `before` is
- * given.
- */
+/** Returns the revisions of a node written at `modRevision`. It counts as newly created unless `before` is given. */
 export function revisionsAfterWrite(modRevision: number, before?: KeyValue): Revisions {
   return { modRevision, createRevision: before?.createRevision ?? modRevision };
 }

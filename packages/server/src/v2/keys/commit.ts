@@ -15,7 +15,10 @@ import { ignorePermissionDenied } from "./member-errors.ts";
 export type WriteBackend = Pick<MemberInterface, "txn" | "deleteRange">;
 
 /** Returns undefined if a concurrent write invalidated the change. */
-export async function commit(member: WriteBackend, change: Change): Promise<TreeResult | undefined> {
+export async function commit(
+  member: WriteBackend,
+  change: Change,
+): Promise<TreeResult | undefined> {
   const { action, node, prevNode, bulkDeletes = [] } = change;
   const { succeeded, header, responses } = await submitTxn(member, change);
   if (!succeeded) return undefined;
@@ -40,6 +43,9 @@ async function submitTxn(
 ): Promise<TxnResponse> {
   const submit = (ops: readonly RequestOp[]): AsyncResult<TxnResponse> =>
     member.txn(TxnRequest.create({ compare: [...guards], success: [...ops] }));
-  const submitWithMarker = parentMarker.length === 0 ? undefined : () => submit([...parentMarker, ...writes]);
-  return (submitWithMarker && (await ignorePermissionDenied(submitWithMarker))) ?? (await submit(writes));
+  const submitWithMarker =
+    parentMarker.length === 0 ? undefined : () => submit([...parentMarker, ...writes]);
+  return (
+    (submitWithMarker && (await ignorePermissionDenied(submitWithMarker))) ?? (await submit(writes))
+  );
 }

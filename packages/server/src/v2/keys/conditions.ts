@@ -13,7 +13,11 @@ export function hasConditions({ prevValue = "", prevIndex = 0 }: CompareConditio
   return prevValue !== "" || prevIndex !== 0;
 }
 
-export function checkConditions(kv: KeyValue, conditions: CompareConditions, revision: number): void {
+export function checkConditions(
+  kv: KeyValue,
+  conditions: CompareConditions,
+  revision: number,
+): void {
   const { prevValue = "", prevIndex = 0 } = conditions;
   const value = toText(kv.value);
   const mismatches: string[] = [];

@@ -37,7 +37,8 @@ describe("in-order nodes", () => {
         return api.txn(request);
       },
     });
-    const create = (value: string) => countingClient.tree.createInOrder("/q", { value, dir: false });
+    const create = (value: string) =>
+      countingClient.tree.createInOrder("/q", { value, dir: false });
     await client.member.runUntilSettled(Promise.all(VALUES.map(create)));
     assert.equal(transactions, VALUES.length);
   });

@@ -70,7 +70,10 @@ async function findFirstNumber(
 }
 
 function numberRangeFrom(prefix: string, from: number): KeyRange {
-  return keyRange(keyToBytes(prefix + formatSequenceNumber(from)), keyToBytes(prefix + UPPER_BOUND));
+  return keyRange(
+    keyToBytes(prefix + formatSequenceNumber(from)),
+    keyToBytes(prefix + UPPER_BOUND),
+  );
 }
 
 /** Returns guards that hold as long as no other writer has created this number or a higher one. */

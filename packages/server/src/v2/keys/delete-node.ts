@@ -67,7 +67,10 @@ async function deleteFile(
     guards: [unchangedGuard(kv)],
     previousLease: kv.lease,
     deleted: [keySpan(bytesToKey(kv.key))],
-    node: (revision) => ({ key: toText(path), ...toIndexFields(revisionsAfterWrite(revision, kv)) }),
+    node: (revision) => ({
+      key: toText(path),
+      ...toIndexFields(revisionsAfterWrite(revision, kv)),
+    }),
     ...(await buildPrevNode(path, kv, parents.lease, context)),
   };
 }

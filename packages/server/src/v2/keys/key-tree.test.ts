@@ -50,9 +50,15 @@ describe("the v2 tree over v3 keys", () => {
     const newValue = { value: "new" };
 
     test("prevExist restricts a set to a create or an update", async () => {
-      await assert.rejects(client.set("/x", { ...newValue, prevExist: true }), isTreeError(100, "/x"));
+      await assert.rejects(
+        client.set("/x", { ...newValue, prevExist: true }),
+        isTreeError(100, "/x"),
+      );
       assert.equal((await client.set("/x", { value: "old", prevExist: false })).action, "create");
-      await assert.rejects(client.set("/x", { ...newValue, prevExist: false }), isTreeError(105, "/x"));
+      await assert.rejects(
+        client.set("/x", { ...newValue, prevExist: false }),
+        isTreeError(105, "/x"),
+      );
       const updated = await client.set("/x", { ...newValue, prevExist: true });
       assert.deepEqual([updated.action, updated.prevNode?.value], ["update", "old"]);
     });
@@ -150,7 +156,9 @@ describe("the v2 tree over v3 keys", () => {
     async function fill(path: string, count: number): Promise<void> {
       for (let index = 0; index < count; index += 100) {
         const ops = Array.from({ length: 100 }, (_none, i) => putOp(`${path}/${index + i}`, "1"));
-        await client.member.runUntilSettled(client.member.api.txn(TxnRequest.create({ success: ops })));
+        await client.member.runUntilSettled(
+          client.member.api.txn(TxnRequest.create({ success: ops })),
+        );
       }
     }
 
@@ -211,8 +219,11 @@ describe("the v2 tree over v3 keys", () => {
           return client.member.api.txn(request);
         },
       });
-      const set = (value: string) => countingClient.tree.set("/x", { dir: false, refresh: false, value });
-      const outcomes = await client.member.runUntilSettled(Promise.all(["1", "2", "3", "4"].map(set)));
+      const set = (value: string) =>
+        countingClient.tree.set("/x", { dir: false, refresh: false, value });
+      const outcomes = await client.member.runUntilSettled(
+        Promise.all(["1", "2", "3", "4"].map(set)),
+      );
       assert.equal(transactions, 4);
       const inOrder = outcomes.toSorted((a, b) => a.index - b.index);
       for (const [index, { node, prevNode }] of inOrder.entries()) {

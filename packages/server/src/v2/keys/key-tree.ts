@@ -38,7 +38,11 @@ export class KeyTree implements Tree {
   readonly #numbers: SequenceNumbers;
 
   /** `numbers` must be shared by all trees of a member. */
-  constructor(member: KvBackend, clock: TreeClock, numbers: SequenceNumbers = new SequenceNumbers()) {
+  constructor(
+    member: KvBackend,
+    clock: TreeClock,
+    numbers: SequenceNumbers = new SequenceNumbers(),
+  ) {
     this.#member = member;
     this.#clock = clock;
     this.#numbers = numbers;
@@ -128,7 +132,8 @@ async function getNode(
   const { kv } = node;
   const hasOwnKey = node.kind === "file" || isMarkerOf(path, kv);
   // Every node under a directory with a TTL has a lease, so a node without one needs no parent lookup.
-  const parentLease = hasOwnKey && kv.lease === 0n ? 0n : (await resolveParents(snapshot, path)).lease;
+  const parentLease =
+    hasOwnKey && kv.lease === 0n ? 0n : (await resolveParents(snapshot, path)).lease;
   const lease = hasOwnKey ? kv.lease : parentLease;
   const ttlFields = await ttls.getTtlFields(lease, parentLease);
   if (node.kind === "file") return fileNode(path, kv.value, kv, ttlFields);

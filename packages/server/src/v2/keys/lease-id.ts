@@ -33,7 +33,11 @@ export function isTtlChange({ lease }: KeyValue): boolean {
 }
 
 /** Reports whether a key only moved to another lease, which watchers must not see. */
-export function isLeaseOnlyChange(kv: KeyValue, before: KeyValue | undefined, isMarker: boolean): boolean {
+export function isLeaseOnlyChange(
+  kv: KeyValue,
+  before: KeyValue | undefined,
+  isMarker: boolean,
+): boolean {
   if (before === undefined || before.lease === kv.lease) return false;
   const tag = kv.lease >> HASH_BITS;
   const isTagged = tag === TAGS.refresh || (tag === TAGS.move && !isMarker);

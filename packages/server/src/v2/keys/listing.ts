@@ -14,10 +14,7 @@ interface Directory {
   readonly directories: Map<string, Directory>;
 }
 
-/**
- * Deeper directories are listed without their children, so that the response is not too deeply nested to
- * serialize.
- */
+/** Deeper directories are listed without their children, so that the response is not too deeply nested to serialize. */
 const LEVELS_MAX = 1000;
 /** The number of nodes built before yielding to other requests. */
 const NODES_PER_SLICE = 512;
@@ -48,7 +45,8 @@ export async function listDirectory(
     }
   }
   const remainingSeconds = await ttls.secondsLeft(listing.leases);
-  const getTtlFields = (ownLease: bigint): TtlFields => ttls.toTtlFields(remainingSeconds.get(ownLease)!);
+  const getTtlFields = (ownLease: bigint): TtlFields =>
+    ttls.toTtlFields(remainingSeconds.get(ownLease)!);
   return new NodeBuilder(getTtlFields, () => snapshot.yieldToEventLoop()).buildNodes(
     listing.root,
     path,
@@ -119,7 +117,7 @@ class NodeBuilder {
     const { files, directories } = directory;
     const names = [...new Set([...files.keys(), ...directories.keys()])];
     const nodes: TreeNode[] = [];
-    for (const name of names.filter((each) => !isHidden(each)).sort()) {
+    for (const name of names.filter((name) => !isHidden(name)).sort()) {
       if (++this.#count % NODES_PER_SLICE === 0) await this.#yieldToEventLoop();
       const subdirectory = directories.get(name);
       nodes.push(
@@ -139,6 +137,11 @@ class NodeBuilder {
     const first = directory.first!;
     const ownLease = isMarkerOf(path, first) ? first.lease : lease;
     const nodes = await this.buildNodes(directory, path, ownLease);
-    return directoryNode(path, first, this.#getTtlFields(ownLease === lease ? 0n : ownLease), nodes);
+    return directoryNode(
+      path,
+      first,
+      this.#getTtlFields(ownLease === lease ? 0n : ownLease),
+      nodes,
+    );
   }
 }

@@ -35,7 +35,9 @@ export function isOutcomeUnknown(error: unknown): boolean {
 }
 
 /** Returns undefined if the caller lacks permission. */
-export function ignorePermissionDenied<T>(request: () => T | AsyncResult<T>): Promise<T | undefined> {
+export function ignorePermissionDenied<T>(
+  request: () => T | AsyncResult<T>,
+): Promise<T | undefined> {
   return ignoreError(EtcdErrors.permissionDenied, request);
 }
 

@@ -87,7 +87,9 @@ describe("node TTLs", () => {
 
     test("a serializable read omits the TTL while there is no leader", async () => {
       await client.set("/x", { value: "1", ttl: 10 });
-      const leaderless = client.withOverrides({ leaseTimeToLive: () => new Promise(() => undefined) });
+      const leaderless = client.withOverrides({
+        leaseTimeToLive: () => new Promise(() => undefined),
+      });
       const { node } = await leaderless.get("/x", { quorum: false });
       assert.deepEqual([node.value, node.ttl], ["1", undefined]);
       assert.equal((await client.get("/x", { quorum: false })).node.ttl, 10);
@@ -107,7 +109,8 @@ describe("node TTLs", () => {
     });
 
     test("a rejected or zero-TTL write leaks no lease", async () => {
-      const before = (await client.member.runUntilSettled(client.member.api.leaseLeases())).leases.length;
+      const before = (await client.member.runUntilSettled(client.member.api.leaseLeases())).leases
+        .length;
       await client.set("/x", { value: "1", ttl: 100 });
       await assert.rejects(client.set("/x", { value: "2", ttl: 100, prevExist: false }));
       await assert.rejects(client.set("/x/y", { value: "2", ttl: 100 }));

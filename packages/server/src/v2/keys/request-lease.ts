@@ -36,7 +36,11 @@ export class RequestLease {
    * outlive. If the node's TTL is unchanged, its current lease is renewed and kept. A new lease gets `preferredId` if
    * that ID is free.
    */
-  async acquire(parentLease: bigint, preferredId: bigint, previous?: PreviousLease): Promise<NodeLease> {
+  async acquire(
+    parentLease: bigint,
+    preferredId: bigint,
+    previous?: PreviousLease,
+  ): Promise<NodeLease> {
     const seconds = (await this.#ttls.secondsLeft([parentLease])).get(parentLease)!;
     this.#isUsed = this.#ttl !== undefined && this.#ttl < seconds;
     if (this.#ttl === undefined) return { id: parentLease, seconds, ttlFields: {} };

@@ -28,7 +28,11 @@ export async function setNode(
   const previous = await buildPrevNode(path, before, parents.lease, context);
   const purpose = options.refresh && before !== undefined ? "refresh" : "write";
   const newLeaseId = deriveLeaseId(purpose, path, before?.modRevision ?? context.snapshot.revision);
-  const lease = await context.lease.acquire(parents.lease, newLeaseId, before && toPreviousLease(before));
+  const lease = await context.lease.acquire(
+    parents.lease,
+    newLeaseId,
+    before && toPreviousLease(before),
+  );
   const becomesDirectory = options.dir && (action === "set" || action === "create");
   const written = becomesDirectory
     ? writeDirectory(path, before, lease)

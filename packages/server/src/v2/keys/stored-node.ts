@@ -14,10 +14,7 @@ import type { Snapshot } from "./snapshot.ts";
 
 interface NodeBase {
   readonly path: string;
-  /**
-   * Guards that hold as long as the path resolves to this node. For a file, they assume that its key still
-   * exists.
-   */
+  /** Guards that hold as long as the path resolves to this node. For a file, they assume that its key still exists. */
   readonly guards: readonly Compare[];
 }
 

@@ -35,7 +35,9 @@ export class TreeClient {
   }
 
   set(path: string, options: Partial<SetOptions>): Promise<TreeResult> {
-    return this.member.runUntilSettled(this.tree.set(path, { dir: false, refresh: false, ...options }));
+    return this.member.runUntilSettled(
+      this.tree.set(path, { dir: false, refresh: false, ...options }),
+    );
   }
 
   get(path: string, options: Partial<GetOptions> = {}): Promise<TreeResult> {

@@ -29,7 +29,11 @@ export class DirectorySnapshot {
   /** Returns the topmost node that was removed together with the deleted node at `path`. */
   async findTopmostRemoved(path: string): Promise<string> {
     let top = path;
-    for (let ancestor = parentPath(path); ancestor !== "" && (await this.count(ancestor)) === 0; ancestor = parentPath(ancestor)) {
+    for (
+      let ancestor = parentPath(path);
+      ancestor !== "" && (await this.count(ancestor)) === 0;
+      ancestor = parentPath(ancestor)
+    ) {
       top = ancestor;
     }
     return top;

@@ -33,7 +33,9 @@ export class MergedChanges {
    * oldest requested changes have been removed from the history.
    */
   async waitForStart(revision: number): Promise<void> {
-    await this.#waitFor(() => this.#isCaughtUp(revision) || this.#nextRevision() !== Infinity || undefined);
+    await this.#waitFor(
+      () => this.#isCaughtUp(revision) || this.#nextRevision() !== Infinity || undefined,
+    );
   }
 
   /** Resolves to all changes of the next revision in the ranges, or to undefined after `close`. */

@@ -15,7 +15,12 @@ test("removing a large directory is one change, and yields to other requests", a
     return RangeResponse.create();
   };
   const yieldToEventLoop = async (): Promise<void> => void counts.yields++;
-  const nodes = await toNodeChanges(changes, new WatchedPath("/", true), { range }, yieldToEventLoop);
+  const nodes = await toNodeChanges(
+    changes,
+    new WatchedPath("/", true),
+    { range },
+    yieldToEventLoop,
+  );
   assert.deepEqual(
     nodes.map(({ path, isDirectory }) => [path, isDirectory]),
     [["/dir", true]],

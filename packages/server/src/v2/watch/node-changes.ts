@@ -71,7 +71,14 @@ async function toNodeChange(
   const topmostPath = isDeletion ? await directories.findTopmostRemoved(path) : path;
   const isDirectory = isMarker || topmostPath !== path;
   const before = event.prevKv && { kv: event.prevKv, isDirectory };
-  return { path: topmostPath, revision, isDirectory, after: isDeletion ? undefined : kv, before, isExpiry };
+  return {
+    path: topmostPath,
+    revision,
+    isDirectory,
+    after: isDeletion ? undefined : kv,
+    before,
+    isExpiry,
+  };
 }
 
 /**

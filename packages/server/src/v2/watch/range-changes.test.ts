@@ -12,7 +12,10 @@ test("a watch pauses once a megabyte of changes is unread", () => {
     sink = opened;
     return stream;
   };
-  const member = { openWatchStream, history: { isLeaseExpiry: () => false } } as unknown as MemberInterface;
+  const member = {
+    openWatchStream,
+    history: { isLeaseExpiry: () => false },
+  } as unknown as MemberInterface;
   const range = { key: Buffer.from("/"), rangeEnd: Buffer.from("0"), deletionsOnly: false };
   const changes = new RangeChanges({ member, range, from: 2, onUpdate: () => undefined });
   const put = (modRevision: number): boolean => {

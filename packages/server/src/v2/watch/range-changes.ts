@@ -1,7 +1,6 @@
 /**
- * Streams the changes of one key range in order, starting at a revision. Compacted changes come from the
- * member's history, and later ones from a watch. A slow reader applies backpressure to both and misses
- * nothing.
+ * Streams the changes of one key range in order, starting at a revision. Compacted changes come from the member's
+ * history, and later ones from a watch. A slow reader applies backpressure to both and misses nothing.
  */
 import {
   ChangesRequest,
@@ -111,8 +110,7 @@ export class RangeChanges {
   }
 
   /**
-   * The buffer is not considered full until it holds a complete revision, because the reader cannot take a
-   * partial one.
+   * The buffer is not considered full until it holds a complete revision, because the reader cannot take a partial one.
    */
   get #isFull(): boolean {
     const isOverLimit =

@@ -16,9 +16,8 @@ export function eventsOf(changes: readonly NodeChange[], getTtlFields: TtlLookup
 }
 
 /**
- * Combines all changes of a revision into one event. A waiting client resumes after the event's index, so it
- * would miss further events with the same index. The event names the deepest directory that contains all the
- * changes.
+ * Combines all changes of a revision into one event. A waiting client resumes after the event's index, so it would miss
+ * further events with the same index. The event names the deepest directory that contains all the changes.
  */
 export function toCombinedEvent(
   changes: readonly NodeChange[],
@@ -56,7 +55,9 @@ function toEvent(change: NodeChange, getTtlFields: TtlLookup): TreeEvent {
  * only POST generates such names.
  */
 function getAction({ path, after, isExpiry }: NodeChange): Action {
-  if (after !== undefined) return after.version === 1 && IN_ORDER_NAME.test(path) ? "create" : "set";
+  if (after !== undefined) {
+    return after.version === 1 && IN_ORDER_NAME.test(path) ? "create" : "set";
+  }
   return isExpiry ? "expire" : "delete";
 }
 

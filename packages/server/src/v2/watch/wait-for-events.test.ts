@@ -143,7 +143,7 @@ test("deleting a directory's last key removes the directory and notifies all wat
   t.delete("/a/b/x");
   assert.deepEqual(await waits[2]!.read(1), ["delete /a/b/x@3"]);
   t.delete("/a/b/", "/a/b0");
-  for (const each of waits) assert.deepEqual(await each.read(1), ["delete /a/b/@4"]);
+  for (const wait of waits) assert.deepEqual(await wait.read(1), ["delete /a/b/@4"]);
   t.delete("a/c");
   assert.deepEqual(await others.read(), ["delete /a/@5"]);
   waits[2]!.close();

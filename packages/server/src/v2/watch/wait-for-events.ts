@@ -48,10 +48,7 @@ export async function waitForEvents(
 }
 
 /** Only the leader knows the remaining TTL of leases. If there is no leader, events omit it. */
-async function fetchTtls(
-  changes: readonly NodeChange[],
-  ttls: NodeTtls,
-): Promise<TtlLookup> {
+async function fetchTtls(changes: readonly NodeChange[], ttls: NodeTtls): Promise<TtlLookup> {
   const kvs = changes.flatMap(({ after, before }) => [after, before?.kv]);
   try {
     const remainingSeconds = await ttls.secondsLeft(kvs.map((kv) => kv?.lease ?? 0n));

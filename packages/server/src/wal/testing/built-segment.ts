@@ -50,8 +50,7 @@ export function buildSegment(
 }
 
 /**
- * Converts a group to the format of the first release, which wrote zeros instead of seals. Returns its last
- * checksum.
+ * Converts a group to the format of the first release, which wrote zeros instead of seals. Returns its last checksum.
  */
 function unseal(group: Uint8Array, chain: number): number {
   let last = chain;

@@ -33,5 +33,5 @@ export function entries(first: number, count: number, term: number, bytes = 20):
 }
 
 export function formatEntries(list: readonly Entry[]): string[] {
-  return list.map((each) => `${each.index}:${each.term}:${Buffer.from(each.data).toString()}`);
+  return list.map((item) => `${item.index}:${item.term}:${Buffer.from(item.data).toString()}`);
 }

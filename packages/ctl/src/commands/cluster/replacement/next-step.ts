@@ -53,10 +53,7 @@ interface OldAndNew {
   readonly joiner: MemberInfo | undefined;
 }
 
-/**
- * Identifies the old and the new member. They may have the same name, and the new one may reuse the old one's
- * URL.
- */
+/** Identifies the old and the new member. They may have the same name, and the new one may reuse the old one's URL. */
 export function findOldAndNew(members: readonly MemberInfo[], replacement: Replacement): OldAndNew {
   const { old, peerUrls, newId } = replacement;
   const matches = findMembers(members, old);

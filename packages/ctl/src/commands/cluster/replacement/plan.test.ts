@@ -97,7 +97,11 @@ test("the new member of an in-progress replacement is found without --peer-urls"
   const started = voter(3, learner);
   assert.deepEqual(planSteps([voter(1), voter(2), started], replaceArgs("m3")), ["promote 3 2 3"]);
   assert.deepEqual(planSteps([voter(1), voter(2), voter(3)], replaceArgs("m3")), []);
-  assertRejected([voter(1), voter(2)], replaceArgs("m3"), /^m3: no member .* resume .* with --peer-urls/);
+  assertRejected(
+    [voter(1), voter(2)],
+    replaceArgs("m3"),
+    /^m3: no member .* resume .* with --peer-urls/,
+  );
 });
 
 test("a step that could cause quorum loss is rejected", () => {
@@ -129,7 +133,11 @@ test("invalid arguments produce a descriptive error", () => {
     replaceArgs("m3", "m4", memberUrl(2)),
     /^http:\/\/10\.0\.0\.2:2380 is the address of m2/,
   );
-  assertRejected(members, replaceArgs("m3", "m2", memberUrl(4)), /^m2 is another member: .* --name/);
+  assertRejected(
+    members,
+    replaceArgs("m3", "m2", memberUrl(4)),
+    /^m2 is another member: .* --name/,
+  );
   assertRejected(members, replaceArgs("m2", "", memberUrl(4)), /^m2 is still running: .* --name/);
   const duplicates = [voter(1), voter(2, { name: "m1" }), voter(3)];
   assertRejected(duplicates, replaceArgs("m1"), /^several members are named m1/);
@@ -154,5 +162,8 @@ test("the start command for the new host uses the same ports as the other member
     /--listen-peer-urls https:\/\/0\.0\.0\.0:2380/,
   );
   const sameHostUrl = memberUrl(1, 42380);
-  assert.match(lines([voter(1), added(sameHostUrl)], sameHostUrl), /-client-urls http:\/\/10\.0\.0\.1:42379/);
+  assert.match(
+    lines([voter(1), added(sameHostUrl)], sameHostUrl),
+    /-client-urls http:\/\/10\.0\.0\.1:42379/,
+  );
 });

@@ -5,7 +5,13 @@ import { alignLines } from "../../../printers/columns.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Listing } from "../../../report.ts";
 import type { MemberInfo } from "./cluster-view.ts";
-import { displayName, nextStep, replacementError, type Replacement, type Step } from "./next-step.ts";
+import {
+  displayName,
+  nextStep,
+  replacementError,
+  type Replacement,
+  type Step,
+} from "./next-step.ts";
 
 export interface VoterCounts {
   readonly voters: number;
@@ -85,7 +91,9 @@ export function describeQuorumLoss(
   const after = applyStep(members, step, replacement);
   const { quorum, running } = countVoters(after);
   if (running >= quorum) return undefined;
-  const down = after.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(displayName);
+  const down = after
+    .filter(({ isLearner, isRunning }) => !isLearner && !isRunning)
+    .map(displayName);
   const description = formatStep(step, replacement);
   return `"${description}" could cause quorum loss, because ${down.join(" and ")} cannot be reached from this host`;
 }

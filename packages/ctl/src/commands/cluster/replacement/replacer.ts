@@ -22,10 +22,7 @@ export interface ReplacerOptions {
 
 const POLL_MS = 1000;
 
-/**
- * Codes of errors that a retry cannot fix. All others, such as those during an election, are treated as
- * transient.
- */
+/** Codes of errors that a retry cannot fix. All others, such as those during an election, are treated as transient. */
 const PERMANENT_ERROR_CODES: ReadonlySet<number> = new Set([
   GrpcCode.InvalidArgument,
   GrpcCode.PermissionDenied,
@@ -96,7 +93,9 @@ export class Replacer {
   async #transferLeadership({ id }: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
     const { view, call } = this.#options;
     const endpoint = view.getEndpoint(id);
-    const transferee = members.find((each) => each.id !== id && each.isRunning && !each.isLearner);
+    const transferee = members.find(
+      (member) => member.id !== id && member.isRunning && !member.isLearner,
+    );
     if (endpoint === undefined || transferee === undefined) return;
     await call((options) => view.client.maintenance.moveLeader(endpoint, transferee.id, options));
   }
@@ -164,7 +163,9 @@ export class Replacer {
 
 function describeWaitReason(error: EtcdError, members: readonly MemberInfo[]): string {
   if (!error.is(EtcdErrors.unhealthy)) return summarizeError(error);
-  const down = members.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(displayName);
+  const down = members
+    .filter(({ isLearner, isRunning }) => !isLearner && !isRunning)
+    .map(displayName);
   return down.length === 0
     ? "the other members must stay connected for a few seconds first"
     : `the cluster rejects new members while ${down.join(" and ")} is down: start or remove it`;

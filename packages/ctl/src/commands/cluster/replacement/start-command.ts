@@ -47,7 +47,9 @@ export function formatStartCommand(
  */
 function deriveClientUrl(peerUrl: string, others: readonly MemberInfo[]): string {
   const url = new URL(peerUrl);
-  const otherClientUrls = others.flatMap(({ clientUrls }) => clientUrls).map((text) => new URL(text));
+  const otherClientUrls = others
+    .flatMap(({ clientUrls }) => clientUrls)
+    .map((text) => new URL(text));
   const [first] = otherClientUrls;
   const canReusePort = otherClientUrls.every(({ port, hostname }) => {
     return port === first?.port && hostname !== url.hostname;

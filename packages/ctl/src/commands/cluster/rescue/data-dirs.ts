@@ -84,9 +84,7 @@ async function confirmRecovery(
     );
   }
   const name = sanitize(displayName(recoverable.survivors[0].self));
-  if (
-    await promptYesNo(io, `Continue with ${name} as the only member? All others must rejoin.`)
-  ) {
+  if (await promptYesNo(io, `Continue with ${name} as the only member? All others must rejoin.`)) {
     return;
   }
   throw new CtlError(ExitCode.interrupted, "nothing was changed");

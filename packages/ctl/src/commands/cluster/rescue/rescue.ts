@@ -40,7 +40,9 @@ function checkOwner(directory: string): void {
   if (currentUid === undefined || currentUid === 0 || currentUid === uid) return;
   // The member may access the directory through group permissions. The STORE file is owned by the user who last ran the
   // member.
-  if (existsSync(join(directory, "member/STORE")) && getOwnerUid("member/STORE") === currentUid) return;
+  if (existsSync(join(directory, "member/STORE")) && getOwnerUid("member/STORE") === currentUid) {
+    return;
+  }
   throw new CtlError(
     ExitCode.error,
     `${directory} is owned by user ${uid}: run this command as that user or as root`,

@@ -16,10 +16,7 @@ import { MAP_HINT, type Shape } from "./shape.ts";
 export interface ReadOptions {
   /** The `--format` flag. If undefined, the format is detected. */
   readonly format?: InputFormat | undefined;
-  /**
-   * The `--prefix` flag, which is prepended to the keys of nested maps and .env files. Other formats ignore
-   * it.
-   */
+  /** The `--prefix` flag, which is prepended to the keys of nested maps and .env files. Other formats ignore it. */
   readonly prefix?: Uint8Array | undefined;
 }
 

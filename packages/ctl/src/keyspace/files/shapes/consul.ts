@@ -1,7 +1,4 @@
-/**
- * Reads the output of `consul kv export`. Consul folders are keys that end with "/", and are imported as
- * such.
- */
+/** Reads the output of `consul kv export`. Consul folders are keys that end with "/", and are imported as such. */
 import { InputError } from "../input-error.ts";
 import { isNull, isScalar } from "../syntax/tree.ts";
 import { EntryFields } from "./entry-fields.ts";
@@ -26,7 +23,8 @@ export function consulShape(isExplicit: boolean): Shape {
       fields.allowOnly(FIELDS);
       if (!isExplicit) checkFlags(fields);
       const valueNode = fields.get("value");
-      const value = valueNode !== undefined && isNull(valueNode) ? Buffer.alloc(0) : fields.base64("value");
+      const value =
+        valueNode !== undefined && isNull(valueNode) ? Buffer.alloc(0) : fields.base64("value");
       return [{ line: fields.line, key: fields.bytes("key"), value, lease: 0n }];
     },
   };

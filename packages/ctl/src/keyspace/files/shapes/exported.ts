@@ -17,7 +17,10 @@ export function exportedShape(): Shape {
         isFirst && fragment.kind === "document" && !(fields.has("key") && fields.has("value"));
       isFirst = false;
       const isPrefix = PREFIX_FIELDS.some((name) => fields.has(name));
-      fields.allowOnly(isPrefix ? ALLOWED_FIELDS.prefix : ALLOWED_FIELDS.key, mayBeMap ? MAP_HINT : "");
+      fields.allowOnly(
+        isPrefix ? ALLOWED_FIELDS.prefix : ALLOWED_FIELDS.key,
+        mayBeMap ? MAP_HINT : "",
+      );
       if (isPrefix) {
         const startsDocument = fragment.kind === "item" && fragment.startsDocument;
         return [{ line, prefix: fields.bytes("prefix"), startsDocument }];

@@ -5,7 +5,11 @@ import { compactJson, isScalar, type Node } from "../syntax/tree.ts";
 import type { EntryFields } from "./entry-fields.ts";
 
 const COMMON_FIELDS = ["key", "value", "lease", "version", "createRevision", "modRevision"];
-const ETCDCTL_FIELDS: ReadonlySet<string> = new Set([...COMMON_FIELDS, "create_revision", "mod_revision"]);
+const ETCDCTL_FIELDS: ReadonlySet<string> = new Set([
+  ...COMMON_FIELDS,
+  "create_revision",
+  "mod_revision",
+]);
 const GET_FIELDS: ReadonlySet<string> = new Set([
   ...COMMON_FIELDS,
   "keyBase64",

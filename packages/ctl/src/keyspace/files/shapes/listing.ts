@@ -1,7 +1,4 @@
-/**
- * Reads the output of `etcdctl get -w json` and `kvorumctl get -o json|yaml`, or just its `kvs` as extracted
- * by jq.
- */
+/** Reads the output of `etcdctl get -w json` and `kvorumctl get -o json|yaml`, or just its `kvs` as extracted by jq. */
 import type { InputFormat } from "../formats.ts";
 import { InputError } from "../input-error.ts";
 import type { FileEntry, LocatedRecord } from "../record.ts";
@@ -93,7 +90,9 @@ export class ListingShape implements Shape {
         `this output lists no keys, as with get --count-only; list the keys with their values${MAP_HINT}`,
       );
     }
-    if (list?.kind === "list") for (const item of list.items) yield this.#readPair(item, node.members);
+    if (list?.kind === "list") {
+      for (const item of list.items) yield this.#readPair(item, node.members);
+    }
     this.end();
     const more = fields.get("more");
     const hasMore = more !== undefined && compactJson(more) !== "false";
@@ -105,6 +104,11 @@ export class ListingShape implements Shape {
       throw new InputError(last.line, message);
     }
     if (hasMore || count > this.#pairCount) yield { isPartial: true };
-    [this.#dialect, this.#pairCount, this.#hasValues, this.#lastPair] = [undefined, 0, false, undefined];
+    [this.#dialect, this.#pairCount, this.#hasValues, this.#lastPair] = [
+      undefined,
+      0,
+      false,
+      undefined,
+    ];
   }
 }

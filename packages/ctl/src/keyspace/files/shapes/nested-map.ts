@@ -11,7 +11,10 @@ import type { Shape } from "./shape.ts";
 function expandedLength(node: Node): number {
   if (isScalar(node)) return node.text.length;
   if (node.kind === "list") return node.items.reduce((sum, item) => sum + expandedLength(item), 0);
-  return node.members.reduce((sum, { name, value }) => sum + name.length + expandedLength(value), 0);
+  return node.members.reduce(
+    (sum, { name, value }) => sum + name.length + expandedLength(value),
+    0,
+  );
 }
 
 /** A list or an empty map is stored as a single JSON value, so that order and empty maps are preserved. */

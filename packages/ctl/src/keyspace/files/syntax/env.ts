@@ -1,7 +1,4 @@
-/**
- * Parses .env files. Tools disagree on the syntax, so input that they would interpret differently is
- * rejected.
- */
+/** Parses .env files. Tools disagree on the syntax, so input that they would interpret differently is rejected. */
 import { InputError } from "../input-error.ts";
 import { checkTrailingComment } from "./trailing-comment.ts";
 import { alignToLines } from "./align-to-lines.ts";

@@ -3,7 +3,13 @@
  */
 import { InputError } from "../input-error.ts";
 import { DEPTH_MAX, JSON_VALUES_MAX } from "../limits.ts";
-import { isJsonLiteral, type Member, type Node, tooDeepError, tooManyElementsError } from "./tree.ts";
+import {
+  isJsonLiteral,
+  type Member,
+  type Node,
+  tooDeepError,
+  tooManyElementsError,
+} from "./tree.ts";
 
 /** Thrown when the parser reaches the end of the window before the end of the input. */
 export const INCOMPLETE: Error = new Error("more input is needed");

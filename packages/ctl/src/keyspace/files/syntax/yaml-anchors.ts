@@ -65,7 +65,9 @@ export class Anchors {
       const limit = `${formatCount(ALIAS_VALUES_MAX)} values or ${formatSizeLimit(ALIAS_BYTES_MAX)}`;
       throw new InputError(line, `aliases expand to more than ${limit}; inline the values`);
     }
-    if (node.kind === "list") for (const item of node.items) this.#countExpansion(item, line, depth + 1);
+    if (node.kind === "list") {
+      for (const item of node.items) this.#countExpansion(item, line, depth + 1);
+    }
     if (node.kind !== "map") return;
     for (const { name, value } of node.members) {
       this.#expandedBytes += name.length;

@@ -63,7 +63,9 @@ class SectionSplitter {
       this.kind = isItem ? "items" : "whole";
       this.#listIndent = indent;
     }
-    if (this.kind === "whole") return this.#boundaryAtKvsList(text, offset, isItem ? indent : undefined);
+    if (this.kind === "whole") {
+      return this.#boundaryAtKvsList(text, offset, isItem ? indent : undefined);
+    }
     const boundary = { kind: this.kind, endsDocument: false };
     if (!isInList) return undefined;
     if (isItem) {
@@ -84,7 +86,11 @@ class SectionSplitter {
     return isStarted ? boundary : undefined;
   }
 
-  #boundaryAtKvsList(text: string, offset: number, itemIndent: number | undefined): Boundary | undefined {
+  #boundaryAtKvsList(
+    text: string,
+    offset: number,
+    itemIndent: number | undefined,
+  ): Boundary | undefined {
     const followsKvsLine = this.#followsKvsLine;
     this.#followsKvsLine = this.#splitsPairs && matchesAt(KVS_LINE, text, offset);
     if (!followsKvsLine || itemIndent === undefined) return undefined;
@@ -104,7 +110,11 @@ export async function* yamlSections(
   let line = 1;
   for await (const text of alignToLines(chunks)) {
     let from = 0;
-    for (let offset = 0; offset < text.length; offset = text.indexOf("\n", offset) + 1 || text.length, line++) {
+    for (
+      let offset = 0;
+      offset < text.length;
+      offset = text.indexOf("\n", offset) + 1 || text.length, line++
+    ) {
       const boundary = splitter.boundaryBefore(text, offset, pending.length + offset - from);
       if (boundary === undefined) continue;
       yield { ...boundary, text: pending + text.slice(from, offset), line: firstLine };

@@ -18,7 +18,9 @@ export interface Flags {
 function* splitIntoChunks(input: Input, size: number): Generator<Buffer> {
   if (typeof input !== "string" && !Buffer.isBuffer(input)) return yield* input;
   const bytes = Buffer.from(input);
-  for (let offset = 0; offset < bytes.length; offset += size) yield bytes.subarray(offset, offset + size);
+  for (let offset = 0; offset < bytes.length; offset += size) {
+    yield bytes.subarray(offset, offset + size);
+  }
 }
 
 export function readInput(

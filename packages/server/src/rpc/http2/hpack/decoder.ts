@@ -35,10 +35,7 @@ export class HpackDecoder {
     return this.#table.version;
   }
 
-  /**
-   * Decodes the block in `bytes[start, end)`. Throws `ConnectionError`; the decoder must not be used
-   * afterwards.
-   */
+  /** Decodes the block in `bytes[start, end)`. Throws `ConnectionError`; the decoder must not be used afterwards. */
   decode(bytes: Buffer, start: number, end: number, sink: FieldSink): void {
     this.#bytes = bytes;
     this.#offset = start;

@@ -1,9 +1,6 @@
 import type { HeaderField } from "./header-field.ts";
 
-/**
- * The dynamic table of RFC 7541, section 2.3.2. The newest entry has index 0 here; the oldest are
- * evicted first.
- */
+/** The dynamic table of RFC 7541, section 2.3.2. The newest entry has index 0 here; the oldest are evicted first. */
 export class DynamicTable {
   /** A ring buffer whose length is a power of two. */
   #slots: (HeaderField | undefined)[] = Array.from({ length: 64 });
@@ -11,10 +8,7 @@ export class DynamicTable {
   #count = 0;
   #bytes = 0;
   #bytesMax: number;
-  /**
-   * Incremented on every change to the table. While it is unchanged, the same bytes decode to the same
-   * fields.
-   */
+  /** Incremented on every change to the table. While it is unchanged, the same bytes decode to the same fields. */
   version = 0;
 
   constructor(bytesMax: number) {

@@ -1,10 +1,8 @@
 /**
- * Encodes header blocks (RFC 7541). Only fields with a `pin` enter the dynamic table, on first use and while
- * there is space. Nothing is ever evicted, so such a field takes one byte from then on, and only first uses
- * change the table.
+ * Encodes header blocks (RFC 7541). Only fields with a `pin` enter the dynamic table, on first use and while there is
+ * space. Nothing is ever evicted, so such a field takes one byte from then on, and only first uses change the table.
  */
-import { staticIndex, staticNameIndex } from "./static-table.ts";
-import { STATIC_LENGTH } from "./static-table.ts";
+import { staticIndex, staticNameIndex, STATIC_LENGTH } from "./static-table.ts";
 import { huffmanLength, encodeHuffman } from "./huffman.ts";
 
 const PINS_MAX = 32;
@@ -28,7 +26,9 @@ function encodeInteger(value: number, prefixBits: number, flags: number): number
 function encodeString(text: string): Buffer {
   const raw = Buffer.from(text, "latin1");
   const huffmanBytes = huffmanLength(raw);
-  if (huffmanBytes >= raw.length) return Buffer.concat([Buffer.from(encodeInteger(raw.length, 7, 0)), raw]);
+  if (huffmanBytes >= raw.length) {
+    return Buffer.concat([Buffer.from(encodeInteger(raw.length, 7, 0)), raw]);
+  }
   return Buffer.concat([Buffer.from(encodeInteger(huffmanBytes, 7, 0x80)), encodeHuffman(raw)]);
 }
 
@@ -52,17 +52,15 @@ export class OutgoingField {
     this.size = name.length + value.length + ENTRY_OVERHEAD_BYTES;
     this.staticIndex = staticIndex(name, value);
     const nameIndex = staticNameIndex(name);
-    const rest = nameIndex === 0 ? [encodeString(name), encodeString(value)] : [encodeString(value)];
+    const rest =
+      nameIndex === 0 ? [encodeString(name), encodeString(value)] : [encodeString(value)];
     this.indexing = Buffer.concat([Buffer.from(encodeInteger(nameIndex, 6, 0x40)), ...rest]);
     this.plain = Buffer.concat([Buffer.from(encodeInteger(nameIndex, 4, 0)), ...rest]);
   }
 }
 
 export class HpackEncoder {
-  /**
-   * Indexed by pin: the number of table entries right after the field was added, or 0 if it is not in the
-   * table.
-   */
+  /** Indexed by pin: the number of table entries right after the field was added, or 0 if it is not in the table. */
   readonly #positions = new Uint8Array(PINS_MAX);
   #count = 0;
   #bytes = 0;

@@ -171,15 +171,15 @@ test("encoded fields round-trip for any peer table size", () => {
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       const encoder = new HpackEncoder();
       const decoder = new HpackDecoder(4096);
-      for (const one of steps) {
-        if (typeof one === "number") {
-          encoder.setTableBytesMax(one);
+      for (const step of steps) {
+        if (typeof step === "number") {
+          encoder.setTableBytesMax(step);
           continue;
         }
-        const output = Buffer.alloc(encoder.maxEncodedBytes(one));
-        const end = encoder.write(output, 0, one);
+        const output = Buffer.alloc(encoder.maxEncodedBytes(step));
+        const end = encoder.write(output, 0, step);
         assert.ok(end <= output.length);
-        const expected = one.map(({ name, value }) => [name, value]);
+        const expected = step.map(({ name, value }) => [name, value]);
         assert.deepEqual(decode(decoder, output.subarray(0, end)), expected);
       }
     }),

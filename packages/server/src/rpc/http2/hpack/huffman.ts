@@ -1,10 +1,9 @@
 /**
- * The Huffman code of RFC 7541, appendix B. It is canonical: the lengths alone define it, because codes
- * are numbered in order of length, then symbol.
+ * The Huffman code of RFC 7541, appendix B. It is canonical: the lengths alone define it, because codes are numbered in
+ * order of length, then symbol.
  *
- * Decoding walks the code's tree four bits at a time, with a table that is built when the module loads:
- * one row for each inner node, 16 entries in a row. No code is shorter than five bits, so an entry emits
- * at most one symbol.
+ * Decoding walks the code's tree four bits at a time, with a table that is built when the module loads: one row for
+ * each inner node, 16 entries in a row. No code is shorter than five bits, so an entry emits at most one symbol.
  */
 
 // prettier-ignore
