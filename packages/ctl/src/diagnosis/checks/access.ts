@@ -20,7 +20,7 @@ PRIVATE_NETWORKS.addAddress("::1", "ipv6");
 PRIVATE_NETWORKS.addSubnet("fc00::", 7, "ipv6");
 PRIVATE_NETWORKS.addSubnet("fe80::", 10, "ipv6");
 
-/** Reports whether a URL has a wildcard or a public IP address. Io names are not resolved. */
+/** Reports whether a URL has a wildcard or a public IP address. Host names are not resolved. */
 function isExposed(url: string): boolean {
   const host = /^https?:\/\/(\[[^\]]*\]|[^:/]*)/.exec(url)?.[1];
   // A URL without a host is a Unix socket.
