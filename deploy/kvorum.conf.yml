@@ -33,8 +33,9 @@ initial-cluster: m1=http://127.0.0.1:2380
 # 'new' bootstraps a cluster and 'existing' joins one. Ignored after the first start.
 initial-cluster-state: new
 
-# Revisions to retain: hours or a duration (periodic mode), or a count (revision mode). 0 disables
-# auto-compaction. Without it, old revisions eventually fill the database.
+# How much to retain: a duration such as 30m in periodic mode (a plain number means hours), or a number of
+# revisions in revision mode. 0 disables auto-compaction. Without it, old revisions eventually fill the
+# database.
 auto-compaction-retention: "1h"
 
 # Database size at which writes are rejected. 0 selects the default of 2 GiB.
@@ -72,10 +73,12 @@ quota-backend-bytes: 2GiB
 # Freelist type for bbolt, which Kvorum does not use. (no effect)
 #backend-bbolt-freelist-type: ""
 
-# Maximum delay before a checkpoint. (not supported yet: only the default is accepted)
+# Maximum delay before applied changes are written to the storage engine. (not supported yet: only the default
+# is accepted)
 #backend-batch-interval: 0s
 
-# Maximum number of changes before a checkpoint. (not supported yet: only the default is accepted)
+# Maximum number of applied changes to buffer before writing them to the storage engine. (not supported yet:
+# only the default is accepted)
 #backend-batch-limit: 0
 
 # Feature gates to enable or disable, as A=true,B=false. Available gates:
@@ -116,7 +119,7 @@ quota-backend-bytes: 2GiB
 # Set SO_REUSEPORT on listeners. (not supported yet: only the default is accepted)
 #socket-reuse-port: false
 
-# Set SO_REUSEADDR on listeners. Always set. (no effect)
+# Ignored: SO_REUSEADDR is always set. (no effect)
 #socket-reuse-address: false
 
 # Serve the API as JSON over HTTP (gRPC gateway).
@@ -290,7 +293,7 @@ quota-backend-bytes: 2GiB
 # Lifetime of generated self-signed certificates, in years.
 #self-signed-cert-validity: 1
 
-# Private key of the trusted CA, used to sign certificates for invited members.
+# Private key of the trusted CA, used to sign certificates for invited members (not in etcd).
 #authority-key-file: ""
 
 # Allowed TLS cipher suites, using Go's names.
@@ -361,7 +364,7 @@ quota-backend-bytes: 2GiB
 # Instance ID that identifies this member in traces.
 #distributed-tracing-instance-id: ""
 
-# RPCs to sample per million, in addition to those that clients trace.
+# RPCs to sample per million. RPCs that a client has already sampled are always traced.
 #distributed-tracing-sampling-rate: 0
 
 # --- Tuning ---
@@ -400,5 +403,5 @@ quota-backend-bytes: 2GiB
 # Remove all other members and continue as a single-member cluster with the existing data.
 #force-new-cluster: false
 
-# Skip fsync. Kvorum always syncs. (no effect)
+# Ignored: Kvorum always calls fsync. (no effect)
 #unsafe-no-fsync: false

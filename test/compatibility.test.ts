@@ -16,8 +16,8 @@ function section(title: string): string {
 }
 
 const sections = {
-  works: section("Supported"),
-  idle: section("Accepted without effect"),
+  supported: section("Supported"),
+  noop: section("Accepted without effect"),
   planned: section("Not yet supported"),
 };
 

@@ -178,7 +178,7 @@ const isEnvOrMain = (file: string): boolean => /src\/(env\/|main\.ts)/.test(rela
 const BANS: readonly Ban[] = [
   {
     pattern: /\bfrom "\.\.\/(?:services|routines|snapshots|bootstrap)\//,
-    message: "what brings entries to the log and applies them knows nothing of who asks for it",
+    message: "the log and apply layers must not depend on their callers",
     appliesTo: (file) =>
       inServer(file) && /\/member\/(?:log|apply)\/(?!.*\.test\.)/.test(relativePath(file)),
   },
@@ -194,12 +194,12 @@ const BANS: readonly Ban[] = [
   },
   {
     pattern: /^(?!import type\b).*\bfrom "(?:@kvorum\/client|(?:\.\.?\/)+discovery\/)/,
-    message: "a gRPC client takes longest of a start: load it with import(), where it is needed",
+    message: "the gRPC client dominates startup time: load it lazily with import()",
     appliesTo: (file) => inServer(file) && !relativePath(file).includes("/discovery/"),
   },
   {
     pattern: /\b(?:test|it|describe|suite)\.(?:only|skip)\(|\bt\.skip\(\s*\)|\bonly: true/,
-    message: "no test stands alone or is switched off; skip with a `skip: reason` option",
+    message: "do not use .only or disable a test; skip with a `skip: reason` option",
     appliesTo: isTest,
   },
   {

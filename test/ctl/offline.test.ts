@@ -133,7 +133,7 @@ test("the data directory of a stopped member can be defragmented", async (t) => 
   assert.match(missingDir.stderr, /\/nowhere is not a member's data directory\)\n$/);
 });
 
-const skipUnlessRoot = process.getuid?.() !== 0 && "only root can work for others";
+const skipUnlessRoot = process.getuid?.() !== 0 && "requires root";
 
 test("files that root writes into another user's data directory are owned by that user", {
   skip: skipUnlessRoot,

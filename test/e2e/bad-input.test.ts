@@ -112,13 +112,13 @@ const BAD_FLAG_CASES: readonly {
     expectedError: /^flag provided but not defined: -frobnicate$/m,
   },
   {
-    name: "a number that is none",
+    name: "an invalid number",
     flags: { "snapshot-count": "many" },
     code: 2,
     expectedError: /^invalid value "many" for flag -snapshot-count: /m,
   },
   {
-    name: "a cluster state nobody knows",
+    name: "an unknown cluster state",
     flags: { "initial-cluster-state": "maybe" },
     code: 2,
     expectedError: /^invalid value "maybe" for flag -initial-cluster-state: /m,
@@ -143,7 +143,7 @@ const BAD_FLAG_CASES: readonly {
     expectedError: /expected IP in URL for binding \(http:\/\/example.com:1\)/,
   },
   {
-    name: "a compaction mode nobody knows",
+    name: "an unknown compaction mode",
     flags: { "auto-compaction-mode": "sometimes" },
     code: 1,
     expectedError: /unknown auto-compaction-mode \\"sometimes\\"/,

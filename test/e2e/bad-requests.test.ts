@@ -54,7 +54,7 @@ describe("invalid requests", { skip: tools.skip }, async () => {
     });
   }
 
-  const skipOnEtcd = cluster.kind === "etcd" && "etcd itself ends on these";
+  const skipOnEtcd = cluster.kind === "etcd" && "these requests crash etcd";
   test("requests that crash etcd do not crash Kvorum", { skip: skipOnEtcd }, async () => {
     for (const answer of parse(
       await runProbe(tools.path.badrequests, member.endpoint, "-deadly"),

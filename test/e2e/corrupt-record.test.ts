@@ -10,7 +10,7 @@ import type { Member } from "../harness/member.ts";
 import type { RunResult } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const CORRUPT_KEY_ERROR = 'kvorum: damaged on this member: key "lost" at revision';
+const CORRUPT_KEY_ERROR = 'kvorum: corrupt on this member: key "lost" at revision';
 
 async function startCluster(t: TestContext, size: number): Promise<{ cluster: Cluster; ctl: Ctl }> {
   const cluster = await Cluster.start({ size, kind: "kvorum" });
@@ -127,7 +127,7 @@ test("a member stops rather than apply an entry differently from the others, and
   const done = await healthyCtl.run(["txn"], { input: swap });
   assert.equal(done.code, 0, done.stderr);
   assert.deepEqual(await corrupted.exited(), { code: 1, signal: undefined });
-  assert.ok(corrupted.hasLogged('damaged on this member only: key \\"lost\\" at revision 3'));
+  assert.ok(corrupted.hasLogged('corrupt on this member only: key \\"lost\\" at revision 3'));
   assert.ok(corrupted.hasLogged("rejoin it"));
   assert.equal(await healthyCtl.out("get", "other", "--print-value-only"), "swapped\n");
 

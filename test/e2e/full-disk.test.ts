@@ -12,7 +12,7 @@ import { serverKind } from "../harness/server-kind.ts";
 import { ThinDisk } from "../harness/thin-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-const disk = serverKind() === "kvorum" ? ThinDisk.create() : "only Kvorum promises this";
+const disk = serverKind() === "kvorum" ? ThinDisk.create() : "etcd does not guarantee this";
 const skip = typeof disk === "string" && disk;
 const value = "x".repeat(300_000);
 

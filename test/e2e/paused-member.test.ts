@@ -47,7 +47,7 @@ test("a write whose log entry was replaced gets an error, and has no effect", as
   await client.call(KV.range, { key, serializable: true });
   for (const other of others) other.pause();
   const failure = client.call(KV.put, { key, value: Buffer.from("1") }).then(
-    () => "it was carried out",
+    () => "the put succeeded",
     (error: Error) => error.message,
   );
   // This call follows the put on the same connection, so the member has received the put.

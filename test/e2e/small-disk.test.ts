@@ -10,7 +10,7 @@ import { SmallDisk } from "../harness/small-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Load } from "./load.ts";
 
-const unsupported = serverKind() === "kvorum" ? undefined : "only Kvorum promises this";
+const unsupported = serverKind() === "kvorum" ? undefined : "etcd does not guarantee this";
 const disk = unsupported ?? SmallDisk.create(200);
 const skip = typeof disk === "string" && disk;
 /** Large enough that the store writes tables while the disk fills up. */

@@ -97,7 +97,7 @@ describe("a member that requires client certificates", () => {
   const pairs: [name: string, pair: IssuedFiles | undefined, isServed: boolean][] = [
     ["a good certificate", testCa.issueFiles(dir, "good", allowedHost), true],
     ["none", undefined, false],
-    ["another authority's", new TestCa("another").issueFiles(dir, "other", allowedHost), false],
+    ["one from another CA", new TestCa("another").issueFiles(dir, "other", allowedHost), false],
     ["a revoked one", writePair(dir, "revoked", revoked), false],
     ["one of another name", testCa.issueFiles(dir, "unnamed"), false],
   ];

@@ -23,13 +23,13 @@ function createView(content: Content): FrozenView {
   const stored = (content.get(buckets.keyValue) ?? []).map(([key, value]) =>
     EntrySlice.of(key, value),
   );
-  const records = (): RecordScanner => ({
+  const scanRecords = (): RecordScanner => ({
     read: () => Promise.resolve(stored.length > 0),
     take: () => stored.shift(),
     hasCorrupt: false,
     close: () => Promise.resolve(),
   });
-  return { get: () => undefined, iterate, records } as unknown as FrozenView;
+  return { get: () => undefined, iterate, scanRecords } as unknown as FrozenView;
 }
 
 async function encode(content: Content): Promise<Buffer> {
