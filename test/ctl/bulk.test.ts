@@ -207,7 +207,7 @@ test("purged history is not mistaken for a key that did not exist", async () => 
       await assertRejected(["undo", key, "--to", then], /unknown|no longer in the history/);
       await assertRejected(["get", key, "--at", then], /is unknown/);
     }
-    await assertRejected(["undo", "--prefix", "/gap/r", "--to", then], /not known/);
+    await assertRejected(["undo", "--prefix", "/gap/r", "--to", then], /no longer in the history/);
     await assertRejected(["export", "/gap/", "--at", then], /is unknown/);
     const diff = await ctl(["diff", "/gap/", "--from", then]);
     assert.doesNotMatch(diff.stdout, /recreated/);
