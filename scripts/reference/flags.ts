@@ -38,7 +38,7 @@ function flagRow(flag: FlagDefinition): string[] {
     code(`--${flag.name}`) + (flag.extension === true ? " †" : ""),
     flag.kind + values,
     code(flag.displayedDefault ?? flag.default),
-    escapeText([describeFlag(flag), flag.deprecation ?? ""].join(" ").trim()),
+    escapeText(describeFlag(flag)),
   ];
 }
 

@@ -219,7 +219,10 @@ test("purged history is not mistaken for a key that did not exist", async () => 
       await assertRejected(["undo", key, "--to", oldRevision], /unknown|no longer in the history/);
       await assertRejected(["get", key, "--at", oldRevision], /is unknown/);
     }
-    await assertRejected(["undo", "--prefix", "/gap/r", "--to", oldRevision], /not known/);
+    await assertRejected(
+      ["undo", "--prefix", "/gap/r", "--to", oldRevision],
+      /no longer in the history/,
+    );
     await assertRejected(["export", "/gap/", "--at", oldRevision], /is unknown/);
     const diff = await ctl(["diff", "/gap/", "--from", oldRevision]);
     assert.doesNotMatch(diff.stdout, /recreated/);

@@ -43,7 +43,7 @@ test("a stopped member is shown with a suggested next step", async (t) => {
   const result = await ctl.run(["status"]);
   assert.match(result.stdout, /^m2 +- +down +- +- +- +-$/m);
   assert.match(result.stdout, /^m2: down: connection refused[^]*if one more\n? +fails/m);
-  assert.match(result.stdout, /^ {4}on its machine: systemctl restart \w+$/m);
+  assert.match(result.stdout, /^ {4}on its host: systemctl restart \w+$/m);
   assert.deepEqual([result.code, result.stderr], [7, ""]);
   assert.ok(result.stdout.split("\n").every((line) => line.length <= 80));
   const json = await ctl.run(["status", "-w", "json"]);

@@ -17,9 +17,10 @@ export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 export const EXIT_CODE_DESCRIPTIONS: Readonly<Record<ExitCode, string>> = {
   [ExitCode.success]: "Success.",
   [ExitCode.error]:
-    "General failure, including a request that the server rejected or that timed out, and an unknown command or flag.",
+    "General failure: a request was rejected or timed out, no member was reachable, or a command or flag is unknown. " +
+    "As in etcdctl, an unknown subcommand of one of its groups, such as `member`, prints the help and exits 0.",
   [ExitCode.badConnection]:
-    "The client could not be set up or could not connect. As in etcdctl, some failed `lease` requests and " +
+    "The client could not be set up, or could not authenticate. As in etcdctl, some failed `lease` requests and " +
     "malformed `txn` comparisons also use this code.",
   [ExitCode.invalidInput]:
     "Invalid input for `txn` or an interactive `watch`, or an invalid input file.",
@@ -27,7 +28,8 @@ export const EXIT_CODE_DESCRIPTIONS: Readonly<Record<ExitCode, string>> = {
     "An unsupported flag value or output format, or a feature that the server or terminal does not support.",
   [ExitCode.interrupted]:
     "The operation was interrupted: the server canceled a watch, a snapshot transfer failed, a signal stopped a " +
-    "bulk change, or a confirmation prompt was declined.",
+    "bulk change, or a confirmation prompt was declined. As in etcdctl, `snapshot save` also uses this code if it " +
+    "is given several endpoints.",
   [ExitCode.io]: "A local file could not be read or written, or writing to stdout failed.",
   [ExitCode.attention]:
     "`status`, `doctor` or `cluster rescue` found something that needs attention. etcdctl does not have this code.",

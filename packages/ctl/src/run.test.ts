@@ -45,6 +45,11 @@ const failures: readonly (readonly [string, number, string])[] = [
     128,
     "Error: KeyFile and CertFile must both be present[key: , cert: /nonexistent]\n",
   ],
+  [
+    "config bogus",
+    1,
+    `Error: unknown command "bogus" for "kvorumctl config"\nRun 'kvorumctl config --help' for usage.\n`,
+  ],
   ["check perf --load=huge", 4, "Error: unknown load option huge\n"],
   ["check perf --load=constructor", 4, "Error: unknown load option constructor\n"],
   ["check datascale --load=XL", 4, "Error: unknown load option XL\n"],

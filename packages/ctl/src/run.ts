@@ -14,7 +14,7 @@ import {
   isExtensionCommand,
   fullCommandName,
 } from "./grammar/command-spec.ts";
-import { findCommand } from "./grammar/find-command.ts";
+import { findCommand, unknownCommand } from "./grammar/find-command.ts";
 import { type ScannedArguments, toFlagValues } from "./grammar/flag-scan.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
 import { scanCommand } from "./grammar/scan-command.ts";
@@ -155,17 +155,23 @@ async function dispatch(io: Io, policy: EscapePolicy): Promise<void> {
   }
   const { path, args, error } = findCommand(ROOT, io.args);
   policy.escapesInPipes = isExtensionCommand(path);
-  if (error !== undefined) {
-    throw new UsageError(
-      markLineBreaks(error),
-      `Run '${fullCommandName(path)} --help' for usage.\n`,
-    );
-  }
+  const usageHint = `Run '${fullCommandName(path)} --help' for usage.\n`;
+  if (error !== undefined) throw new UsageError(markLineBreaks(error), usageHint);
   const flags = allFlags(path);
   const scanned = scanCommand(path, args);
   if (scanned.error !== undefined) throw await createUsageError(scanned.error, path);
   const command = leafCommand(path);
   const isHelp = scanned.given.findLast(({ flag }) => flag.name === HELP_FLAG)?.value === true;
+  const [subcommand] = scanned.args;
+  // etcdctl's own groups print their help and exit 0 for an unknown subcommand, and must keep doing so.
+  if (
+    !isHelp &&
+    command.load === undefined &&
+    subcommand !== undefined &&
+    isExtensionCommand(path)
+  ) {
+    throw new UsageError(markLineBreaks(unknownCommand(path, subcommand)), usageHint);
+  }
   if (isHelp || command.load === undefined) return showHelp(io, path);
   const argumentError = command.argumentRule?.(scanned.args, fullCommandName(path));
   if (argumentError !== undefined) throw await createUsageError(argumentError, path);

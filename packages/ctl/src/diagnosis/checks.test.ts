@@ -54,7 +54,7 @@ test("an upgrade is suggested for a member that its peers reject", () => {
   ]);
   assert.deepEqual(
     findings.map(({ where, check, next }) => [where, check, next]),
-    [["m4", "refused", ["on its machine: install Kvorum 0.2.0 or newer, and restart the member"]]],
+    [["m4", "refused", ["on its host: install Kvorum 0.2.0 or newer, and restart the member"]]],
   );
 });
 

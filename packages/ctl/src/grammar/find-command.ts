@@ -78,7 +78,7 @@ function suggestions(root: CommandSpec, name: string): string[] {
   return (extensions ?? []).filter((known) => distance(typed, known) <= known.length / 3);
 }
 
-function unknownCommand(path: CommandPath, name: string): string {
+export function unknownCommand(path: CommandPath, name: string): string {
   const known = suggestions(leafCommand(path), name);
   const hint = known.map((suggestion) => `\t${suggestion}\n`).join("");
   const text = `unknown command ${quote(name)} for ${quote(fullCommandName(path))}`;

@@ -49,7 +49,7 @@ The exit status is 0 if the cluster is healthy and 7 if a problem was found.`,
     {
       name: "skip",
       kind: "strings",
-      usage: "checks to skip (list their names with doctor -w json)",
+      usage: "checks to skip, by name (an unknown name prints the valid ones)",
     },
   ],
   load: async () => (await import("./doctor.ts")).doctor,

@@ -34,7 +34,7 @@ function examine(member: MemberState, state: ClusterState): Finding[] {
   }
   const tolerance = failureTolerance(state);
   const problem = `down: ${missing}${tolerance === 0 ? "; if one more fails, writes stop" : ""}`;
-  const restart = `on its machine: systemctl restart ${serviceName(state)}`;
+  const restart = `on its host: systemctl restart ${serviceName(state)}`;
   const replace = `if its data is lost: kvorumctl member replace ${shellQuote(name)}`;
   // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
   return [{ ...finding, problem, next: tolerance < 0 ? [restart] : [restart, replace] }];

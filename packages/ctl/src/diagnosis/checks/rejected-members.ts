@@ -17,7 +17,7 @@ export const rejectedMembers: Check = {
           where: member.name,
           severity: "critical",
           problem: `runs Kvorum ${release}, so the other members reject it: it would miss part of the log`,
-          next: [`on its machine: install Kvorum ${needed} or newer, and restart the member`],
+          next: [`on its host: install Kvorum ${needed} or newer, and restart the member`],
         },
       ];
     }),

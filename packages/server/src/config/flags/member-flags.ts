@@ -153,13 +153,13 @@ const LISTENERS: FlagSection = {
       "raft-read-timeout",
       "duration",
       "5s",
-      "Close an inbound peer connection that is idle for this long. Minimum 5s.",
+      "Close an inbound peer connection that is idle for this long. Lower values count as 5s.",
     ),
     supported(
       "raft-write-timeout",
       "duration",
       "5s",
-      "Timeout for a peer to respond to outbound messages. Minimum 5s.",
+      "Timeout for a peer to respond to outbound messages. Lower values count as 5s.",
     ),
   ],
 };

@@ -133,7 +133,12 @@ const TLS_AND_AUTH: FlagSection = {
     supported("auth-token", "string", "simple", "Auth token type: 'simple' or 'jwt,…'.", {
       normalize: normalizeTokenTtl,
     }),
-    supported("bcrypt-cost", "uint", "10", "bcrypt cost for password hashes, from 4 to 31."),
+    supported(
+      "bcrypt-cost",
+      "uint",
+      "10",
+      "bcrypt cost for password hashes, from 4 to 31. Other values select the default.",
+    ),
     supported(
       "auth-token-ttl",
       "uint",

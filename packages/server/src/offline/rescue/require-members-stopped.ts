@@ -42,7 +42,7 @@ export async function requireMembersStopped(
   const votes = running.filter(({ member }) => !member.isLearner).length;
   throw new ValueError(
     votes >= quorumSize(voters.length)
-      ? `the cluster still has its quorum (${names.join(", ")}): start the other members as before`
+      ? `the cluster still has a quorum (${names.join(", ")}): start the other members as before`
       : `members are still running (${names.join(", ")}): stop them and pass their data directories too`,
   );
 }

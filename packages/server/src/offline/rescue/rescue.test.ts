@@ -108,7 +108,7 @@ test("a rescue is rejected while members are still running", async () => {
   });
   await assert.rejects(
     find(deps, running("0.3:", "0.2:")),
-    /^ValueError: the cluster still has its quorum/,
+    /^ValueError: the cluster still has a quorum/,
   );
   await assert.rejects(
     find(deps, async () => "unknown"),
