@@ -27,6 +27,8 @@ const THIRD_PARTY = [
   "ctl/keyspace.",
   "ctl/offline.",
   "ctl/proxy.",
+  "ctl/snapshot.",
+  "ctl/watch.",
   "corruption/leftovers.",
   "e2e/auth.",
   "e2e/bad-requests.",

@@ -62,7 +62,7 @@ test("a rescue leaves the newest member as the only one and fences the other sur
   await checkNotFenced(fs, newest.dataDir);
   await assert.rejects(checkNotFenced(fs, other!.dataDir), {
     name: "StartError",
-    message: /^the cluster was rescued without this member \(\/m1\): m0 \(\w+\) went on alone at 2/,
+    message: /^the cluster was rescued without this member \(\/m1\): m0 \(\w+\) became the only member at 2/,
   });
 });
 

@@ -55,7 +55,7 @@ async function fenceOthers(
   others: readonly Survivor[],
 ): Promise<void> {
   const time = formatTimestamp(clock.wallMs()).replace(/\.\d+/, "");
-  const reason = `${name || "member"} (${formatId(id)}) went on alone at ${time}`;
+  const reason = `${name || "member"} (${formatId(id)}) became the only member at ${time}`;
   for (const { dataDir, fenceReason } of others) {
     if (fenceReason === undefined) await fenceMember(fs, dataDir, reason);
   }
