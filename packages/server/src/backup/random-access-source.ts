@@ -61,11 +61,3 @@ export class FileSource implements RandomAccessSource {
     await this.#file.close();
   }
 }
-
-export function bytesSource(name: string, bytes: Uint8Array): RandomAccessSource {
-  return {
-    name,
-    size: bytes.length,
-    read: (offset, length) => Promise.resolve(bytes.subarray(offset, offset + length)),
-  };
-}

@@ -6,7 +6,7 @@ import { gunzipSync } from "node:zlib";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { type BucketEntry, memoryBucket } from "./bolt/bucket-source.ts";
 import { DigestSource } from "./digest.ts";
-import { bytesSource } from "./random-access-source.ts";
+import { bytesSource } from "./testing/images.ts";
 import { readSnapshotStatus, type SnapshotStatus } from "./snapshot-status.ts";
 import { buildImage } from "./testing/images.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { DigestSource } from "./digest.ts";
-import { bytesSource } from "./random-access-source.ts";
+import { bytesSource } from "./testing/images.ts";
 import { openSnapshotStream } from "./snapshot-stream.ts";
 import { collect, numberedBucket, readImage } from "./testing/images.ts";
 

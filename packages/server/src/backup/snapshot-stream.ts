@@ -4,8 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import type { BucketSource } from "./bolt/bucket-source.ts";
-import { planImage } from "./bolt/image-plan.ts";
-import { writeImage } from "./bolt/image-writer.ts";
+import { planImage, writeImage } from "./bolt/image-writer.ts";
 import { PageSlabs } from "./bolt/page-slabs.ts";
 import { DIGEST_BYTES } from "./digest.ts";
 

@@ -1,6 +1,5 @@
 /** `/debug/vars`: the state of the process and its Raft node as one JSON document, with etcd's field names. */
-import { openFilesMax } from "../env/open-files.ts";
-import type { ProcessUsage } from "../env/process-usage.ts";
+import { openFilesMax, type ProcessUsage } from "../env/process-usage.ts";
 import type { HttpDocument } from "../http/client-http.ts";
 import { hex } from "../raft/messages.ts";
 import type { Status } from "../raft/status.ts";

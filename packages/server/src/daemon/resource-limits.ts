@@ -1,7 +1,6 @@
 /** Budgets the process's file descriptors and memory among its clients, and reports their usage. */
 import type { Env } from "../env/env.ts";
-import { openFilesMax } from "../env/open-files.ts";
-import { memoryBytesMax } from "../env/process-usage.ts";
+import { memoryBytesMax, openFilesMax } from "../env/process-usage.ts";
 import { LOG_BYTES_MAX } from "../member/snapshots/checkpointer.ts";
 import { counter, type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
 import { CONNECTIONS_MAX as PEER_CONNECTIONS_MAX } from "../peer/protocol.ts";

@@ -163,12 +163,12 @@ export class MemoryFileSystem implements FileSystem {
 
   #openNode(path: string, options: OpenOptions): FileNode {
     const { parent, name } = this.#locate(path, "open");
-    const found = parent.entries.get(name);
-    if (found === undefined) return this.#createNode(path, parent, name, options);
+    const existing = parent.entries.get(name);
+    if (existing === undefined) return this.#createNode(path, parent, name, options);
     if (options.create === "exclusive") throw new FileSystemError("EEXIST", "open", path);
-    if (found.kind === "directory") throw new FileSystemError("EISDIR", "open", path);
-    if (options.truncate === true) found.truncate(0);
-    return found;
+    if (existing.kind === "directory") throw new FileSystemError("EISDIR", "open", path);
+    if (options.truncate === true) existing.truncate(0);
+    return existing;
   }
 
   #createNode(path: string, parent: DirectoryNode, name: string, options: OpenOptions): FileNode {

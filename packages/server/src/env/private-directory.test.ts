@@ -11,11 +11,11 @@ import {
 } from "./private-directory.ts";
 import { silentLog } from "./testing/silent-log.ts";
 
-const newFileSystem = () => new MemoryFileSystem({ clock: nodeClock });
+const createFileSystem = () => new MemoryFileSystem({ clock: nodeClock });
 const failWith = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }));
 
 test("private directories are created durably, with their parents", async () => {
-  const fs = newFileSystem();
+  const fs = createFileSystem();
   assert.equal(await createPrivateDirectory(fs, "/a/b/c"), true);
   assert.equal(await ensurePrivateDirectory(fs, "/a/b/c"), false);
   fs.crash("lost", new Prng(1));
@@ -26,7 +26,7 @@ test("private directories are created durably, with their parents", async () => 
 });
 
 test("a directory that other users can access causes a warning", async () => {
-  const fs = newFileSystem();
+  const fs = createFileSystem();
   const problems: unknown[] = [];
   const log: Log = { ...silentLog, warn: (_message, fields) => problems.push(fields?.["error"]) };
   for (const mode of ["700", "2700", "2770", "755"]) {
@@ -43,20 +43,20 @@ test("a directory that other users can access causes a warning", async () => {
 });
 
 test("directories with a common parent can be created concurrently", async () => {
-  const fs = newFileSystem();
+  const fs = createFileSystem();
   const creations = ["/data/m1", "/data/m2"].map((path) => createPrivateDirectory(fs, path));
   assert.deepEqual(await Promise.all(creations), [true, true]);
 });
 
 test("a missing root, such as an unknown drive, is an error", async () => {
-  const fs = newFileSystem();
+  const fs = createFileSystem();
   fs.stat = failWith("ENOENT");
   fs.mkdir = failWith("ENOENT");
   await assert.rejects(createPrivateDirectory(fs, "/data"), { code: "ENOENT" });
 });
 
 test("the parent of a mount point need not support fsync, but an I/O error is reported", async () => {
-  const fs = newFileSystem();
+  const fs = createFileSystem();
   await fs.mkdir("/wal", 0o700);
   fs.syncDirectory = failWith("EINVAL");
   assert.equal(await ensurePrivateDirectory(fs, "/wal"), false);

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { totalmem } from "node:os";
 import { performance } from "node:perf_hooks";
+
 import type * as V8 from "node:v8";
-import { openFilesMax } from "./open-files.ts";
 
 export interface ProcessUsage {
   /** The executable and its arguments. */
@@ -106,4 +106,19 @@ export function memoryBytesMax(): number {
   // If there is no limit, Node.js returns 0 or a number larger than the total memory.
   const allowed = process.constrainedMemory() || Infinity;
   return Math.min(allowed, totalmem() || ASSUMED_MEMORY_BYTES);
+}
+
+/** The typical limit, assumed on systems that do not report one. */
+const DEFAULT_LIMIT = 1024;
+
+/** Returns the limit on open files for this process. Node.js has already raised it as far as it can. */
+export function openFilesMax(fallback: number = DEFAULT_LIMIT): number {
+  try {
+    const limits = readFileSync("/proc/self/limits", "latin1");
+    const soft = /^Max open files +(\d+|unlimited)/m.exec(limits)?.[1] ?? String(fallback);
+    return soft === "unlimited" ? Infinity : Number(soft);
+  } catch {
+    // Only Linux has this file.
+    return fallback;
+  }
 }

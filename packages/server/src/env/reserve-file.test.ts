@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { tryStat } from "./file-io.ts";
 import { MemoryFileSystem } from "./memory-file-system.ts";
 import { nodeClock, nodeRandom } from "./node-env.ts";
-import { ReserveFile } from "./reserve-file.ts";
+import { ReserveFile } from "./disk-space-monitor.ts";
 
 const MIB = 1024 * 1024;
 

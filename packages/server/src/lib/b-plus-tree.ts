@@ -246,7 +246,7 @@ function mergeWithRight<V>(parent: Inner<V>, index: number): void {
 }
 
 /** The first position whose key is ≥ `key`. */
-function lowerBound(keys: string[], key: string): number {
+export function lowerBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

@@ -83,3 +83,20 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
 }
 
 export { prefixEnd } from "@kvorum/proto";
+
+const ZEROS = Buffer.alloc(64 * 1024);
+/** Up to this length, a loop is faster than the native comparison. */
+const LOOP_BYTES_MAX = 64;
+
+/** Reports whether all of `bytes[start, end)` is zero. */
+export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
+  let offset = start;
+  for (; end - offset > LOOP_BYTES_MAX; offset += ZEROS.length) {
+    const length = Math.min(ZEROS.length, end - offset);
+    if (ZEROS.compare(bytes, offset, offset + length, 0, length) !== 0) return false;
+  }
+  for (; offset < end; offset++) {
+    if (bytes[offset] !== 0) return false;
+  }
+  return true;
+}

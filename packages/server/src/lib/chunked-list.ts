@@ -5,12 +5,12 @@ const CHUNK_SIZE = 8192;
  * blocks the event loop for tens of milliseconds.
  */
 export class ChunkedList<T> {
-  readonly #newChunk: () => { [at: number]: T };
+  readonly #createChunk: () => { [at: number]: T };
   readonly #chunks: { [at: number]: T }[] = [];
   #length = 0;
 
-  constructor(newChunk: () => { [at: number]: T } = () => []) {
-    this.#newChunk = newChunk;
+  constructor(createChunk: () => { [at: number]: T } = () => []) {
+    this.#createChunk = createChunk;
   }
 
   get length(): number {
@@ -19,7 +19,7 @@ export class ChunkedList<T> {
 
   push(item: T): void {
     const offset = this.#length % CHUNK_SIZE;
-    if (offset === 0) this.#chunks.push(this.#newChunk());
+    if (offset === 0) this.#chunks.push(this.#createChunk());
     this.#chunks.at(-1)![offset] = item;
     this.#length++;
   }

@@ -1,15 +1,16 @@
 import { BinaryWriter, KeyValue } from "@kvorum/proto";
 import type { Log } from "../env/env.ts";
+import { memoryBytesMax } from "../env/process-usage.ts";
+import { createDeferred, type Deferred } from "../lib/deferred.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
-import { CorruptRecords } from "./records/corrupt-records.ts";
 import { TreeIndex } from "./index/tree-index.ts";
-import { createRecordSlabPool } from "./records/record-buffer.ts";
-import { ReadPins } from "./range/read-pins.ts";
-import { RecordCache } from "./records/record-cache.ts";
 import { RepeatedReads } from "./range/repeated-reads.ts";
+import { CorruptRecords } from "./records/corrupt-records.ts";
+import { createRecordSlabPool } from "./records/record-buffer.ts";
+import { RecordCache } from "./records/record-cache.ts";
 import { encodeRevision } from "./revision.ts";
 
 export interface CacheLimits {
@@ -71,5 +72,73 @@ export class StoreState {
   ): Promise<(Uint8Array | undefined)[]> {
     const keys = mains.map((main, i) => encodeRevision(main, subs[i]!));
     return this.backend.getMany(buckets.keyValue, keys, memory);
+  }
+}
+
+const CACHE_BYTES_MAX = 24 * 1024 * 1024;
+const GROWN_CACHE_BYTES_MAX = 128 * 1024 * 1024;
+/** The cache grows to at most the total memory divided by this. */
+const GROWN_CACHE_DIVISOR = 16;
+
+/** Sizes the record cache according to the memory available to the process. */
+export function defaultCacheLimits(): CacheLimits {
+  const grown = Math.min(GROWN_CACHE_BYTES_MAX, memoryBytesMax() / GROWN_CACHE_DIVISOR);
+  return {
+    cacheBytesMax: CACHE_BYTES_MAX,
+    grownCacheBytesMax: Math.max(CACHE_BYTES_MAX, Math.floor(grown)),
+  };
+}
+
+/** Operation counters since startup. The fields are mutable because they are updated often. */
+export class StoreCounts {
+  puts = 0;
+  /** Total bytes of all keys and values written. */
+  putBytes = 0;
+  /** Delete operations, regardless of how many keys each one deleted. */
+  deletes = 0;
+  ranges = 0;
+  /** Transactions sent by clients. */
+  txns = 0;
+}
+
+/**
+ * Tracks the revisions that in-flight reads need. A compaction to revision N removes nothing while a pin is
+ * below N. Later reads are at or above N, so it only waits for reads that were already running.
+ */
+class ReadPins {
+  readonly #counts = new Map<number, number>();
+  #waiters: { readonly minRevision: number; readonly done: Deferred<void> }[] = [];
+
+  pin(revision: number): void {
+    this.#counts.set(revision, (this.#counts.get(revision) ?? 0) + 1);
+  }
+
+  unpin(revision: number): void {
+    const count = this.#counts.get(revision) ?? 0;
+    if (count > 1) {
+      this.#counts.set(revision, count - 1);
+      return;
+    }
+    this.#counts.delete(revision);
+    this.#waiters = this.#waiters.filter(({ minRevision, done }) => {
+      const isPinned = this.#isPinnedBelow(minRevision);
+      if (!isPinned) done.resolve();
+      return isPinned;
+    });
+  }
+
+  async waitForUnpinnedBelow(revision: number): Promise<void> {
+    if (this.#isPinnedBelow(revision)) {
+      const done = createDeferred<void>();
+      this.#waiters.push({ minRevision: revision, done });
+      await done.promise;
+    }
+  }
+
+  #isPinnedBelow(revision: number): boolean {
+    for (const pinned of this.#counts.keys()) {
+      if (pinned < revision) return true;
+    }
+    return false;
   }
 }

@@ -13,7 +13,6 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import { toError } from "../lib/error-code.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Backend, FrozenView } from "../storage/backend.ts";
-import { defaultCacheLimits } from "./records/cache-limits.ts";
 import type { Change } from "./change.ts";
 import {
   finishedCompactKey,
@@ -45,8 +44,12 @@ import { planRange } from "./range/range.ts";
 import { readRange, readRangeSync, recordAt } from "./range/range-reader.ts";
 import { type RestoredState, restoreState } from "./index/restore.ts";
 import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
-import { StoreCounts } from "./store-counts.ts";
-import type { CacheLimits, StoreState } from "./store-state.ts";
+import {
+  type CacheLimits,
+  defaultCacheLimits,
+  StoreCounts,
+  type StoreState,
+} from "./store-state.ts";
 import type { Foreground } from "./time-slicer.ts";
 import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
 

@@ -13,7 +13,7 @@ function pauseSlicer(clock: ManualClock, foreground?: Foreground) {
   const paused = slicer.pause().then(() => {
     hasResumed = true;
   });
-  return { paused, isResumed: () => hasResumed };
+  return { paused, hasResumed: () => hasResumed };
 }
 
 async function runEventLoop(clock: ManualClock): Promise<void> {
@@ -24,11 +24,11 @@ test("background work resumes in the next event-loop iteration when no request i
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
-  const { isResumed: hasResumedWithoutForeground } = pauseSlicer(clock);
+  const { hasResumed: hasResumedWithoutForeground } = pauseSlicer(clock);
   await runEventLoop(clock);
   assert.equal(hasResumedWithoutForeground(), true);
   foreground.end();
-  const { isResumed: hasResumed } = pauseSlicer(clock, foreground);
+  const { hasResumed } = pauseSlicer(clock, foreground);
   await runEventLoop(clock);
   assert.equal(hasResumed(), true);
 });
@@ -38,7 +38,7 @@ test("background work waits until the last in-flight request completes", async (
   const foreground = new Foreground();
   foreground.begin();
   foreground.begin();
-  const { paused, isResumed: hasResumed } = pauseSlicer(clock, foreground);
+  const { paused, hasResumed } = pauseSlicer(clock, foreground);
   await runEventLoop(clock);
   foreground.end();
   await runEventLoop(clock);
@@ -71,7 +71,7 @@ test("background work does not wait forever", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
-  const { paused, isResumed: hasResumed } = pauseSlicer(clock, foreground);
+  const { paused, hasResumed } = pauseSlicer(clock, foreground);
   await runEventLoop(clock);
   clock.advance(2);
   await runEventLoop(clock);
@@ -84,7 +84,7 @@ test("background work also waits for a request that arrives while responses are 
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
-  const { paused, isResumed: hasResumed } = pauseSlicer(clock, foreground);
+  const { paused, hasResumed } = pauseSlicer(clock, foreground);
   await runEventLoop(clock);
   foreground.end();
   foreground.begin();
@@ -106,7 +106,7 @@ test("each background task has its own wait timeout, and all resume when the for
   await first.paused;
   await runEventLoop(clock);
   assert.deepEqual(
-    others.map(({ isResumed: hasResumed }) => hasResumed()),
+    others.map(({ hasResumed }) => hasResumed()),
     [false, false],
   );
   foreground.end();

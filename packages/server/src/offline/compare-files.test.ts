@@ -10,7 +10,7 @@ import { nodeClock } from "../env/node-env.ts";
 import { compareFiles } from "./compare-files.ts";
 
 /** Returns a version of a key, or a tombstone if there is no value. */
-function makeEntry(main: number, key: string, value?: string): BucketEntry {
+function createEntry(main: number, key: string, value?: string): BucketEntry {
   const pair = { key: Buffer.from(key), value: Buffer.from(value ?? ""), modRevision: main };
   return {
     key: encodeRevisionKey({ main, sub: 0, isTombstone: value === undefined }),
@@ -35,8 +35,12 @@ async function diff(before: BucketEntry[], after: BucketEntry[]): Promise<string
 }
 
 test("added, changed and removed keys are reported in key order", async () => {
-  const common = [makeEntry(2, "same", "1"), makeEntry(3, "gone", "2"), makeEntry(4, "b", "3")];
-  const later = [makeEntry(5, "gone"), makeEntry(6, "b", "4"), makeEntry(7, "a", "5")];
+  const common = [
+    createEntry(2, "same", "1"),
+    createEntry(3, "gone", "2"),
+    createEntry(4, "b", "3"),
+  ];
+  const later = [createEntry(5, "gone"), createEntry(6, "b", "4"), createEntry(7, "a", "5")];
   assert.deepEqual(await diff(common, [...common, ...later]), [
     "a: none, 5",
     "b: 3, 4",
@@ -46,8 +50,8 @@ test("added, changed and removed keys are reported in key order", async () => {
 
 test("equal values in files from two clusters are not reported", async () => {
   const [one, other] = [
-    [makeEntry(2, "a", "1"), makeEntry(3, "b", "1")],
-    [makeEntry(3, "a", "1"), makeEntry(2, "b", "2")],
+    [createEntry(2, "a", "1"), createEntry(3, "b", "1")],
+    [createEntry(3, "a", "1"), createEntry(2, "b", "2")],
   ];
   assert.deepEqual(await diff(one, other), ["b: 1, 2"]);
 });

@@ -9,8 +9,7 @@ import type { FileSystem } from "../env/file-system.ts";
 import { bytesToKey, compareBytes, keyToBytes } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { isTombstoneKey } from "../mvcc/revision.ts";
-import { readVerified } from "./verified-snapshot.ts";
-import { walkSnapshot } from "./walk-snapshot.ts";
+import { readVerified, walkSnapshot } from "./read-snapshot.ts";
 
 /** A key and its latest version in each file. A version is undefined if the key does not exist in that file. */
 export interface FileDifference {

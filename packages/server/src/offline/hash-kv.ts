@@ -11,7 +11,7 @@ import { bytesToKey } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { finishedCompactKey, scheduledCompactKey } from "../mvcc/compaction/compact-marks.ts";
 import { checkRevisionKey, isTombstoneKey, revisionMain } from "../mvcc/revision.ts";
-import { walkSnapshot } from "./walk-snapshot.ts";
+import { walkSnapshot } from "./read-snapshot.ts";
 
 export interface FileHash {
   readonly hash: number;

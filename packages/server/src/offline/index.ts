@@ -95,7 +95,7 @@ export async function openRescue(
   locations: readonly DataLocation[],
   certificate: { readonly cert?: Buffer | undefined; readonly key?: Buffer | undefined } = {},
 ): Promise<Rescue> {
-  const { createPeerProbe } = await import("./rescue/peer-probe.ts");
+  const { createPeerProbe } = await import("./rescue/require-members-stopped.ts");
   const { findSurvivors } = await import("./rescue/find-survivors.ts");
   const { rescueNewest } = await import("./rescue/rescue.ts");
   const deps = await createDeps("error");

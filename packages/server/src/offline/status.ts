@@ -3,7 +3,7 @@ import type { RandomAccessSource } from "../backup/random-access-source.ts";
 import { readSnapshotStatus, type SnapshotStatus } from "../backup/snapshot-status.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { StoreImport } from "./store-import.ts";
-import { readVerified } from "./verified-snapshot.ts";
+import { readVerified } from "./read-snapshot.ts";
 
 export type { SnapshotStatus } from "../backup/snapshot-status.ts";
 

@@ -6,7 +6,7 @@
  * omitted. Cluster-wide settings carry over to the new cluster.
  */
 import { BUCKET_NAME } from "../backup/buckets/names.ts";
-import { ContentDigest } from "../backup/content-digest.ts";
+import { ContentDigest } from "../backup/digest.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import { clusterSettingsKey } from "../member/settings/cluster-settings.ts";
 import {

@@ -2,9 +2,7 @@ import { RaftError } from "./errors.ts";
 import { campaign } from "./election/campaign.ts";
 import { hex, type Message, NONE } from "./messages.ts";
 import type { Raft } from "./raft.ts";
-import { handleAppend } from "./replication/handle-append.ts";
-import { handleHeartbeat } from "./replication/handle-heartbeat.ts";
-import { handleSnapshot } from "./replication/handle-snapshot.ts";
+import { handleAppend, handleHeartbeat, handleSnapshot } from "./replication/receive.ts";
 import { broadcastAppend } from "./replication/send.ts";
 
 /**

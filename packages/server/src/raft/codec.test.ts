@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { InvariantError } from "../lib/assert.ts";
 import { ByteReader } from "./codec/byte-reader.ts";
 import { ByteWriter } from "./codec/byte-writer.ts";
-import { CodecError } from "./codec/codec-error.ts";
+import { CodecError } from "./errors.ts";
 import {
   decodeConfChange,
   decodeConfState,

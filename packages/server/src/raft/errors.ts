@@ -39,3 +39,13 @@ export class RaftError extends Error {
 export function isRaftError(error: unknown, code: RaftErrorCode): error is RaftError {
   return error instanceof RaftError && error.code === code;
 }
+
+/** The input is not a valid encoding: it is truncated, out of range, or has trailing bytes. */
+export class CodecError extends Error {
+  override readonly name = "CodecError";
+}
+
+/** The current configuration does not allow the membership change. */
+export class ConfChangeError extends Error {
+  override readonly name = "ConfChangeError";
+}

@@ -2,9 +2,7 @@ import { hup } from "./election/campaign.ts";
 import { RaftError } from "./errors.ts";
 import { hex, type Message, NONE } from "./messages.ts";
 import type { Raft } from "./raft.ts";
-import { handleAppend } from "./replication/handle-append.ts";
-import { handleHeartbeat } from "./replication/handle-heartbeat.ts";
-import { handleSnapshot } from "./replication/handle-snapshot.ts";
+import { handleAppend, handleHeartbeat, handleSnapshot } from "./replication/receive.ts";
 
 /**
  * Handles a message as a follower: accepts appends from the leader of its term, and forwards requests that

@@ -4,7 +4,7 @@ import { InvariantError } from "../lib/assert.ts";
 import { type RaftErrorCode, isRaftError } from "./errors.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { createConfState, EMPTY_BYTES, NO_LIMIT } from "./messages.ts";
-import { makeEntries } from "./testing/direct.ts";
+import { createEntries } from "./testing/direct.ts";
 
 function hasErrorCode(code: RaftErrorCode): (error: unknown) => boolean {
   return (error) => isRaftError(error, code);
@@ -15,7 +15,7 @@ function createStorage(): MemoryStorage {
   const storage = new MemoryStorage();
   const metadata = { index: 3, term: 3, confState: { ...createConfState(), voters: [1n] } };
   storage.applySnapshot({ metadata, data: EMPTY_BYTES });
-  storage.append(makeEntries(4, [4, 5, 6]));
+  storage.append(createEntries(4, [4, 5, 6]));
   return storage;
 }
 
@@ -59,16 +59,16 @@ test("an append discards everything from its first index on", () => {
   ];
   for (const { at, terms, expected } of cases) {
     const storage = createStorage();
-    storage.append(makeEntries(at, terms));
+    storage.append(createEntries(at, terms));
     assert.deepEqual(getTerms(storage), expected, `at ${at}`);
   }
-  assert.throws(() => createStorage().append(makeEntries(8, [8])), InvariantError);
+  assert.throws(() => createStorage().append(createEntries(8, [8])), InvariantError);
 });
 
 test("returned arrays are unaffected by later changes to the log", () => {
   const storage = createStorage();
   const before = storage.entries(4, 7, NO_LIMIT);
-  storage.append(makeEntries(5, [9, 9]));
+  storage.append(createEntries(5, [9, 9]));
   storage.compact(5);
   assert.deepEqual(
     before.map(({ term }) => term),

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { InvariantError } from "../lib/assert.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { createMessage, type Message } from "./messages.ts";
-import { drain, makeEntries, exchange, logTerms, messageFrom } from "./testing/direct.ts";
+import { drain, createEntries, exchange, logTerms, messageFrom } from "./testing/direct.ts";
 import {
   getLeaderId,
   type Member,
@@ -31,7 +31,7 @@ function memberWithLog(terms: readonly number[], term = terms.at(-1) ?? 1): Memb
     metadata: { index: 1, term: 1, confState: THREE_VOTERS },
     data: new Uint8Array(0),
   });
-  storage.append(makeEntries(2, terms));
+  storage.append(createEntries(2, terms));
   storage.setHardState({ term, vote: 0n, commit: 1 });
   return restartMember(1n, storage);
 }
@@ -60,7 +60,7 @@ test("§5.1: requests from an earlier term change nothing", () => {
   const member = memberWithLog([1, 2], 5);
   exchange(
     member,
-    messageFrom(2, "MsgApp", 4, { index: 3, logTerm: 2, entries: makeEntries(4, [4]) }),
+    messageFrom(2, "MsgApp", 4, { index: 3, logTerm: 2, entries: createEntries(4, [4]) }),
   );
   exchange(member, messageFrom(2, "MsgVote", 4, { index: 9, logTerm: 4 }));
   const { term, vote, lead } = member.raw.basicStatus();
@@ -196,7 +196,7 @@ test("§5.3: a conflicting tail is replaced, and a matching tail survives a dela
   ];
   for (const { prev, prevTerm, terms, expected } of cases) {
     const member = memberWithLog([1, 2]);
-    const entries = makeEntries(prev + 1, terms);
+    const entries = createEntries(prev + 1, terms);
     exchange(member, messageFrom(2, "MsgApp", 5, { index: prev, logTerm: prevTerm, entries }));
     assert.deepEqual(logTerms(member), expected);
     const stored = member.storage.entries(2, member.storage.lastIndex() + 1, Infinity);
@@ -211,7 +211,7 @@ test("§5.3: a conflicting tail is replaced, and a matching tail survives a dela
 test("§5.3: a conflict with a committed entry is reported, never overwritten", () => {
   const member = memberWithLog([1, 2]);
   exchange(member, messageFrom(2, "MsgHeartbeat", 3, { commit: 3 }));
-  const entries = makeEntries(2, [1, 3]);
+  const entries = createEntries(2, [1, 3]);
   // Entries below the commit index are not compared.
   exchange(member, messageFrom(2, "MsgApp", 3, { index: 1, logTerm: 1, entries }));
   assert.deepEqual(logTerms(member), [1, 2]);
@@ -311,10 +311,10 @@ test("a commit index beyond the log stops the member, because its log was lost",
 
 test("an append with non-consecutive entries is ignored", () => {
   const cases = [
-    makeEntries(9, [3]),
-    [...makeEntries(4, [3]), ...makeEntries(6, [3])],
-    makeEntries(4, [3, 2]),
-    makeEntries(4, [9]),
+    createEntries(9, [3]),
+    [...createEntries(4, [3]), ...createEntries(6, [3])],
+    createEntries(4, [3, 2]),
+    createEntries(4, [9]),
   ];
   for (const entries of cases) {
     const member = memberWithLog([1, 2]);

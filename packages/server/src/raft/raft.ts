@@ -12,27 +12,26 @@
  */
 import { assert, fail } from "../lib/assert.ts";
 import { stepCandidate } from "./candidate.ts";
-import type { ResolvedConfig } from "./config.ts";
 import { restoreConfig } from "./confchange/apply.ts";
-import { hup } from "./election/campaign.ts";
+import type { ResolvedConfig } from "./config.ts";
+import { handleVoteRequest, hup } from "./election/campaign.ts";
 import { admitHigherTerm, handleLowerTerm } from "./election/term.ts";
-import { tickElection, tickHeartbeat } from "./election/tick.ts";
-import { handleVoteRequest } from "./election/vote.ts";
 import { stepFollower } from "./follower.ts";
 import { stepLeader } from "./leader.ts";
 import { RaftLog } from "./log/log.ts";
 import {
+  createMessage,
   EMPTY_BYTES,
   type HardState,
   hex,
   isEmptyHardState,
   type Message,
   type MessageType,
-  NONE,
   type NodeId,
+  NONE,
 } from "./messages.ts";
 import { ReadIndexQueue, type ReadState } from "./read-index.ts";
-import { appendEntries } from "./replication/append-entries.ts";
+import { appendEntries } from "./replication/propose.ts";
 import {
   handleStorageAppendResponse,
   handleStorageApplyResponse,
@@ -285,4 +284,30 @@ function isElectionMessage(type: MessageType): boolean {
     type === "MsgPreVote" ||
     type === "MsgPreVoteResp"
   );
+}
+
+/** Advances the election timer of a follower or candidate, which campaigns when the timer expires. */
+function tickElection(raft: Raft): void {
+  raft.electionElapsed++;
+  if (raft.promotable() && raft.electionElapsed >= raft.randomizedElectionTimeout) {
+    raft.electionElapsed = 0;
+    raft.step(createMessage("MsgHup"));
+  }
+}
+
+/** Leaders check their quorum once per election timeout and send heartbeats in between. */
+function tickHeartbeat(raft: Raft): void {
+  const { checkQuorum, electionTick, heartbeatTick } = raft.config;
+  raft.heartbeatElapsed++;
+  raft.electionElapsed++;
+  if (raft.electionElapsed >= electionTick) {
+    raft.electionElapsed = 0;
+    if (checkQuorum) raft.step(createMessage("MsgCheckQuorum"));
+    // Abort a transfer that takes longer than an election timeout, and accept proposals again.
+    raft.leadTransferee = NONE;
+  }
+  if (raft.state === "StateLeader" && raft.heartbeatElapsed >= heartbeatTick) {
+    raft.heartbeatElapsed = 0;
+    raft.step(createMessage("MsgBeat"));
+  }
 }

@@ -19,7 +19,7 @@ import { exchange, messageFrom } from "./testing/direct.ts";
 import { createPrng } from "./testing/prng.ts";
 import { type Member, startMember, TestCluster } from "./testing/test-cluster.ts";
 
-function makeConfState(...voters: bigint[]) {
+function confStateWith(...voters: bigint[]) {
   return { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 }
 
@@ -29,7 +29,7 @@ function hasErrorCode(code: RaftErrorCode): (error: unknown) => boolean {
 
 /** Starts a single-voter leader with no outstanding storage work. */
 function startAsyncLeader(): Member {
-  const member = startMember(1n, makeConfState(1n), { asyncStorageWrites: true });
+  const member = startMember(1n, confStateWith(1n), { asyncStorageWrites: true });
   member.raw.campaign();
   while (member.raw.hasReady()) {
     for (const message of member.raw.ready().messages) {
@@ -80,14 +80,14 @@ test("an invalid configuration is rejected with a reason", () => {
 });
 
 test("peers may not send local messages", () => {
-  const { raw } = startMember(1n, makeConfState(1n, 2n));
+  const { raw } = startMember(1n, confStateWith(1n, 2n));
   for (const type of MESSAGE_TYPES.filter(isLocalMessage)) {
     assert.throws(() => raw.step(messageFrom(2, type, 1)), hasErrorCode("ErrStepLocalMsg"), type);
   }
 });
 
 test("responses from unknown members are rejected", () => {
-  const { raw } = startMember(1n, makeConfState(1n, 2n));
+  const { raw } = startMember(1n, confStateWith(1n, 2n));
   const types = MESSAGE_TYPES.filter((type) => isResponseMessage(type) && !isLocalMessage(type));
   assert.ok(types.length > 0);
   for (const type of types) {
@@ -100,7 +100,7 @@ test("responses from unknown members are rejected", () => {
 });
 
 test("a proposal without a leader or without entries is rejected", () => {
-  const { raw } = startMember(1n, makeConfState(1n, 2n));
+  const { raw } = startMember(1n, confStateWith(1n, 2n));
   assert.throws(() => raw.propose([Buffer.from("x")]), hasErrorCode("ErrProposalDropped"));
   raw.campaign();
   assert.throws(() => raw.propose([Buffer.from("x")]), hasErrorCode("ErrProposalDropped"));
@@ -130,7 +130,7 @@ test("entries proposed together are consecutive", () => {
 });
 
 test("a vote response waits for the disk, and a granted vote sets mustSync", () => {
-  const { raw } = startMember(1n, makeConfState(1n, 2n), { asyncStorageWrites: true });
+  const { raw } = startMember(1n, confStateWith(1n, 2n), { asyncStorageWrites: true });
   raw.step(messageFrom(2, "MsgVote", 3, { index: 1, logTerm: 1 }));
   const ready = raw.ready();
   assert.equal(ready.mustSync, true);
@@ -199,7 +199,7 @@ test("appends can overlap, and each acknowledgment commits its own entries", () 
 });
 
 test("an acknowledgment from an earlier term releases no unstable entries", () => {
-  const member = startMember(1n, makeConfState(1n, 2n, 3n), { asyncStorageWrites: true });
+  const member = startMember(1n, confStateWith(1n, 2n, 3n), { asyncStorageWrites: true });
   const { raw } = member;
   const entries: Entry[] = [{ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("x") }];
   raw.step(messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
@@ -223,7 +223,7 @@ test("an acknowledgment from an earlier term releases no unstable entries", () =
 });
 
 test("in asynchronous mode, entries are applied only once they are locally durable", () => {
-  const member = startMember(1n, makeConfState(1n, 2n, 3n), { asyncStorageWrites: true });
+  const member = startMember(1n, confStateWith(1n, 2n, 3n), { asyncStorageWrites: true });
   const { raw } = member;
   const entries: Entry[] = [{ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("x") }];
   raw.step(messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries, commit: 2 }));
@@ -238,7 +238,7 @@ test("in asynchronous mode, entries are applied only once they are locally durab
 });
 
 test("unacknowledged committed entries stay within their byte limit", () => {
-  const member = startMember(1n, makeConfState(1n), {
+  const member = startMember(1n, confStateWith(1n), {
     asyncStorageWrites: true,
     maxCommittedSizePerReady: 250,
   });
@@ -273,7 +273,7 @@ test("unacknowledged committed entries stay within their byte limit", () => {
 });
 
 test("synchronous mode requires advance, and asynchronous mode forbids it", () => {
-  const syncMember = startMember(1n, makeConfState(1n));
+  const syncMember = startMember(1n, confStateWith(1n));
   syncMember.raw.campaign();
   syncMember.raw.ready();
   assert.throws(() => syncMember.raw.ready(), InvariantError);
@@ -296,7 +296,7 @@ test("a Ready is returned only once, and none remains after its work is done", (
 });
 
 test("entries in a Ready are not modified by later operations", () => {
-  const member = startMember(1n, makeConfState(1n, 2n, 3n), { asyncStorageWrites: true });
+  const member = startMember(1n, confStateWith(1n, 2n, 3n), { asyncStorageWrites: true });
   const { raw } = member;
   const first: Entry[] = [{ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("x") }];
   raw.step(messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries: first }));

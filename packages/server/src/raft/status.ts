@@ -29,7 +29,6 @@ export interface ProgressStatus {
   paused: boolean;
   pendingSnapshot: number;
   inflight: number;
-  inflightFull: boolean;
 }
 
 export interface Status extends BasicStatus {
@@ -65,7 +64,6 @@ export function getStatus(raft: Raft): Status {
         paused: peer.isPaused(),
         pendingSnapshot: peer.pendingSnapshot,
         inflight: peer.inflights.count,
-        inflightFull: peer.inflights.isFull(),
       });
     }
   }

@@ -1,6 +1,7 @@
 import { assert, fail } from "../lib/assert.ts";
+import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { BucketIterator, BucketRange, BucketSpan, RecordScanner } from "./backend.ts";
-import { EngineRecordScanner } from "./blocks/record-scanner.ts";
+import { BlockReader } from "./blocks/record-block.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { isSealed, unsealValue } from "./checked-value.ts";
 import type { Engine, EngineEntry, EngineIterator, EngineSnapshot, KeyBounds } from "./engine.ts";
@@ -120,4 +121,53 @@ function hasOnlyUpperBound({ gte, reverse, keysOnly }: BucketRange): boolean {
 
 export function failPending(pendingBytes: number): never {
   return fail(`a bucket is iterated while ${pendingBytes} bytes are pending`);
+}
+
+/** Maximum blocks per read. The engine returns fewer if they are large. */
+const BLOCKS_PER_READ = 256;
+
+/** Scans the key-value bucket, prefetching the next blocks while the current ones are decoded. */
+class EngineRecordScanner implements RecordScanner {
+  /** Returns blocks without their keys. */
+  readonly #inner: EngineIterator;
+  #blocks: readonly EngineEntry[] = [];
+  #hasCorrupt = false;
+  #nextBlockIndex = 0;
+  #records = new BlockReader(new Uint8Array(0));
+  #prefetch: Promise<readonly EngineEntry[]> | undefined = undefined;
+
+  constructor(inner: EngineIterator) {
+    this.#inner = inner;
+  }
+
+  get hasCorrupt(): boolean {
+    return this.#hasCorrupt || this.#records.hasCorrupt;
+  }
+
+  async read(): Promise<boolean> {
+    this.#blocks = await (this.#prefetch ?? this.#inner.next(BLOCKS_PER_READ));
+    this.#nextBlockIndex = 0;
+    this.#prefetch = undefined;
+    if (this.#blocks.length === 0) return false;
+    this.#prefetch = this.#inner.next(BLOCKS_PER_READ);
+    // Any error is reported by the next call, if there is one.
+    this.#prefetch.catch(() => undefined);
+    return true;
+  }
+
+  take(): EntrySlice | undefined {
+    for (;;) {
+      const record = this.#records.next();
+      const block = this.#blocks[this.#nextBlockIndex];
+      if (record !== undefined || block === undefined) return record;
+      this.#nextBlockIndex++;
+      this.#hasCorrupt = this.hasCorrupt;
+      this.#records = new BlockReader(block[1]);
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#prefetch?.catch(() => undefined);
+    await this.#inner.close();
+  }
 }

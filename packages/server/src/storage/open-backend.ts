@@ -47,8 +47,8 @@ const POINT_LOOKUP_BUCKETS: readonly (readonly [Bucket, BucketRange])[] = [
  */
 async function verifyLookups(engine: Engine, bucket: Bucket, range: BucketRange): Promise<void> {
   for await (const entries of entryBatches(iterateBucket(engine, bucket, range))) {
-    const found = await engine.getMany(entries.map(([key]) => engineKey(bucket, key)));
-    const missing = entries.find((_entry, index) => found[index] === undefined);
+    const values = await engine.getMany(entries.map(([key]) => engineKey(bucket, key)));
+    const missing = entries.find((_entry, index) => values[index] === undefined);
     if (missing !== undefined) {
       const key = `key ${Buffer.from(missing[0]).toString("hex")}`;
       throw new CorruptionError(

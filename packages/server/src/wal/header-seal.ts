@@ -10,7 +10,7 @@
  */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import { isZero } from "./record.ts";
+import { isZero } from "../lib/bytes.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 
 /** The distance from a record's start to the end of its seal. */

@@ -15,7 +15,7 @@
  * group. A group is written only after the previous one is on disk, so an intact record proves that
  * everything before its group was durable. This distinguishes a torn tail from corruption.
  */
-import { getBigUint64, getUint32, tryGetUint64 } from "../lib/bytes.ts";
+import { getBigUint64, getUint32, isZero, tryGetUint64 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { ENTRY_TYPES, type Entry, type HardState } from "../raft/messages.ts";
 import type { LogPosition } from "./segment-header.ts";
@@ -137,21 +137,4 @@ function decodePosition(
   return index === undefined || term === undefined
     ? undefined
     : { kind, position: { index, term } };
-}
-
-const ZEROS = Buffer.alloc(64 * 1024);
-/** Up to this length, a loop is faster than the native comparison. */
-const LOOP_BYTES_MAX = 64;
-
-/** Reports whether all of `bytes[start, end)` is zero. */
-export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
-  let offset = start;
-  for (; end - offset > LOOP_BYTES_MAX; offset += ZEROS.length) {
-    const length = Math.min(ZEROS.length, end - offset);
-    if (ZEROS.compare(bytes, offset, offset + length, 0, length) !== 0) return false;
-  }
-  for (; offset < end; offset++) {
-    if (bytes[offset] !== 0) return false;
-  }
-  return true;
 }

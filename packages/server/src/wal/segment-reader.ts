@@ -1,7 +1,8 @@
 /** Reads the records of one segment, and validates how it ends. */
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { readSeal } from "./header-seal.ts";
-import { decodePayload, isZero, readFrame, type WalRecord } from "./record.ts";
+import { decodePayload, readFrame, type WalRecord } from "./record.ts";
+import { isZero } from "../lib/bytes.ts";
 import { HEADER_BYTES, SECTOR_BYTES } from "./segment-header.ts";
 import { classifyTail, type ReadStop } from "./tail.ts";
 
@@ -9,7 +10,7 @@ export type RecordVisitor = (record: WalRecord, offset: number) => void;
 
 export interface SegmentContent {
   /**
-   * The bytes from this offset to `end` may exist only in the page cache (see `rewrite-tail.ts`). This is the start of
+   * The bytes from this offset to `end` may exist only in the page cache (see `open-wal.ts`). This is the start of
    * the last good record's group. If the first release wrote that record, it is the start of the segment's records,
    * because that release never rewrote a group.
    */

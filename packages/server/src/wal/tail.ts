@@ -8,7 +8,7 @@
  */
 import { crc32c } from "../lib/crc32c.ts";
 import { countZeroSectors, nextSector, SEALED_BYTES } from "./header-seal.ts";
-import { isZero } from "./record.ts";
+import { isZero } from "../lib/bytes.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 import { TailRecords } from "./tail-records.ts";
 

@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { bytesSource } from "../random-access-source.ts";
+import { bytesSource } from "../testing/images.ts";
 import { readImage } from "../testing/images.ts";
 import { ImageReader } from "./image-reader.ts";
 import { readUint64, writeUint64 } from "./page.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { bytesSource } from "../random-access-source.ts";
+import { bytesSource } from "../testing/images.ts";
 import {
   anyBuckets,
   buildImage,
@@ -10,9 +10,8 @@ import {
   readImage,
 } from "../testing/images.ts";
 import { type BucketSource, memoryBucket } from "./bucket-source.ts";
-import { planImage } from "./image-plan.ts";
 import { ImageReader } from "./image-reader.ts";
-import { writeImage } from "./image-writer.ts";
+import { planImage, writeImage } from "./image-writer.ts";
 import { PageSlabs } from "./page-slabs.ts";
 
 test("arbitrary buckets round-trip through an image", async () => {

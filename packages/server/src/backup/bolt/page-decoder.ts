@@ -109,8 +109,8 @@ export function decodeBranch(page: Page): BranchElement[] {
 
 export function assertFlags(page: Page, flags: number): void {
   if (page.header.flags !== flags) {
-    const found = pageTypeName(page.header.flags);
-    throw corruptPageError(page, 8, `type is ${found}, expected ${pageTypeName(flags)}`);
+    const actual = pageTypeName(page.header.flags);
+    throw corruptPageError(page, 8, `type is ${actual}, expected ${pageTypeName(flags)}`);
   }
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { PageAllocator } from "./page-allocator.ts";
+import { PageAllocator } from "./page.ts";
 import { type ClosedPage, TreeLayout, type TreeRoot } from "./tree-layout.ts";
 
 const PAGE_SIZE = 4096;

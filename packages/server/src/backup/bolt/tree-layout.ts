@@ -12,8 +12,7 @@
  * would panic in the first compaction after a restore. A full branch page stays open until the next page has two
  * children, so that the last page can borrow children from it.
  */
-import type { PageAllocator } from "./page-allocator.ts";
-import { ELEMENT_BYTES, PAGE_HEADER_BYTES, pagesFor } from "./page.ts";
+import { ELEMENT_BYTES, PAGE_HEADER_BYTES, type PageAllocator, pagesFor } from "./page.ts";
 
 const LEAF_ELEMENTS_MIN = 1;
 const BRANCH_ELEMENTS_MIN = 2;

@@ -4,13 +4,13 @@
  */
 import { fail } from "../../lib/assert.ts";
 import type { EntrySlice } from "../../lib/entry-slice.ts";
-import type { PageAllocator } from "./page-allocator.ts";
 import {
   BUCKET_ELEMENT_FLAG,
   ELEMENT_BYTES,
   KEY_BYTES_MAX,
   PAGE_FLAG,
   PAGE_HEADER_BYTES,
+  type PageAllocator,
   VALUE_BYTES_MAX,
   writePageHeader,
   writeUint32,

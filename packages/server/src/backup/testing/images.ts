@@ -1,11 +1,10 @@
 import fc from "fast-check";
 import { type BucketEntry, type BucketSource, memoryBucket } from "../bolt/bucket-source.ts";
-import { planImage } from "../bolt/image-plan.ts";
 import { ImageReader } from "../bolt/image-reader.ts";
-import { writeImage } from "../bolt/image-writer.ts";
+import { planImage, writeImage } from "../bolt/image-writer.ts";
 import { PageSlabs } from "../bolt/page-slabs.ts";
 import { PageUsage } from "../bolt/page-usage.ts";
-import { bytesSource } from "../random-access-source.ts";
+import { type RandomAccessSource } from "../random-access-source.ts";
 
 /** Ordered buckets with hex-encoded entries, for comparison in tests. */
 export type HexBuckets = [name: string, entries: [key: string, value: string][]][];
@@ -96,4 +95,12 @@ function sortedBy<T>(elements: readonly T[], key: (element: T) => Uint8Array): T
 
 function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("hex");
+}
+
+export function bytesSource(name: string, bytes: Uint8Array): RandomAccessSource {
+  return {
+    name,
+    size: bytes.length,
+    read: (offset, length) => Promise.resolve(bytes.subarray(offset, offset + length)),
+  };
 }

@@ -35,9 +35,8 @@ import {
   raceAbort,
 } from "./backfill.ts";
 import { mergeCandidates } from "./segment-chain.ts";
-import { CompactionArchiver } from "./compaction-archiver.ts";
+import { CompactionArchiver, readRemovalMark, writeRemovalMark } from "./compaction-archiver.ts";
 import type { Purge, Purges } from "./purges.ts";
-import { writeRemovalMark, readRemovalMark } from "./removal-mark.ts";
 import { mergeSegments, type NextChange } from "./rewrite-segments.ts";
 import { SegmentFiles } from "./segment-files.ts";
 import { type Segment, SegmentReader } from "./segment-reader.ts";

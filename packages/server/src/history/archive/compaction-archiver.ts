@@ -2,6 +2,7 @@
 import type { Clock } from "../../env/env.ts";
 import { ChunkedNumberList } from "../../lib/chunked-list.ts";
 import type { MaybeYield } from "../../lib/key-order.ts";
+import { readCompactRevision, writeCompactRevision } from "../../mvcc/compaction/compact-marks.ts";
 import type {
   CompactionContext,
   CompactionJob,
@@ -11,11 +12,11 @@ import { sortRevisions } from "../../mvcc/compaction/sort-revisions.ts";
 import type { DropRevision } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";
+import type { Backend } from "../../storage/backend.ts";
 import { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import type { RevisionMetaStore } from "../revision-meta/revision-meta-store.ts";
 import { DroppedVersions } from "./dropped-versions.ts";
 import type { Purge, Purges } from "./purges.ts";
-import { writeRemovalMark } from "./removal-mark.ts";
 import type { Segment } from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 import type { Segments } from "./segments.ts";
@@ -186,4 +187,22 @@ async function pruneRevisionMeta(
   }
   const pause = (): Promise<void> => slicer.pause();
   await revisionMeta.prune(await sortRevisions(mains, pause), revision, pause);
+}
+
+/**
+ * The removal mark, stored under this `meta` key, is the latest compaction that has started to remove versions from the
+ * store. If that compaction is retried and the archive lacks the removed versions, they are lost. The versions left in
+ * the store must then not be treated as the complete history.
+ */
+const REMOVAL_MARK_KEY = Buffer.from("removedToRev");
+
+/** Returns 0 if no compaction has removed anything. */
+export function readRemovalMark(backend: Backend): number {
+  return readCompactRevision(backend, REMOVAL_MARK_KEY) ?? 0;
+}
+
+/** Call this before the compaction removes anything, so that no checkpoint contains a removal without the mark. */
+export function writeRemovalMark(backend: Backend, revision: number): void {
+  if (revision > readRemovalMark(backend))
+    writeCompactRevision(backend, REMOVAL_MARK_KEY, revision);
 }

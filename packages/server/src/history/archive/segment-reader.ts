@@ -74,12 +74,12 @@ export class SegmentReader {
       if (end !== undefined && firstKey >= end) return;
       if (oldest > revision) continue;
       if (this.#page?.pos !== pos) this.#page = { pos, bytes: await this.#readPart(place) };
-      const found: HistoryVersion[] = [];
+      const matches: HistoryVersion[] = [];
       for (const version of this.#decode(this.#page.bytes, recordsStart)) {
         const isInRange = version.key >= start && (end === undefined || version.key < end);
-        if (isInRange && version.main <= revision) found.push(version);
+        if (isInRange && version.main <= revision) matches.push(version);
       }
-      if (found.length > 0) yield found;
+      if (matches.length > 0) yield matches;
     }
   }
 
@@ -87,10 +87,10 @@ export class SegmentReader {
   async readRecord({ recordStart, recordBytes }: HistoryVersion): Promise<Uint8Array> {
     const { records } = await this.#open();
     const pos = searchLast(records, ({ start }) => start <= recordStart);
-    const found = records[pos];
-    if (found === undefined) throw this.#corrupt(recordStart, "no such record");
-    if (this.#block?.pos !== pos) this.#block = { pos, bytes: await this.#readPart(found.place) };
-    const start = recordStart - found.start;
+    const block = records[pos];
+    if (block === undefined) throw this.#corrupt(recordStart, "no such record");
+    if (this.#block?.pos !== pos) this.#block = { pos, bytes: await this.#readPart(block.place) };
+    const start = recordStart - block.start;
     const readRecord = this.#block.bytes.subarray(start, start + recordBytes);
     if (readRecord.length !== recordBytes) throw this.#corrupt(recordStart, "truncated record");
     return copyBytes(readRecord);

@@ -54,13 +54,13 @@ export class Segments {
   /** Loads the chain of segments that ends at the compaction to `revision` and removes obsolete files. */
   async load(revision: number): Promise<void> {
     const { files, log } = this.#options;
-    const found = await files.list();
-    this.#all = findChain(found, revision);
-    this.#pending = found.filter(({ previous }) => previous >= revision);
+    const listed = await files.list();
+    this.#all = findChain(listed, revision);
+    this.#pending = listed.filter(({ previous }) => previous >= revision);
     this.version++;
     const isLive = (segment: Segment): boolean =>
       this.#all.includes(segment) || this.#pending.includes(segment);
-    const obsolete = found.filter((segment) => !isLive(segment));
+    const obsolete = listed.filter((segment) => !isLive(segment));
     await files.remove(obsolete);
     if (this.#all.length === 0 && obsolete.length > 0) {
       log?.warn("removed history that ends before the last compaction", {

@@ -1,6 +1,5 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { mergeVersions } from "../archive/merge-versions.ts";
-import type { HistoryVersion } from "../archive/history-version.ts";
+import { type HistoryVersion, mergeVersions } from "../archive/history-version.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
 import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
 import { ChangeQueue, type FoundChange } from "./change-queue.ts";

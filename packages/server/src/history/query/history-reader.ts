@@ -58,18 +58,18 @@ export class HistoryReader {
   revisionAt(timeMs: number): Promise<TimedRevision> {
     return this.#read(async (view) => {
       const nowMs = this.#sources().clock.wallMs();
-      const found = await lastRevisionUpTo(view, timeMs, nowMs);
-      if (found === undefined) throw EtcdError.from(EtcdErrors.compacted);
-      await checkNextRevision(view, found, { timeMs, nowMs });
-      return found;
+      const match = await lastRevisionUpTo(view, timeMs, nowMs);
+      if (match === undefined) throw EtcdError.from(EtcdErrors.compacted);
+      await checkNextRevision(view, match, { timeMs, nowMs });
+      return match;
     });
   }
 
   /** Like `revisionAt`, but falls back to the newest revision known to be at or before `timeMs`, or 0. */
   lastKnownAt(timeMs: number): Promise<number> {
     return this.#read(async (view) => {
-      const found = await lastRevisionUpTo(view, timeMs, this.#sources().clock.wallMs());
-      return found?.revision ?? view.revisionMeta.lastKnownAt(timeMs);
+      const match = await lastRevisionUpTo(view, timeMs, this.#sources().clock.wallMs());
+      return match?.revision ?? view.revisionMeta.lastKnownAt(timeMs);
     });
   }
 
@@ -100,15 +100,15 @@ export class HistoryReader {
   ): AsyncGenerator<ResultBatch<HistoricalKey>> {
     const range = new RangeAtReader(query);
     yield { items: [], unknown: await this.#read((view) => range.begin(view)) };
-    let found = 0;
+    let returned = 0;
     while (!range.isDone) {
       check();
       const items = await this.#read((view) => range.next(view));
-      found += items.length;
+      returned += items.length;
       if (items.length > 0) yield { items };
     }
     const { count } = range;
-    yield { items: [], end: { hasMore: !query.countOnly && count > found, count } };
+    yield { items: [], end: { hasMore: !query.countOnly && count > returned, count } };
   }
 
   /** Counts the purged versions that are still in the store. */

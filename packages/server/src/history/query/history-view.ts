@@ -9,8 +9,7 @@ import type { StoreState } from "../../mvcc/store-state.ts";
 import { type Foreground, TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { Archive } from "../archive/archive.ts";
 import { intersection, union } from "../archive/key-ranges.ts";
-import type { VersionStream } from "../archive/merge-versions.ts";
-import type { HistoryVersion } from "../archive/history-version.ts";
+import type { HistoryVersion, VersionStream } from "../archive/history-version.ts";
 import type { Purge } from "../archive/purges.ts";
 import type { KeyInterval, SegmentReader } from "../archive/segment-reader.ts";
 import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
@@ -96,12 +95,12 @@ export class HistoryView {
   async readRecords(versions: readonly HistoryVersion[]): Promise<Map<HistoryVersion, Uint8Array>> {
     const readRecords = new Map<HistoryVersion, Uint8Array>();
     const live = versions.filter(({ segment }) => segment === undefined);
-    const found = await this.state.readRecords(
+    const stored = await this.state.readRecords(
       live.map(({ main }) => main),
       live.map(({ sub }) => sub),
     );
     for (const [index, version] of live.entries()) {
-      const record = found[index];
+      const record = stored[index];
       if (record === undefined) throw this.state.corruptRecords.report(version);
       readRecords.set(version, copyBytes(record));
     }

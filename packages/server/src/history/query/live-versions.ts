@@ -2,8 +2,7 @@ import type { KeyIndex } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { intersection } from "../archive/key-ranges.ts";
-import type { VersionStream } from "../archive/merge-versions.ts";
-import type { HistoryVersion } from "../archive/history-version.ts";
+import type { HistoryVersion, VersionStream } from "../archive/history-version.ts";
 import { type Purge, findPurge, purgesForKey } from "../archive/purges.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
 
@@ -38,7 +37,7 @@ export async function* liveVersions(
   const overlapping = purges.filter((purge) => intersection(purge, keys) !== undefined);
   let next: string | undefined = keys.start;
   while (next !== undefined) {
-    const found: HistoryVersion[] = [];
+    const versions: HistoryVersion[] = [];
     next = state.index.visitSlice(next, keys.end, SLICE_KEYS, (key, keyIndex) => {
       const keyPurges = purgesForKey(overlapping, key);
       const last = keyIndex.positionAt(revision);
@@ -46,7 +45,7 @@ export async function* liveVersions(
         if (keyPurges.length > 0 && findPurge(keyPurges, getEndRevision(keyIndex, position))) {
           continue;
         }
-        found.push({
+        versions.push({
           key,
           main: keyIndex.mainAt(position),
           sub: keyIndex.subAt(position),
@@ -58,7 +57,7 @@ export async function* liveVersions(
         });
       }
     });
-    if (found.length > 0) yield found;
+    if (versions.length > 0) yield versions;
     await slicer.pause();
   }
 }

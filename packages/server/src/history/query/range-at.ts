@@ -1,7 +1,6 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { contains, singleKey } from "../archive/key-ranges.ts";
-import { mergeVersions } from "../archive/merge-versions.ts";
-import type { HistoryVersion } from "../archive/history-version.ts";
+import { type HistoryVersion, mergeVersions } from "../archive/history-version.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
 import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
 import { BatchSizer } from "./batch-sizer.ts";
@@ -75,12 +74,12 @@ export class RangeAtReader {
       : Math.min(this.#remaining, this.#batchSizer.versions);
     const { versions, next } = await this.#find(view, maxKeys);
     const records = isCounting ? new Map() : await view.readRecords(versions);
-    const found = isCounting ? [] : await this.#toResults(view, versions, records);
+    const results = isCounting ? [] : await this.#toResults(view, versions, records);
     // Advance only after success, so that a failed batch can be retried.
     this.count += versions.length;
-    this.#remaining -= found.length;
+    this.#remaining -= results.length;
     this.#next = next;
-    return found;
+    return results;
   }
 
   /** Throws unless `keys` was reported as unknown. The client assumes that any other absent key did not exist. */
@@ -96,12 +95,12 @@ export class RangeAtReader {
     records: ReadonlyMap<HistoryVersion, Uint8Array>,
   ): Promise<HistoricalKey[]> {
     this.#batchSizer.adapt(records.values());
-    const found: HistoricalKey[] = [];
+    const results: HistoricalKey[] = [];
     for (const version of versions) {
       const meta = this.#query.withMeta ? await view.getMeta(version) : undefined;
-      found.push({ record: records.get(version)!, meta });
+      results.push({ record: records.get(version)!, meta });
     }
-    return found;
+    return results;
   }
 
   /** Finds the next keys and the key to resume from. */
@@ -111,24 +110,24 @@ export class RangeAtReader {
   ): Promise<{ versions: HistoryVersion[]; next: string | undefined }> {
     const { keys, revision } = this.#query;
     const rest = { start: this.#next!, end: keys.end };
-    const found: HistoryVersion[] = [];
+    const live: HistoryVersion[] = [];
     /** The newest version of the current key seen so far. */
     let newest: HistoryVersion | undefined;
     const collect = (version: HistoryVersion): void => {
-      if (version.version > 0) found.push(version);
+      if (version.version > 0) live.push(version);
       else if (version.segment?.isPlaceholder(version)) this.#checkReported(singleKey(version.key));
     };
     for await (const versions of mergeVersions(view.sources(rest, revision, revision))) {
       for (const version of versions) {
         if (newest !== undefined && newest.key !== version.key) {
           collect(newest);
-          if (found.length === maxKeys) return { versions: found, next: version.key };
+          if (live.length === maxKeys) return { versions: live, next: version.key };
         }
         newest = version;
       }
       await view.slicer.pause();
     }
     if (newest !== undefined) collect(newest);
-    return { versions: found, next: undefined };
+    return { versions: live, next: undefined };
   }
 }

@@ -23,15 +23,15 @@ export async function lastRevisionUpTo(
   nowMs: number,
 ): Promise<RevisionMatch | undefined> {
   const futureMs = futureThreshold(timeMs, nowMs);
-  let found: RevisionMatch | undefined;
+  let match: RevisionMatch | undefined;
   let laterMs = Infinity;
   for await (const { span, read, oldest } of pagesNewestFirst(view)) {
     const { earliestMs = 0, latestMs = Infinity } = span ?? {};
-    if (found === undefined && earliestMs > timeMs) {
+    if (match === undefined && earliestMs > timeMs) {
       laterMs = Math.min(laterMs, earliestMs);
       continue;
     }
-    if (found !== undefined && (latestMs <= found.timeMs || earliestMs > futureMs)) continue;
+    if (match !== undefined && (latestMs <= match.timeMs || earliestMs > futureMs)) continue;
     const page = await read();
     for (
       let position = page.length - 1;
@@ -39,41 +39,41 @@ export async function lastRevisionUpTo(
       position--
     ) {
       const [revision, timestampMs] = [page.mainAt(position), page.timeAt(position)];
-      if (found === undefined && timestampMs > timeMs) {
+      if (match === undefined && timestampMs > timeMs) {
         laterMs = Math.min(laterMs, timestampMs);
         continue;
       }
-      found ??= { revision, timeMs: timestampMs, laterMs };
+      match ??= { revision, timeMs: timestampMs, laterMs };
       // An exact match means that the caller passed the timestamp displayed for this revision.
-      if (found.timeMs === timeMs || page.highWaterAt(position) <= found.timeMs) return found;
-      if (timestampMs > found.timeMs && timestampMs <= futureMs) {
-        throw clockConflictError(revision, found.revision);
+      if (match.timeMs === timeMs || page.highWaterAt(position) <= match.timeMs) return match;
+      if (timestampMs > match.timeMs && timestampMs <= futureMs) {
+        throw clockConflictError(revision, match.revision);
       }
     }
     await view.slicer.pause();
   }
-  if (found !== undefined || view.oldestRevision > 0) return found;
+  if (match !== undefined || view.oldestRevision > 0) return match;
   // The first write creates revision 2.
   const isBeforeAll = view.state.currentRevision === 1 || (await view.getTimestamp(2)) > 0;
   return isBeforeAll ? { revision: 1, timeMs: 0, laterMs: Infinity } : undefined;
 }
 
-/** Throws unless the revision after `found` is known to be later than `timeMs`. */
+/** Throws unless the revision after `match` is known to be later than `timeMs`. */
 export async function checkNextRevision(
   view: HistoryView,
-  found: RevisionMatch,
+  match: RevisionMatch,
   { timeMs, nowMs }: { readonly timeMs: number; readonly nowMs: number },
 ): Promise<void> {
-  if (found.timeMs === timeMs || found.revision >= view.state.currentRevision) return;
-  const next = found.revision + 1;
+  if (match.timeMs === timeMs || match.revision >= view.state.currentRevision) return;
+  const next = match.revision + 1;
   const timestampMs = await view.getTimestamp(next);
-  if (timestampMs > 0 && timestampMs <= Math.min(found.laterMs, futureThreshold(timeMs, nowMs))) {
+  if (timestampMs > 0 && timestampMs <= Math.min(match.laterMs, futureThreshold(timeMs, nowMs))) {
     return;
   }
   const reason =
     timestampMs === 0 ? "has no timestamp" : "was written by a member whose clock was ahead";
   throw ambiguousTimeError(
-    `revision ${next} ${reason}, so that time could refer to revision ${found.revision} or a later one`,
+    `revision ${next} ${reason}, so that time could refer to revision ${match.revision} or a later one`,
   );
 }
 

@@ -1,6 +1,10 @@
 import { getUint32, putUint32, putUint64, tryGetUint64 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import { ImageError } from "./image-error.ts";
+
+/** An index image is invalid or cannot be written. The only consequence is a slower startup. */
+export class ImageError extends Error {
+  override readonly name = "ImageError";
+}
 
 /** Identifies the store state that an image was taken from. Different states differ in at least one field. */
 export interface ImageOrigin {

@@ -16,8 +16,12 @@ import {
   readCompactRevision,
   scheduledCompactKey,
 } from "../compaction/compact-marks.ts";
-import { ImageError } from "./image-error.ts";
-import { IMAGE_HEADER_BYTES, type ImageHeader, type ImageOrigin } from "./image-header.ts";
+import {
+  IMAGE_HEADER_BYTES,
+  ImageError,
+  type ImageHeader,
+  type ImageOrigin,
+} from "./image-header.ts";
 import {
   type ImageLocation,
   type LoadedImage,

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { Prng } from "../../lib/prng.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "../records/key-meta.ts";
-import { type BaseIndex, IndexLoader } from "./index-loader.ts";
+import { type BaseIndex, IndexLoader } from "./restore.ts";
 import { KeyIndex } from "./key-index.ts";
 import { visitLeases } from "./leaf-writer.ts";
 import type { LoadedIndex } from "./merge.ts";

@@ -12,13 +12,13 @@ const patterns: Record<string, (n: number) => string> = {
   "in their bytes": (n) => String.fromCharCode(n & 255, n >> 8).padEnd(16, "\0"),
 };
 
-for (const [description, makeKey] of Object.entries(patterns)) {
+for (const [description, createKey] of Object.entries(patterns)) {
   test(`20,000 keys that differ ${description} stay loaded`, () => {
     const shards = new KeyShards();
     let evicted = 0;
     for (let n = 0; n < KEYS; n++) {
-      shards.add(makeKey(n), new KeyIndex());
-      if (shards.evictOldest(makeKey(n)) !== undefined) evicted++;
+      shards.add(createKey(n), new KeyIndex());
+      if (shards.evictOldest(createKey(n)) !== undefined) evicted++;
     }
     assert.equal(evicted, 0);
   });

@@ -26,14 +26,14 @@ export class LeafAllocator {
   /** Returns an uninitialized region of at least `length` bytes. */
   allocate(length: number): Region {
     const units = Math.ceil(length / UNIT_BYTES);
-    if (units > SHARED_UNITS_MAX) return newChunk(units * UNIT_BYTES);
+    if (units > SHARED_UNITS_MAX) return createChunk(units * UNIT_BYTES);
     const free = this.#free[units]!.pop();
     if (free !== undefined) return free;
     const size = units * UNIT_BYTES;
     let unallocated = this.#unallocated;
     if (unallocated === undefined || unallocated.length < size) {
       if (unallocated !== undefined) this.release(unallocated);
-      unallocated = newChunk(CHUNK_BYTES);
+      unallocated = createChunk(CHUNK_BYTES);
     }
     const { bytes, words, start } = unallocated;
     const remaining = unallocated.length - size;
@@ -49,7 +49,7 @@ export class LeafAllocator {
   }
 }
 
-function newChunk(length: number): Region {
+function createChunk(length: number): Region {
   const bytes = Buffer.allocUnsafeSlow(length);
   return { bytes, words: new Int32Array(bytes.buffer), start: 0, length };
 }

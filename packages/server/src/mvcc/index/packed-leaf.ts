@@ -15,7 +15,7 @@ import {
   type FrozenBlock,
   REVISIONS_MAX,
 } from "./frozen-block.ts";
-import { ImageError } from "./image-error.ts";
+import { ImageError } from "./image-header.ts";
 import { KeyIndex } from "./key-index.ts";
 import type { Region, LeafAllocator } from "./leaf-allocator.ts";
 import { EntryReader, entryBytesMax, writeEntry } from "./packed-entry.ts";

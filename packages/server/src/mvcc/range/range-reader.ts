@@ -126,12 +126,12 @@ async function readSliced(
   }
   if (selection.buffer !== undefined) return finishLargeRange(plan, selection, selection.buffer);
   cacheSmallResult(state, selection);
-  const found: KeyValue[] = [];
+  const kvs: KeyValue[] = [];
   for (let i = 0; i < selection.keys.length; i++) {
     if (i % DECODES_PER_SLICE === 0) await slicer.pause();
-    found.push(selection.keyValueAt(i));
+    kvs.push(selection.keyValueAt(i));
   }
-  const response = finishRange(plan, selection, found);
+  const response = finishRange(plan, selection, kvs);
   return response.kvs.length > SYNC_KEYS_MAX
     ? encodeLargeRange(response, state.slabs, slicer)
     : response;
@@ -207,14 +207,14 @@ async function readMissing(
       const batch = [...positions.subarray(start, end)];
       const mains = batch.map((i) => selection.mains[i]!);
       const subs = batch.map((i) => selection.subs[i]!);
-      const found = await state.readRecords(mains, subs, memory);
-      const corruptIndex = found.indexOf(undefined);
+      const fetched = await state.readRecords(mains, subs, memory);
+      const corruptIndex = fetched.indexOf(undefined);
       if (corruptIndex >= 0) {
         throw state.corruptRecords.report(
           await findVersion(state, plan, selection, batch[corruptIndex]!),
         );
       }
-      const records = found as Uint8Array[];
+      const records = fetched as Uint8Array[];
       if (selection.buffer !== undefined) state.repeatedReads.observe(read, mains, subs, records);
       selection.setRecords(batch, records, memory);
       memory?.release();

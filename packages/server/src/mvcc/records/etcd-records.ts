@@ -6,23 +6,23 @@
 import { KeyValue } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
-import type { BucketIterator, FrozenView } from "../../storage/backend.ts";
+import type { BucketIterator, FrozenView, RecordScanner } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
 import { lengthDelimitedBytes, writeLengthDelimited } from "../change.ts";
-import { readCompactRevision, bumpedRevisionKey } from "../compaction/compact-marks.ts";
-import { CorruptRecordError, type VersionId } from "./corrupt-records.ts";
-import { encodePutMeta, encodeTombstoneMeta, KeyMetaReader } from "./key-meta.ts";
-import { OrderedRecords } from "./ordered-records.ts";
-import { RecordHeader } from "./record-header.ts";
+import { bumpedRevisionKey, readCompactRevision } from "../compaction/compact-marks.ts";
 import {
   encodeRevision,
   encodeTombstone,
+  isRevisionAt,
   REVISION_BYTES,
   revisionMain,
   revisionSub,
   TOMBSTONE_KEY_BYTES,
 } from "../revision.ts";
+import { CorruptRecordError, type VersionId } from "./corrupt-records.ts";
+import { encodePutMeta, encodeTombstoneMeta, KeyMetaReader } from "./key-meta.ts";
+import { RecordHeader } from "./record-header.ts";
 
 const PAGES_PER_READ = 500;
 const KEY_TAG = 0x0a;
@@ -158,8 +158,8 @@ async function* walkRecords<R>(
             mapped.push(mapBumpedRecord(bumpedRevision, mapRecord));
             bumpedRevision = Infinity;
           }
-          const found = meta.isTombstone ? undefined : records.find(meta.main, meta.sub);
-          mapped.push(mapRecord(found instanceof Promise ? await found : found, meta));
+          const record = meta.isTombstone ? undefined : records.find(meta.main, meta.sub);
+          mapped.push(mapRecord(record instanceof Promise ? await record : record, meta));
         }
         yield mapped;
       }
@@ -222,4 +222,47 @@ async function* batches(iterator: BucketIterator): AsyncGenerator<readonly Engin
   } finally {
     await iterator.close();
   }
+}
+
+/** Scans the key-value bucket for a caller that looks up the expected records in order. */
+class OrderedRecords {
+  readonly #scan: RecordScanner;
+  /** A record that has been read but not yet requested. */
+  #next: EntrySlice | undefined = undefined;
+  #isExhausted = false;
+
+  constructor(scan: RecordScanner) {
+    this.#scan = scan;
+  }
+
+  /**
+   * Returns the record at a revision, or undefined if it is corrupt. Revisions must be requested in ascending
+   * order. Returns a promise if a read is needed.
+   */
+  find(main: number, sub: number): EntrySlice | undefined | Promise<EntrySlice | undefined> {
+    let next = this.#next ?? this.#scan.take();
+    while (next !== undefined && !isRevisionAt(next.bytes, next.start, main, sub)) {
+      if (isAbove(next, main, sub)) {
+        this.#next = next;
+        return undefined;
+      }
+      next = this.#scan.take();
+    }
+    this.#next = undefined;
+    return next === undefined && !this.#isExhausted ? this.#readMore(main, sub) : next;
+  }
+
+  close(): Promise<void> {
+    return this.#scan.close();
+  }
+
+  async #readMore(main: number, sub: number): Promise<EntrySlice | undefined> {
+    this.#isExhausted = !(await this.#scan.read());
+    return this.find(main, sub);
+  }
+}
+
+function isAbove({ bytes, start }: EntrySlice, main: number, sub: number): boolean {
+  const recordMain = revisionMain(bytes, start);
+  return recordMain > main || (recordMain === main && revisionSub(bytes, start) > sub);
 }

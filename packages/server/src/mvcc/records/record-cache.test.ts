@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { KeyIndex } from "../index/key-index.ts";
 import { RecordCache } from "./record-cache.ts";
 
-const makeRecord = (main: number, bytes: number): Buffer => Buffer.alloc(bytes, main);
+const createRecord = (main: number, bytes: number): Buffer => Buffer.alloc(bytes, main);
 
 test("the cache returns the stored record or nothing, and stays within its limit", () => {
   const step = fc.record({
@@ -26,7 +26,7 @@ test("the cache returns the stored record or nothing, and stays within its limit
           keyIndex.put((main += 1), 0);
           cached.delete(keyIndex);
           if (isCached) {
-            const record = makeRecord(main, bytes);
+            const record = createRecord(main, bytes);
             cached.set(keyIndex, Buffer.from(record));
             const copy = cache.put(keyIndex, record);
             record.fill(0xff);
@@ -49,14 +49,14 @@ test("a returned record stays intact after eviction", () => {
   const cache = new RecordCache(1000);
   const keyIndex = new KeyIndex();
   keyIndex.put(2, 0);
-  const record = cache.put(keyIndex, makeRecord(2, 90));
+  const record = cache.put(keyIndex, createRecord(2, 90));
   for (let main = 3; main < 100; main++) {
     const other = new KeyIndex();
     other.put(main, 0);
-    cache.put(other, makeRecord(main, 90));
+    cache.put(other, createRecord(main, 90));
   }
   assert.equal(cache.get(keyIndex), undefined);
-  assert.deepEqual(record, makeRecord(2, 90));
+  assert.deepEqual(record, createRecord(2, 90));
 });
 
 test("frequently overwritten keys use little memory", () => {
@@ -65,7 +65,7 @@ test("frequently overwritten keys use little memory", () => {
   for (let main = 2; main < 10_000; main++) {
     const keyIndex = keys[main % keys.length]!;
     keyIndex.put(main, 0);
-    cache.put(keyIndex, makeRecord(main, 100));
+    cache.put(keyIndex, createRecord(main, 100));
   }
   for (const keyIndex of keys) assert.ok(cache.get(keyIndex) !== undefined);
   assert.ok(cache.bytes < 50_000, `${cache.bytes} bytes`);
@@ -76,7 +76,7 @@ test("the cache grows up to its limit for records that large reads request repea
   const putRepeated = (main: number): KeyIndex => {
     const keyIndex = new KeyIndex();
     keyIndex.put(main, 0);
-    cache.putRepeated(keyIndex, makeRecord(main, 500));
+    cache.putRepeated(keyIndex, createRecord(main, 500));
     return keyIndex;
   };
   const first = Array.from({ length: 70 }, (_none, i) => putRepeated(2 + i));

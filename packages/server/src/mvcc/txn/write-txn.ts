@@ -20,8 +20,7 @@ import type { KeyInterval } from "../key-interval.ts";
 import { planRange } from "../range/range.ts";
 import { readRangeSync, recordAt } from "../range/range-reader.ts";
 import { encodeRevision } from "../revision.ts";
-import type { StoreCounts } from "../store-counts.ts";
-import type { StoreState } from "../store-state.ts";
+import type { StoreCounts, StoreState } from "../store-state.ts";
 
 /** Notifies the lessor when keys are attached to or detached from a lease. */
 export interface LeaseHooks {

@@ -8,12 +8,12 @@ import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import { CorruptRecordError } from "../records/corrupt-records.ts";
 import type { Store } from "../store.ts";
-import { yieldToEventLoop, TimeSlicer } from "../time-slicer.ts";
+import { TimeSlicer, yieldToEventLoop } from "../time-slicer.ts";
 import type { ChangeWindow } from "./change-window.ts";
-import { Cohorts } from "./cohorts.ts";
 import { readHistory } from "./history.ts";
-import type { WatchThrottle } from "./watch-throttle.ts";
+import { RangeMap } from "./watcher-group.ts";
 import { eventBytes } from "./watch-response.ts";
+import type { WatchThrottle } from "./watch-throttle.ts";
 import type { Watcher } from "./watcher.ts";
 
 const WATCHERS_PER_ROUND = 256;
@@ -301,4 +301,58 @@ function findResponseEnd(changes: readonly Change[], start: number, withPrevious
     end++;
   }
   return end;
+}
+
+/** Watchers that receive the same events, so that their responses differ only in the watch ID. */
+interface Cohort {
+  readonly watchers: Watcher[];
+  readonly changes: Change[];
+}
+
+/** Collects changes for many watchers. Watchers with the same range, next revision and options share one list. */
+class Cohorts {
+  readonly all: Cohort[] = [];
+  readonly #byRange = new RangeMap<Cohort[]>();
+  /** The lowest next revision of any watcher. */
+  nextRevision: number = Infinity;
+
+  add(watcher: Watcher): void {
+    this.nextRevision = Math.min(this.nextRevision, watcher.nextRevision);
+    const rangeCohorts = this.#byRange.get(watcher);
+    const cohort = rangeCohorts?.find(({ watchers }) => isSameCohort(watchers[0]!, watcher));
+    if (cohort !== undefined) {
+      cohort.watchers.push(watcher);
+      return;
+    }
+    const added: Cohort = { watchers: [watcher], changes: [] };
+    this.all.push(added);
+    if (rangeCohorts === undefined) {
+      this.#byRange.set(watcher, [added]);
+    } else {
+      rangeCohorts.push(added);
+    }
+  }
+
+  /** Adds a change to the cohorts that accept it. Returns the number of those cohorts. */
+  collect(change: Change): number {
+    let added = 0;
+    this.#byRange.visit(change.key, (cohorts) => {
+      for (const { watchers, changes } of cohorts) {
+        if (watchers[0]!.accepts(change)) {
+          changes.push(change);
+          added++;
+        }
+      }
+    });
+    return added;
+  }
+}
+
+function isSameCohort(a: Watcher, b: Watcher): boolean {
+  return (
+    a.nextRevision === b.nextRevision &&
+    a.withPrevious === b.withPrevious &&
+    a.filters?.noPut === b.filters?.noPut &&
+    a.filters?.noDelete === b.filters?.noDelete
+  );
 }

@@ -1,6 +1,6 @@
 import type { QueueItem } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
-import type { WatchedRange } from "./range-map.ts";
+import type { WatchedRange } from "./watcher-group.ts";
 import type { WatchStream } from "./watch-stream.ts";
 
 /**

@@ -1,10 +1,80 @@
-/** The surviving data directories of a cluster, ranked with the best one to recover from first. */
+/** Decides which surviving member to recover from, and whether it may be missing writes. */
+import { quorumSize } from "@kvorum/proto";
 import { ValueError } from "../../lib/value-error.ts";
-import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
-import { rankSurvivors, type SurvivorRanking } from "./rank-survivors.ts";
+import type { LogPosition } from "../../member/log/stable-log.ts";
+import type { Member } from "../../membership/member.ts";
 import type { DataLocation, RescueDeps } from "./opened-directory.ts";
+import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
 import { type CorruptDirectory, readSurvivor, type Survivor } from "./survivor.ts";
 
+export interface SurvivorRanking {
+  /** Ordered from most to least up to date; the first is the one to recover from. Never empty. */
+  readonly survivors: readonly [Survivor, ...Survivor[]];
+  /** The voting members whose data is not among the survivors. */
+  readonly lost: readonly Member[];
+  /** True if the lost members form a quorum, and so could have committed a write that no survivor has. */
+  readonly mayLackWrites: boolean;
+  /** True if the survivors form a quorum and could resume without a rescue. */
+  readonly hasQuorum: boolean;
+}
+
+/** Throws `ValueError` unless the directories belong to distinct members of one cluster. */
+export function rankSurvivors(candidates: readonly [Survivor, ...Survivor[]]): SurvivorRanking {
+  requireDistinctMembersOfOneCluster(candidates);
+  const survivors = [...candidates].sort(
+    (a, b) =>
+      Number(isSuperseded(a, candidates)) - Number(isSuperseded(b, candidates)) ||
+      newestFirst(a.lastEntry, b.lastEntry),
+  );
+  const newest = survivors[0]!;
+  const voters = newest.members.filter(({ isLearner }) => !isLearner);
+  const lost = voters.filter(({ id }) => !candidates.some(({ self }) => self.id === id));
+  const quorum = quorumSize(voters.length);
+  return {
+    survivors: [newest, ...survivors.slice(1)],
+    lost,
+    mayLackWrites: lost.length >= quorum,
+    hasQuorum: voters.length - lost.length >= quorum,
+  };
+}
+
+/**
+ * True if another survivor has removed this member and continued without it, for example in an earlier rescue. The
+ * removed member's log may still end in a later term, so comparing logs is not enough.
+ */
+function isSuperseded({ self, hasRemoved }: Survivor, survivors: readonly Survivor[]): boolean {
+  return survivors.some((other) => other.hasRemoved(self.id) && !hasRemoved(other.self.id));
+}
+
+/** Raft's up-to-date rule: the higher term of the last entry wins, then the longer log. */
+function newestFirst(a: LogPosition, b: LogPosition): number {
+  return b.term - a.term || b.index - a.index;
+}
+
+function requireDistinctMembersOfOneCluster(survivors: readonly Survivor[]): void {
+  const [first] = survivors;
+  for (const [position, survivor] of survivors.entries()) {
+    if (first !== undefined && !isSameCluster(first, survivor)) {
+      throw new ValueError(
+        `${first.dataDir} and ${survivor.dataDir} belong to different clusters: pass the directories of one cluster only`,
+      );
+    }
+    const duplicate = survivors.slice(0, position).find(({ self }) => self.id === survivor.self.id);
+    if (duplicate !== undefined) {
+      throw new ValueError(
+        `${duplicate.dataDir} and ${survivor.dataDir} belong to the same member: pass only the one that it used last`,
+      );
+    }
+  }
+}
+
+function isSameCluster(a: Survivor, b: Survivor): boolean {
+  const hasDifferentOrigin =
+    a.originId !== undefined && b.originId !== undefined && a.originId !== b.originId;
+  return a.clusterId === b.clusterId && !hasDifferentOrigin;
+}
+
+/** The surviving data directories of a cluster, ranked with the best one to recover from first. */
 export interface RecoverableData extends SurvivorRanking {
   /** Corrupt directories that no member can start from. They are left untouched. */
   readonly damaged: readonly CorruptDirectory[];

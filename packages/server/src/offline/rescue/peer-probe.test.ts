@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startPeer } from "../../peer/testing/peer-fixture.ts";
 import { TestCa } from "../../tls/testing/test-ca.ts";
-import { createPeerProbe } from "./peer-probe.ts";
+import { createPeerProbe } from "./require-members-stopped.ts";
 
 test("a probe detects a member that requires a certificate, and gets its cluster ID with one", async () => {
   const ca = new TestCa();

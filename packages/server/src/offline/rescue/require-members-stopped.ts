@@ -1,7 +1,11 @@
 /** Detects members of a cluster that are still running. A recovery while they run would cause a split brain. */
 import { quorumSize } from "@kvorum/proto";
+import { errorCode } from "../../lib/error-code.ts";
+import { isSecureUrl, parseUrl } from "../../lib/member-url.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import type { Member } from "../../membership/member.ts";
+import { Dialer, type SecureOptions } from "../../peer/dialer.ts";
+import { queryRemoteCluster } from "../../peer/remote-cluster.ts";
 import type { Survivor } from "./survivor.ts";
 
 /**
@@ -52,4 +56,27 @@ function unidentifiedPeerMessage({ member, url }: { member: Member; url: string 
     `a server at ${url}, the peer URL of ${member.name || "a member"}, requires a client certificate: ` +
     "stop it, or pass a member's certificate with --cert and --key"
   );
+}
+
+const PROBE_TIMEOUT_MS = 1_000;
+
+/**
+ * Skips server verification, because nothing secret is sent and a false response can only prevent a recovery.
+ * Members that use TLS may require a client certificate.
+ */
+export function createPeerProbe(secureOptions: SecureOptions): ProbePeer {
+  const dialer = new Dialer(() => ({ ...secureOptions(), rejectUnauthorized: false }));
+  return async (url) => {
+    try {
+      return await queryRemoteCluster(dialer, url, PROBE_TIMEOUT_MS);
+    } catch (error) {
+      return isSecureUrl(parseUrl(url)) && isAbortedByServer(error) ? "unknown" : undefined;
+    }
+  };
+}
+
+/** True if a server accepted and then aborted the connection, as opposed to no server listening. */
+function isAbortedByServer(error: unknown): boolean {
+  const code = errorCode(error) ?? "";
+  return code === "ECONNRESET" || code === "EPIPE" || code.includes("ALERT");
 }

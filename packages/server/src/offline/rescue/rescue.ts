@@ -13,7 +13,7 @@ import { formatId } from "../../membership/member.ts";
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
 import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
-import type { SurvivorRanking } from "./rank-survivors.ts";
+import type { SurvivorRanking } from "./find-survivors.ts";
 import { type OpenedDirectory, type RescueDeps, withDirectory } from "./opened-directory.ts";
 import type { Survivor } from "./survivor.ts";
 

@@ -1,5 +1,5 @@
 import { readVarint, VARINT_BYTES_MAX, varintEnd } from "../../lib/varint.ts";
-import { CodecError } from "./codec-error.ts";
+import { CodecError } from "../errors.ts";
 
 /**
  * Reads the format of ByteWriter. Every read is bounds-checked, and invalid input throws CodecError. Byte

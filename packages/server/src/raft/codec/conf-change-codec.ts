@@ -1,3 +1,4 @@
+import { leavesJoint } from "../confchange/conf-change.ts";
 import {
   CONF_CHANGE_TRANSITIONS,
   CONF_CHANGE_TYPES,
@@ -29,7 +30,7 @@ export function readConfChange(reader: ByteReader): ConfChange {
 
 /** `transition u8 · count varint · (type u8 · nodeId u64)… · context`; the empty change encodes to zero bytes. */
 export function writeConfChangeV2(writer: ByteWriter, change: ConfChangeV2): void {
-  if (isZero(change)) return;
+  if (isEmptyChange(change)) return;
   writer.u8(CONF_CHANGE_TRANSITIONS.indexOf(change.transition));
   writer.varint(change.changes.length);
   for (const { type, nodeId } of change.changes) {
@@ -56,10 +57,6 @@ export function readConfChangeV2(reader: ByteReader): ConfChangeV2 {
 /**
  * True for the change that leaves a joint configuration. It encodes to zero bytes, so that no size limit can reject it.
  */
-function isZero(change: ConfChangeV2): boolean {
-  return (
-    change.transition === "ConfChangeTransitionAuto" &&
-    change.changes.length === 0 &&
-    change.context.length === 0
-  );
+function isEmptyChange(change: ConfChangeV2): boolean {
+  return leavesJoint(change) && change.context.length === 0;
 }

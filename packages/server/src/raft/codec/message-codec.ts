@@ -10,7 +10,7 @@ import {
 } from "../messages.ts";
 import type { ByteReader } from "./byte-reader.ts";
 import type { ByteWriter } from "./byte-writer.ts";
-import { CodecError } from "./codec-error.ts";
+import { CodecError } from "../errors.ts";
 import {
   ENTRY_BYTES_MIN,
   readEntry,

@@ -1,11 +1,10 @@
 import { decodeAsConfChangeV2 } from "../codec.ts";
-import { CodecError } from "../codec/codec-error.ts";
+import { CodecError, ConfChangeError } from "../errors.ts";
 import { type ConfChangeV2, type Entry, hex } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 import { formatTrackerConfig, isJoint } from "../tracker/tracker-config.ts";
 import { changeConfig } from "./apply.ts";
 import { Changer } from "./changer.ts";
-import { ConfChangeError } from "./conf-change-error.ts";
 import { formatConfChange } from "./conf-change.ts";
 
 /**

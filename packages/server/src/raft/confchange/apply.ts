@@ -3,12 +3,12 @@ import { respondToConfirmedReads, releasePendingReads } from "../leader-reads.ts
 import { type ConfChangeV2, type ConfState, hex, NONE } from "../messages.ts";
 import { isVoter } from "../quorum/joint.ts";
 import type { Raft } from "../raft.ts";
-import { maybeCommit } from "../replication/commit.ts";
+import { maybeCommit } from "../replication/append-response.ts";
 import { broadcastAppend, maybeSendAppend } from "../replication/send.ts";
 import type { ProgressTracker } from "../tracker/progress-tracker.ts";
 import { formatTrackerConfig, toConfState } from "../tracker/tracker-config.ts";
 import { Changer, type ConfChangeResult } from "./changer.ts";
-import { ConfChangeError } from "./conf-change-error.ts";
+import { ConfChangeError } from "../errors.ts";
 import { autoLeaves, entersJoint, leavesJoint } from "./conf-change.ts";
 import { restoreConfState, sameConfState } from "./restore.ts";
 

@@ -1,9 +1,9 @@
+import { ConfChangeError } from "../errors.ts";
 import type { ConfChangeSingle, NodeId } from "../messages.ts";
-import { Progress } from "../tracker/progress.ts";
+import { jointIds } from "../quorum/joint.ts";
 import type { ProgressMap, ProgressTracker } from "../tracker/progress-tracker.ts";
-import type { TrackerConfig } from "../tracker/tracker-config.ts";
-import { ConfChangeError } from "./conf-change-error.ts";
-import { checkInvariants } from "./invariants.ts";
+import { Progress } from "../tracker/progress.ts";
+import { isJoint, type TrackerConfig } from "../tracker/tracker-config.ts";
 
 /** A configuration and its members' progress, ready to be installed. */
 export interface ConfChangeResult {
@@ -179,7 +179,7 @@ class Draft {
    */
   #addProgress(id: NodeId, isLearner: boolean): Progress {
     const next = Math.max(this.#lastIndex, 1);
-    const progress = new Progress(id, next, this.#tracker.newInflights(), isLearner);
+    const progress = new Progress(id, next, this.#tracker.createInflights(), isLearner);
     progress.recentActive = true;
     this.#progress.set(id, progress);
     return progress;
@@ -195,4 +195,41 @@ function voterDifference(a: ReadonlySet<NodeId>, b: ReadonlySet<NodeId>): number
     count += a.has(id) ? 0 : 1;
   }
   return count;
+}
+
+/**
+ * Throws ConfChangeError unless the configuration and the progress map are consistent. Called before and
+ * after each change. The empty configuration is valid, because every initial configuration is built from it.
+ */
+function checkInvariants(config: TrackerConfig, progress: ProgressMap): void {
+  for (const id of [...jointIds(config.voters), ...config.learners, ...config.learnersNext]) {
+    require(progress.has(id), `no progress for ${id}`);
+  }
+  for (const id of config.learnersNext) {
+    checkStagedLearner(config, progress, id);
+  }
+  for (const id of config.learners) {
+    checkLearner(config, progress, id);
+  }
+  if (!isJoint(config)) {
+    require(config.learnersNext.size === 0, "learnersNext must be empty when not joint");
+    require(!config.autoLeave, "autoLeave must be false when not joint");
+  }
+}
+
+function checkStagedLearner(config: TrackerConfig, progress: ProgressMap, id: NodeId): void {
+  require(config.voters.outgoing.has(id), `${id} is in LearnersNext, but not Voters[1]`);
+  require(progress.get(id)?.isLearner ===
+    false, `${id} is in LearnersNext, but is already marked as learner`);
+}
+
+function checkLearner(config: TrackerConfig, progress: ProgressMap, id: NodeId): void {
+  require(!config.voters.outgoing.has(id), `${id} is in Learners and Voters[1]`);
+  require(!config.voters.incoming.has(id), `${id} is in Learners and Voters[0]`);
+  require(progress.get(id)?.isLearner ===
+    true, `${id} is in Learners, but is not marked as learner`);
+}
+
+function require(condition: boolean, message: string): void {
+  if (!condition) throw new ConfChangeError(message);
 }

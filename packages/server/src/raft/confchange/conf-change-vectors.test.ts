@@ -1,12 +1,11 @@
 /** Runs the membership change test vectors of etcd's raft. */
 import { NO_LIMIT } from "../messages.ts";
-import { value } from "../testing/command-args.ts";
 import { parseConfChanges } from "../testing/conf-changes.ts";
-import { type ScriptCommand, testScripts } from "../testing/datadriven.ts";
+import { type ScriptCommand, testScripts, value } from "../testing/datadriven.ts";
 import { formatProgress } from "../tracker/progress.ts";
 import { ProgressTracker } from "../tracker/progress-tracker.ts";
 import { formatTrackerConfig } from "../tracker/tracker-config.ts";
-import { ConfChangeError } from "./conf-change-error.ts";
+import { ConfChangeError } from "../errors.ts";
 import { Changer, type ConfChangeResult } from "./changer.ts";
 
 testScripts("membership changes", "confchange/testdata", () => {

@@ -21,7 +21,7 @@ import { ProgressTracker } from "../tracker/progress-tracker.ts";
 import { formatTrackerConfig, toConfState } from "../tracker/tracker-config.ts";
 import { Changer } from "./changer.ts";
 import type { AnyConfChange } from "./conf-change.ts";
-import { ConfChangeError } from "./conf-change-error.ts";
+import { ConfChangeError } from "../errors.ts";
 import { restoreConfState, sameConfState } from "./restore.ts";
 
 function change(

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { isRaftError } from "../errors.ts";
 import { MemoryStorage } from "../memory-storage.ts";
 import { createConfState, NO_LIMIT } from "../messages.ts";
-import { makeEntries } from "../testing/direct.ts";
+import { createEntries } from "../testing/direct.ts";
 import { entriesSize, entrySize } from "./entry-size.ts";
 import { RaftLog } from "./log.ts";
 
@@ -15,9 +15,9 @@ function createLog(): RaftLog {
   const storage = new MemoryStorage();
   const metadata = { index: 10, term: 1, confState: createConfState() };
   storage.applySnapshot({ metadata, data: new Uint8Array(0) });
-  storage.append(makeEntries(11, new Array<number>(10).fill(1)));
+  storage.append(createEntries(11, new Array<number>(10).fill(1)));
   const log = new RaftLog(storage, logger, NO_LIMIT);
-  log.append(makeEntries(21, new Array<number>(10).fill(2)));
+  log.append(createEntries(21, new Array<number>(10).fill(2)));
   return log;
 }
 

@@ -3,14 +3,14 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { InvariantError } from "../../lib/assert.ts";
 import { createConfState, type Entry, NO_LIMIT, type Snapshot } from "../messages.ts";
-import { makeEntries } from "../testing/direct.ts";
+import { createEntries } from "../testing/direct.ts";
 import { UnstableLog } from "./unstable-log.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 function createUnstable(offset: number, terms: number[], inProgress = false): UnstableLog {
   const log = new UnstableLog(offset, logger);
-  if (terms.length > 0) log.truncateAndAppend(makeEntries(offset, terms));
+  if (terms.length > 0) log.truncateAndAppend(createEntries(offset, terms));
   if (inProgress) log.acceptInProgress();
   return log;
 }
@@ -32,7 +32,7 @@ test("an append extends, truncates or replaces the tail, and replaced entries ar
   ];
   for (const { at, terms, expected, offset, next } of cases) {
     const log = createUnstable(5, [1, 1, 1], true);
-    log.truncateAndAppend(makeEntries(at, terms));
+    log.truncateAndAppend(createEntries(at, terms));
     assert.deepEqual([getTerms(log), log.offset], [expected, offset]);
     assert.deepEqual(
       log.nextEntries().map(({ term }) => term),
@@ -43,7 +43,7 @@ test("an append extends, truncates or replaces the tail, and replaced entries ar
 
 test("an append must not leave a gap", () => {
   assert.throws(
-    () => createUnstable(5, [1]).truncateAndAppend(makeEntries(7, [1])),
+    () => createUnstable(5, [1]).truncateAndAppend(createEntries(7, [1])),
     InvariantError,
   );
 });
@@ -67,7 +67,7 @@ test("an acknowledgment drops entries only if their term matches", () => {
 test("an acknowledgment at the snapshot index does not affect the entries", () => {
   const log = createUnstable(5, []);
   log.restore(snapshotAt(9, 2));
-  log.truncateAndAppend(makeEntries(10, [2]));
+  log.truncateAndAppend(createEntries(10, [2]));
   log.stableTo(9, 2);
   assert.deepEqual(getTerms(log), [2]);
 });
@@ -105,7 +105,7 @@ test("any sequence of appends and acknowledgments matches an array model", () =>
       let model: Entry[] = [];
       for (const [at, { back, count }] of steps.entries()) {
         const first = Math.max(log.offset, model.length + 1 - back);
-        const entries = makeEntries(first, new Array<number>(count).fill(at + 1));
+        const entries = createEntries(first, new Array<number>(count).fill(at + 1));
         log.truncateAndAppend(entries);
         model = [...model.slice(0, first - 1), ...entries];
         if (at % 3 === 0) {

@@ -1,8 +1,7 @@
 /** Runs the quorum test vectors of etcd's raft, with their cross-checks. */
 import assert from "node:assert/strict";
 import type { NodeId } from "../messages.ts";
-import { value, values } from "../testing/command-args.ts";
-import { type ScriptCommand, testScripts } from "../testing/datadriven.ts";
+import { type ScriptCommand, testScripts, value, values } from "../testing/datadriven.ts";
 import { describeAcked, describeIndex } from "../testing/describe-quorum.ts";
 import { type JointConfig, jointCommittedIndex, jointIds, jointVoteResult } from "./joint.ts";
 import { type AckedIndexer, majorityCommittedIndex, majorityVoteResult } from "./majority.ts";

@@ -1,8 +1,7 @@
-import { createMessage, hex, type Message } from "../messages.ts";
 import { releasePendingReads } from "../leader-reads.ts";
+import { createMessage, hex, type Message } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 import { formatProgress, type Progress } from "../tracker/progress.ts";
-import { maybeCommit } from "./commit.ts";
 import { broadcastAppend, maybeSendAppend } from "./send.ts";
 
 /** Handles the response to an append or a snapshot, from a follower or from the leader's own storage. */
@@ -88,4 +87,12 @@ function resumeFlow(raft: Raft, progress: Progress, message: Message): void {
 export function sendTimeoutNow(raft: Raft, progress: Progress): void {
   raft.config.logger.info(`${hex(raft.id)} sent MsgTimeoutNow to ${hex(progress.id)}`);
   raft.send(createMessage("MsgTimeoutNow", progress.id));
+}
+
+/**
+ * Commits the entries that a quorum holds, if the last of them is from the leader's own term. Entries of earlier terms
+ * are committed only together with such an entry (paper §5.4.2). Returns true if the commit index advanced.
+ */
+export function maybeCommit(raft: Raft): boolean {
+  return raft.log.maybeCommit(raft.tracker.committed(), raft.term);
 }

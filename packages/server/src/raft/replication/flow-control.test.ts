@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isRaftError, RaftError } from "../errors.ts";
 import { createConfState, type Message, type Snapshot } from "../messages.ts";
-import { drain, makeEntries, exchange, logTerms, messageFrom } from "../testing/direct.ts";
+import { drain, createEntries, exchange, logTerms, messageFrom } from "../testing/direct.ts";
 import { type Member, type Overrides, startMember, TestCluster } from "../testing/test-cluster.ts";
 
 const isDropped = (error: unknown): boolean => isRaftError(error, "ErrProposalDropped");
@@ -209,7 +209,7 @@ test("a follower ignores snapshots that are stale or whose configuration exclude
 
 test("a snapshot of entries already in the log only advances the commit index", () => {
   const follower = startMember(1n, { ...createConfState(), voters: [1n, 2n] });
-  const entries = makeEntries(2, [1, 1]);
+  const entries = createEntries(2, [1, 1]);
   exchange(follower, messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
   const snapshot = snapshotAt(3, 1, [1n, 2n]);
   const [response] = exchange(follower, messageFrom(2, "MsgSnap", 1, { snapshot }));
@@ -220,7 +220,7 @@ test("a snapshot of entries already in the log only advances the commit index", 
 
 test("a snapshot replaces a non-matching log and its configuration", () => {
   const follower = startMember(1n, { ...createConfState(), voters: [1n, 2n] });
-  const entries = makeEntries(2, [1, 1]);
+  const entries = createEntries(2, [1, 1]);
   exchange(follower, messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
   const snapshot = snapshotAt(3, 2, [1n, 2n, 3n]);
   const [response] = exchange(follower, messageFrom(2, "MsgSnap", 2, { snapshot }));

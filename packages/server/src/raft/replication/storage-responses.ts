@@ -1,7 +1,8 @@
-import { autoLeaveJoint } from "../confchange/auto-leave.ts";
 import { entriesSize, payloadsSize } from "../log/entry-size.ts";
-import { hex, type Message, type Snapshot } from "../messages.ts";
+import { EMPTY_BYTES, hex, type Message, type Snapshot } from "../messages.ts";
 import type { Raft } from "../raft.ts";
+import { formatTrackerConfig } from "../tracker/tracker-config.ts";
+import { propose } from "./propose.ts";
 
 /**
  * Handles the report that entries, and possibly a snapshot, are durable and that no in-flight write can replace them.
@@ -46,4 +47,27 @@ export function handleStorageApplyResponse(raft: Raft, message: Message): void {
 function appliedTo(raft: Raft, index: number, bytes: number): void {
   raft.log.appliedTo(Math.max(index, raft.log.applied), bytes);
   autoLeaveJoint(raft);
+}
+
+/**
+ * Proposes to leave a joint configuration once the change that entered it is applied. Called after every
+ * applied batch: if the proposal is dropped because a leader transfer is in progress, this leader or the next
+ * one retries after the next batch. The proposal is empty, so that no quota can reject it.
+ */
+function autoLeaveJoint(raft: Raft): void {
+  const { config } = raft.tracker;
+  if (
+    !config.autoLeave ||
+    raft.state !== "StateLeader" ||
+    raft.log.applied < raft.pendingConfIndex
+  ) {
+    return;
+  }
+  const accepted = propose(raft, [
+    { term: 0, index: 0, type: "EntryConfChangeV2", data: EMPTY_BYTES },
+  ]);
+  raft.config.logger.info(
+    `${accepted ? "" : "not "}initiating automatic transition out of joint configuration ` +
+      formatTrackerConfig(config),
+  );
 }

@@ -12,7 +12,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test, type TestContext } from "node:test";
 
 export interface CommandArg {
   key: string;
@@ -122,4 +122,21 @@ function parseArg(word: string): CommandArg {
   const list = value.startsWith("(") ? value.slice(1, -1) : value;
   const values = list === "" && value.startsWith("(") ? [] : list.split(/[\s,]+/);
   return { key: word.slice(0, equals), values };
+}
+
+/** Returns the node ids, which are the arguments that have no value. */
+export function nodeIds(command: ScriptCommand): bigint[] {
+  return command.args.filter(({ values }) => values.length === 0).map(({ key }) => BigInt(key));
+}
+
+export function firstId(command: ScriptCommand): bigint {
+  return BigInt(command.args[0]!.key);
+}
+
+export function values(command: ScriptCommand, key: string): string[] {
+  return command.args.find((arg) => arg.key === key)?.values ?? [];
+}
+
+export function value(command: ScriptCommand, key: string): string | undefined {
+  return values(command, key)[0];
 }

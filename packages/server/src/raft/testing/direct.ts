@@ -30,7 +30,7 @@ export function drain(member: Member): Message[] {
 }
 
 /** Returns consecutive entries with the given terms, starting at index `first`. */
-export function makeEntries(first: number, terms: readonly number[]): Entry[] {
+export function createEntries(first: number, terms: readonly number[]): Entry[] {
   return terms.map((term, i) => ({
     term,
     index: first + i,

@@ -1,58 +1,137 @@
-import { ConfChangeError } from "../confchange/conf-change-error.ts";
-import { RaftError } from "../errors.ts";
-import { addNodes } from "./commands/add-nodes.ts";
-import { campaign } from "./commands/campaign.ts";
-import { compact } from "./commands/compact.ts";
-import { deliverMsgs } from "./commands/deliver-msgs.ts";
-import { forgetLeader } from "./commands/forget-leader.ts";
-import { logLevel } from "./commands/log-level.ts";
-import { processAppendThread } from "./commands/process-append-thread.ts";
-import { processApplyThread } from "./commands/process-apply-thread.ts";
-import { processReady } from "./commands/process-ready.ts";
-import { propose } from "./commands/propose.ts";
-import { proposeConfChange } from "./commands/propose-conf-change.ts";
-import { raftLog } from "./commands/raft-log.ts";
-import { raftState } from "./commands/raft-state.ts";
-import { reportUnreachable } from "./commands/report-unreachable.ts";
-import { sendSnapshot } from "./commands/send-snapshot.ts";
-import { setRandomizedElectionTimeout } from "./commands/set-randomized-election-timeout.ts";
-import { stabilize } from "./commands/stabilize.ts";
-import { status } from "./commands/status.ts";
-import { tickElection, tickHeartbeat } from "./commands/tick.ts";
-import { transferLeadership } from "./commands/transfer-leadership.ts";
-import type { ScriptCommand } from "./datadriven.ts";
+import type { AnyConfChange } from "../confchange/conf-change.ts";
+import type { Config } from "../config.ts";
+import { ConfChangeError, RaftError } from "../errors.ts";
+import {
+  type ConfChangeTransition,
+  createMessage,
+  EMPTY_BYTES,
+  NO_LIMIT,
+  type Snapshot,
+} from "../messages.ts";
+import { isVoter } from "../quorum/joint.ts";
+import { formatProgress } from "../tracker/progress.ts";
+import { parseConfChanges } from "./conf-changes.ts";
+import { firstId, nodeIds, type ScriptCommand, value, values } from "./datadriven.ts";
+import { describeEntries, describeMessage } from "./describe.ts";
 import { InteractionEnv } from "./interaction-env.ts";
+import {
+  deliverMsgs,
+  processAppendThread,
+  processApplyThread,
+  processReady,
+  stabilize,
+} from "./stabilize.ts";
 
 type CommandHandler = (env: InteractionEnv, command: ScriptCommand) => void;
 
-const COMMANDS: ReadonlyMap<string, CommandHandler> = new Map<string, CommandHandler>([
-  ["add-nodes", addNodes],
-  ["campaign", campaign],
-  ["compact", compact],
-  ["deliver-msgs", deliverMsgs],
-  ["forget-leader", forgetLeader],
-  ["log-level", logLevel],
-  ["process-append-thread", processAppendThread],
-  ["process-apply-thread", processApplyThread],
-  ["process-ready", processReady],
-  ["propose", propose],
-  ["propose-conf-change", proposeConfChange],
-  ["raft-log", raftLog],
-  ["raft-state", raftState],
-  ["report-unreachable", reportUnreachable],
-  ["send-snapshot", sendSnapshot],
-  ["set-randomized-election-timeout", setRandomizedElectionTimeout],
-  ["stabilize", stabilize],
-  ["status", status],
-  ["tick-election", tickElection],
-  ["tick-heartbeat", tickHeartbeat],
-  ["transfer-leadership", transferLeadership],
-]);
+const COMMANDS: Readonly<Record<string, CommandHandler>> = {
+  "add-nodes": addNodes,
+  "deliver-msgs": deliverMsgs,
+  "process-append-thread": processAppendThread,
+  "process-apply-thread": processApplyThread,
+  "process-ready": processReady,
+  "raft-log": raftLog,
+  stabilize,
+
+  /** `campaign <id>` */
+  campaign(env, command) {
+    env.node(firstId(command)).raw.campaign();
+  },
+
+  /** `compact <id> <index>`: discards the log up to and including the index, and prints the rest. */
+  compact(env, command) {
+    const [, index] = nodeIds(command);
+    env.node(firstId(command)).storage.compact(Number(index));
+    raftLog(env, command);
+  },
+
+  /** `forget-leader <id>` */
+  "forget-leader"(env, command) {
+    env.node(firstId(command)).raw.forgetLeader();
+  },
+
+  /**
+   * `log-level none`: log lines are not compared, so the only level with an effect is "none", which suppresses output.
+   */
+  "log-level"(env, command) {
+    env.quiet = command.args[0]!.key.toLowerCase() === "none";
+  },
+
+  /** `propose <id> <data>` */
+  propose(env, command) {
+    env.node(firstId(command)).raw.propose([Buffer.from(command.args[1]!.key)]);
+  },
+
+  /** `propose-conf-change <id> v1=true transition=explicit`, with the changes as input. */
+  "propose-conf-change"(env, command) {
+    env.node(firstId(command)).raw.proposeConfChange(parseConfChange(command));
+  },
+
+  /** `raft-state`: prints every member's own view of its role. */
+  "raft-state"(env) {
+    for (const { raw } of env.nodes) {
+      const { id, raftState: state, term, lead, config } = raw.status();
+      const role = isVoter(config.voters, id) ? "(Voter)" : "(Non-Voter)";
+      env.writeLine(`${id}: ${state} ${role} Term:${term} Lead:${lead}`);
+    }
+  },
+
+  /** `report-unreachable <id> <unreachable id>` */
+  "report-unreachable"(env, command) {
+    const [id, unreachable] = nodeIds(command);
+    env.node(id!).raw.reportUnreachable(unreachable!);
+  },
+
+  /** `send-snapshot <from> <to>`: sends a MsgSnap directly, without stepping the sender's state machine. */
+  "send-snapshot"(env, command) {
+    const [from, to] = nodeIds(command);
+    const { raw, storage } = env.node(from!);
+    const message = createMessage("MsgSnap", to!);
+    message.from = from!;
+    message.term = raw.basicStatus().term;
+    message.snapshot = storage.snapshot();
+    env.messages.push(message);
+    env.write(describeMessage(message));
+  },
+
+  /** `set-randomized-election-timeout <id> timeout=5` */
+  "set-randomized-election-timeout"(env, command) {
+    const ticks = Number(value(command, "timeout"));
+    env.node(firstId(command)).raw.raft.randomizedElectionTimeout = ticks;
+  },
+
+  /** `status <id>`: if the member is the leader, prints the progress of each member. */
+  status(env, command) {
+    const { raw } = env.node(firstId(command));
+    if (raw.basicStatus().raftState !== "StateLeader") return;
+    for (const progress of raw.raft.tracker.ordered) {
+      env.writeLine(`${progress.id}: ${formatProgress(progress)}`);
+    }
+  },
+
+  /** `tick-election <id>`: ticks for one election timeout (not necessarily the randomized one). */
+  "tick-election"(env, command) {
+    const node = env.node(firstId(command));
+    for (let i = 0; i < node.config.electionTick; i++) node.raw.tick();
+  },
+
+  /** `tick-heartbeat <id>` */
+  "tick-heartbeat"(env, command) {
+    const node = env.node(firstId(command));
+    for (let i = 0; i < node.config.heartbeatTick; i++) node.raw.tick();
+  },
+
+  /** `transfer-leadership from=1 to=4` */
+  "transfer-leadership"(env, command) {
+    const from = BigInt(value(command, "from")!);
+    env.node(from).raw.transferLeader(BigInt(value(command, "to")!));
+  },
+};
 
 export function startInteraction(): (command: ScriptCommand) => string {
   const env = new InteractionEnv();
   return (command) => {
-    const handler = COMMANDS.get(command.name);
+    const handler = COMMANDS[command.name];
     if (handler === undefined) {
       throw new Error(`${command.position}: unknown command ${command.name}`);
     }
@@ -72,5 +151,71 @@ function catchRejection(fn: () => void): string {
   } catch (error) {
     if (error instanceof RaftError || error instanceof ConfChangeError) return error.message;
     throw error;
+  }
+}
+
+/** Usage: `add-nodes <count> voters=(1,2,3) learners=(4) index=2 content=foo async-storage-writes=true` */
+function addNodes(env: InteractionEnv, command: ScriptCommand): void {
+  const index = Number(value(command, "index") ?? 0);
+  const snapshot: Snapshot = {
+    metadata: {
+      index,
+      term: index > 0 ? 1 : 0,
+      confState: {
+        voters: values(command, "voters").map(BigInt),
+        learners: values(command, "learners").map(BigInt),
+        votersOutgoing: [],
+        learnersNext: [],
+        autoLeave: false,
+      },
+    },
+    data: Buffer.from(value(command, "content") ?? ""),
+  };
+  env.addNodes(Number(firstId(command)), parseConfig(command, index), snapshot);
+}
+
+function parseConfig(
+  command: ScriptCommand,
+  applied: number,
+): Omit<Config, "id" | "storage" | "random"> {
+  const isEnabled = (key: string): boolean => value(command, key) === "true";
+  const leaseBased = value(command, "read-only") === "lease-based";
+  return {
+    electionTick: 3,
+    heartbeatTick: 1,
+    applied,
+    maxInflightMsgs: Number(value(command, "inflight") ?? 0x7fff_ffff),
+    maxCommittedSizePerReady: Number(value(command, "max-committed-size-per-ready") ?? NO_LIMIT),
+    asyncStorageWrites: isEnabled("async-storage-writes"),
+    preVote: isEnabled("prevote"),
+    checkQuorum: isEnabled("checkquorum"),
+    disableConfChangeValidation: isEnabled("disable-conf-change-validation"),
+    readOnlyOption: leaseBased ? "ReadOnlyLeaseBased" : "ReadOnlySafe",
+    stepDownOnRemoval: isEnabled("step-down-on-removal"),
+  };
+}
+
+const TRANSITIONS: ReadonlyMap<string, ConfChangeTransition> = new Map([
+  ["auto", "ConfChangeTransitionAuto"],
+  ["implicit", "ConfChangeTransitionJointImplicit"],
+  ["explicit", "ConfChangeTransitionJointExplicit"],
+]);
+
+function parseConfChange(command: ScriptCommand): AnyConfChange {
+  const changes = parseConfChanges(command.input);
+  if (value(command, "v1") === "true") return { ...changes[0]!, context: EMPTY_BYTES, id: 0n };
+  const transition = TRANSITIONS.get(value(command, "transition") ?? "auto")!;
+  return { transition, changes, context: EMPTY_BYTES };
+}
+
+/** `raft-log <id>`: prints the stable log. */
+function raftLog(env: InteractionEnv, command: ScriptCommand): void {
+  const { storage } = env.node(firstId(command));
+  const first = storage.firstIndex();
+  const last = storage.lastIndex();
+  if (last < first) {
+    env.write(`log is empty: first index=${first}, last index=${last}`);
+  } else {
+    env.write(describeEntries(storage.entries(first, last + 1, NO_LIMIT)));
   }
 }

@@ -47,7 +47,7 @@ export class ProgressTracker implements AckedIndexer {
     this.#ordered = [...progress.values()].sort((a, b) => compareIds(a.id, b.id));
   }
 
-  newInflights(): Inflights {
+  createInflights(): Inflights {
     return new Inflights(this.#maxInflight, this.#maxInflightBytes);
   }
 

@@ -71,9 +71,9 @@ export class BlockDirectory {
   /** Like `findBlock`, for a latin1 string key. */
   findBlockByString(target: string): string | undefined {
     const last = this.#lastFound;
-    const found = last.blocks[last.at];
+    const block = last.blocks[last.at];
     const next = last.blocks[last.at + 1];
-    if (found !== undefined && next !== undefined && found <= target && target < next) return found;
+    if (block !== undefined && next !== undefined && block <= target && target < next) return block;
     const blocks = this.#findPage(target)?.blocks ?? [];
     const pos = partitionPoint(blocks.length, (index) => blocks[index]! <= target) - 1;
     this.#lastFound = { blocks, at: pos };

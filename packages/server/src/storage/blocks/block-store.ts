@@ -8,10 +8,9 @@ import { engineKey, iterateBucket } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
 import { sealValue } from "../checked-value.ts";
 import { type Engine, type EngineBatch, type EngineSnapshot, ListBatch } from "../engine.ts";
-import { BlockDirectory } from "./block-directory.ts";
-import { BlockView } from "./block-view.ts";
-import { repairDirectory } from "./repair-directory.ts";
-import { readBlock, readBlocks } from "./read-blocks.ts";
+import { entryBatches } from "../entry-batches.ts";
+import { BlockDirectory, directoryEntry } from "./block-directory.ts";
+import { BlockView, readBlock, readBlocks } from "./read-blocks.ts";
 import { findInBlock, withoutRecords } from "./record-block.ts";
 
 const { keyValue, keyValueBlocks } = buckets;
@@ -184,21 +183,21 @@ export class BlockStore {
 
   async #rewriteAll(keys: ReadonlySet<string>, ctx: RewriteContext): Promise<void> {
     const seen = new Set<string>();
-    let found: string[] = [];
+    let affected: string[] = [];
     let count = 0;
     for (const key of keys) {
       const blockKey = this.#directory.findBlockByString(key);
       if (blockKey !== undefined && !seen.has(blockKey)) {
         seen.add(blockKey);
-        found.push(blockKey);
+        affected.push(blockKey);
       }
       // Rewrite in slices, so that the engine reads yield to the event loop.
       if (++count % KEYS_PER_SLICE === 0) {
-        await this.#rewrite(found, keys, ctx);
-        found = [];
+        await this.#rewrite(affected, keys, ctx);
+        affected = [];
       }
     }
-    await this.#rewrite(found, keys, ctx);
+    await this.#rewrite(affected, keys, ctx);
   }
 
   /** Adds the rewritten blocks to the batch and tracks those that have become empty. */
@@ -238,4 +237,40 @@ export class BlockStore {
 
 function blockEngineKey(block: string): Uint8Array {
   return engineKey(keyValue, keyToBytes(block));
+}
+
+/** Rebuilds each corrupt `keyValueBlocks` page from the keys of the blocks between it and the next page. */
+async function repairDirectory(engine: Engine): Promise<void> {
+  const pages: { readonly key: Uint8Array; readonly isCorrupt: boolean }[] = [];
+  for await (const entries of entryBatches(
+    iterateBucket(engine, keyValueBlocks, { corruptAsEmpty: true }),
+  )) {
+    pages.push(...entries.map(([key, page]) => ({ key, isCorrupt: page.length === 0 })));
+  }
+  const batch = new ListBatch();
+  for (const [index, { key, isCorrupt }] of pages.entries()) {
+    if (!isCorrupt) continue;
+    const next = pages[index + 1]?.key;
+    const stored = engineKey(keyValueBlocks, key);
+    const entries = await readDirectoryEntries(engine, key, next);
+    if (entries.length === 0) batch.delete(stored);
+    else batch.put(stored, sealValue(stored, Buffer.concat(entries)));
+  }
+  await engine.write(batch);
+}
+
+async function readDirectoryEntries(
+  engine: Engine,
+  from: Uint8Array,
+  below: Uint8Array | undefined,
+): Promise<Uint8Array[]> {
+  const found: Uint8Array[] = [];
+  const range = {
+    gte: engineKey(keyValue, from),
+    lt: below === undefined ? Uint8Array.of(keyValue + 1) : engineKey(keyValue, below),
+  };
+  for await (const blocks of entryBatches(engine.iterate({ ...range, keysOnly: true }))) {
+    found.push(...blocks.map(([key]) => directoryEntry(key.subarray(1))));
+  }
+  return found;
 }

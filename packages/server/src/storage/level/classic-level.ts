@@ -12,7 +12,8 @@ import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
-import { openFilesMax } from "../../env/open-files.ts";
+import { openFilesMax } from "../../env/process-usage.ts";
+import { EMPTY } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
@@ -31,9 +32,8 @@ import {
   type IterateOptions,
   type KeyBounds,
 } from "../engine.ts";
-import { compactionMarkers } from "./compaction-markers.ts";
 import { DirectorySize } from "./directory-size.ts";
-import { expunge, findObsoleteFiles } from "./expunge.ts";
+import { compactionMarkers, expunge, findObsoleteFiles } from "./expunge.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";
 import { checkLevelFiles, type LiveFile, ENOSPC_MARKER } from "./check.ts";
 import { ManifestFollower } from "./manifest-follower.ts";
@@ -58,7 +58,6 @@ const SCAN_INTERVAL_MS = 250;
 
 const FIRST_KEY: Uint8Array = new Uint8Array([0]);
 const LAST_KEY: Uint8Array = new Uint8Array(64).fill(255);
-const EMPTY: Uint8Array = new Uint8Array(0);
 
 export interface ClassicLevelOptions {
   readonly clock: Clock;

@@ -3,6 +3,7 @@
  *
  *     fragment  u32 checksum of kind and payload · u16 payload length · u8 kind · payload
  */
+import { isZero } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { maskedCrc32c } from "./block-builder.ts";
 import { repairBitFlip, type Patch } from "./repair.ts";
@@ -217,13 +218,6 @@ function hasUnwrittenSector(bytes: Buffer, start: number): boolean {
     pos = end;
   }
   return false;
-}
-
-function isZero(bytes: Buffer, start: number, end: number): boolean {
-  for (let pos = start; pos < end; pos++) {
-    if (bytes[pos] !== 0) return false;
-  }
-  return true;
 }
 
 /** True if another record follows. LevelDB writes a record only after the previous one is on disk. */

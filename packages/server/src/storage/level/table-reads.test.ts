@@ -45,7 +45,7 @@ async function populatedEngine(t: TestContext): Promise<Engine> {
 
 /** Calls `sizeBytes`, which rescans the directory, until the engine has opened its new tables. */
 async function scanFiles(engine: Engine): Promise<void> {
-  const memory = newMemory();
+  const memory = createArena();
   for (;;) {
     await engine.sizeBytes();
     const [value] = await engine.getManyStale!([keyAt(2)], memory);
@@ -53,13 +53,13 @@ async function scanFiles(engine: Engine): Promise<void> {
   }
 }
 
-function newMemory(): SlabArena {
+function createArena(): SlabArena {
   return new SlabArena(new SlabPool(256 * 1024, 16));
 }
 
 test("getManyStale reads table values in any key order, and returns undefined for other keys", async (t) => {
   const engine = await populatedEngine(t);
-  const memory = newMemory();
+  const memory = createArena();
   // Adjacent keys are read in large chunks, and scattered ones individually.
   const scattered = Array.from({ length: KEYS }, (_none, keyNumber) => (keyNumber * 7) % KEYS);
   for (const requested of [scattered, scattered.slice(0, 30), [KEYS + 5], []]) {
@@ -83,7 +83,7 @@ test("an overwritten value is returned in either its old or its current version"
   for (const isCompacted of [false, true]) {
     if (isCompacted) await engine.compact();
     await engine.sizeBytes();
-    const values = await engine.getManyStale!(keys.map(keyAt), newMemory());
+    const values = await engine.getManyStale!(keys.map(keyAt), createArena());
     for (const [index, keyNumber] of keys.entries()) {
       const value = values[index];
       if (value === undefined) continue;

@@ -147,9 +147,9 @@ export class TableReads {
     const chunks: Chunk[] = [];
     let chunk: Chunk | undefined;
     for (const position of order) {
-      const found = this.#find(keys[position]!);
-      if (found === undefined) continue;
-      const { table, handle } = found;
+      const location = this.#find(keys[position]!);
+      if (location === undefined) continue;
+      const { table, handle } = location;
       const end = handle.offset + handle.bytes + TRAILER_BYTES;
       const isAdjacent =
         chunk?.table === table &&

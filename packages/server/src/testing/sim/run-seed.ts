@@ -8,7 +8,7 @@ import { Prng } from "../../lib/prng.ts";
 import type { BootstrapOptions } from "../../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
-import { checkHistory, isPurge } from "./check-history.ts";
+import { checkHistory } from "./check-history.ts";
 import {
   checkLeases,
   checkReads,
@@ -19,6 +19,7 @@ import {
 import { CommitRecorder, Violation } from "./commit-record.ts";
 import { EventLog } from "./event-log.ts";
 import { History } from "./history.ts";
+import { isPurge } from "./check-history.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 import { type JoinCluster, Replacement } from "./replacement.ts";

@@ -15,9 +15,8 @@ import type { MemberInterface } from "../../member/interfaces.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommitRecorder } from "./commit-record.ts";
-import { NoWalSyncFileSystem } from "./no-wal-sync-file-system.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";
-import { SimDisk } from "./sim-disk.ts";
+import { NoWalSyncFileSystem, SimDisk } from "./sim-disk.ts";
 import type { SimNetwork } from "./sim-network.ts";
 
 export interface SimMemberOptions {

@@ -1,12 +1,14 @@
-/** Reads a snapshot file and verifies its digest in the same pass. */
+import type { BucketEntry } from "../backup/bolt/bucket-source.ts";
+import { ImageReader } from "../backup/bolt/image-reader.ts";
+import { PageUsage } from "../backup/bolt/page-usage.ts";
 import { DigestSource, hasDigest, isBareImage, SnapshotDigestError } from "../backup/digest.ts";
 import { FileSource, type RandomAccessSource } from "../backup/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 
 /**
- * Resolves to the result of `read`, or rejects if the digest is wrong. A copy of etcd's database file has no
- * digest and is accepted.
+ * Reads a snapshot file and verifies its digest in the same pass. Resolves to the result of `read`, or rejects if the
+ * digest is wrong. A copy of etcd's database file has no digest and is accepted.
  */
 export async function readVerified<T>(
   fs: FileSystem,
@@ -33,4 +35,19 @@ export async function readVerified<T>(
   } finally {
     await source.close();
   }
+}
+
+/** Calls `visit` for every entry of every bucket of a snapshot file, in order, and validates the file's structure. */
+export async function walkSnapshot(
+  source: RandomAccessSource,
+  visit: (bucket: string, entry: BucketEntry) => void,
+): Promise<void> {
+  const image = await ImageReader.open(source);
+  const usage = new PageUsage(image.meta.highWater);
+  for await (const bucket of image.buckets(usage)) {
+    for await (const entries of image.entries(bucket, usage)) {
+      for (const entry of entries) visit(bucket.name, entry);
+    }
+  }
+  await usage.finish(image.pages);
 }

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Member } from "../../membership/member.ts";
-import { rankSurvivors } from "./rank-survivors.ts";
+import { rankSurvivors } from "./find-survivors.ts";
 import type { Survivor } from "./survivor.ts";
 
-function makeMember(id: number): Member {
+function createMember(id: number): Member {
   return { id: BigInt(id), name: `m${id}`, peerURLs: [], clientURLs: [], isLearner: false };
 }
 
@@ -13,10 +13,10 @@ function survivor(id: number, size: number, [term, index]: [number, number]): Su
   return {
     dataDir: `/m${id}`,
     walDir: `/m${id}/member/wal`,
-    self: makeMember(id),
+    self: createMember(id),
     clusterId: 7n,
     originId: 1n,
-    members: Array.from({ length: size }, (_, i) => makeMember(i + 1)),
+    members: Array.from({ length: size }, (_, i) => createMember(i + 1)),
     hasRemoved: () => false,
     lastEntry: { term, index },
     appliedIndex: index,
@@ -66,7 +66,7 @@ test("writes may be missing if the lost members form a quorum", () => {
 
 test("a lost learner is not counted as a lost voter", () => {
   const one = survivor(1, 2, [1, 5]);
-  const members = [makeMember(1), { ...makeMember(2), isLearner: true }];
+  const members = [createMember(1), { ...createMember(2), isLearner: true }];
   assert.deepEqual(rankSurvivors([{ ...one, members }]).lost, []);
 });
 
