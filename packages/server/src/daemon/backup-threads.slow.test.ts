@@ -16,7 +16,7 @@ import type { SnapshotFile } from "../member/member-options.ts";
 import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
 import { importEtcdRecord } from "../mvcc/records/etcd-records.ts";
 import { encodeRevision } from "../mvcc/revision.ts";
-import { createHistoryTarget } from "../mvcc/testing/history-target.ts";
+import { createHistoryTarget } from "../mvcc/testing/test-store.ts";
 import { createConfState } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import { classicLevelOpener } from "../storage/level/classic-level.ts";

@@ -54,9 +54,7 @@ export class RootFileSystem extends NodeFileSystem {
       if (uid === this.uid) throw error;
       throw new Error(
         `this file system does not support hard links: run the command as user ${uid}, not as root`,
-        {
-          cause: error,
-        },
+        { cause: error },
       );
     }
   }

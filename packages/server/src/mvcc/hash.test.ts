@@ -10,8 +10,7 @@ import { EtcdError } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { etcdRecordLengths, etcdRecords, importEtcdRecord } from "./records/etcd-records.ts";
 import { toKeyInterval } from "./key-interval.ts";
-import { createHistoryTarget } from "./testing/history-target.ts";
-import { alwaysYieldClock, TestStore } from "./testing/test-store.ts";
+import { alwaysYieldClock, createHistoryTarget, TestStore } from "./testing/test-store.ts";
 
 type TxnOp = { delete: string } | { put: string; value: string };
 type Step =

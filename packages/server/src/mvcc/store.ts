@@ -28,7 +28,6 @@ import {
   type VersionArchive,
 } from "./compaction/compaction.ts";
 import type { CorruptRecords } from "./records/corrupt-records.ts";
-import { KeyMetaBuffer } from "./txn/key-meta-buffer.ts";
 import { type IndexImageOptions, saveImage } from "./index/image-policy.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import type { KeyInterval } from "./key-interval.ts";
@@ -51,7 +50,13 @@ import {
   type StoreState,
 } from "./store-state.ts";
 import type { Foreground } from "./time-slicer.ts";
-import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
+import {
+  KeyMetaBuffer,
+  type LeaseHooks,
+  TxnGuard,
+  type TxnOwner,
+  WriteTxn,
+} from "./txn/write-txn.ts";
 
 const RETAINED_HASHES = 10;
 
@@ -293,12 +298,7 @@ export class Store {
     const atRevision = revision === 0 ? currentRevision : revision;
     if (atRevision < 0) return { ...emptyHash(atRevision, compactRevision), currentRevision };
     const tombstonesAt = forPeerCheck ? atRevision : undefined;
-    const scope = {
-      revision: atRevision,
-      compactRevision,
-      tombstonesAt,
-      isPeerHash: forPeerCheck,
-    };
+    const scope = { revision: atRevision, compactRevision, tombstonesAt, isPeerHash: forPeerCheck };
     const hash = await this.#computeHash(state, scope).catch(async (error: unknown) => {
       if (!(error instanceof CorruptionError)) throw error;
       await this.repairPages();

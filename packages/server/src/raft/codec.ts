@@ -11,18 +11,16 @@
 import { asConfChangeV2, type AnyConfChange, isConfChangeV2 } from "./confchange/conf-change.ts";
 import { ByteReader } from "./codec/byte-reader.ts";
 import { ByteWriter } from "./codec/byte-writer.ts";
+import { readMessage, writeMessage } from "./codec/message-codec.ts";
 import {
   readConfChange,
   readConfChangeV2,
-  writeConfChange,
-  writeConfChangeV2,
-} from "./codec/conf-change-codec.ts";
-import { readMessage, writeMessage } from "./codec/message-codec.ts";
-import {
   readConfState,
   readEntry,
   readHardState,
   readSnapshotMetadata,
+  writeConfChange,
+  writeConfChangeV2,
   writeConfState,
   writeEntry,
   writeHardState,
@@ -95,15 +93,11 @@ export function encodeConfChange(change: AnyConfChange): { type: EntryType; data
 export function decodeConfChange(entry: Entry): AnyConfChange {
   return entry.type === "EntryConfChange"
     ? decodeConfChangeV1(entry.data)
-    : decodeConfChangeV2(entry.data);
+    : decode(readConfChangeV2, entry.data);
 }
 
 export function decodeConfChangeV1(bytes: Uint8Array): ConfChange {
   return decode(readConfChange, bytes);
-}
-
-function decodeConfChangeV2(bytes: Uint8Array): ConfChangeV2 {
-  return decode(readConfChangeV2, bytes);
 }
 
 export function decodeAsConfChangeV2(entry: Entry): ConfChangeV2 {

@@ -75,12 +75,7 @@ export interface Config {
 /** A validated configuration with every default filled in. */
 export type ResolvedConfig = Readonly<Required<Config>>;
 
-const silentLogger: RaftLogger = {
-  debug() {},
-  info() {},
-  warn() {},
-  error() {},
-};
+const silentLogger: RaftLogger = { debug() {}, info() {}, warn() {}, error() {} };
 
 const PENDING_READS_MAX = 65_536;
 

@@ -1,6 +1,5 @@
 import type { Message, NodeId } from "./messages.ts";
-import { type JointConfig, jointCommittedIndex } from "./quorum/joint.ts";
-import type { AckedIndexer } from "./quorum/majority.ts";
+import { type AckedIndexer, jointCommittedIndex, type JointConfig } from "./quorum/quorum.ts";
 
 /** A confirmed read: state applied up to `index` includes all that was committed before it. */
 export interface ReadState {

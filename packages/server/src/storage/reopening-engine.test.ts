@@ -129,11 +129,7 @@ test("a replacement is opened only after compactions have stopped changing the f
   const replacement = { write: async () => void steps.push("written") } as unknown as Engine;
   const engine = createEngine({ compact: () => compaction.promise }, async () => {
     steps.push("succeeded");
-    return {
-      engine: replacement,
-      commit: async () => undefined,
-      removeOld: async () => undefined,
-    };
+    return { engine: replacement, commit: async () => undefined, removeOld: async () => undefined };
   });
   const compacted = engine.compact();
   const written = engine.write(new ListBatch());

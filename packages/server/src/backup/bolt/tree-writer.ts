@@ -67,12 +67,7 @@ export class TreeWriter {
       return header;
     }
     const value = Buffer.alloc(BUCKET_HEADER_BYTES + root.contentBytes);
-    this.#encode(value.subarray(BUCKET_HEADER_BYTES), {
-      ...root,
-      level: 0,
-      id: 0,
-      pages: 1,
-    });
+    this.#encode(value.subarray(BUCKET_HEADER_BYTES), { ...root, level: 0, id: 0, pages: 1 });
     return value;
   }
 

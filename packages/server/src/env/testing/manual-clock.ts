@@ -37,3 +37,8 @@ export class ManualClock implements Clock {
     this.#nowMs = endMs;
   }
 }
+
+/** Resolves after `count` event-loop iterations. */
+export async function runEventLoop(count: number): Promise<void> {
+  for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
+}

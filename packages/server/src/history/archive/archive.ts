@@ -34,13 +34,12 @@ import {
   type Transfer,
   raceAbort,
 } from "./backfill.ts";
-import { mergeCandidates } from "./segment-chain.ts";
 import { CompactionArchiver, readRemovalMark, writeRemovalMark } from "./compaction-archiver.ts";
 import type { Purge, Purges } from "./purges.ts";
 import { mergeSegments, type NextChange } from "./rewrite-segments.ts";
 import { SegmentFiles } from "./segment-files.ts";
 import { type Segment, SegmentReader } from "./segment-reader.ts";
-import { type ArchiveLimits, Segments } from "./segments.ts";
+import { type ArchiveLimits, mergeCandidates, Segments } from "./segments.ts";
 import { UpgradableLock } from "./upgradable-lock.ts";
 
 export interface ArchiveOptions {

@@ -203,6 +203,7 @@ export function readRemovalMark(backend: Backend): number {
 
 /** Call this before the compaction removes anything, so that no checkpoint contains a removal without the mark. */
 export function writeRemovalMark(backend: Backend, revision: number): void {
-  if (revision > readRemovalMark(backend))
+  if (revision > readRemovalMark(backend)) {
     writeCompactRevision(backend, REMOVAL_MARK_KEY, revision);
+  }
 }

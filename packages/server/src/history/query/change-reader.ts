@@ -61,9 +61,9 @@ export class ChangeReader {
   #after: ChangePosition | undefined;
   #remaining: number;
   /** Sorted changes that have not been returned yet. Valid only for the view version in `#version`. */
-  #found: ChangeQueue | undefined;
+  #queue: ChangeQueue | undefined;
   #version = -1;
-  /** The head of `#found`, whose archived records have been prefetched. */
+  /** The head of `#queue`, whose archived records have been prefetched. */
   #prefetched: FoundChange[] = [];
   #records = new Map<HistoryVersion, Uint8Array>();
 
@@ -85,15 +85,15 @@ export class ChangeReader {
   async next(view: HistoryView): Promise<KeyChange[]> {
     if (this.#remaining === 0 || this.#isExhausted) return [];
     if (this.#isTruncated(view)) throw EtcdError.from(EtcdErrors.compacted);
-    const isUsable = this.#version === view.version && this.#found?.length !== 0;
-    const found = (isUsable ? this.#found : undefined) ?? (await this.#find(view));
-    const count = Math.min(this.#batchSizer.versions, this.#remaining, found.length);
+    const isUsable = this.#version === view.version && this.#queue?.length !== 0;
+    const queue = (isUsable ? this.#queue : undefined) ?? (await this.#find(view));
+    const count = Math.min(this.#batchSizer.versions, this.#remaining, queue.length);
     if (count === 0) return [];
-    if (this.#prefetched.length === 0) await this.#prefetch(view, found, count);
+    if (this.#prefetched.length === 0) await this.#prefetch(view, queue, count);
     const changes = await this.#read(view, this.#prefetched.slice(0, count));
     // Advance only after success, so that a failed batch can be retried.
     this.#prefetched.splice(0, changes.length);
-    found.drop(changes.length);
+    queue.drop(changes.length);
     this.#remaining -= changes.length;
     this.#after = changes.at(-1)!.version;
     return changes;
@@ -106,7 +106,7 @@ export class ChangeReader {
   }
 
   get #isExhausted(): boolean {
-    return this.#found?.isComplete === true && this.#found.length === 0;
+    return this.#queue?.isComplete === true && this.#queue.length === 0;
   }
 
   #isTruncated(view: HistoryView): boolean {
@@ -115,12 +115,12 @@ export class ChangeReader {
     return from > oldestRevision && oldestRemaining < view.oldestRevision;
   }
 
-  async #prefetch(view: HistoryView, found: ChangeQueue, countMin: number): Promise<void> {
-    const countMax = Math.min(this.#remaining, found.length);
+  async #prefetch(view: HistoryView, queue: ChangeQueue, countMin: number): Promise<void> {
+    const countMax = Math.min(this.#remaining, queue.length);
     const changes: FoundChange[] = [];
     let remainingBytes = this.#budget.prefetchBytes;
     while (changes.length < countMin || (remainingBytes > 0 && changes.length < countMax)) {
-      const change = found.at(changes.length);
+      const change = queue.at(changes.length);
       remainingBytes -= change.version.recordBytes + (change.previous?.recordBytes ?? 0);
       remainingBytes -= CHANGE_OVERHEAD_BYTES;
       changes.push(change);
@@ -147,7 +147,7 @@ export class ChangeReader {
 
   async #find(view: HistoryView): Promise<ChangeQueue> {
     const { keys, from, to, newestFirst, withPrevious } = this.#query;
-    this.#found = undefined;
+    this.#queue = undefined;
     this.#prefetched = [];
     if (
       this.#budget === SMALL_BUDGET &&
@@ -158,7 +158,7 @@ export class ChangeReader {
       this.#budget = LARGE_BUDGET;
     }
     const capacity = Math.min(this.#budget.changes, this.#remaining + 1);
-    const found = new ChangeQueue(capacity, newestFirst, view.readers);
+    const queue = new ChangeQueue(capacity, newestFirst, view.readers);
     const upTo = newestFirst ? Math.min(to, this.#after?.main ?? to) : to;
     let last: HistoryVersion | undefined;
     // A version written at revision R can only be dropped by a compaction to R or later.
@@ -169,16 +169,16 @@ export class ChangeReader {
         if (isChange && version.main >= from && this.#isAfterCursor(version)) {
           const hasPrevious =
             withPrevious && version.main > view.oldestRevision && replaces(version, last);
-          found.add(version, hasPrevious ? last : undefined);
+          queue.add(version, hasPrevious ? last : undefined);
         }
         last = version;
       }
       await view.slicer.pause();
     }
-    await found.sort(() => view.slicer.pause());
-    this.#found = found;
+    await queue.sort(() => view.slicer.pause());
+    this.#queue = queue;
     this.#version = view.version;
-    return found;
+    return queue;
   }
 
   #isAfterCursor({ main, sub }: HistoryVersion): boolean {

@@ -10,8 +10,12 @@ import { silentLog } from "../../env/testing/silent-log.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
 import type { VersionId } from "../../mvcc/records/corrupt-records.ts";
 import { importEtcdRecord } from "../../mvcc/records/etcd-records.ts";
-import { createHistoryTarget } from "../../mvcc/testing/history-target.ts";
-import { formatKvs, putRequest, TestStore } from "../../mvcc/testing/test-store.ts";
+import {
+  createHistoryTarget,
+  formatKvs,
+  putRequest,
+  TestStore,
+} from "../../mvcc/testing/test-store.ts";
 import { createConfState, type Message } from "../../raft/messages.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { encodeRaftRequest } from "../raft-request.ts";

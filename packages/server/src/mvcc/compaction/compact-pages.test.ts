@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { runEventLoop } from "../../env/testing/manual-clock.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { KeyMetaReader } from "../records/key-meta.ts";
@@ -151,10 +152,6 @@ const stepArb = fc.oneof(
     arbitrary: fc.record({ op: fc.constant("crash"), key: fc.integer({ max: 40, min: 0 }) }),
   },
 );
-
-async function runEventLoop(count: number): Promise<void> {
-  for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
-}
 
 test("pages, records and index stay consistent when crashes interrupt compactions", async () => {
   await fc.assert(

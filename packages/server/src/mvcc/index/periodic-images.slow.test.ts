@@ -38,11 +38,7 @@ test("a crash at any point leaves either an image consistent with the store or n
   let accepted = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const prng = new Prng(seed);
-    const t = await TestStore.open({
-      images: true,
-      imageChangesMin: 5 + prng.nextInt(30),
-      clock,
-    });
+    const t = await TestStore.open({ images: true, imageChangesMin: 5 + prng.nextInt(30), clock });
     for (let incarnation = 0; incarnation < 3; incarnation++) {
       for (let step = 20 + prng.nextInt(150); step > 0; step--) {
         const key = `k${prng.nextInt(40)}`;

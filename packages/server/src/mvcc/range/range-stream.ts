@@ -25,11 +25,7 @@ export async function* rangeStream(
   const keysMax = request.limit > 0 ? request.limit : Number.MAX_SAFE_INTEGER;
   const revision = request.revision > 0 ? request.revision : store.currentRevision;
   const headerRevision = store.currentRevision;
-  let next: RangeRequest = {
-    ...request,
-    revision,
-    limit: Math.min(INITIAL_CHUNK_KEYS, keysMax),
-  };
+  let next: RangeRequest = { ...request, revision, limit: Math.min(INITIAL_CHUNK_KEYS, keysMax) };
   const readNext = () => store.range(next, { withTotal: false, memory });
   let sent = 0;
   for (;;) {

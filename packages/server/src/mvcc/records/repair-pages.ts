@@ -151,7 +151,7 @@ async function collectVersions(
   corruptPage: CorruptPage,
   slicer: TimeSlicer,
 ): Promise<Version[]> {
-  const found: Version[] = [];
+  const versions: Version[] = [];
   const first = revisionMain(corruptPage.key);
   const visit = (key: string, keyIndex: KeyIndex): void => {
     for (let i = keyIndex.length - 1; i >= 0 && keyIndex.mainAt(i) >= first; i--) {
@@ -159,13 +159,13 @@ async function collectVersions(
       if (!coversRevision(corruptPage, encodeRevision(main, sub))) continue;
       const [createRevision, version] = [keyIndex.createdAt(i), keyIndex.versionAt(i)];
       const lease = i === keyIndex.length - 1 ? keyIndex.lease : 0n;
-      found.push({ main, sub, key, createRevision, version, lease });
+      versions.push({ main, sub, key, createRevision, version, lease });
     }
   };
   for (let next: string | undefined = ""; next !== undefined; await slicer.pause()) {
     next = state.index.visitSlice(next, undefined, KEYS_PER_SLICE, visit);
   }
-  return found.sort((a, b) => a.main - b.main || a.sub - b.sub);
+  return versions.sort((a, b) => a.main - b.main || a.sub - b.sub);
 }
 
 async function buildEntries(state: StoreState, versions: readonly Version[]): Promise<Entry[]> {

@@ -36,14 +36,7 @@ export class MvccModel {
         versions.delete(key);
       } else {
         const created = prev?.created ?? main;
-        versions.set(key, {
-          key,
-          value,
-          created,
-          main,
-          version: (prev?.version ?? 0) + 1,
-          lease,
-        });
+        versions.set(key, { key, value, created, main, version: (prev?.version ?? 0) + 1, lease });
       }
     }
     return [...versions.values()].sort((a, b) => (a.key < b.key ? -1 : 1));

@@ -14,6 +14,7 @@ import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import type { IndexImageOptions } from "../index/image-policy.ts";
 import { toKeyInterval } from "../key-interval.ts";
+import type { HistoryTarget } from "../records/etcd-records.ts";
 import { encodeRevision, REVISION_BYTES } from "../revision.ts";
 import { Store, type StoreOptions } from "../store.ts";
 
@@ -260,4 +261,13 @@ export function formatKvs(kvs: readonly KeyValue[]): string[] {
 
 export function formatRecord(record: Uint8Array | undefined): string | undefined {
   return record === undefined ? undefined : formatKvs([KeyValue.decode(record)])[0];
+}
+
+/** Lets `importEtcdRecord` write to a live store. */
+export function createHistoryTarget(backend: Backend): HistoryTarget {
+  return {
+    append: ({ key, value }) => backend.append(key, value),
+    tryExtendMeta: () => false,
+    packMeta: (key, entry) => backend.pack(buckets.keyMeta, key, entry),
+  };
 }

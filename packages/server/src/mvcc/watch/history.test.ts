@@ -1,15 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { runEventLoop } from "../../env/testing/manual-clock.ts";
 import { alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 import { readHistory } from "./history.ts";
 
 const range = { start: "a", end: "z", isPoint: false };
-
-async function runEventLoop(count: number): Promise<void> {
-  for (let i = 0; i < count; i++) {
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}
 
 test("a compaction waits for a read in progress", async () => {
   const t = await TestStore.open();

@@ -4,7 +4,7 @@
  * same ID too, and then share the whole response.
  */
 import { type Event, ResponseHeader, type WatchResponse, writeVarint } from "@kvorum/proto";
-import type { Change } from "../change.ts";
+import { type Change, writeLengthDelimited } from "../change.ts";
 
 /** The member-specific header fields. */
 export interface HeaderFields {
@@ -140,7 +140,7 @@ export class ResponseEncoder {
     const events = this.#lastEvents;
     const headBytesMax = this.#headerBytes.length + FIELD_OVERHEAD_BYTES + FIELDS_BYTES_MAX;
     const bytes = Buffer.allocUnsafe(headBytesMax + events.length);
-    let offset = writeField(bytes, 0, HEADER_TAG, this.#headerBytes);
+    let offset = writeLengthDelimited(bytes, 0, HEADER_TAG, this.#headerBytes);
     if (response.watchId !== 0) {
       bytes[offset++] = WATCH_ID_TAG;
       offset = writeInt64(bytes, offset, response.watchId);
@@ -169,13 +169,6 @@ function encodeEvents({ changes, withPrevious }: EventsResponse): Uint8Array {
     offset = change.writeEvent(bytes, offset, withPrevious);
   }
   return bytes.subarray(0, offset);
-}
-
-function writeField(bytes: Uint8Array, start: number, tag: number, content: Uint8Array): number {
-  bytes[start] = tag;
-  const offset = writeVarint(bytes, start + 1, content.length);
-  bytes.set(content, offset);
-  return offset + content.length;
 }
 
 function writeInt64(bytes: Uint8Array, start: number, value: number): number {

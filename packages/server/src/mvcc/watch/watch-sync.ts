@@ -221,7 +221,9 @@ export class WatchSync {
     if (withPrevious) this.findPrevious(changes);
     const corrupt = changes.find((change) => change.corruptionFor(withPrevious) !== undefined);
     const intactEnd =
-      corrupt === undefined ? changes.length : indexOfRevision(corrupt.main, changes);
+      corrupt === undefined
+        ? changes.length
+        : changes.findIndex(({ main }) => main === corrupt.main);
     let sentBelow = 0;
     for (let start = 0; start < intactEnd; ) {
       const end = Math.min(intactEnd, findResponseEnd(changes, start, withPrevious));
@@ -280,10 +282,6 @@ export class WatchSync {
     this.#unsynced.delete(watcher);
     this.#options.onSynced(watcher);
   }
-}
-
-function indexOfRevision(main: number, changes: readonly Change[]): number {
-  return changes.findIndex((change) => change.main === main);
 }
 
 /** Returns the end of the response that starts at `start`. A response has one or more whole revisions. */

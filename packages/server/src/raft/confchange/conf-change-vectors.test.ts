@@ -1,7 +1,6 @@
 /** Runs the membership change test vectors of etcd's raft. */
 import { NO_LIMIT } from "../messages.ts";
-import { parseConfChanges } from "../testing/conf-changes.ts";
-import { type ScriptCommand, testScripts, value } from "../testing/datadriven.ts";
+import { parseConfChanges, type ScriptCommand, testScripts, value } from "../testing/datadriven.ts";
 import { formatProgress } from "../tracker/progress.ts";
 import { ProgressTracker } from "../tracker/progress-tracker.ts";
 import { formatTrackerConfig } from "../tracker/tracker-config.ts";

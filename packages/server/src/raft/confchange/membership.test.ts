@@ -14,15 +14,14 @@ import {
   NO_LIMIT,
   type NodeId,
 } from "../messages.ts";
-import { parseConfChanges } from "../testing/conf-changes.ts";
+import { parseConfChanges } from "../testing/datadriven.ts";
 import { exchange, messageFrom } from "../testing/direct.ts";
 import { getLeaderId, restartMember, startMember, TestCluster } from "../testing/test-cluster.ts";
 import { ProgressTracker } from "../tracker/progress-tracker.ts";
 import { formatTrackerConfig, toConfState } from "../tracker/tracker-config.ts";
-import { Changer } from "./changer.ts";
+import { Changer, restoreConfState, sameConfState } from "./changer.ts";
 import type { AnyConfChange } from "./conf-change.ts";
 import { ConfChangeError } from "../errors.ts";
-import { restoreConfState, sameConfState } from "./restore.ts";
 
 function change(
   text: string,

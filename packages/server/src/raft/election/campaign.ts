@@ -1,5 +1,5 @@
 import { createMessage, hex, type Message, type NodeId, NONE } from "../messages.ts";
-import { jointIds } from "../quorum/joint.ts";
+import { jointIds } from "../quorum/quorum.ts";
 import type { Raft } from "../raft.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { createMessage, hex, type Message, type MessageType, NONE } from "../messages.ts";
+import { createMessage, hex, type Message, NONE } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 import { handleStaleStorageAppendResponse } from "../replication/storage-responses.ts";
 import { inLease, isTransferCampaign } from "./campaign.ts";
@@ -28,12 +28,9 @@ export function admitHigherTerm(raft: Raft, message: Message): boolean {
     `${hex(raft.id)} [term: ${raft.term}] received a ${type} message with higher term from ` +
       `${hex(from)} [term: ${term}]`,
   );
-  raft.becomeFollower(term, isFromLeader(type) ? from : NONE);
+  const isFromLeader = type === "MsgApp" || type === "MsgHeartbeat" || type === "MsgSnap";
+  raft.becomeFollower(term, isFromLeader ? from : NONE);
   return true;
-}
-
-function isFromLeader(type: MessageType): boolean {
-  return type === "MsgApp" || type === "MsgHeartbeat" || type === "MsgSnap";
 }
 
 /**

@@ -2,9 +2,16 @@
 import assert from "node:assert/strict";
 import type { NodeId } from "../messages.ts";
 import { type ScriptCommand, testScripts, value, values } from "../testing/datadriven.ts";
-import { describeAcked, describeIndex } from "../testing/describe-quorum.ts";
-import { type JointConfig, jointCommittedIndex, jointIds, jointVoteResult } from "./joint.ts";
-import { type AckedIndexer, majorityCommittedIndex, majorityVoteResult } from "./majority.ts";
+import { describeAcked, describeIndex } from "../testing/quorum.ts";
+import {
+  type AckedIndexer,
+  jointCommittedIndex,
+  type JointConfig,
+  jointIds,
+  jointVoteResult,
+  majorityCommittedIndex,
+  majorityVoteResult,
+} from "./quorum.ts";
 
 testScripts("quorum", "quorum/testdata", () => handle);
 

@@ -2,9 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import type { NodeId } from "../messages.ts";
-import { naiveCommittedIndex, naiveVoteResult } from "../testing/naive-quorum.ts";
-import { jointCommittedIndex, jointVoteResult } from "./joint.ts";
-import { majorityCommittedIndex, majorityVoteResult } from "./majority.ts";
+import { naiveCommittedIndex, naiveVoteResult } from "../testing/quorum.ts";
+import {
+  jointCommittedIndex,
+  jointVoteResult,
+  majorityCommittedIndex,
+  majorityVoteResult,
+} from "./quorum.ts";
 
 const RUNS = { numRuns: 2000 };
 

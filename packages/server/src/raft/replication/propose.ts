@@ -1,5 +1,5 @@
 import { assert } from "../../lib/assert.ts";
-import { admitConfChange } from "../confchange/admit.ts";
+import { admitConfChange } from "../confchange/apply.ts";
 import { payloadsSize } from "../log/entry-size.ts";
 import { createMessage, EMPTY_BYTES, type Entry, hex, NONE } from "../messages.ts";
 import type { Raft } from "../raft.ts";

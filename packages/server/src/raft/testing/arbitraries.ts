@@ -59,12 +59,7 @@ export const snapshotMetadata: fc.Arbitrary<SnapshotMetadata> = fc.record({
 const snapshots: fc.Arbitrary<Snapshot> = fc.record({ metadata: snapshotMetadata, data: bytes });
 
 export const confChanges: fc.Arbitrary<AnyConfChange> = fc.oneof(
-  fc.record({
-    type: fc.constantFrom(...CONF_CHANGE_TYPES),
-    nodeId: ids,
-    context: bytes,
-    id: ids,
-  }),
+  fc.record({ type: fc.constantFrom(...CONF_CHANGE_TYPES), nodeId: ids, context: bytes, id: ids }),
   fc.record({
     transition: fc.constantFrom(...CONF_CHANGE_TRANSITIONS),
     changes: fc.array(fc.record({ type: fc.constantFrom(...CONF_CHANGE_TYPES), nodeId: ids }), {

@@ -13,6 +13,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import type { ConfChangeSingle, ConfChangeType } from "../messages.ts";
 
 export interface CommandArg {
   key: string;
@@ -139,4 +140,21 @@ export function values(command: ScriptCommand, key: string): string[] {
 
 export function value(command: ScriptCommand, key: string): string | undefined {
   return values(command, key)[0];
+}
+
+const TYPES: ReadonlyMap<string, ConfChangeType> = new Map([
+  ["v", "ConfChangeAddNode"],
+  ["l", "ConfChangeAddLearnerNode"],
+  ["r", "ConfChangeRemoveNode"],
+  ["u", "ConfChangeUpdateNode"],
+]);
+
+/** `v1 l2 r3 u4`: make 1 a voter and 2 a learner, remove 3, update 4. */
+export function parseConfChanges(text: string): ConfChangeSingle[] {
+  const words = text.split(/\s+/).filter((word) => word !== "");
+  return words.map((word) => {
+    const type = TYPES.get(word.charAt(0));
+    if (type === undefined) throw new Error(`unknown membership change ${word}`);
+    return { type, nodeId: BigInt(word.slice(1)) };
+  });
 }

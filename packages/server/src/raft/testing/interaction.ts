@@ -8,10 +8,16 @@ import {
   NO_LIMIT,
   type Snapshot,
 } from "../messages.ts";
-import { isVoter } from "../quorum/joint.ts";
+import { isVoter } from "../quorum/quorum.ts";
 import { formatProgress } from "../tracker/progress.ts";
-import { parseConfChanges } from "./conf-changes.ts";
-import { firstId, nodeIds, type ScriptCommand, value, values } from "./datadriven.ts";
+import {
+  firstId,
+  nodeIds,
+  parseConfChanges,
+  type ScriptCommand,
+  value,
+  values,
+} from "./datadriven.ts";
 import { describeEntries, describeMessage } from "./describe.ts";
 import { InteractionEnv } from "./interaction-env.ts";
 import {
@@ -70,9 +76,9 @@ const COMMANDS: Readonly<Record<string, CommandHandler>> = {
   /** `raft-state`: prints every member's own view of its role. */
   "raft-state"(env) {
     for (const { raw } of env.nodes) {
-      const { id, raftState: state, term, lead, config } = raw.status();
+      const { id, raftState, term, lead, config } = raw.status();
       const role = isVoter(config.voters, id) ? "(Voter)" : "(Non-Voter)";
-      env.writeLine(`${id}: ${state} ${role} Term:${term} Lead:${lead}`);
+      env.writeLine(`${id}: ${raftState} ${role} Term:${term} Lead:${lead}`);
     }
   },
 

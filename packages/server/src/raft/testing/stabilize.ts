@@ -47,7 +47,7 @@ function stabilizeOnce(env: InteractionEnv, nodes: readonly TestNode[]): boolean
   );
   runPhase(
     "receiving messages",
-    (node) => hasMessages(env, node.id),
+    (node) => env.messages.some(({ to }) => to === node.id),
     (node) => env.indented(() => deliver(env, takeMessages(env, node.id, undefined, false))),
   );
   runPhase(
@@ -149,10 +149,6 @@ function takeMessages(
   const taken = env.messages.filter(isTaken);
   env.messages = env.messages.filter((message) => !isTaken(message));
   return taken;
-}
-
-function hasMessages(env: InteractionEnv, to: NodeId): boolean {
-  return env.messages.some((message) => message.to === to);
 }
 
 function isLocal({ from, to }: Message): boolean {

@@ -1,6 +1,11 @@
 import type { NodeId } from "../messages.ts";
-import { compareIds, jointCommittedIndex, jointVoteResult } from "../quorum/joint.ts";
-import type { AckedIndexer, VoteResult } from "../quorum/majority.ts";
+import {
+  type AckedIndexer,
+  compareIds,
+  jointCommittedIndex,
+  jointVoteResult,
+  type VoteResult,
+} from "../quorum/quorum.ts";
 import { Inflights } from "./inflights.ts";
 import type { Progress } from "./progress.ts";
 import { emptyTrackerConfig, type TrackerConfig } from "./tracker-config.ts";

@@ -1,6 +1,5 @@
 import type { ConfState, NodeId } from "../messages.ts";
-import { type JointConfig, sortedIds } from "../quorum/joint.ts";
-import type { MajorityConfig } from "../quorum/majority.ts";
+import { type JointConfig, type MajorityConfig, sortedIds } from "../quorum/quorum.ts";
 
 /**
  * The members and their roles. Invariants: no learner is a voter of either half; every member in `learnersNext` still

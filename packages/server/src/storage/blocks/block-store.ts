@@ -264,13 +264,13 @@ async function readDirectoryEntries(
   from: Uint8Array,
   below: Uint8Array | undefined,
 ): Promise<Uint8Array[]> {
-  const found: Uint8Array[] = [];
+  const entries: Uint8Array[] = [];
   const range = {
     gte: engineKey(keyValue, from),
     lt: below === undefined ? Uint8Array.of(keyValue + 1) : engineKey(keyValue, below),
   };
   for await (const blocks of entryBatches(engine.iterate({ ...range, keysOnly: true }))) {
-    found.push(...blocks.map(([key]) => directoryEntry(key.subarray(1))));
+    entries.push(...blocks.map(([key]) => directoryEntry(key.subarray(1))));
   }
-  return found;
+  return entries;
 }

@@ -3,12 +3,13 @@
  * watch code on a simulated clock, network and disk. Clients send requests while faults are injected. Then
  * the faults stop and the checks run. The same seed produces the same run.
  */
+import { createHash } from "node:crypto";
 import { AlarmRequest, AlarmType, RangeRequest } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
 import type { BootstrapOptions } from "../../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
-import { checkHistory } from "./check-history.ts";
+import { checkHistory, isPurge } from "./check-history.ts";
 import {
   checkLeases,
   checkReads,
@@ -17,18 +18,38 @@ import {
   checkWrites,
 } from "./checkers.ts";
 import { CommitRecorder, Violation } from "./commit-record.ts";
-import { EventLog } from "./event-log.ts";
 import { History } from "./history.ts";
-import { isPurge } from "./check-history.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
-import { type JoinCluster, Replacement } from "./replacement.ts";
 import { buildReferenceModel, type ReferenceModel } from "./reference-model.ts";
+import { type JoinCluster, Replacement } from "./replacement.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import { SimMember } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";
 import { StalledLeader } from "./stalled-leader.ts";
 import { Workload } from "./workload.ts";
+
+/** The events of a run, one per line. Two runs with the same digest are identical. */
+class EventLog {
+  readonly #hash = createHash("sha256");
+  readonly #print: ((line: string) => void) | undefined;
+  #lines = 0;
+
+  constructor(print?: (line: string) => void) {
+    this.#print = print;
+  }
+
+  add(timeMs: number, event: string): void {
+    const line = `${timeMs.toFixed(3)} ${event}`;
+    this.#lines++;
+    this.#hash.update(`${line}\n`);
+    this.#print?.(line);
+  }
+
+  digest(): string {
+    return `${this.#lines}:${this.#hash.copy().digest("hex").slice(0, 16)}`;
+  }
+}
 
 export interface SeedOptions {
   readonly seed: number;

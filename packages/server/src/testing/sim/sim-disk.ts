@@ -4,7 +4,7 @@
  *
  * The data of a failed write stays in the page cache, where the next incarnation reads it as if it were on disk.
  */
-import type { DiskSpace, File, FileStat, FileSystem, OpenOptions } from "../../env/file-system.ts";
+import type { DiskSpace, File, FileSystem, OpenOptions } from "../../env/file-system.ts";
 import {
   ALLOCATING_KINDS,
   type Fault,
@@ -93,49 +93,8 @@ export class SimDisk extends FaultFileSystem {
  * An injected fault: a disk that reports WAL writes as durable when they are not. A crash then loses
  * acknowledged writes, which the checkers must detect.
  */
-export class NoWalSyncFileSystem implements FileSystem {
-  readonly uid: number;
-  readonly #inner: FileSystem;
-
-  constructor(inner: FileSystem) {
-    this.uid = inner.uid;
-    this.#inner = inner;
-  }
-
-  open(path: string, options: OpenOptions = {}): Promise<File> {
-    const isLog = path.endsWith(".wal");
-    return this.#inner.open(path, isLog ? { ...options, dataSync: false } : options);
-  }
-
-  stat(path: string): Promise<FileStat> {
-    return this.#inner.stat(path);
-  }
-
-  readdir(path: string): Promise<string[]> {
-    return this.#inner.readdir(path);
-  }
-
-  mkdir(path: string, mode: number): Promise<void> {
-    return this.#inner.mkdir(path, mode);
-  }
-
-  rename(from: string, to: string): Promise<void> {
-    return this.#inner.rename(from, to);
-  }
-
-  link(from: string, to: string): Promise<void> {
-    return this.#inner.link(from, to);
-  }
-
-  unlink(path: string): Promise<void> {
-    return this.#inner.unlink(path);
-  }
-
-  remove(path: string): Promise<void> {
-    return this.#inner.remove(path);
-  }
-
-  syncDirectory(path: string): Promise<void> {
-    return this.#inner.syncDirectory(path);
+export class NoWalSyncFileSystem extends FaultFileSystem {
+  override open(path: string, options: OpenOptions = {}): Promise<File> {
+    return super.open(path, path.endsWith(".wal") ? { ...options, dataSync: false } : options);
   }
 }

@@ -1,6 +1,6 @@
 /** Renders the voters' acknowledged indexes in the format that the quorum vectors expect. */
 import type { NodeId } from "../messages.ts";
-import { compareIds } from "../quorum/joint.ts";
+import { compareIds, type VoteResult } from "../quorum/quorum.ts";
 
 interface Row {
   id: NodeId;
@@ -40,4 +40,28 @@ function buildRows(voters: ReadonlySet<NodeId>, acked: ReadonlyMap<NodeId, numbe
 
 export function describeIndex(index: number): string {
   return index === Number.POSITIVE_INFINITY ? "∞" : String(index);
+}
+
+/**
+ * Computes the committed index from its definition: the highest index that more than half of the voters have reached.
+ */
+export function naiveCommittedIndex(
+  voters: ReadonlySet<NodeId>,
+  acked: ReadonlyMap<NodeId, number>,
+): number {
+  if (voters.size === 0) return Number.POSITIVE_INFINITY;
+  const reaches = (index: number): boolean =>
+    [...voters].filter((id) => (acked.get(id) ?? 0) >= index).length * 2 > voters.size;
+  return Math.max(0, ...[...acked.values()].filter(reaches));
+}
+
+/** Computes the vote result from its definition, by considering every outcome of the missing votes. */
+export function naiveVoteResult(
+  voters: ReadonlySet<NodeId>,
+  votes: ReadonlyMap<NodeId, boolean>,
+): VoteResult {
+  const wins = (missing: boolean): boolean =>
+    [...voters].filter((id) => votes.get(id) ?? missing).length * 2 > voters.size;
+  if (voters.size === 0 || wins(false)) return "VoteWon";
+  return wins(true) ? "VotePending" : "VoteLost";
 }
