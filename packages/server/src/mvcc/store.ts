@@ -50,13 +50,8 @@ import {
   type StoreState,
 } from "./store-state.ts";
 import type { Foreground } from "./time-slicer.ts";
-import {
-  KeyMetaBuffer,
-  type LeaseHooks,
-  TxnGuard,
-  type TxnOwner,
-  WriteTxn,
-} from "./txn/write-txn.ts";
+import { KeyMetaBuffer } from "./txn/key-meta-buffer.ts";
+import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
 
 const RETAINED_HASHES = 10;
 
