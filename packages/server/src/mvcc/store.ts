@@ -13,7 +13,6 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import { toError } from "../lib/error-code.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Backend, FrozenView } from "../storage/backend.ts";
-import { defaultCacheLimits } from "./records/cache-limits.ts";
 import type { Change } from "./change.ts";
 import {
   finishedCompactKey,
@@ -29,7 +28,6 @@ import {
   type VersionArchive,
 } from "./compaction/compaction.ts";
 import type { CorruptRecords } from "./records/corrupt-records.ts";
-import { KeyMetaBuffer } from "./txn/key-meta-buffer.ts";
 import { type IndexImageOptions, saveImage } from "./index/image-policy.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import type { KeyInterval } from "./key-interval.ts";
@@ -45,9 +43,14 @@ import { planRange } from "./range/range.ts";
 import { readRange, readRangeSync, recordAt } from "./range/range-reader.ts";
 import { type RestoredState, restoreState } from "./index/restore.ts";
 import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
-import { StoreCounts } from "./store-counts.ts";
-import type { CacheLimits, StoreState } from "./store-state.ts";
+import {
+  type CacheLimits,
+  defaultCacheLimits,
+  StoreCounts,
+  type StoreState,
+} from "./store-state.ts";
 import type { Foreground } from "./time-slicer.ts";
+import { KeyMetaBuffer } from "./txn/key-meta-buffer.ts";
 import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
 
 const RETAINED_HASHES = 10;
@@ -290,12 +293,7 @@ export class Store {
     const atRevision = revision === 0 ? currentRevision : revision;
     if (atRevision < 0) return { ...emptyHash(atRevision, compactRevision), currentRevision };
     const tombstonesAt = forPeerCheck ? atRevision : undefined;
-    const scope = {
-      revision: atRevision,
-      compactRevision,
-      tombstonesAt,
-      isPeerHash: forPeerCheck,
-    };
+    const scope = { revision: atRevision, compactRevision, tombstonesAt, isPeerHash: forPeerCheck };
     const hash = await this.#computeHash(state, scope).catch(async (error: unknown) => {
       if (!(error instanceof CorruptionError)) throw error;
       await this.repairPages();

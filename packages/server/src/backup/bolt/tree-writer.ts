@@ -4,13 +4,13 @@
  */
 import { fail } from "../../lib/assert.ts";
 import type { EntrySlice } from "../../lib/entry-slice.ts";
-import type { PageAllocator } from "./page-allocator.ts";
 import {
   BUCKET_ELEMENT_FLAG,
   ELEMENT_BYTES,
   KEY_BYTES_MAX,
   PAGE_FLAG,
   PAGE_HEADER_BYTES,
+  type PageAllocator,
   VALUE_BYTES_MAX,
   writePageHeader,
   writeUint32,
@@ -67,12 +67,7 @@ export class TreeWriter {
       return header;
     }
     const value = Buffer.alloc(BUCKET_HEADER_BYTES + root.contentBytes);
-    this.#encode(value.subarray(BUCKET_HEADER_BYTES), {
-      ...root,
-      level: 0,
-      id: 0,
-      pages: 1,
-    });
+    this.#encode(value.subarray(BUCKET_HEADER_BYTES), { ...root, level: 0, id: 0, pages: 1 });
     return value;
   }
 

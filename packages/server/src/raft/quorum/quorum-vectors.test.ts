@@ -1,11 +1,17 @@
 /** Runs the quorum test vectors of etcd's raft, with their cross-checks. */
 import assert from "node:assert/strict";
 import type { NodeId } from "../messages.ts";
-import { value, values } from "../testing/command-args.ts";
-import { type ScriptCommand, testScripts } from "../testing/datadriven.ts";
-import { describeAcked, describeIndex } from "../testing/describe-quorum.ts";
-import { type JointConfig, jointCommittedIndex, jointIds, jointVoteResult } from "./joint.ts";
-import { type AckedIndexer, majorityCommittedIndex, majorityVoteResult } from "./majority.ts";
+import { type ScriptCommand, testScripts, value, values } from "../testing/datadriven.ts";
+import { describeAcked, describeIndex } from "../testing/quorum.ts";
+import {
+  type AckedIndexer,
+  jointCommittedIndex,
+  type JointConfig,
+  jointIds,
+  jointVoteResult,
+  majorityCommittedIndex,
+  majorityVoteResult,
+} from "./quorum.ts";
 
 testScripts("quorum", "quorum/testdata", () => handle);
 

@@ -4,12 +4,12 @@
  *
  * The data of a failed write stays in the page cache, where the next incarnation reads it as if it were on disk.
  */
-import type { DiskSpace, FileSystem } from "../../env/file-system.ts";
+import type { DiskSpace, File, FileSystem, OpenOptions } from "../../env/file-system.ts";
 import {
+  ALLOCATING_KINDS,
   type Fault,
   FaultFileSystem,
   type FaultHooks,
-  ALLOCATING_KINDS,
   MUTATING_KINDS,
   type Operation,
   type OperationKind,
@@ -86,5 +86,15 @@ export class SimDisk extends FaultFileSystem {
     this.#hasFailed = true;
     failure.onFailed(operation);
     return { kind: dataKinds.has(operation.kind) ? "cached" : "error", code: failure.code };
+  }
+}
+
+/**
+ * An injected fault: a disk that reports WAL writes as durable when they are not. A crash then loses
+ * acknowledged writes, which the checkers must detect.
+ */
+export class NoWalSyncFileSystem extends FaultFileSystem {
+  override open(path: string, options: OpenOptions = {}): Promise<File> {
+    return super.open(path, path.endsWith(".wal") ? { ...options, dataSync: false } : options);
   }
 }
