@@ -15,9 +15,8 @@ import {
   fullCommandName,
 } from "./grammar/command-spec.ts";
 import { findCommand } from "./grammar/find-command.ts";
-import { type ScannedArguments, toFlagValues } from "./grammar/flag-scan.ts";
+import { type ScannedArguments, toFlagValues, scanCommand } from "./grammar/flag-scan.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
-import { scanCommand } from "./grammar/scan-command.ts";
 import { markLineBreaks } from "./io/escape.ts";
 import { type EscapePolicy, escapingIo } from "./io/escaping-io.ts";
 import type { Io } from "./io/io.ts";

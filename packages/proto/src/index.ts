@@ -28,8 +28,13 @@ export * from "./requests/request-input.ts";
 export * from "./requests/request-op.ts";
 export * from "./units.ts";
 export * from "./url-scheme.ts";
-export { DecodeError } from "./wire/decode-error.ts";
 export type { FieldInfo, FieldKind, MessageType, MethodDefinition } from "./wire/message-type.ts";
-export { BinaryReader, decodeWith, EMPTY_BYTES, MESSAGE_DEPTH_MAX } from "./wire/reader.ts";
+export {
+  BinaryReader,
+  DecodeError,
+  decodeWith,
+  EMPTY_BYTES,
+  MESSAGE_DEPTH_MAX,
+} from "./wire/reader.ts";
 export * from "./wire/varint.ts";
 export { BinaryWriter, encodeWith } from "./wire/writer.ts";

@@ -18,7 +18,6 @@ import type { CallOptions } from "../transport/options.ts";
 import { isStaleToken } from "../transport/retry.ts";
 import { parseCancelReason, toEtcdError } from "../transport/to-etcd-error.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
-import { WatchPosition } from "./watch-position.ts";
 
 const REOPEN_INITIAL_MS = 50;
 const REOPEN_MS_MAX = 1000;
@@ -223,4 +222,59 @@ function anySignal(
   return callerSignal === undefined
     ? controller.signal
     : AbortSignal.any([controller.signal, callerSignal]);
+}
+
+/**
+ * Tracks the progress of a watch, so that it resumes after a broken stream without missing or repeating events.
+ *
+ * The server splits the events of one revision over several responses only if it marks them as fragments.
+ * Fragments are held back until they are complete. Delivered events therefore always end with a whole
+ * revision, and the watch resumes at the next one.
+ */
+export class WatchPosition {
+  #nextRevision: number;
+  #isCreated = false;
+  #fragments: Event[] = [];
+
+  /** With `startRevision` 0, the watch starts after the revision at which it is created. */
+  constructor(startRevision: number) {
+    this.#nextRevision = startRevision;
+  }
+
+  /** Returns the `startRevision` for the next create request, and discards the fragments of the previous stream. */
+  resume(): number {
+    this.#fragments = [];
+    return this.#nextRevision;
+  }
+
+  /** Returns the part of a response that is new to the consumer, if any. */
+  accept(response: WatchResponse): WatchResponse | undefined {
+    if (response.created) return this.#onCreated(response);
+    if (response.fragment) {
+      this.#fragments.push(...response.events);
+      return undefined;
+    }
+    if (response.events.length === 0 && this.#fragments.length === 0) {
+      this.#nextRevision = Math.max(this.#nextRevision, (response.header?.revision ?? 0) + 1);
+      return response;
+    }
+    return this.#onEvents(response);
+  }
+
+  #onCreated(response: WatchResponse): WatchResponse | undefined {
+    if (this.#nextRevision <= 0) this.#nextRevision = (response.header?.revision ?? 0) + 1;
+    const isFirst = !this.#isCreated;
+    this.#isCreated = true;
+    return isFirst ? response : undefined;
+  }
+
+  #onEvents(response: WatchResponse): WatchResponse | undefined {
+    const all = [...this.#fragments, ...response.events];
+    this.#fragments = [];
+    const events = all.filter((event) => (event.kv?.modRevision ?? 0) >= this.#nextRevision);
+    const last = events.at(-1)?.kv?.modRevision;
+    if (last === undefined) return undefined;
+    this.#nextRevision = last + 1;
+    return events.length === response.events.length ? response : { ...response, events };
+  }
 }

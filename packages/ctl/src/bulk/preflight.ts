@@ -9,7 +9,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { formatKey } from "../printers/format-key.ts";
 import { nextKey, type Store } from "../keyspace/pages.ts";
-import { permissionDeniedError, isPermissionDenied } from "./permission-denied.ts";
+import { permissionDeniedError, isPermissionDenied } from "./read-keys.ts";
 import { buildTxnRequest } from "./guarded-writer.ts";
 import { type Plan, toStep } from "./plan.ts";
 import { sendWithSplitting, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";

@@ -1,9 +1,11 @@
 import { getOp } from "@kvorum/client";
-import type { KeyValue } from "@kvorum/proto";
+import { type KeyValue, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
-import { permissionDeniedError, isPermissionDenied } from "./permission-denied.ts";
 import { sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { formatKey } from "../printers/format-key.ts";
 
 /** Returns the latest version of each key, in the order of `keys`, or undefined for a key that does not exist. */
 export async function readKeys(
@@ -45,4 +47,13 @@ export async function isRangeEmpty(store: Store, range: KeyRange): Promise<boole
     if (isPermissionDenied(error)) return false;
     throw error;
   }
+}
+
+export const isPermissionDenied = (error: unknown): boolean =>
+  error instanceof EtcdError && error.is(EtcdErrors.permissionDenied);
+
+/** Adds the key, which the server's error omits. The message starts with etcd's text, which scripts match. */
+export function permissionDeniedError(verb: "read" | "write", key: Uint8Array): CtlError {
+  const reason = `${EtcdErrors.permissionDenied.message}: no ${verb} permission for ${formatKey(key)}`;
+  return new CtlError(ExitCode.error, `${reason}; nothing was changed`);
 }

@@ -3,6 +3,8 @@
  * report. A dry run follows the same flow up to the first write. Nothing is printed while keys are written,
  * so that a slow or closed stdout cannot stop a change halfway.
  */
+import { setTimeout as sleep } from "node:timers/promises";
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import type { CommandContext } from "../command.ts";
 import { CtlError } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
@@ -19,7 +21,6 @@ import { ConcurrentModificationError } from "./guarded-writer.ts";
 import { Plan } from "./plan.ts";
 import { planReport, printPlan } from "./plan-printer.ts";
 import { checkPermissions, checkSize } from "./preflight.ts";
-import { isTransient, withRetries } from "./retry.ts";
 import { writePlan } from "./write-plan.ts";
 
 export interface BulkChange {
@@ -134,4 +135,40 @@ function partialWriteError(
       : done;
   const code = isSignal ? ExitCode.interrupted : ExitCode.error;
   return new CtlError(code, `${reason}; ${state}; ${resumeHint()}`, { cause: error });
+}
+
+// Retries the RPCs of a long-running command across a leader election or a single member failure.
+
+const BACKOFF_MS = [250, 1000, 2000];
+
+/** Reports whether a retry may succeed. The failed request may still have been applied. */
+function isTransient(error: unknown): boolean {
+  if (!(error instanceof EtcdError)) return false;
+  const { code } = error;
+  const isUnavailable = code === GrpcCode.Unavailable || code === GrpcCode.DeadlineExceeded;
+  return isUnavailable || error.is(EtcdErrors.tooManyRequests);
+}
+
+/**
+ * Returns a store that retries RPCs after transient errors. Use it only for reads and guarded writes. Nothing is
+ * retried until the cluster has responded once.
+ */
+function withRetries({ client, call }: Store): Store {
+  let hasResponded = false;
+  return {
+    client,
+    call: async (send) => {
+      for (let attempt = 0; ; attempt++) {
+        try {
+          const response = await call(send);
+          hasResponded = true;
+          return response;
+        } catch (error) {
+          const backoffMs = BACKOFF_MS[attempt];
+          if (!hasResponded || backoffMs === undefined || !isTransient(error)) throw error;
+          await sleep(backoffMs);
+        }
+      }
+    },
+  };
 }

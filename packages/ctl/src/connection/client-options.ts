@@ -1,10 +1,9 @@
-import type { ClientOptions, TlsOptions } from "@kvorum/client";
+import type { ClientOptions, TlsOptions, NoLeaderError, UnreachableError } from "@kvorum/client";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
-import { WaitNotice } from "./wait-notice.ts";
 
 /** Rejects empty file names. Runs before any other check. */
 export function checkConnectionFlags(flags: FlagValues): void {
@@ -77,4 +76,44 @@ export async function clientOptions(
     onWait: new WaitNotice(io, flags.number("command-timeout") / MILLISECOND).update,
     log: await createDebugLog(flags, io),
   };
+}
+
+type Cause = UnreachableError | NoLeaderError;
+
+const NOTICE_DELAY_MS = 1000;
+
+/**
+ * Reports why a command is waiting. On a TTY, the notice is printed after one second. Otherwise it is logged one second
+ * after `--command-timeout` elapses.
+ */
+class WaitNotice {
+  readonly #io: Io;
+  readonly #delayMs: number;
+  #timer: NodeJS.Timeout | undefined;
+  #cause: Cause | undefined;
+  #notified = false;
+
+  constructor(io: Io, commandTimeoutMs: number) {
+    this.#io = io;
+    this.#delayMs = NOTICE_DELAY_MS + (io.stderrIsTTY ? 0 : commandTimeoutMs);
+  }
+
+  /** `cause` is undefined when the command resumes or has finished. */
+  readonly update = (cause: Cause | undefined): void => {
+    this.#cause = cause;
+    if (cause === undefined) {
+      clearTimeout(this.#timer);
+      this.#timer = undefined;
+    } else if (!this.#notified) {
+      this.#timer ??= setTimeout(() => void this.#notify(), this.#delayMs).unref();
+    }
+  };
+
+  async #notify(): Promise<void> {
+    const { message = "" } = this.#cause ?? {};
+    this.#notified = true;
+    if (this.#io.stderrIsTTY) return this.#io.err(`${message}; retrying\n`);
+    const { logLine } = await import("../io/log.ts");
+    return logLine(this.#io, "warn", "waiting for the cluster", { error: message });
+  }
 }

@@ -4,7 +4,7 @@ import type { Style } from "../io/style.ts";
 import { alignCells, COLUMN_GAP, measureColumns } from "../printers/columns.ts";
 import { truncate } from "../printers/display-width.ts";
 import { formatAge } from "../printers/format-age.ts";
-import { applyLagByMember } from "./checks/apply-lag.ts";
+import { applyLagByMember } from "./checks/membership.ts";
 import { type ClusterState, type MemberState, formatRelease, valueOf } from "./observations.ts";
 import { sanitize } from "./format-findings.ts";
 import { processStartTime } from "./metrics.ts";

@@ -1,34 +1,22 @@
-/** All checks, in the order in which their findings are displayed. To add a check, create its file and list it here. */
 import type { ClusterState } from "./observations.ts";
 import type { Check, Finding, Gap } from "./finding.ts";
-import { access } from "./checks/access.ts";
-import { alarms } from "./checks/alarms.ts";
-import { backups } from "./checks/backups.ts";
-import { applyLag } from "./checks/apply-lag.ts";
-import { certificates } from "./checks/certificates.ts";
-import { clocks } from "./checks/clocks.ts";
-import { compaction } from "./checks/compaction.ts";
-import { corruption } from "./checks/corruption.ts";
-import { diskSpace } from "./checks/disk-space.ts";
-import { diskLatency } from "./checks/disk-latency.ts";
-import { endpoints } from "./checks/endpoints.ts";
-import { fileLimit } from "./checks/file-limit.ts";
-import { fragmentation } from "./checks/fragmentation.ts";
-import { growth } from "./checks/growth.ts";
-import { hashes } from "./checks/hashes.ts";
-import { leader } from "./checks/leader.ts";
-import { learners } from "./checks/learners.ts";
-import { leases } from "./checks/leases.ts";
-import { membersDown } from "./checks/members-down.ts";
-import { memory } from "./checks/memory.ts";
-import { peers } from "./checks/peers.ts";
-import { rejectedMembers } from "./checks/rejected-members.ts";
-import { settings } from "./checks/settings.ts";
-import { space } from "./checks/quota.ts";
-import { versions } from "./checks/versions.ts";
-import { voters } from "./checks/voters.ts";
-import { watchers } from "./checks/watchers.ts";
+import { access, certificates } from "./checks/security.ts";
+import { alarms, backups, corruption, hashes } from "./checks/integrity.ts";
+import {
+  applyLag,
+  endpoints,
+  leader,
+  learners,
+  membersDown,
+  rejectedMembers,
+  voters,
+} from "./checks/membership.ts";
+import { clocks, diskSpace, diskLatency, fileLimit, memory, peers } from "./checks/host.ts";
+import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
+import { leases, watchers } from "./checks/workload.ts";
+import { settings, versions } from "./checks/configuration.ts";
 
+/** All checks, in the order in which their findings are displayed. */
 export const CHECKS: readonly Check[] = [
   leader,
   membersDown,

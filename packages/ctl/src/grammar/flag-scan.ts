@@ -7,12 +7,20 @@
  * requires it: between two etcdctl flags in an etcdctl command.
  */
 import { looksLikeFlag } from "@kvorum/proto";
-import yargsParser from "yargs-parser";
 import { quote, quoteRune } from "../go/quote.ts";
-import type { FlagSpec, FlagValue } from "./command-spec.ts";
-import { unitHint } from "./flag-units.ts";
-import { defaultValue, FlagValues, parseFlagValue } from "./flag-values.ts";
+import {
+  type FlagSpec,
+  type FlagValue,
+  allFlags,
+  type CommandPath,
+  isExtensionCommand,
+} from "./command-spec.ts";
+import { unitHint, defaultValue, FlagValues, parseFlagValue } from "./flag-values.ts";
 import { END, type Grammar, inlineValue, tokenize } from "./pflag-tokens.ts";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+
+import yargsParser from "yargs-parser";
 
 /** One occurrence of a flag on the command line. */
 export interface FlagOccurrence {
@@ -164,4 +172,19 @@ export function toFlagValues(flags: readonly FlagSpec[], scanned: ScannedArgumen
     changed.add(flag.name);
   }
   return new FlagValues(values, changed);
+}
+
+/**
+ * Parses the arguments of a command. A usage error normally exits with code 1. With `--exit-code`, 1 means that
+ * differences were found, so the error is thrown with `ExitCode.badArgs` instead.
+ */
+export function scanCommand(path: CommandPath, args: readonly string[]): ScannedArguments {
+  const flags = allFlags(path);
+  const scanned = scanArguments(flags, args, isExtensionCommand(path));
+  if (scanned.error === undefined) return scanned;
+  const hasExitCode =
+    flags.some(({ name }) => name === "exit-code") &&
+    args.some((argument) => /^--exit-code(?:=|$)/.test(argument));
+  if (hasExitCode) throw new CtlError(ExitCode.badArgs, scanned.error);
+  return scanned;
 }

@@ -12,6 +12,9 @@ import {
 import type { KeyRange } from "../input/key-range.ts";
 import type { Page, PageOptions } from "../keyspace/pages.ts";
 import type { TimeSpec } from "./time-spec.ts";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { formatZonedTime } from "../printers/wall-time.ts";
 
 export interface HistoryPoint {
   readonly revision: number;
@@ -73,4 +76,38 @@ export interface History {
   ): AsyncGenerator<HistoryPage, void, void>;
   /** False if versions at that revision were purged or are corrupt. */
   isComplete(range: KeyRange, revision: number): Promise<boolean>;
+}
+
+/** Formats a revision with its time, e.g. `revision 120 of 2026-12-21 14:00:03 +01:00`. */
+export function formatHistoryPoint({ revision, time }: HistoryPoint): string {
+  return time === undefined
+    ? `revision ${revision}`
+    : `revision ${revision} of ${formatZonedTime(time)}`;
+}
+
+export class HistoryUnavailableError extends CtlError {
+  override readonly name = "HistoryUnavailableError";
+
+  /** `requested` describes the requested time or revision. */
+  constructor(requested: string, oldest: HistoryPoint) {
+    super(
+      ExitCode.error,
+      `${requested} is too old: history starts at ${formatHistoryPoint(oldest)}`,
+    );
+  }
+}
+
+/**
+ * No revision timestamps exist for the requested time, because it precedes a restore from backup or an upgrade from
+ * 0.1.0.
+ */
+export class NoTimestampsError extends CtlError {
+  override readonly name = "NoTimestampsError";
+
+  constructor(time: string) {
+    super(
+      ExitCode.error,
+      `no revision timestamps were recorded at ${time}: specify a revision instead`,
+    );
+  }
 }

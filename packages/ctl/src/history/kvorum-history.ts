@@ -4,9 +4,9 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import type { PageOptions, Store } from "../keyspace/pages.ts";
-import { HistoryUnavailableError, NoTimestampsError } from "./errors.ts";
-import type { HistorySource } from "./history-source.ts";
 import {
+  HistoryUnavailableError,
+  NoTimestampsError,
   type Change,
   eventToChange,
   type ChangeQuery,
@@ -14,6 +14,7 @@ import {
   type History,
   type HistoryPage,
 } from "./history.ts";
+import type { HistorySource } from "./history-source.ts";
 import type { TimeSpec } from "./time-spec.ts";
 import { formatZonedTime } from "../printers/wall-time.ts";
 

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { prefixRange } from "../input/key-range.ts";
-import { PageSizer } from "./page-sizer.ts";
-import { CompactedDuringReadError, retryOnCompaction, readPages } from "./pages.ts";
+import { PageSizer, CompactedDuringReadError, retryOnCompaction, readPages } from "./pages.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 
 const numberedKeys = (count: number): string[] =>

@@ -1,7 +1,6 @@
 /** Draws tables that fit the terminal. Redirected output always gets the full table, as with etcdctl. */
 import { escapeCell } from "../io/escape.ts";
-import { displayWidth, truncate } from "./display-width.ts";
-import { renderEtcdctlTable } from "./etcdctl-table.ts";
+import { displayWidth, truncate, codePointsWidth } from "./display-width.ts";
 import type { Output } from "./output.ts";
 import { columnWidths, type Grid, toGrid, renderGrid } from "./render-table.ts";
 import type { TableData } from "./table-data.ts";
@@ -98,4 +97,35 @@ export function drawTable(rows: TableData, output: Output): void {
   if (omitted.length === 0) return;
   const count = omitted.length === 1 ? "1 more column does" : `${omitted.length} more columns do`;
   output.line(style.dim(`${count} not fit here; -o yaml shows all`));
+}
+
+/** tablewriter's default tab width. It may also infer other widths from the environment and the working directory. */
+const TAB = " ".repeat(8);
+/** Go's white space differs from that of JavaScript's `trim`. */
+const OUTER_SPACE = /^\p{White_Space}+|\p{White_Space}+$/gu;
+/** The CSI and OSC sequences that tablewriter treats as zero-width. */
+// oxlint-disable-next-line no-control-regex -- finding them is the purpose
+const ANSI_SEQUENCES = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\n]*?(?:\x1b\\|\x07)/g;
+
+const trimSpace = (text: string): string => text.replace(OUTER_SPACE, "");
+
+function splitCell(cell: string): readonly string[] {
+  const lines = trimSpace(cell).replaceAll("\t", TAB).split("\n");
+  return lines.filter((line) => trimSpace(line) !== "");
+}
+
+/** A row has as many lines as its tallest cell. */
+function splitMultilineRow(row: readonly string[]): readonly (readonly string[])[] {
+  const cells = row.map(splitCell);
+  const length = Math.max(1, ...cells.map((lines) => lines.length));
+  return Array.from({ length }, (_, i) => cells.map((lines) => lines[i] ?? ""));
+}
+
+/** Renders piped tables of etcdctl-compatible commands, byte-identical to Go's tablewriter for any cell content. */
+export function renderEtcdctlTable(table: TableData): string {
+  return renderGrid({
+    ...toGrid({ ...table, rows: [] }),
+    cells: table.rows.flatMap(splitMultilineRow),
+    measure: (cell) => codePointsWidth(cell.replace(ANSI_SEQUENCES, "")),
+  });
 }

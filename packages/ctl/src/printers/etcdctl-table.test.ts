@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { renderEtcdctlTable } from "./etcdctl-table.ts";
+import { renderEtcdctlTable } from "./draw-table.ts";
 
 test("cell layout matches etcdctl 3.7", () => {
   const names = ["a\nbb  \n\n c", "\ta\tb\t", "\u001b[31mred", "👨\u200d👩\u200d👧", "❤\ufe0f✅"];

@@ -26,6 +26,8 @@ export function textField(name: string, bytes: Uint8Array): Readonly<Record<stri
     : { [`${name}Base64`]: buffer.toString("base64") };
 }
 
-export function formatKeyCount(count: number): string {
-  return count === 1 ? "1 key" : `${count} keys`;
+export function pluralize(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
+
+export const formatKeyCount = (count: number): string => pluralize(count, "key");

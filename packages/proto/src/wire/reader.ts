@@ -5,7 +5,6 @@
  * The fast paths need no bounds check: indexing past the end returns undefined, and `undefined < 128` is false.
  */
 import { isUtf8 } from "node:buffer";
-import { DecodeError } from "./decode-error.ts";
 import { toInt64, toUint64 } from "./long-bits.ts";
 
 /**
@@ -263,4 +262,9 @@ const shared = new BinaryReader(EMPTY_BYTES);
 export function decodeWith<T>(bytes: Uint8Array, read: (r: BinaryReader, end: number) => T): T {
   shared.open(bytes);
   return read(shared, shared.end);
+}
+
+/** The bytes are not a valid message of the expected type. */
+export class DecodeError extends Error {
+  override readonly name: string = "DecodeError";
 }

@@ -4,9 +4,8 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { Listing } from "../../report.ts";
-import { withLease, leaseTimingFromFlags } from "./held-lease.ts";
+import { withLease, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { LOST, runWhileHeld } from "./run-while-held.ts";
 
 const LOST_MESSAGE = "lost the barrier slot; the program was terminated";
 

@@ -4,6 +4,8 @@ import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import type { Session } from "../../session/session.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments } from "../shared/arguments.ts";
+import type { ProgramFailure } from "../../io/run-program.ts";
+import { runUntilAborted } from "../../io/run-until-aborted.ts";
 
 export interface HeldLease {
   readonly lease: LeaseSession;
@@ -49,4 +51,35 @@ export function leaseTimingFromFlags(
     throw badArguments("--ttl must be at least 1 second, and --grace must not be negative");
   }
   return { ttlSeconds, graceSeconds: program.length === 0 ? 0 : graceSeconds + MARGIN_SECONDS };
+}
+
+/** The outcome of a program that was terminated because the resource it depends on was lost. */
+export const LOST: unique symbol = Symbol("lost");
+
+/** The exit status that shells report for a process terminated by SIGTERM. */
+const SIGTERM_STATUS = 143;
+
+interface HoldSignals {
+  /** Aborts when the held resource is lost. */
+  readonly held: AbortSignal;
+  /** Aborts when this command receives a signal, which also terminates the program. */
+  readonly interruption: AbortSignal;
+}
+
+/** Runs a program until it exits or must be terminated. `--grace` limits how long it may take to exit. */
+export async function runWhileHeld(
+  flags: FlagValues,
+  { held, interruption }: HoldSignals,
+  program: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<ProgramFailure | typeof LOST | undefined> {
+  const signal = AbortSignal.any([held, interruption]);
+  const termination = { signal, graceMs: flags.number("grace") * 1000 };
+  const failure = await runUntilAborted(termination, program, { env });
+  if (interruption.aborted) return exitedOnSigterm(failure) ? undefined : failure;
+  return held.aborted ? LOST : failure;
+}
+
+function exitedOnSigterm(failure: ProgramFailure | undefined): boolean {
+  return failure?.signal === "SIGTERM" || failure?.exitCode === SIGTERM_STATUS;
 }

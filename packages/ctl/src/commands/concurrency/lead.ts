@@ -8,8 +8,7 @@ import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import type { ProgramFailure } from "../../io/run-program.ts";
 import { trapSignals } from "../../io/signals.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { leaseTimingFromFlags } from "./held-lease.ts";
-import { LOST, runWhileHeld } from "./run-while-held.ts";
+import { leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
 
 const LOST_MESSAGE = "lost leadership; the program was terminated";
 

@@ -4,9 +4,14 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { runProgram } from "../../io/run-program.ts";
-import { type HeldLease, withLease, leaseTimingFromFlags } from "./held-lease.ts";
+import {
+  type HeldLease,
+  withLease,
+  leaseTimingFromFlags,
+  LOST,
+  runWhileHeld,
+} from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { LOST, runWhileHeld } from "./run-while-held.ts";
 
 function lockError(message: string): CtlError {
   return new CtlError(ExitCode.error, message);

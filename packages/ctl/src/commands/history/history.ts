@@ -6,10 +6,12 @@ import {
   HistoryUnavailableError,
   formatHistoryPoint,
   NoTimestampsError,
-} from "../../history/errors.ts";
+  type Change,
+  type HistoryPoint,
+  type History,
+} from "../../history/history.ts";
 import { changeJson, changeLine, changePatch } from "../../history/format-change.ts";
 import { rejectIfPrefix } from "../../history/prefix-hint.ts";
-import type { Change, HistoryPoint, History } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";

@@ -1,15 +1,22 @@
 /** `history purge`: permanently removes the history of a key or a prefix. */
-import type { PurgeResponse } from "@kvorum/proto";
+import {
+  type PurgeResponse,
+  Event_EventType,
+  EtcdError,
+  EtcdErrors,
+  type EraseRequest,
+  GrpcCode,
+} from "@kvorum/proto";
+import type { Client } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo } from "../../io/confirm.ts";
-import { type Erasure, eraseFiles, isComplete, erasureErrors } from "./purge-erase.ts";
-import { pluralize, previewPurge } from "./purge-preview.ts";
 import { inferScope, knownKeyScope, prefixScope, type PurgeScope } from "./purge-scope.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/kvorum-rpc.ts";
+import { formatKey, textField, pluralize } from "../../printers/format-key.ts";
 
 const UNSUPPORTED_MESSAGE =
   "etcd cannot purge the history of individual keys, only compact all keys; this command requires Kvorum";
@@ -138,4 +145,113 @@ function erasureLines({ response, erasure, mustErase }: Outcome): string[] {
     ...erasureErrors(erasure),
     "run this command again with --erase when that is resolved",
   ];
+}
+
+const ERASE_NOTE =
+  "--erase would compact the store for all keys, unless no purged value is left in it, and rewrite every member's files";
+
+/** `history purge --dry-run`: lists the keys that have historical versions. */
+async function previewPurge(client: Client, scope: PurgeScope, erase: boolean): Promise<Listing> {
+  const keys = await countOldVersions(client, scope);
+  const versions = keys.reduce((sum, key) => sum + key.versions, 0);
+  const total = `${pluralize(versions, "old version")} of ${pluralize(keys.length, "key")}`;
+  return {
+    kind: "listing",
+    lines: () => [
+      ...keys.map(
+        (entry) => `${formatKey(entry.key)}  ${pluralize(entry.versions, "old version")}`,
+      ),
+      `${total} would be removed; nothing was changed`,
+      ...(erase ? [ERASE_NOTE] : []),
+    ],
+    json: () => ({
+      dryRun: true,
+      exact: scope.isExact,
+      erase,
+      versions,
+      keys: keys.map((entry) => ({ ...textField("key", entry.key), versions: entry.versions })),
+    }),
+  };
+}
+
+/** Counts each key's old versions and deletions. The current value is not counted. */
+async function countOldVersions(
+  client: Client,
+  { range }: PurgeScope,
+): Promise<{ readonly key: Uint8Array; readonly versions: number }[]> {
+  const counts = new Map<string, number>();
+  const parts = client.history.changes({ ...range, keysOnly: true, newestFirst: true });
+  for await (const { changes } of parts) {
+    for (const { type, kv } of changes.flatMap(({ event }) => event ?? [])) {
+      const key = Buffer.from(kv!.key).toString("latin1");
+      const newer = counts.get(key);
+      counts.set(key, newer === undefined ? Number(type === Event_EventType.DELETE) : newer + 1);
+    }
+  }
+  return [...counts.keys()]
+    .filter((key) => counts.get(key)! > 0)
+    .sort()
+    .map((key) => ({ key: Buffer.from(key, "latin1"), versions: counts.get(key)! }));
+}
+
+const ROOT_REQUIRED_MESSAGE =
+  "erasing values from the members' files requires the root role; authenticate as a user that has it";
+const ERASE_UNSUPPORTED_MESSAGE =
+  "the endpoint runs a release older than 0.3.0, which does not support erasure; upgrade all members";
+
+export interface MemberErasure {
+  /** The member ID in hexadecimal. */
+  readonly id: string;
+  readonly name: string;
+  /** The reason why the member's files may still contain the values; empty on success. */
+  readonly error: string;
+}
+
+export interface Erasure {
+  readonly members: readonly MemberErasure[];
+  /** The reason why the whole operation was rejected or aborted. */
+  readonly failure?: string;
+  /** True if the responding member does not implement the RPC. */
+  readonly isUnsupported?: boolean;
+}
+
+function isComplete({ members, failure }: Erasure): boolean {
+  return failure === undefined && members.length > 0 && members.every(({ error }) => error === "");
+}
+
+/** Returns one message for each reason why files may still contain the values. */
+function erasureErrors({ members, failure }: Erasure): string[] {
+  const sanitize = (text: string): string => formatKey(Buffer.from(text));
+  return [
+    ...members
+      .filter(({ error }) => error !== "")
+      .map(({ id, name, error }) => {
+        const member = name === "" ? id : `${sanitize(name)} (${id})`;
+        return `not erased on member ${member}: ${sanitize(error)}`;
+      }),
+    ...(failure === undefined ? [] : [`not erased: ${sanitize(failure)}`]),
+  ];
+}
+
+/**
+ * Asks the members to erase purged values from their files. Ignores `--command-timeout`: rewriting a large store takes
+ * minutes, and the members enforce their own timeouts.
+ */
+async function eraseFiles(client: Client, request: EraseRequest): Promise<Erasure> {
+  const members: MemberErasure[] = [];
+  try {
+    for await (const { memberId, name, error } of client.history.erase(request)) {
+      members.push({ id: memberId.toString(16), name, error });
+    }
+    return { members };
+  } catch (error) {
+    if (!(error instanceof EtcdError)) throw error;
+    if (error.code === GrpcCode.Unimplemented) {
+      return { members, failure: ERASE_UNSUPPORTED_MESSAGE, isUnsupported: true };
+    }
+    return {
+      members,
+      failure: error.is(EtcdErrors.permissionDenied) ? ROOT_REQUIRED_MESSAGE : error.message,
+    };
+  }
 }

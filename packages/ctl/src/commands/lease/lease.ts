@@ -3,7 +3,7 @@ import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { parseInt64, toSafeNumber } from "../../go/strconv.ts";
-import { toSeconds } from "../../grammar/flag-units.ts";
+import { toSeconds } from "../../grammar/flag-values.ts";
 import { badArguments, parseLeaseId, unwrapParsed } from "../shared/arguments.ts";
 import { formatError } from "../../format-error.ts";
 

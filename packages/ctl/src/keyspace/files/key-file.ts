@@ -5,12 +5,21 @@ import type { Io } from "../../io/io.ts";
 import { Spool } from "../../input/spool.ts";
 import { decodeText, countLines } from "./decode.ts";
 import { parseEntries, type EntryOptions } from "./entries.ts";
-import { FileSummary } from "./file-summary.ts";
 import { InputError } from "./input-error.ts";
-import type { LocatedRecord } from "./record.ts";
+import type { LocatedRecord, PrefixEntry } from "./record.ts";
 import type { ReadOptions } from "./shapes/choose-shape.ts";
 import { readInputBytes, inputName, type OnProgress } from "./source.ts";
-import { formatCount, ENTRY_BYTES_MAX, ENTRY_LINES_MAX, formatSizeLimit } from "./limits.ts";
+import {
+  formatCount,
+  ENTRY_BYTES_MAX,
+  ENTRY_LINES_MAX,
+  formatSizeLimit,
+  KEY_NAME_BYTES_MAX,
+  KEYS_MAX,
+  LEASES_MAX,
+} from "./limits.ts";
+import { formatKey } from "../../printers/format-key.ts";
+import { KeyIndex } from "./key-index.ts";
 
 class EntrySizeGuard {
   #lastEntryLine = 1;
@@ -132,5 +141,50 @@ export async function readKeyFile(
     if (!(error instanceof InputError)) throw error;
     const location = error.line === undefined ? name : `${name}:${error.line}`;
     throw new CtlError(ExitCode.invalidInput, `${location}: ${error.message}`);
+  }
+}
+
+/** Validates the constraints that span entries, and collects file-level metadata. */
+class FileSummary {
+  readonly index: KeyIndex = new KeyIndex();
+  readonly leases: Set<bigint> = new Set();
+  prefix: Uint8Array | undefined;
+  isPartial = false;
+  isRelative = false;
+  /** The prefix of the document that is being read. */
+  #documentPrefix: Uint8Array | undefined;
+
+  addPrefix({ line, prefix, startsDocument, isFromFlag }: PrefixEntry): void {
+    this.isRelative = isFromFlag === true;
+    const isFirst = this.index.size === 0 && this.#documentPrefix === undefined;
+    if (!isFirst && !startsDocument) throw new InputError(line, "prefix must come first");
+    this.#documentPrefix = prefix;
+    if (isFirst) this.prefix = prefix;
+    if (this.prefix !== undefined && Buffer.compare(prefix, this.prefix) === 0) return;
+    // A file that concatenates exports of different prefixes does not cover any single prefix.
+    this.prefix = undefined;
+    this.isPartial = true;
+  }
+
+  addRecord({ line, key, lease }: LocatedRecord): void {
+    const prefix = this.#documentPrefix;
+    if (key.length === 0) throw new InputError(line, "key must not be empty");
+    if (prefix !== undefined && Buffer.compare(key.subarray(0, prefix.length), prefix) !== 0) {
+      throw new InputError(
+        line,
+        `${formatKey(key)} is outside the file's prefix ${formatKey(prefix)}`,
+      );
+    }
+    if (!this.index.add(key)) throw new InputError(line, `duplicate key ${formatKey(key)}`);
+    if (lease !== 0n) this.leases.add(lease);
+    const exceeded = this.#exceededLimit();
+    if (exceeded !== undefined) throw new InputError(line, `more than ${exceeded}; split the file`);
+  }
+
+  #exceededLimit(): string | undefined {
+    if (this.index.size > KEYS_MAX) return `${formatCount(KEYS_MAX)} keys`;
+    if (this.leases.size > LEASES_MAX) return `${formatCount(LEASES_MAX)} leases`;
+    const hasLongNames = this.index.nameBytes > KEY_NAME_BYTES_MAX;
+    return hasLongNames ? `${formatSizeLimit(KEY_NAME_BYTES_MAX)} of key names` : undefined;
   }
 }

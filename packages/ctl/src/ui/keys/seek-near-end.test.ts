@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { seekNearEnd } from "./seek-near-end.ts";
+import { seekNearEnd } from "./directory.ts";
 
 async function search(names: readonly string[]): Promise<{ following: number; requests: number }> {
   const keys = names.map((name) => Buffer.from(name));

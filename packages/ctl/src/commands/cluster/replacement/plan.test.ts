@@ -4,7 +4,7 @@ import { resolveReplacement } from "../member-replace.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 import { nextStep, type Replacement } from "./next-step.ts";
 import { applyStep, planReplacement } from "./plan.ts";
-import { formatStartCommand } from "./start-command.ts";
+import { formatStartCommand } from "./replacer.ts";
 
 const memberUrl = (n: number, port = 2380): string => `http://10.0.0.${n}:${port}`;
 

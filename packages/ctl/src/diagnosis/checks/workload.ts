@@ -1,13 +1,14 @@
-/** Detects leases that clients grant but never use, and a single lease that holds most keys. */
+/** Checks of how clients use leases and watches. */
 import { leaseId } from "../../printers/table-data.ts";
 import type { LeaseSample } from "../observations.ts";
-import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
+import { type Check, CLUSTER, type Finding, type Gap, checkEachMember } from "../finding.ts";
 
 const LEASES_MIN = 1_000;
 const MIN_EMPTY_RATIO = 0.9;
 const KEYS_MIN = 10_000;
 const MIN_KEY_RATIO = 0.5;
 
+/** Detects leases that clients grant but never use, and a single lease that holds most keys. */
 export const leases: Check = {
   name: "leases",
   examine: ({ leases: sample }) => {
@@ -57,3 +58,24 @@ function oversizedLeases({ keys }: LeaseSample): readonly Finding[] {
       ],
     }));
 }
+
+/** Detects watchers that are persistently lagging. */
+export const watchers: Check = {
+  name: "watchers",
+  examine: (state) =>
+    checkEachMember(
+      state,
+      ({ deep }) => deep.lagging,
+      (count, { name }) => {
+        if (count === 0) return [];
+        return [
+          {
+            where: name,
+            severity: "warning",
+            problem: `${count === 1 ? "1 watcher is" : `${count} watchers are`} lagging`,
+            next: ["find the client that consumes its events slowly or watches too many keys"],
+          },
+        ];
+      },
+    ),
+};

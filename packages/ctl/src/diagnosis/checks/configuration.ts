@@ -1,14 +1,21 @@
-/** Detects differences in settings that must be the same on all members. */
+/** Checks that all members have the same settings and release. */
 import { CLUSTER_SETTINGS, COMPARED_SETTINGS } from "@kvorum/proto";
-import { type ClusterState, type MemberState, valueOf } from "../observations.ts";
+import {
+  type ClusterState,
+  type MemberState,
+  valueOf,
+  responsiveMembers,
+  formatRelease,
+} from "../observations.ts";
 import { type Check, CLUSTER, type Finding, checkEachMember } from "../finding.ts";
 import { groupBy } from "../group-by.ts";
-import { quotaUsage } from "./quota.ts";
+import { quotaUsage } from "./storage.ts";
 
 const QUOTA = "quota-backend-bytes";
 /** `config set` accepts this setting only together with the retention. */
 const MODE = "auto-compaction-mode";
 
+/** Detects differences in settings that must be the same on all members. */
 export const settings: Check = {
   name: "settings",
   examine: (state) => [
@@ -34,14 +41,13 @@ function settingValue(member: MemberState, name: string): string | undefined {
 function findDifferences({ members }: ClusterState, name: string): readonly Finding[] {
   const known = members.flatMap((member) => {
     const value = settingValue(member, name);
-    return value === undefined ? [] : [{ value, who: member.name }];
+    return value === undefined ? [] : [{ value, name: member.name }];
   });
   const byValue = groupBy(known, ({ value }) => value);
   if (byValue.size < 2) return [];
   const [[mostCommon] = [""]] = [...byValue].toSorted(([, a], [, b]) => b.length - a.length);
   const parts = [...byValue].map(
-    ([value, holders]) =>
-      `${value} (${holders.map(({ who: memberName }) => memberName).join(", ")})`,
+    ([value, holders]) => `${value} (${holders.map((holder) => holder.name).join(", ")})`,
   );
   return [
     {
@@ -69,4 +75,31 @@ export function canSetClusterWide(members: readonly MemberState[], name: string)
 export function hasAutoCompaction({ deep }: MemberState): boolean | undefined {
   const retention = valueOf(deep.settings)?.get("auto-compaction-retention");
   return retention === undefined ? undefined : !/^(?:0[a-z]*)?$/.test(retention);
+}
+
+/** Detects members that run different releases, as after an incomplete upgrade. */
+export const versions: Check = {
+  name: "versions",
+  examine: (state) => {
+    const members = responsiveMembers(state).map(([member]) => member);
+    const isKvorum = members.some(({ about }) => about !== undefined);
+    const byRelease = groupBy(members, (member) => releaseName(member, isKvorum));
+    if (byRelease.size < 2) return [];
+    const parts = [...byRelease].map(
+      ([release, group]) => `${release} (${group.map(({ name }) => name).join(", ")})`,
+    );
+    return [
+      {
+        where: CLUSTER,
+        severity: "warning",
+        problem: `members run different releases: ${parts.toSorted().join(", ")}`,
+        next: ["complete the upgrade: install the newest release on the others, one by one"],
+      },
+    ];
+  },
+};
+
+/** Kvorum 0.1.0 does not report its own version. */
+function releaseName(member: MemberState, isKvorum: boolean): string {
+  return isKvorum && member.about === undefined ? "kvorum 0.1.0" : (formatRelease(member) ?? "");
 }

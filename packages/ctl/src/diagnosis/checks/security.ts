@@ -1,9 +1,17 @@
-/** Detects publicly exposed client ports. Private addresses are assumed to be on a trusted network. */
+/** Checks of network exposure and certificates. */
 import { BlockList, isIP } from "node:net";
-import { type ClusterState, type MemberState, valueOf } from "../observations.ts";
+import type { CertificateValidity } from "@kvorum/proto";
+import {
+  type ClusterState,
+  type MemberState,
+  valueOf,
+  responsiveMembers,
+} from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap, checkEachMember } from "../finding.ts";
+import { pluralize } from "../../printers/format-key.ts";
 
-export const access: Check = { name: "access", examine };
+/** Detects publicly exposed client ports. Private addresses are assumed to be on a trusted network. */
+export const access: Check = { name: "access", examine: examineAccess };
 
 const PRIVATE_NETWORKS = new BlockList();
 for (const [network, bits] of [
@@ -36,7 +44,7 @@ function exposedUrls({ clientUrls, deep: { settings } }: MemberState): readonly 
   return [...listenUrls, ...clientUrls].filter(isExposed);
 }
 
-function examine(state: ClusterState): readonly (Finding | Gap)[] {
+function examineAccess(state: ClusterState): readonly (Finding | Gap)[] {
   const { members, isAuthEnabled } = state;
   const gaps = checkEachMember(
     state,
@@ -48,10 +56,10 @@ function examine(state: ClusterState): readonly (Finding | Gap)[] {
   if ("missing" in isAuthEnabled) {
     return [...gaps, { where: CLUSTER, reason: isAuthEnabled.missing }];
   }
-  return [...gaps, ...exposed.flatMap((member) => finding(member, isAuthEnabled.value))];
+  return [...gaps, ...exposed.flatMap((member) => exposureFindings(member, isAuthEnabled.value))];
 }
 
-function finding(member: MemberState, isAuthEnabled: boolean): readonly Finding[] {
+function exposureFindings(member: MemberState, isAuthEnabled: boolean): readonly Finding[] {
   const urls = exposedUrls(member);
   const [first = ""] = urls;
   const plaintextUrl = urls.find((url) => url.startsWith("http:"));
@@ -85,4 +93,54 @@ function requiresClientCertificates({ deep }: MemberState): boolean {
   const clientCertAuth = settings?.get("client-cert-auth");
   if (settings === undefined || clientCertAuth !== undefined) return clientCertAuth !== "false";
   return settings.has("trusted-ca-file") || !settings.has("cert-file");
+}
+
+const DAYS_MIN = 14;
+const DAY_MS = 86_400_000;
+
+/**
+ * Detects certificates that expire soon. Kvorum members report all of theirs; for etcd, only the server
+ * certificate presented to clients is visible.
+ */
+export const certificates: Check = {
+  name: "certificates",
+  isQuick: true,
+  examine: (state) =>
+    responsiveMembers(state).flatMap(([member]) => {
+      const candidates = member.about?.certificates ?? presentedCertificate(member, state.now);
+      return candidates
+        .filter(({ daysLeft }) => daysLeft < DAYS_MIN)
+        .map((certificate) => expiryFinding(member, certificate));
+    }),
+};
+
+function presentedCertificate(
+  { certificateExpiry }: MemberState,
+  now: number,
+): readonly CertificateValidity[] {
+  if (certificateExpiry === undefined) return [];
+  const daysLeft = Math.floor((certificateExpiry - now) / DAY_MS);
+  return [{ side: "client", use: "server", daysLeft }];
+}
+
+const USES: Readonly<Record<CertificateValidity["use"], string>> = {
+  server: "certificate",
+  client: "client certificate",
+  authority: "CA certificate",
+};
+
+function expiryFinding(
+  { name }: MemberState,
+  { side, use, daysLeft }: CertificateValidity,
+): Finding {
+  const counterpart = side === "client" ? "clients" : "members";
+  const isExpired = daysLeft < 0;
+  const days = pluralize(Math.abs(daysLeft), "day");
+  const when = isExpired ? `expired ${days} ago` : `expires in ${days}`;
+  return {
+    where: name,
+    severity: isExpired ? "critical" : "warning",
+    problem: `the ${USES[use]} for connections with ${counterpart} ${when}`,
+    next: ["replace the file; Kvorum and etcd members reload it automatically"],
+  };
 }

@@ -1,0 +1,195 @@
+/** Checks of each member's disk, limits, memory, network and clock. */
+import {
+  responsiveMembers,
+  type Observation,
+  type MemberState,
+  type ClusterState,
+} from "../observations.ts";
+import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
+import { slowSeries, processStartTime, type Metrics } from "../metrics.ts";
+import { hexId } from "../../printers/table-data.ts";
+
+const LOW_DISK_PATTERN = /^disk nearly full: (.*) left$/;
+
+/** Detects disks that are nearly full, which Kvorum members report in their status. */
+export const diskSpace: Check = {
+  name: "disk-room",
+  isQuick: true,
+  examine: (state) =>
+    responsiveMembers(state).flatMap(([{ name }, { errors }]) =>
+      errors.flatMap((text) => {
+        const [, left] = LOW_DISK_PATTERN.exec(text) ?? [];
+        if (left === undefined) return [];
+        return [
+          {
+            where: name,
+            severity: "critical",
+            problem: `its disk is nearly full: ${left} left`,
+            next: [
+              "free up space on the disk that holds its data directory; the member then resumes automatically",
+            ],
+          },
+        ];
+      }),
+    ),
+};
+
+/** The KvorumSlowDisk alert uses the same threshold. */
+const SLOW_FSYNC_SECONDS = 0.5;
+
+/** Detects disks with slow WAL fsyncs, which delay every write. */
+export const diskLatency: Check = {
+  name: "disk",
+  examine: (state) =>
+    checkEachMember(
+      state,
+      ({ metrics }) => metrics,
+      (metrics, { name }) =>
+        slowSeries(metrics, "etcd_disk_wal_fsync_duration_seconds", SLOW_FSYNC_SECONDS).map(
+          ({ slow, total, seconds }) => ({
+            where: name,
+            severity: "warning",
+            problem: `its disk is slow: ${slow} of ${total} WAL fsyncs took over ${seconds} s`,
+            since: processStartTime(metrics),
+            next: [
+              "check for competing I/O: iostat -x 1; move --data-dir to a faster, dedicated disk",
+            ],
+          }),
+        ),
+    ),
+};
+
+const FILE_USAGE_MAX = 0.8;
+const FILES_MIN = 1_024;
+
+interface FileDescriptors {
+  readonly open: number;
+  readonly limit: number;
+}
+
+/** Detects a low or nearly exhausted file descriptor limit. Every client uses one descriptor. */
+export const fileLimit: Check = {
+  name: "files",
+  examine: (state) =>
+    checkEachMember(state, readFileDescriptors, ({ open, limit }, { name }): Finding[] => {
+      const isFull = open / limit > FILE_USAGE_MAX;
+      if (!isFull && limit >= FILES_MIN) return [];
+      const problem = isFull
+        ? `${open} of ${limit} file descriptors are in use; new connections will soon fail`
+        : `its file descriptor limit is only ${limit}, and each client uses one`;
+      return [
+        {
+          where: name,
+          severity: isFull ? "critical" : "warning",
+          problem,
+          next: [
+            "set LimitNOFILE=65536 in its systemd unit (elsewhere: ulimit -n), and restart it",
+          ],
+        },
+      ];
+    }),
+};
+
+function readFileDescriptors({ metrics }: MemberState): Observation<FileDescriptors> {
+  if ("missing" in metrics) return metrics;
+  const open = metrics.value.value("process_open_fds");
+  const limit = metrics.value.value("process_max_fds");
+  const isKnown = open !== undefined && limit !== undefined;
+  return isKnown ? { value: { open, limit } } : { missing: "not reported on its platform" };
+}
+
+const MEMORY_USAGE_MAX = 0.85;
+
+/** Detects members that use nearly all available memory and risk being OOM-killed. */
+export const memory: Check = {
+  name: "memory",
+  examine: (state) =>
+    checkEachMember(
+      state,
+      ({ metrics }) => kvorumMetric(metrics, "kvorum_memory_used_ratio"),
+      (ratio, { name }) => {
+        if (ratio < MEMORY_USAGE_MAX) return [];
+        return [
+          {
+            where: name,
+            severity: "warning",
+            problem: `uses ${Math.floor(ratio * 100)}% of the memory of its machine or container`,
+            next: ["give it more memory, or remove keys and old versions: kvorumctl du --top 10"],
+          },
+        ];
+      },
+    ),
+};
+
+/** Matches the threshold of the KvorumSlowPeer alert. */
+const SLOW_ROUND_TRIP_SECONDS = 0.15;
+
+/** Detects high latency between members, from the round-trip times that they report. */
+export const peers: Check = {
+  name: "peers",
+  examine: (state) =>
+    checkEachMember(
+      state,
+      ({ metrics }) => metrics,
+      (metrics, member) => slowPeers(metrics, member, state),
+    ),
+};
+
+function slowPeers(
+  metrics: Metrics,
+  { name }: MemberState,
+  { members }: ClusterState,
+): readonly Finding[] {
+  const series = "etcd_network_peer_round_trip_time_seconds";
+  return slowSeries(metrics, series, SLOW_ROUND_TRIP_SECONDS).flatMap(
+    ({ labels, slow, total, seconds }) => {
+      const peer = members.find(({ id }) => hexId(id) === labels["To"]);
+      // The metrics of removed members are still reported.
+      if (peer === undefined) return [];
+      return [
+        {
+          where: name,
+          severity: "warning",
+          problem: `${slow} of ${total} round trips to ${peer.name} took over ${seconds} s`,
+          since: processStartTime(metrics),
+          next: [`check the network between ${name} and ${peer.name}, and the load of both`],
+        },
+      ];
+    },
+  );
+}
+
+const MAX_SKEW_MS = 2_000;
+
+/** Detects clock skew. Certificates, tokens and history timestamps depend on accurate clocks. */
+export const clocks: Check = {
+  name: "clocks",
+  examine: (state) => {
+    const median = medianClockOffset(state);
+    return checkEachMember(
+      state,
+      ({ deep }) => deep.clock,
+      ({ aheadMs, errorMs }, { name }) => {
+        const skew = aheadMs - median;
+        if (Math.abs(skew) - errorMs <= MAX_SKEW_MS) return [];
+        const seconds = Math.round(Math.abs(skew) / 1000).toLocaleString("en");
+        const direction = skew > 0 ? "ahead of" : "behind";
+        return [
+          {
+            where: name,
+            severity: "warning",
+            problem: `its clock is about ${seconds} s ${direction} the other members' clocks`,
+            next: ["on its host: timedatectl set-ntp true"],
+          },
+        ];
+      },
+    );
+  },
+};
+
+function medianClockOffset({ members }: ClusterState): number {
+  const all = members.flatMap(({ deep: { clock } }) =>
+    "value" in clock ? [clock.value.aheadMs] : [],
+  );
+  return all.toSorted((a, b) => a - b)[Math.floor((all.length - 1) / 2)] ?? 0;
+}

@@ -1,0 +1,168 @@
+/** Checks of alarms, data integrity and backups. */
+import {
+  responsiveMembers,
+  type ClusterState,
+  type MemberState,
+  type HistoryHash,
+  valueOf,
+} from "../observations.ts";
+import {
+  type Check,
+  CLUSTER,
+  type Finding,
+  type Gap,
+  checkEachMember,
+  kvorumMetric,
+} from "../finding.ts";
+import { freeSpaceSteps } from "./storage.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
+import { processStartTime } from "../metrics.ts";
+
+const ALARM = /memberID:(\d+)\s+alarm:(\w+)/;
+
+/** Detects alarms, which block writes. Each member's status lists the alarms of the whole cluster. */
+export const alarms: Check = { name: "alarms", isQuick: true, examine: examineAlarms };
+
+function examineAlarms(state: ClusterState): readonly Finding[] {
+  const errorMessages = responsiveMembers(state).flatMap(([, { errors }]) => errors);
+  const raised = new Map(
+    errorMessages.flatMap((text) => {
+      const [, id, kind] = ALARM.exec(text) ?? [];
+      return id === undefined || kind === undefined ? [] : [[`${id} ${kind}`, { id, kind }]];
+    }),
+  );
+  return [...raised.values()].map(({ id, kind }) => {
+    const member = state.members.find((candidate) => candidate.id === BigInt(id));
+    const where = member?.name ?? CLUSTER;
+    return { where, severity: "critical", ...describeAlarm(kind, state, member) };
+  });
+}
+
+function describeAlarm(
+  kind: string,
+  state: ClusterState,
+  member: MemberState | undefined,
+): Pick<Finding, "problem" | "next"> {
+  if (kind === "NOSPACE") {
+    const problem = "alarm NOSPACE: its database is full, so the cluster rejects writes";
+    // etcd and Kvorum 0.1.0, which send no member details, do not clear the alarm automatically.
+    const disarm = member?.about === undefined ? ["kvorumctl alarm disarm"] : [];
+    return { problem, next: [...freeSpaceSteps(state), ...disarm] };
+  }
+  if (kind === "CORRUPT") {
+    const problem = "alarm CORRUPT: its data differs from the other members' data";
+    return { problem, next: ["find the member that differs: kvorumctl endpoint hashkv --cluster"] };
+  }
+  return { problem: `alarm ${kind}`, next: ["kvorumctl alarm list"] };
+}
+
+/** Detects members whose data differs. Hashes are comparable only if they have the same compact revision. */
+export const hashes: Check = { name: "hashes", examine: examineHashes };
+
+function examineHashes(state: ClusterState): readonly (Finding | Gap)[] {
+  const all = state.members.flatMap(({ deep: { hash } }) => ("value" in hash ? [hash.value] : []));
+  return checkEachMember(
+    state,
+    ({ deep: { hash } }) =>
+      "value" in hash && all.length > 1 && comparableHashes(all, hash.value).length === 1
+        ? { missing: "it was compacted during the check" }
+        : hash,
+    (memberHash, { name }) => {
+      const compared = comparableHashes(all, memberHash);
+      const matchingCount = compared.filter(({ hash }) => hash === memberHash.hash).length;
+      // The majority is assumed to be correct. Without a majority, every member is reported.
+      return matchingCount * 2 > compared.length ? [] : [mismatchFinding(name, compared.length)];
+    },
+  );
+}
+
+function comparableHashes(
+  all: readonly HistoryHash[],
+  memberHash: HistoryHash,
+): readonly HistoryHash[] {
+  return all.filter(({ compactRevision }) => compactRevision === memberHash.compactRevision);
+}
+
+function mismatchFinding(where: string, count: number): Finding {
+  return {
+    where,
+    severity: "critical",
+    problem: `its data differs from the other members' data (${count} compared at the same revision)`,
+    next: [
+      "verify: kvorumctl endpoint hashkv --cluster",
+      `if this member is the inconsistent one: kvorumctl member replace ${shellQuote(where)}`,
+    ],
+  };
+}
+
+/** Detects records that are corrupt on disk. */
+export const corruption: Check = {
+  name: "damage",
+  examine: (state) =>
+    checkEachMember(
+      state,
+      ({ deep }) => kvorumMetric(deep.metricsAfterHash, "kvorum_damaged_records"),
+      (count, { name, endpoint }) => {
+        if (count === 0) return [];
+        return [
+          {
+            where: name,
+            severity: "critical",
+            problem: `${count === 1 ? "1 record is" : `${count} records are`} corrupt on its disk`,
+            next: [
+              `identify the keys: kvorumctl endpoint hashkv --endpoints=${endpoint}`,
+              "read each value from another member, put it again, and compact",
+            ],
+          },
+        ];
+      },
+    ),
+};
+
+const BACKUP_DAYS_MAX = 7;
+const DAY_MS = 86_400_000;
+const LAST_BACKUP_METRIC = "kvorum_last_backup_time_seconds";
+const SNAPSHOT_COUNT_METRIC = "etcd_disk_backend_snapshot_duration_seconds_count";
+
+/** Detects clusters without a recent backup. Members track backups only since their last restart. */
+export const backups: Check = { name: "backups", examine: examineBackups };
+
+function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
+  const responsive = responsiveMembers(state).map(([member]) => member);
+  if (responsive.length < state.members.length) {
+    return [gap("a member that is down may have served a backup")];
+  }
+  const starts = responsive.map(({ metrics }) => processStartTime(valueOf(metrics)));
+  if (starts.includes(undefined)) return [gap("not all members report their start time")];
+  // A member may have served a backup just before its last restart, so treat its start time as a possible backup time.
+  const latestPossible = Math.max(...starts.map(Number), ...responsive.map(lastBackupTime));
+  if (responsive.length === 0 || state.now - latestPossible < BACKUP_DAYS_MAX * DAY_MS) return [];
+  if (responsive.some(hasUndatedBackup)) {
+    return [gap("etcd does not report the time of its last snapshot")];
+  }
+  return [
+    {
+      where: CLUSTER,
+      severity: "warning",
+      problem: "no snapshot has been saved",
+      since: latestPossible,
+      next: [
+        "save one daily, and store it on another host:",
+        "kvorumctl snapshot save backup.db",
+        "if you use another backup method: kvorumctl doctor --skip backups",
+      ],
+    },
+  ];
+}
+
+const gap = (reason: string): Gap => ({ where: CLUSTER, reason });
+
+function lastBackupTime({ metrics }: MemberState): number {
+  return (valueOf(metrics)?.value(LAST_BACKUP_METRIC) ?? 0) * 1000;
+}
+
+function hasUndatedBackup(member: MemberState): boolean {
+  return (
+    lastBackupTime(member) === 0 && (valueOf(member.metrics)?.value(SNAPSHOT_COUNT_METRIC) ?? 0) > 0
+  );
+}

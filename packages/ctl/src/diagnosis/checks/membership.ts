@@ -1,0 +1,228 @@
+/** Checks of quorum, and of the role and progress of each member. */
+import { quorumSize, type RejectedMember } from "@kvorum/proto";
+import {
+  responsiveMembers,
+  type ClusterState,
+  type MemberState,
+  valueOf,
+} from "../observations.ts";
+import { type Check, CLUSTER, type Finding } from "../finding.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
+import { hexId } from "../../printers/table-data.ts";
+import { processStartTime } from "../metrics.ts";
+
+/** Detects a cluster without a leader, and members that are partitioned from the leader. */
+export const leader: Check = { name: "leader", isQuick: true, examine: examineLeader };
+
+function examineLeader(state: ClusterState): readonly Finding[] {
+  const responsive = responsiveMembers(state);
+  const leaderless = responsive.filter(([, status]) => status.leader === 0n);
+  if (leaderless.length === 0) return [];
+  if (leaderless.length < responsive.length) {
+    return leaderless.map(([{ name }]) => ({
+      where: name,
+      severity: "critical",
+      problem: "has no leader while other members do: it is partitioned from them",
+      next: ["check the network between the peer ports, and the member's log"],
+    }));
+  }
+  const voters = state.members.filter(({ isLearner }) => !isLearner);
+  const up = voters.filter(({ status }) => "value" in status).length;
+  const needed = quorumSize(voters.length);
+  const lacksQuorum = up < needed;
+  const reason = lacksQuorum
+    ? `${up} of ${voters.length} voters are responding, and quorum requires ${needed}`
+    : "";
+  return [
+    {
+      where: CLUSTER,
+      severity: "critical",
+      problem: `no leader, so writes fail${lacksQuorum ? `: ${reason}` : ""}`,
+      next: lacksQuorum
+        ? ["start the members that are down", ...recoverySteps(responsive)]
+        : ["wait for the election; if it fails, check the network between the peer ports"],
+    },
+  ];
+}
+
+/** Returns the steps to take if the unreachable members have lost their data. */
+function recoverySteps(up: ReturnType<typeof responsiveMembers>): readonly string[] {
+  if (up.some(([{ about }]) => about === undefined)) {
+    return ["if their data is lost, restore a snapshot"];
+  }
+  const endpoints = up.map(([{ endpoint }]) => endpoint.replace(/^http:\/\//, ""));
+  return [
+    "if their data is lost, recover from the surviving members:",
+    `kvorumctl cluster rescue ${endpoints.join(" ")}`,
+  ];
+}
+
+/** Detects unresponsive members, and reports how many more failures the cluster can tolerate. */
+export const membersDown: Check = {
+  name: "down",
+  isQuick: true,
+  examine: (state) => state.members.flatMap((member) => examineMember(member, state)),
+};
+
+function examineMember(member: MemberState, state: ClusterState): Finding[] {
+  const { id, name, status, hasStarted } = member;
+  if ("value" in status || findRejection(member, state) !== undefined) return [];
+  const finding = { where: name, severity: "critical" } as const;
+  if (!hasStarted) {
+    const next = [
+      "if it is running, check its log: it is rejected if it was restored from another snapshot or uses an old disk",
+      "otherwise start it with the settings that member add printed, or remove it:",
+    ];
+    const remove = `kvorumctl member remove ${hexId(id)}`;
+    return [{ ...finding, problem: "was added and has not started yet", next: [...next, remove] }];
+  }
+  const { missing, advice } = status;
+  if (advice !== undefined) {
+    return [{ ...finding, problem: `cannot be queried: ${missing}`, next: [advice] }];
+  }
+  if (id === 0n) {
+    const next = ["start the member at that address, or correct --endpoints"];
+    return [{ ...finding, problem: `is not responding: ${missing}`, next }];
+  }
+  const tolerance = failureTolerance(state);
+  const problem = `down: ${missing}${tolerance === 0 ? "; if one more fails, writes stop" : ""}`;
+  const restart = `on its machine: systemctl restart ${serviceName(state)}`;
+  const replace = `if its data is lost: kvorumctl member replace ${shellQuote(name)}`;
+  // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
+  return [{ ...finding, problem, next: tolerance < 0 ? [restart] : [restart, replace] }];
+}
+
+/** Returns how many more voters can fail before quorum is lost. Negative if it is already lost. */
+function failureTolerance({ members }: ClusterState): number {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const up = voters.filter(({ status }) => "value" in status).length;
+  return up - quorumSize(voters.length);
+}
+
+/** Returns the service name, inferred from the members that respond. */
+function serviceName({ members }: ClusterState): string {
+  const up = members.filter(({ status }) => "value" in status);
+  const isEtcd = up.length > 0 && up.every(({ about }) => about === undefined);
+  return isEtcd ? "etcd" : "kvorum";
+}
+
+/** Detects members that their peers reject because their release would skip part of the log. */
+export const rejectedMembers: Check = {
+  name: "refused",
+  isQuick: true,
+  examine: (state) =>
+    state.members.flatMap((member) => {
+      const rejection = findRejection(member, state);
+      if (rejection === undefined) return [];
+      const { release, needed } = rejection;
+      return [
+        {
+          where: member.name,
+          severity: "critical",
+          problem: `runs Kvorum ${release}, so the other members reject it: it would miss part of the log`,
+          next: [`on its machine: install Kvorum ${needed} or newer, and restart the member`],
+        },
+      ];
+    }),
+};
+
+/** Returns undefined if no peer rejects this member. */
+function findRejection({ id }: MemberState, state: ClusterState): RejectedMember | undefined {
+  return responsiveMembers(state)
+    .flatMap(([{ about }]) => about?.refused ?? [])
+    .find((item) => item.id === hexId(id));
+}
+
+/** Detects configured endpoints that do not belong to any member. */
+export const endpoints: Check = {
+  name: "endpoints",
+  isQuick: true,
+  examine: ({ unknownEndpoints }) =>
+    unknownEndpoints.map(({ endpoint, problem }) => ({
+      where: endpoint,
+      severity: "warning",
+      problem: `not a member of this cluster: ${problem}`,
+      next: ["correct --endpoints; to list the members' addresses: kvorumctl member list"],
+    })),
+};
+
+/** A member whose applied index is this far behind the commit index rejects requests. */
+const LAG_ENTRIES_MAX = 5_000;
+
+/** Returns the number of log entries that each responsive member has yet to apply, keyed by member ID. */
+export function applyLagByMember(state: ClusterState): ReadonlyMap<bigint, number> {
+  const all = responsiveMembers(state);
+  const lastIndex = Math.max(0, ...all.map(([, { raftIndex }]) => raftIndex));
+  return new Map(
+    all.map(([{ id }, status]) => [id, Math.max(0, lastIndex - status.raftAppliedIndex)]),
+  );
+}
+
+/** Detects members that lag in applying the log. */
+export const applyLag: Check = {
+  name: "behind",
+  isQuick: true,
+  examine: (state) => {
+    const all = applyLagByMember(state);
+    return state.members.flatMap(({ id, name }): Finding[] => {
+      const entries = all.get(id) ?? 0;
+      if (entries <= LAG_ENTRIES_MAX) return [];
+      return [
+        {
+          where: name,
+          severity: "warning",
+          problem: `lagging ${entries.toLocaleString("en")} log entries behind the other members`,
+          next: [
+            "check whether it catches up: kvorumctl status --watch; its disk or network may be slow",
+          ],
+        },
+      ];
+    });
+  },
+};
+
+/** Detects an even number of voters. The extra voter adds load but no fault tolerance. */
+export const voters: Check = {
+  name: "voters",
+  examine: (state) => {
+    const { members } = state;
+    const count = members.filter(({ isLearner, id }) => !isLearner && id !== 0n).length;
+    if (count === 0 || count % 2 === 1) return [];
+    const tolerance = count / 2 - 1;
+    const survives = tolerance === 0 ? "no loss" : `the loss of ${tolerance}`;
+    return [
+      {
+        where: CLUSTER,
+        severity: "warning",
+        problem: `${count} voters survive ${survives}; ${count + 1} survive the loss of ${tolerance + 1}`,
+        next: [
+          serviceName(state) === "etcd"
+            ? "add a member: kvorumctl member add NAME --learner --peer-urls=URL"
+            : "add a member by running the command that this prints: kvorumctl member invite",
+        ],
+      },
+    ];
+  },
+};
+
+const CAUGHT_UP_ENTRIES_MAX = 1_000;
+
+/** Detects learners that have caught up but have not been promoted. */
+export const learners: Check = {
+  name: "learners",
+  examine: (state) => {
+    const lag = applyLagByMember(state);
+    return state.members.flatMap(({ id, name, isLearner, metrics }): Finding[] => {
+      if (!isLearner || (lag.get(id) ?? Infinity) > CAUGHT_UP_ENTRIES_MAX) return [];
+      return [
+        {
+          where: name,
+          severity: "warning",
+          problem: "is still a learner: it has caught up but has not been promoted",
+          since: processStartTime(valueOf(metrics)),
+          next: [`kvorumctl member promote ${hexId(id)}`],
+        },
+      ];
+    });
+  },
+};

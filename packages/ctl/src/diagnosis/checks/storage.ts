@@ -1,0 +1,203 @@
+/** Checks of the database size against the quota. */
+import { humanizeBytes } from "../../go/humanize.ts";
+import {
+  responsiveMembers,
+  type ClusterState,
+  type Observation,
+  type MemberState,
+  valueOf,
+} from "../observations.ts";
+import {
+  type Check,
+  checkEachMember,
+  type Finding,
+  kvorumMetric,
+  CLUSTER,
+  type Gap,
+} from "../finding.ts";
+import { processStartTime } from "../metrics.ts";
+import { pluralize } from "../../printers/format-key.ts";
+import { canSetClusterWide, hasAutoCompaction } from "./configuration.ts";
+
+/** Members log warnings at the same thresholds. */
+const WARNING_RATIO = 0.75;
+const CRITICAL_RATIO = 0.9;
+
+export interface QuotaUsage {
+  /** The bytes that count toward the quota. */
+  readonly size: number;
+  readonly quota: number;
+}
+
+/**
+ * Returns false for etcd and for Kvorum before 0.3, where free space counts toward the quota until the next
+ * defragmentation.
+ */
+function reclaimsSpace({ about }: Pick<MemberState, "about">): boolean {
+  return about !== undefined && !/^0\.[12]\./.test(about.version);
+}
+
+/** Members older than etcd 3.6 report their quota only in their metrics. */
+export function quotaUsage({ about, status, metrics }: MemberState): Observation<QuotaUsage> {
+  if ("missing" in status) return status;
+  const { dbSize, dbSizeInUse, dbSizeQuota } = status.value;
+  const size = reclaimsSpace({ about }) ? dbSizeInUse : dbSize;
+  const quota = dbSizeQuota || valueOf(metrics)?.value("etcd_server_quota_backend_bytes");
+  if (quota !== undefined) return { value: { size, quota } };
+  return "missing" in metrics ? metrics : { missing: "its metrics do not include the quota" };
+}
+
+/** Returns the commands that compact all history and reclaim its space. */
+export function freeSpaceSteps(state: ClusterState): readonly string[] {
+  const revisions = responsiveMembers(state).map(([, { header }]) => header?.revision ?? 0);
+  const nextStep = responsiveMembers(state).every(([member]) => reclaimsSpace(member))
+    ? "if that frees too little, delete keys and compact again, or: kvorumctl config set quota-backend-bytes SIZE"
+    : "kvorumctl defrag --cluster";
+  return [`kvorumctl compaction ${Math.max(...revisions)}`, nextStep];
+}
+
+/** Detects databases that are close to their quota. At the quota, the cluster rejects writes. */
+export const space: Check = {
+  name: "space",
+  isQuick: true,
+  examine: (state) =>
+    checkEachMember(state, quotaUsage, ({ size, quota }, { name }) => {
+      if (size / quota < WARNING_RATIO) return [];
+      const percent = Math.floor((size / quota) * 100);
+      return [
+        {
+          where: name,
+          severity: size / quota < CRITICAL_RATIO ? "warning" : "critical",
+          problem: `database at ${percent}% of its quota of ${humanizeBytes(quota)}; at 100%, writes are rejected`,
+          next: freeSpaceSteps(state),
+        },
+      ];
+    }),
+};
+
+const DAYS_UNTIL_FULL_MIN = 7;
+const SIX_HOURS_MS = 6 * 3_600_000;
+
+/** Detects databases that will soon be full at the growth rate of the last day. */
+export const growth: Check = {
+  name: "growth",
+  examine: (state) =>
+    checkEachMember(
+      state,
+      (member) => hourlyGrowth(member, state.now),
+      (hourly, member): Finding[] => {
+        const space = valueOf(quotaUsage(member));
+        if (space === undefined || hourly <= 0) return [];
+        const daily = hourly * 24;
+        const days = Math.floor((space.quota - space.size) / daily);
+        if (days >= DAYS_UNTIL_FULL_MIN || days < 0) return [];
+        const when = days === 0 ? "within a day" : `in ${pluralize(days, "day")}`;
+        return [
+          {
+            where: member.name,
+            severity: "warning",
+            problem: `its database grows by ${humanizeBytes(daily)} a day and will be full ${when}; writes will then be rejected`,
+            next: freeSpaceSteps(state),
+          },
+        ];
+      },
+    ),
+};
+
+function hourlyGrowth({ metrics, about }: MemberState, now: number): Observation<number> {
+  const metric = kvorumMetric(metrics, "kvorum_db_hourly_growth_in_bytes");
+  const age = now - (processStartTime(valueOf(metrics)) ?? 0);
+  if ("value" in metric || about === undefined || age > SIX_HOURS_MS) return metric;
+  return { missing: "available six hours after the member starts" };
+}
+
+/** The minimum free fraction of the database for a finding. */
+const FREE_MIN = 0.5;
+/**
+ * The minimum database size as a fraction of the quota. Below it, free space is harmless because later writes reuse it.
+ */
+const SIZE_MIN = 0.5;
+
+/** Detects databases in which free space consumes much of the quota. */
+export const fragmentation: Check = {
+  name: "fragmentation",
+  examine: (state) =>
+    checkEachMember(state, quotaUsage, ({ size, quota }, { name, endpoint, status }): Finding[] => {
+      const free = size - (valueOf(status)?.dbSizeInUse ?? size);
+      if (size < SIZE_MIN * quota || free < FREE_MIN * size) return [];
+      return [
+        {
+          where: name,
+          severity: "warning",
+          problem: `${humanizeBytes(free)} of its ${humanizeBytes(size)} is free space that counts toward its quota`,
+          next: [`kvorumctl defrag --endpoints=${endpoint}`],
+        },
+      ];
+    }),
+};
+
+const REVISIONS_MIN = 10_000;
+/** The minimum number of retained revisions per key for a finding. */
+const VERSIONS_MIN = 10;
+/** A cluster that compacts is assumed to do so at least once a day. */
+const DAY_MS = 86_400_000;
+
+/** Detects MVCC history that is never compacted, which fills the database even if there are few keys. */
+export const compaction: Check = { name: "compaction", examine: examineCompaction };
+
+function examineCompaction(state: ClusterState): readonly (Finding | Gap)[] {
+  const responsive = responsiveMembers(state);
+  if (responsive.length === 0) return [];
+  if ("missing" in state.keys) return [{ where: CLUSTER, reason: state.keys.missing }];
+  const compacted = responsive.flatMap(([member]) => getCompactRevision(member) ?? []);
+  if (compacted.length === 0) {
+    return [{ where: CLUSTER, reason: "no member reports its last compaction" }];
+  }
+  const lastCompactRevision = Math.max(0, ...compacted);
+  const retained =
+    Math.max(...responsive.map(([, { header }]) => header?.revision ?? 0)) - lastCompactRevision;
+  const isExcessive = retained >= REVISIONS_MIN && retained >= VERSIONS_MIN * state.keys.value;
+  if (!isExcessive || !isCompactionInactive(state, lastCompactRevision)) return [];
+  const size = humanizeBytes(Math.max(...responsive.map(([, { dbSizeInUse }]) => dbSizeInUse)));
+  const keys = state.keys.value.toLocaleString("en");
+  return [
+    {
+      where: CLUSTER,
+      severity: "warning",
+      problem: `the history is not being compacted: ${retained.toLocaleString("en")} revisions of ${keys} keys use ${size}`,
+      next: [
+        canSetClusterWide(state.members, "auto-compaction-retention")
+          ? "kvorumctl config set auto-compaction-retention 1h, and for now:"
+          : "set --auto-compaction-retention=1h on all members and restart them one at a time; for now:",
+        ...freeSpaceSteps(state),
+      ],
+    },
+  ];
+}
+
+function getCompactRevision({ deep: { hash }, metrics }: MemberState): number | undefined {
+  return (
+    valueOf(hash)?.compactRevision ??
+    valueOf(metrics)?.value("etcd_debugging_mvcc_compact_revision")
+  );
+}
+
+/**
+ * Reports whether neither a client nor a member appears to be compacting. `lastCompactRevision` is 0 if there has never
+ * been a compaction.
+ */
+function isCompactionInactive(
+  { members, now }: ClusterState,
+  lastCompactRevision: number,
+): boolean {
+  const up = members.filter(({ status }) => "value" in status);
+  const automatic = up.map(hasAutoCompaction);
+  if (automatic.includes(true)) return false;
+  if (lastCompactRevision === 0 && automatic.every((isEnabled) => isEnabled === false)) return true;
+  // All members compact together, so the longest-running member has seen the most compactions.
+  const starts = up.map(({ metrics }) => processStartTime(valueOf(metrics)) ?? now);
+  const times = up.map(
+    ({ metrics }) => valueOf(metrics)?.value("etcd_debugging_mvcc_db_compaction_last") ?? 0,
+  );
+  return now - Math.max(Math.min(...starts), ...times.map((seconds) => seconds * 1000)) > DAY_MS;
+}
