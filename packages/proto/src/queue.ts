@@ -107,8 +107,5 @@ export function updateInQueue(
 
 /** Deletes the key, if it is still the one put at `createRevision`. */
 export function leaveQueue(key: Uint8Array, createRevision: number): TxnRequest {
-  return TxnRequest.create({
-    compare: [isInQueue(key, createRevision)],
-    success: [deleteOp(key)],
-  });
+  return TxnRequest.create({ compare: [isInQueue(key, createRevision)], success: [deleteOp(key)] });
 }

@@ -38,9 +38,9 @@ export class KeyUpdater {
           this.#modRevision = response.header?.revision ?? 0;
           return response;
         }
-        const found = response.responses[0]?.responseRange?.kvs[0];
-        if (found?.createRevision !== createRevision) return undefined;
-        this.#modRevision = found.modRevision;
+        const current = response.responses[0]?.responseRange?.kvs[0];
+        if (current?.createRevision !== createRevision) return undefined;
+        this.#modRevision = current.modRevision;
       }
     });
   }

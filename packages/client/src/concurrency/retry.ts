@@ -6,7 +6,7 @@ import type { WriteOptions } from "../transport/options.ts";
 import { suggestsNoLeader } from "../transport/retry.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 
-const RETRY_DELAY_MS = 100;
+export const RETRY_DELAY_MS = 100;
 
 /** Retries an idempotent call through member failures, timeouts and leader elections, until the scope is done. */
 export async function retryTransient<Result>(

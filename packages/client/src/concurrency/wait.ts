@@ -12,9 +12,7 @@ import type { Watcher, WatchOptions } from "../rpc/watcher.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { keyToString } from "./keys.ts";
-import { throwUnlessTransient } from "./retry.ts";
-
-const RETRY_DELAY_MS = 100;
+import { throwUnlessTransient, RETRY_DELAY_MS } from "./retry.ts";
 
 /**
  * The timeout and signal for the whole wait. Without a timeout the wait is unlimited, regardless of the client's

@@ -79,10 +79,8 @@ export async function planUndo(
   const leases = new LeaseCache(store);
   const incomplete = new IncompleteRanges(revision);
   const skipped = { leaseExpired: new KeySample(), noHistory: new KeySample(), incomplete };
-  const [currentPages, historicalPages] = [
-    readPages(store, range),
-    incomplete.track(history.pages(range, { revision })),
-  ];
+  const currentPages = readPages(store, range);
+  const historicalPages = incomplete.track(history.pages(range, { revision }));
   for await (const difference of diffRanges(currentPages, historicalPages, hasSameValueAndLease)) {
     const { key, before: current, after: target } = difference;
     if (modRevision !== undefined && modRevision !== (current?.modRevision ?? 0)) {

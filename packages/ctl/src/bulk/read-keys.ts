@@ -12,15 +12,15 @@ export async function readKeys(
   { client, call }: Store,
   keys: readonly Uint8Array[],
 ): Promise<readonly (KeyValue | undefined)[]> {
-  const found: (KeyValue | undefined)[] = [];
+  const kvs: (KeyValue | undefined)[] = [];
   for (let start = 0; start < keys.length; start += OPERATIONS_MAX) {
     await sendWithSplitting(keys.slice(start, start + OPERATIONS_MAX), async (part) => {
       const success = part.map((key) => getOp(key));
       const { responses } = await call((options) => client.kv.txn({ success }, options));
-      for (const { responseRange } of responses) found.push(responseRange?.kvs[0]);
+      for (const { responseRange } of responses) kvs.push(responseRange?.kvs[0]);
     });
   }
-  return found;
+  return kvs;
 }
 
 /** Like `readKeys`, for use before any write. A permission error names a key that the user cannot read. */

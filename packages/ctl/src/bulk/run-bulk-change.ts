@@ -137,8 +137,6 @@ function partialWriteError(
   return new CtlError(code, `${reason}; ${state}; ${resumeHint()}`, { cause: error });
 }
 
-// Retries the RPCs of a long-running command across a leader election or a single member failure.
-
 const BACKOFF_MS = [250, 1000, 2000];
 
 /** Reports whether a retry may succeed. The failed request may still have been applied. */
@@ -150,8 +148,8 @@ function isTransient(error: unknown): boolean {
 }
 
 /**
- * Returns a store that retries RPCs after transient errors. Use it only for reads and guarded writes. Nothing is
- * retried until the cluster has responded once.
+ * Returns a store that retries RPCs after transient errors, such as a leader election or a single member failure. Use
+ * it only for reads and guarded writes. Nothing is retried until the cluster has responded once.
  */
 function withRetries({ client, call }: Store): Store {
   let hasResponded = false;

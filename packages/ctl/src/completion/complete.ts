@@ -123,8 +123,8 @@ export async function complete(
 ): Promise<readonly string[]> {
   const [, flag, value] = /^(--[\w-]+)=(.*)$/s.exec(words.at(-1) ?? "") ?? [];
   if (flag !== undefined && value !== undefined) {
-    const found = await complete(root, [...words.slice(0, -1), flag, value], io);
-    return found.map((candidate) => `${flag}=${candidate}`);
+    const completions = await complete(root, [...words.slice(0, -1), flag, value], io);
+    return completions.map((candidate) => `${flag}=${candidate}`);
   }
   const target = findTarget(root, words);
   const staticCandidates = target.usesGrammar

@@ -61,8 +61,8 @@ export async function grammarCompletions(
   const last = words.at(-1) ?? "";
   const { path, args } = findCommand(root, words.slice(0, -1));
   const yargs = declareCommand(await createYargs(), path);
-  const found = await yargs.getCompletion([...args, last]);
+  const completions = await yargs.getCompletion([...args, last]);
   // If $SHELL is zsh, yargs appends ":description", which the completion scripts would insert as part of the word.
-  const candidates = found.map((candidate) => candidate.replace(/^([\w-]+):.*/s, "$1"));
+  const candidates = completions.map((candidate) => candidate.replace(/^([\w-]+):.*/s, "$1"));
   return candidates.filter((candidate) => candidate.startsWith(last)).toSorted();
 }

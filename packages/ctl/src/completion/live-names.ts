@@ -22,19 +22,19 @@ const NAMES_MAX = 100;
 async function listKeys(store: Session, text: string): Promise<readonly string[]> {
   const splitter = new DirectorySplitter(text.slice(0, text.lastIndexOf("/") + 1), "/");
   const reader = new PinnedReader(store);
-  const found = new Set<string>();
+  const names = new Set<string>();
   let rest: KeyRange | undefined = prefixRange(text);
   while (rest !== undefined) {
     const { kvs, more } = await reader.page(rest, true);
     for (const { key } of kvs) {
       const name = fromBytes(key.subarray(0, splitter.ends(key, 1)[0]));
-      if (isPrintable(name)) found.add(name);
-      if (found.size > NAMES_MAX) return [text, ...found];
+      if (isPrintable(name)) names.add(name);
+      if (names.size > NAMES_MAX) return [text, ...names];
     }
     const last = kvs.at(-1)?.key;
     rest = more && last !== undefined ? rangeAfter(rest, last, splitter) : undefined;
   }
-  return [...found];
+  return [...names];
 }
 
 /** Returns the rest of the range after `key`, skipping the key's directory if it is in one. */

@@ -53,8 +53,8 @@ async function createDebugLog(flags: FlagValues, io: Io): Promise<ClientOptions[
 async function resolveEndpoints(flags: FlagValues, io: Io): Promise<readonly string[]> {
   if (flags.string("discovery-srv") !== "") {
     const { discoverEndpoints } = await import("./discovery.ts");
-    const found = await discoverEndpoints(flags, io);
-    if (found.length > 0) return found;
+    const discovered = await discoverEndpoints(flags, io);
+    if (discovered.length > 0) return discovered;
   }
   return flags.strings("endpoints").map((endpoint) => endpoint.trim());
 }

@@ -105,10 +105,5 @@ export async function readTlsOptions(flags: FlagValues): Promise<TlsOptions> {
   if (certFile !== undefined && keyFile !== undefined) checkPair(certFile, keyFile);
   const ca = await read(cacert);
   if (ca !== undefined) checkCaFile(ca);
-  return {
-    cert: certFile?.content,
-    key: keyFile?.content,
-    ca: ca?.content,
-    insecureSkipVerify,
-  };
+  return { cert: certFile?.content, key: keyFile?.content, ca: ca?.content, insecureSkipVerify };
 }

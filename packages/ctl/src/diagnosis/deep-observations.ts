@@ -1,5 +1,5 @@
 /** Collects the observations that `doctor` needs beyond those of `status`. They put some load on the members. */
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { allKeys, type CallOptions, type Client } from "@kvorum/client";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import {
@@ -56,12 +56,8 @@ async function observeMember(
     fetchPage(endpoint, "/debug/vars"),
     laggingWatchers(member, fetchPage),
     prober.probe(endpoint, async (client, options): Promise<HistoryHash> => {
-      const { hash: sum, compactRevision } = await client.maintenance.hashKV(
-        endpoint,
-        revision,
-        options,
-      );
-      return { hash: sum, compactRevision };
+      const response = await client.maintenance.hashKV(endpoint, revision, options);
+      return { hash: response.hash, compactRevision: response.compactRevision };
     }),
   ]);
   return {
@@ -82,7 +78,7 @@ async function laggingWatchers(
   let latest = metrics;
   let minimum = slowWatcherCount(latest);
   for (let samples = 1; samples < SAMPLES_MAX && minimum > 0; samples++) {
-    await pause(SAMPLE_INTERVAL_MS);
+    await sleep(SAMPLE_INTERVAL_MS);
     latest = parseMetrics(await fetchPage(endpoint, "/metrics"));
     minimum = Math.min(minimum, slowWatcherCount(latest));
   }

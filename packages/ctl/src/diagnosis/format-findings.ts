@@ -39,11 +39,8 @@ function findingLines(
 
 /** Groups the gaps, so that members and checks that share a reason share a line. */
 function gapLines({ gaps }: Diagnosis, { dim }: Style): readonly string[] {
-  const byMemberAndReason = groupBy(
-    gaps,
-    ({ where, reason }) => `${sanitize(where)}\n${sanitize(reason)}`,
-  );
-  const merged = groupBy(byMemberAndReason, ([groupKey, group]) => {
+  const groups = groupBy(gaps, ({ where, reason }) => `${sanitize(where)}\n${sanitize(reason)}`);
+  const merged = groupBy(groups, ([groupKey, group]) => {
     const names = group.map(({ check }) => check).join(", ");
     return `(${groupKey.split("\n")[1]}): ${names}`;
   });

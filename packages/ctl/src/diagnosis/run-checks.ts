@@ -47,6 +47,8 @@ export const CHECKS: readonly Check[] = [
   access,
 ];
 
+export const QUICK_CHECKS: readonly Check[] = CHECKS.filter(({ isQuick }) => isQuick === true);
+
 export interface Diagnosis {
   /** Critical findings come first. */
   readonly findings: readonly (Finding & { readonly check: string })[];

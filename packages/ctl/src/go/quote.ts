@@ -84,9 +84,9 @@ const ESCAPE =
 
 /** Decodes the escape at the start of `rest`, after its backslash. `length` is the length of the escape. */
 function unescape(rest: string): { bytes: Buffer; length: number } | undefined {
-  const found = ESCAPE.exec(rest);
-  if (found === null) return undefined;
-  const [all, byte, short, long, octal, simple] = found;
+  const match = ESCAPE.exec(rest);
+  if (match === null) return undefined;
+  const [all, byte, short, long, octal, simple] = match;
   const length = all.length;
   if (byte !== undefined) return { bytes: Buffer.of(Number.parseInt(byte, 16)), length };
   if (simple !== undefined) return { bytes: Buffer.of(UNESCAPED_BYTES[simple] ?? 0), length };

@@ -21,9 +21,9 @@ function parseError(name: string, text: string, reason: string): { error: string
 
 /** Reads the base from the number's prefix. Underscores may separate the digits. */
 function splitBasePrefix(text: string): { base: number; digits: string } {
-  const found = /^0([bBoOxX])(.*)$/s.exec(text);
-  const base = { b: 2, o: 8, x: 16 }[found?.[1]?.toLowerCase() ?? ""];
-  if (base !== undefined) return { base, digits: (found?.[2] ?? "").replaceAll(/_(?=.)/g, "") };
+  const match = /^0([bBoOxX])(.*)$/s.exec(text);
+  const base = { b: 2, o: 8, x: 16 }[match?.[1]?.toLowerCase() ?? ""];
+  if (base !== undefined) return { base, digits: (match?.[2] ?? "").replaceAll(/_(?=.)/g, "") };
   const digits = text.replaceAll(/(?<=.)_(?=.)/g, "");
   return digits.length > 1 && digits.startsWith("0")
     ? { base: 8, digits: digits.slice(1) }

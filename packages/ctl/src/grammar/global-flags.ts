@@ -68,17 +68,9 @@ const security: readonly FlagSpec[] = [
     kind: "bool",
     usage: "accept any server certificate; unsafe outside of tests",
   },
-  {
-    name: "cert",
-    kind: "string",
-    usage: "client certificate file for mTLS",
-  },
+  { name: "cert", kind: "string", usage: "client certificate file for mTLS" },
   { name: "key", kind: "string", usage: "private key file for --cert" },
-  {
-    name: "cacert",
-    kind: "string",
-    usage: "CA bundle for verifying server certificates",
-  },
+  { name: "cacert", kind: "string", usage: "CA bundle for verifying server certificates" },
   {
     name: "auth-jwt-token",
     kind: "string",

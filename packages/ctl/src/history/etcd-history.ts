@@ -126,11 +126,12 @@ export class EtcdHistory implements History {
   }
 }
 
-// Streams the events of a key range between two revisions. A watch never ends, so progress requests detect completion.
-
 const PROGRESS_INTERVAL_MS = 100;
 
-/** Throws WatchCompactedError if `from` is compacted. */
+/**
+ * Streams the events of a key range between two revisions. A watch never ends, so progress requests detect completion.
+ * Throws WatchCompactedError if `from` is compacted.
+ */
 async function* eventsBetween(
   store: Store,
   range: KeyRange,

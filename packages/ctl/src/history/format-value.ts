@@ -1,6 +1,7 @@
 /** Formats values as readable lines for display and diffing. */
 import { createHash } from "node:crypto";
 import { isUtf8 } from "node:buffer";
+import { toBuffer } from "@kvorum/proto";
 import { quote } from "../go/quote.ts";
 import type { Style } from "../io/style.ts";
 import { formatKey } from "../printers/format-key.ts";
@@ -9,9 +10,6 @@ const ESCAPED_BYTES_MAX = 32;
 const SUMMARY_MAX = 60;
 /** Matches characters that can move the cursor, change colors or hide text, except tab. */
 const CONTROL_CHARS = /[^\P{C}\t]/gu;
-
-const asBuffer = (value: Uint8Array): Buffer =>
-  Buffer.from(value.buffer, value.byteOffset, value.byteLength);
 
 const escapeChar = (character: string): string => quote(character).slice(1, -1);
 
@@ -24,7 +22,7 @@ function formatBinary(value: Uint8Array): string {
 
 /** Splits a value into lines and escapes control characters. A trailing newline produces an empty last line. */
 export function toDisplayLines(value: Uint8Array): readonly string[] {
-  const buffer = asBuffer(value);
+  const buffer = toBuffer(value);
   if (!isUtf8(buffer)) return [formatBinary(value)];
   const lines = buffer.toString("utf8").split("\n");
   return lines.map((line) => line.replaceAll(CONTROL_CHARS, escapeChar));

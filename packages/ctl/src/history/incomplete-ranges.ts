@@ -1,21 +1,19 @@
 /** Tracks key ranges whose state at a revision is unknown because versions were purged or are corrupt. */
 import type { KeyValue } from "@kvorum/proto";
-import { type KeyRange, prefixEnd } from "../input/key-range.ts";
+import { type KeyRange, prefixEnd, isOpenEnded } from "../input/key-range.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { HistoryPage } from "./history.ts";
-
-const isOpenEnded = ({ rangeEnd }: KeyRange): boolean => rangeEnd.length === 1 && rangeEnd[0] === 0;
 
 function contains(range: KeyRange, key: Uint8Array): boolean {
   const order = Buffer.compare(key, range.key);
   if (range.rangeEnd.length === 0) return order === 0;
-  return order >= 0 && (isOpenEnded(range) || Buffer.compare(key, range.rangeEnd) < 0);
+  return order >= 0 && (isOpenEnded(range.rangeEnd) || Buffer.compare(key, range.rangeEnd) < 0);
 }
 
 function describeRange(range: KeyRange): string {
   const { key, rangeEnd } = range;
   if (rangeEnd.length === 0) return formatKey(key);
-  if (isOpenEnded(range)) return "some keys";
+  if (isOpenEnded(range.rangeEnd)) return "some keys";
   const isPrefix = Buffer.compare(prefixEnd(key), rangeEnd) === 0;
   return isPrefix
     ? `keys with prefix ${formatKey(key)}`

@@ -29,3 +29,8 @@ export function prefixRange(prefix: string): KeyRange {
 export function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
   return Buffer.compare(key.subarray(0, prefix.length), prefix) === 0;
 }
+
+/** Reports whether a range end selects all keys from the start key onward. */
+export function isOpenEnded(rangeEnd: Uint8Array): boolean {
+  return rangeEnd.length === 1 && rangeEnd[0] === 0;
+}

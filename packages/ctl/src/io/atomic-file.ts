@@ -22,15 +22,7 @@ const COPY_BUFFER_BYTES = 1024 * 1024;
 const CREATE_ATTEMPTS = 100;
 const UNIQUE_SUFFIX = /^\.[0-9a-f]{16}\.part$/;
 /** Windows and some network file systems cannot sync a directory, and a write-only one cannot be opened. */
-const DIR_SYNC_UNSUPPORTED_CODES = [
-  "EPERM",
-  "EINVAL",
-  "ENOTSUP",
-  "ENOSYS",
-  "EISDIR",
-  "EBADF",
-  "EACCES",
-];
+const DIR_SYNC_UNSUPPORTED = ["EPERM", "EINVAL", "ENOTSUP", "ENOSYS", "EISDIR", "EBADF", "EACCES"];
 
 /** A rejection handler that swallows the errors with these codes. */
 function ignoreErrors(...codes: readonly string[]): (error: unknown) => undefined {
@@ -117,7 +109,7 @@ export class AtomicFile implements Destination {
     while (!(await this.#tryRename(this.#uniquePath, this.#path))) await copy();
     const directory = dirname(this.#path);
     await withOsError("sync", directory, () =>
-      syncDirectory(directory).catch(ignoreErrors(...DIR_SYNC_UNSUPPORTED_CODES)),
+      syncDirectory(directory).catch(ignoreErrors(...DIR_SYNC_UNSUPPORTED)),
     );
   }
 

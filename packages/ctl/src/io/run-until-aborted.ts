@@ -41,16 +41,14 @@ export async function runUntilAborted(
   return failure;
 }
 
-// Terminates a process group: a process and all its descendants.
-
 const POLL_MS = 50;
 
 /** Windows has neither process groups nor SIGTERM. */
 const HAS_PROCESS_GROUPS: boolean = process.platform !== "win32";
 
 /**
- * Sends SIGTERM to the group, then SIGKILL after the grace period. Resolves when the group has exited or
- * SIGKILL has been sent.
+ * Sends SIGTERM to the group (a process and all its descendants), then SIGKILL after the grace period. Resolves when
+ * the group has exited or SIGKILL has been sent.
  */
 async function terminateGroup(pgid: number, graceMs: number): Promise<void> {
   if (!HAS_PROCESS_GROUPS) return killTree(pgid);

@@ -1,5 +1,5 @@
 /** Presents keys as a tree. A directory is a key prefix that ends with the separator, like "/" in a path. */
-import type { KeyValue } from "@kvorum/proto";
+import { type KeyValue, toBuffer } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { toBytes } from "../go/byte-string.ts";
@@ -37,7 +37,7 @@ export class DirectorySplitter {
 
   /** Returns the end offset in `key` of each ancestor directory, outermost first, up to `maxDepth` directories. */
   ends(key: Uint8Array, maxDepth: number): number[] {
-    const bytes = Buffer.from(key.buffer, key.byteOffset, key.byteLength);
+    const bytes = toBuffer(key);
     const { length } = this.#separator;
     const ends: number[] = [];
     let start = this.#prefixLength;

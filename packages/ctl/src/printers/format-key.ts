@@ -1,26 +1,24 @@
 /** Formats keys and values for output: text as is, and binary data losslessly. */
 import { isUtf8 } from "node:buffer";
+import { toBuffer } from "@kvorum/proto";
 import { quote } from "../go/quote.ts";
 
 /** Characters that cannot move the cursor or change colors. */
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
-
-const asBuffer = (bytes: Uint8Array): Buffer =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
 /**
  * Formats bytes as one terminal-safe line. Input with control characters or invalid UTF-8 is escaped and
  * double-quoted. Text that starts with a double quote is also quoted.
  */
 export function formatKey(bytes: Uint8Array): string {
-  const buffer = asBuffer(bytes);
+  const buffer = toBuffer(bytes);
   const text = buffer.toString("utf8");
   return isUtf8(buffer) && PRINTABLE.test(text) && !text.startsWith('"') ? text : quote(bytes);
 }
 
 /** Returns `{ [name]: text }` for valid UTF-8, and `{ [name + "Base64"]: base64 }` otherwise. */
 export function textField(name: string, bytes: Uint8Array): Readonly<Record<string, string>> {
-  const buffer = asBuffer(bytes);
+  const buffer = toBuffer(bytes);
   return isUtf8(buffer)
     ? { [name]: buffer.toString("utf8") }
     : { [`${name}Base64`]: buffer.toString("base64") };

@@ -223,10 +223,7 @@ const endpointFormatters: Formatters = {
   },
   endpointHashKv: ({ items }, output) => {
     const entries = items.map(({ endpoint, response }) =>
-      jsonObject({
-        Endpoint: jsonString(endpoint),
-        HashKV: jsonMessage(HashKVResponse, response),
-      }),
+      jsonObject({ Endpoint: jsonString(endpoint), HashKV: jsonMessage(HashKVResponse, response) }),
     );
     output.line(arrayOrNull(entries));
   },

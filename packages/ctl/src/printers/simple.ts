@@ -28,16 +28,12 @@ import {
   type TableData,
   snapshotStatusRows,
 } from "./table-data.ts";
-import { prefixEnd } from "../input/key-range.ts";
+import { prefixEnd, isOpenEnded } from "../input/key-range.ts";
 
 const formatPaddedId = (id: bigint): string => hexId(id).padStart(16, " ");
 
 const ROOT = "root";
 const OPEN_END = "[, <open ended>";
-
-function isOpenEnded(rangeEnd: Uint8Array): boolean {
-  return rangeEnd.length === 1 && rangeEnd[0] === 0;
-}
 
 function printPermission({ key, rangeEnd }: Permission, output: Output): void {
   if (rangeEnd.length === 0) {

@@ -3,13 +3,11 @@ import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { WatchCompactedError } from "../../rpc/watcher.ts";
 import { CallScope } from "../../transport/call-scope.ts";
 import type { CallOptions } from "../../transport/options.ts";
-import { throwUnlessTransient } from "../retry.ts";
+import { throwUnlessTransient, RETRY_DELAY_MS } from "../retry.ts";
 import type { WaitOptions } from "../wait.ts";
 import { assertMemberName, type GroupMember, groupRange, toMember } from "./group-keys.ts";
 import { type GroupChange, GroupState } from "./group-state.ts";
 import { Membership, type MembershipOptions } from "./membership.ts";
-
-const RETRY_DELAY_MS = 100;
 
 export interface JoinOptions extends MembershipOptions, WaitOptions {}
 
@@ -150,15 +148,15 @@ async function readCompactedEvents(
   { from, to, ...range }: MissedRange,
   signal: AbortSignal | undefined,
 ): Promise<Event[] | undefined> {
-  const found: Event[] = [];
+  const events: Event[] = [];
   const request = { ...range, fromRevision: from, toRevision: to };
   try {
     for await (const { header, reach, changes } of client.history.changes(request, { signal })) {
       const isComplete = (reach?.revision ?? 0) < from && (header?.revision ?? to) >= to;
       if (!isComplete) return undefined;
-      found.push(...changes.flatMap(({ event }) => event ?? []));
+      events.push(...changes.flatMap(({ event }) => event ?? []));
     }
-    return found;
+    return events;
   } catch {
     return undefined; // The caller falls back to a full read, which surfaces the error if it persists.
   }

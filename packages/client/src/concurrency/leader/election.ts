@@ -16,11 +16,9 @@ import { CallScope } from "../../transport/call-scope.ts";
 import type { CallOptions } from "../../transport/options.ts";
 import { KeyUpdater } from "../key-updater.ts";
 import { QueueWaiter } from "../queue-waiter.ts";
-import { throwUnlessTransient } from "../retry.ts";
+import { throwUnlessTransient, RETRY_DELAY_MS } from "../retry.ts";
 import type { Session } from "../session.ts";
 import type { WaitOptions } from "../wait.ts";
-
-const RETRY_DELAY_MS = 100;
 
 /**
  * An election among the sessions that campaign under one name. The first session is the leader until it resigns

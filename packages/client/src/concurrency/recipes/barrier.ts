@@ -91,8 +91,8 @@ export class Barrier {
       this.#client.kv.txn(put, options),
     );
     if (succeeded) return header?.revision;
-    const found = responses[0]?.responseRange?.kvs[0];
-    return found?.lease === lease ? found.createRevision : undefined;
+    const existing = responses[0]?.responseRange?.kvs[0];
+    return existing?.lease === lease ? existing.createRevision : undefined;
   }
 
   #callScope(timeoutMs: number | undefined, signal: AbortSignal | undefined): CallScope {

@@ -71,13 +71,7 @@ export const user: CommandSpec = {
       use: "get <user name> [options]",
       completes: ["user"],
       short: "Show the roles of a user",
-      flags: [
-        {
-          name: "detail",
-          kind: "bool",
-          usage: "also show the permissions of each role",
-        },
-      ],
+      flags: [{ name: "detail", kind: "bool", usage: "also show the permissions of each role" }],
       load: async () => (await import("./user.ts")).userGet,
     },
     {

@@ -59,10 +59,8 @@ function printResults(context: CommandContext, stats: LoadStats, perSecond: numb
   io.out(
     throughputPassed ? `PASS: Throughput is ${rate}\n` : `FAIL: Throughput too low: ${rate}\n`,
   );
-  const [slowestText, stddevText] = [
-    `${slowest.toFixed(DECIMALS)}s`,
-    `${stddev.toFixed(DECIMALS)}s`,
-  ];
+  const slowestText = `${slowest.toFixed(DECIMALS)}s`;
+  const stddevText = `${stddev.toFixed(DECIMALS)}s`;
   const latencyPassed = slowest <= SLOWEST_MAX;
   io.out(
     latencyPassed

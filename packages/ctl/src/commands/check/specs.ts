@@ -4,16 +4,8 @@ const group = "Utility commands";
 const LOADS = ["small", "medium", "large", "xLarge"];
 
 const CLEANUP_FLAGS: readonly FlagSpec[] = [
-  {
-    name: "auto-compact",
-    kind: "bool",
-    usage: "compact to the latest revision after the check",
-  },
-  {
-    name: "auto-defrag",
-    kind: "bool",
-    usage: "defragment after the check",
-  },
+  { name: "auto-compact", kind: "bool", usage: "compact to the latest revision after the check" },
+  { name: "auto-defrag", kind: "bool", usage: "defragment after the check" },
 ];
 
 const perf: CommandSpec = {

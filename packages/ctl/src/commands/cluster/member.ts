@@ -86,8 +86,6 @@ export const memberList: Command = async ({ flags, session }) => {
   return { kind: "memberList", response };
 };
 
-// Prompts before adding a voter that would cost the cluster its fault tolerance. Scripts are never prompted.
-
 /** Describes the risk of adding a voter that has not started yet. Returns undefined if there is no new risk. */
 export function describeQuorumRisk({ voters, quorum, running }: VoterCounts): string | undefined {
   const newVoterCount = voters + 1;
@@ -99,7 +97,10 @@ export function describeQuorumRisk({ voters, quorum, running }: VoterCounts): st
     : undefined;
 }
 
-/** Throws if the user declines. */
+/**
+ * Prompts before adding a voter that would cost the cluster its fault tolerance. Scripts are never prompted. Throws if
+ * the user declines.
+ */
 async function confirmVoter(io: Io, session: Session, name: string): Promise<void> {
   if (!isInteractive(io)) return;
   const risk = describeQuorumRisk(countVoters(await new ClusterView(session).read()));

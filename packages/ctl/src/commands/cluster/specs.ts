@@ -59,11 +59,7 @@ export const member: CommandSpec = {
           kind: "string",
           usage: "URLs at which peers reach the new member, comma-separated",
         },
-        {
-          name: "learner",
-          kind: "bool",
-          usage: "add the member as a non-voting learner",
-        },
+        { name: "learner", kind: "bool", usage: "add the member as a non-voting learner" },
         {
           name: "force",
           extension: true,

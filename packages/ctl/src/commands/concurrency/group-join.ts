@@ -31,11 +31,7 @@ async function runAsMember(
   member: Membership,
   program: readonly string[],
 ): Promise<void> {
-  const env = {
-    ...io.env,
-    ETCD_MEMBER_KEY: fromBytes(member.key),
-    ETCD_MEMBER_NAME: member.name,
-  };
+  const env = { ...io.env, ETCD_MEMBER_KEY: fromBytes(member.key), ETCD_MEMBER_NAME: member.name };
   const failure = await runProgram(program, env);
   if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
 }

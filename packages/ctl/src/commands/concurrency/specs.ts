@@ -315,11 +315,7 @@ leader key in $ETCD_LEADER_KEY and that key's create revision in $ETCD_LEADER_RE
     TTL_FLAG,
     GRACE_FLAG,
     { name: "again", kind: "bool", usage: "campaign again after losing leadership" },
-    {
-      name: "value",
-      kind: "string",
-      usage: "value to publish as leader (default: the host name)",
-    },
+    { name: "value", kind: "string", usage: "value to publish as leader (default: the host name)" },
   ],
   load: async () => (await import("./lead.ts")).lead,
 };

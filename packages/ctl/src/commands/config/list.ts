@@ -25,8 +25,8 @@ interface MemberSettings {
 
 function toSetting({ name, cluster }: SettingState, responses: readonly MemberSettings[]): Setting {
   const flags = responses.flatMap(({ member, settings }) => {
-    const own = valueOf(settings)?.find((state) => state.name === name);
-    return own === undefined ? [] : [{ member, value: own.own }];
+    const setting = valueOf(settings)?.find((state) => state.name === name);
+    return setting === undefined ? [] : [{ member, value: setting.own }];
   });
   return { name, cluster: cluster || undefined, flags };
 }
@@ -87,8 +87,8 @@ export const configList: Command = async (context) => {
     table: () => ({ header: ["setting", "value", "from"], rows: settings.map(toRow) }),
     json: () => ({
       settings: settings.map(({ name, cluster = null, flags }) => {
-        const own = Object.fromEntries(flags.map(({ member, value }) => [member, value]));
-        return { name, cluster, flags: own };
+        const byMember = Object.fromEntries(flags.map(({ member, value }) => [member, value]));
+        return { name, cluster, flags: byMember };
       }),
     }),
   };

@@ -50,10 +50,8 @@ async function resolveBounds(
   });
   const to = until && (await keyHistory.resolve(until)).revision;
   if (since === undefined) return { from: undefined, to, isTruncated: false };
-  const [requested, { revision }] = [
-    await resolveSince(keyHistory, since),
-    await keyHistory.oldest(range),
-  ];
+  const requested = await resolveSince(keyHistory, since);
+  const { revision } = await keyHistory.oldest(range);
   return {
     from: Math.max(requested, revision + 1),
     to,

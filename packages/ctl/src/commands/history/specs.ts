@@ -5,11 +5,7 @@ const group = "Key-value commands";
 const TIME_SYNTAX_HELP = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00). A plain number
 is a revision. etcd servers record no timestamps and keep no history from before the last compaction.`;
 
-const PREFIX: FlagSpec = {
-  name: "prefix",
-  kind: "bool",
-  usage: "treat the argument as a prefix",
-};
+const PREFIX: FlagSpec = { name: "prefix", kind: "bool", usage: "treat the argument as a prefix" };
 
 const purge: CommandSpec = {
   name: "purge",

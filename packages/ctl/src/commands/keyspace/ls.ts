@@ -35,10 +35,7 @@ export const ls: Command = async ({ args, flags, session }) => {
       flags.bool("long")
         ? alignLines(entries.map(longLine), (column) => column === 0)
         : entries.map(({ name }) => formatKey(name)),
-    table: () => ({
-      header: ["name", "keys", "revision", "version"],
-      rows: entries.map(toRow),
-    }),
+    table: () => ({ header: ["name", "keys", "revision", "version"], rows: entries.map(toRow) }),
     json: () => ({ revision, entries: entries.map(entryJson) }),
   };
 };

@@ -28,12 +28,7 @@ ${DIRECTORIES_HELP}`,
   flags: [
     NOOP_PREFIX_FLAG,
     SEPARATOR_FLAG,
-    {
-      name: "long",
-      shorthand: "l",
-      kind: "bool",
-      usage: "also show key counts and revisions",
-    },
+    { name: "long", shorthand: "l", kind: "bool", usage: "also show key counts and revisions" },
   ],
   load: async () => (await import("./ls.ts")).ls,
 };

@@ -7,6 +7,7 @@ import { readEntries, type Entry } from "../../keyspace/directories.ts";
 import { retryOnCompaction } from "../../keyspace/pages.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
 import { entryJson } from "./ls.ts";
+import { startsWith } from "../../input/key-range.ts";
 
 interface Leaf {
   readonly entry: Entry;
@@ -26,7 +27,7 @@ export function buildKeyTree(prefix: Uint8Array, entries: readonly Entry[]): Dir
   let ancestors: Directory[] = [root];
   for (const entry of entries) {
     const { name, parents, keys } = entry;
-    const ancestorIndex = ancestors.findLastIndex((directory) => contains(directory, name));
+    const ancestorIndex = ancestors.findLastIndex((directory) => startsWith(name, directory.name));
     ancestors = ancestors.slice(0, Math.max(ancestorIndex, 0) + 1);
     for (const end of parents.slice(ancestors.length - 1)) {
       const directory: Directory = { name: name.subarray(0, end), keys: 0, children: [] };
@@ -37,10 +38,6 @@ export function buildKeyTree(prefix: Uint8Array, entries: readonly Entry[]): Dir
     ancestors.at(-1)?.children.push({ entry });
   }
   return root;
-}
-
-function contains({ name }: Directory, key: Uint8Array): boolean {
-  return Buffer.compare(key.subarray(0, name.length), name) === 0;
 }
 
 function appendLines(directory: Directory, indent: string, style: Style, lines: string[]): void {

@@ -20,9 +20,8 @@ export const compaction: Command = async (context) => {
     physical: flags.bool("physical"),
   });
   await call((options) => client.kv.compact(request, options));
-  const { revision: compacted } = request;
   await printResult(context, `compacted revision ${revision.value}`, {
-    compactedRevision: compacted,
+    compactedRevision: request.revision,
   });
   return undefined;
 };

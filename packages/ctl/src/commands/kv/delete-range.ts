@@ -20,12 +20,8 @@ export async function planDeletion(
     { keysOnly: !plan.keepsPrevious },
   )) {
     for (const kv of kvs) {
-      await plan.add({
-        action: "delete",
-        key: kv.key,
-        modRevision: kv.modRevision,
-        previous: kv.value,
-      });
+      const { key, modRevision, value } = kv;
+      await plan.add({ action: "delete", key, modRevision, previous: value });
     }
   }
 }

@@ -67,11 +67,7 @@ function parseSortFlags(flags: FlagValues): Pick<RangeRequest, "sortOrder" | "so
 }
 
 /** A bound of 0 or less means no bound. */
-function parseRevisionBounds(
-  flags: FlagValues,
-  minName: string,
-  maxName: string,
-): [number, number] {
+function revisionBounds(flags: FlagValues, minName: string, maxName: string): [number, number] {
   const min = flags.number(minName);
   const max = flags.number(maxName);
   if (max > 0 && min > max) {
@@ -98,12 +94,12 @@ export function buildRangeRequest(args: readonly string[], flags: FlagValues): R
   const serializable = isSerializable(flags.string("consistency"));
   const range = parseKeyRange(args, flags);
   const order = parseSortFlags(flags);
-  const [minCreateRevision, maxCreateRevision] = parseRevisionBounds(
+  const [minCreateRevision, maxCreateRevision] = revisionBounds(
     flags,
     "min-create-rev",
     "max-create-rev",
   );
-  const [minModRevision, maxModRevision] = parseRevisionBounds(flags, "min-mod-rev", "max-mod-rev");
+  const [minModRevision, maxModRevision] = revisionBounds(flags, "min-mod-rev", "max-mod-rev");
   return RangeRequest.create({
     ...range,
     ...order,

@@ -33,14 +33,9 @@ export function selectKeys(kvs: readonly KeyValue[], request: Selection): RangeR
   if (countOnly) return RangeResponse.create({ count });
   const selected = kvs
     .filter(({ modRevision, createRevision }) => {
-      const matchesModRevision = isWithin(
-        modRevision,
-        request.minModRevision,
-        request.maxModRevision,
-      );
+      const matchesMod = isWithin(modRevision, request.minModRevision, request.maxModRevision);
       return (
-        matchesModRevision &&
-        isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision)
+        matchesMod && isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision)
       );
     })
     .toSorted(createComparator(sortTarget));

@@ -23,11 +23,7 @@ put '--' before it so that it is not parsed as a flag:
       usage: "attach the key to the lease with this hexadecimal ID",
       completes: "lease",
     },
-    {
-      name: "prev-kv",
-      kind: "bool",
-      usage: "also print the key and value that were overwritten",
-    },
+    { name: "prev-kv", kind: "bool", usage: "also print the key and value that were overwritten" },
     { name: "ignore-value", kind: "bool", usage: "keep the key's existing value" },
     { name: "ignore-lease", kind: "bool", usage: "keep the key's existing lease" },
   ],
@@ -56,11 +52,7 @@ export const get: CommandSpec = {
     },
     { name: "limit", kind: "int", usage: "return at most this many keys (0: no limit)" },
     { name: "prefix", kind: "bool", usage: "read all keys that start with <key>" },
-    {
-      name: "from-key",
-      kind: "bool",
-      usage: "read all keys from <key> onward, in byte order",
-    },
+    { name: "from-key", kind: "bool", usage: "read all keys from <key> onward, in byte order" },
     { name: "rev", kind: "int", usage: "read at this revision (0: latest)" },
     {
       name: "at",
@@ -74,11 +66,7 @@ export const get: CommandSpec = {
       kind: "bool",
       usage: "print only the number of matching keys (requires -w fields or -o)",
     },
-    {
-      name: "print-value-only",
-      kind: "bool",
-      usage: "omit the keys (with -w simple)",
-    },
+    { name: "print-value-only", kind: "bool", usage: "omit the keys (with -w simple)" },
     { name: "min-create-rev", kind: "int", usage: "skip keys created before this revision" },
     { name: "max-create-rev", kind: "int", usage: "skip keys created after this revision" },
     { name: "min-mod-rev", kind: "int", usage: "skip keys last modified before this revision" },
@@ -101,20 +89,13 @@ export const del: CommandSpec = {
   flags: [
     { name: "prefix", kind: "bool", usage: "delete all keys that start with <key>" },
     { name: "prev-kv", kind: "bool", usage: "also print the deleted keys and values" },
-    {
-      name: "from-key",
-      kind: "bool",
-      usage: "delete all keys from <key> onward, in byte order",
-    },
+    { name: "from-key", kind: "bool", usage: "delete all keys from <key> onward, in byte order" },
     {
       name: "range",
       kind: "bool",
       usage: "delete [key, range_end) without the warning and the 2-second delay",
     },
-    ...BULK_CHANGE_FLAGS.map((flag) => ({
-      ...flag,
-      extension: true,
-    })),
+    ...BULK_CHANGE_FLAGS.map((flag) => ({ ...flag, extension: true })),
   ],
   load: async () => (await import("./del.ts")).del,
 };
@@ -137,14 +118,7 @@ This input increments a counter only if it is still 41, and reads it otherwise:
 
   get counter`,
   group,
-  flags: [
-    {
-      name: "interactive",
-      shorthand: "i",
-      kind: "bool",
-      usage: "prompt for each section",
-    },
-  ],
+  flags: [{ name: "interactive", shorthand: "i", kind: "bool", usage: "prompt for each section" }],
   load: async () => (await import("./txn.ts")).txn,
 };
 

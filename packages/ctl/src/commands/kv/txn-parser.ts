@@ -46,7 +46,7 @@ function scanComparison(text: string): ScannedComparison {
   return scanned;
 }
 
-function invalidInput(message: string): CtlError {
+export function invalidInput(message: string): CtlError {
   return new CtlError(ExitCode.invalidInput, message);
 }
 

@@ -1,7 +1,5 @@
 import { type Compare, RequestOp, TxnRequest } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
-import { CtlError } from "../../ctl-error.ts";
-import { ExitCode } from "../../exit-codes.ts";
 import { type CommandSpec, localFlags } from "../../grammar/command-spec.ts";
 import { findCommand } from "../../grammar/find-command.ts";
 import { toFlagValues, scanArguments } from "../../grammar/flag-scan.ts";
@@ -10,7 +8,7 @@ import { markLineBreaks } from "../../io/escape.ts";
 import type { Io } from "../../io/io.ts";
 import { StdinLines } from "../../io/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
-import { parseCompare } from "./txn-parser.ts";
+import { parseCompare, invalidInput } from "./txn-parser.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { buildDeleteRequest } from "./del.ts";
 import { buildRangeRequest } from "./get.ts";
@@ -25,10 +23,6 @@ function txnCommandSpec({ commands = [] }: CommandSpec): CommandSpec {
       flags: flags.filter(({ extension }) => spec.name !== "del" || extension !== true),
     }));
   return { name: "", use: "", short: "", commands: operations };
-}
-
-function invalidInput(message: string): CtlError {
-  return new CtlError(ExitCode.invalidInput, message);
 }
 
 async function readBlock<T>(

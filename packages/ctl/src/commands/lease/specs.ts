@@ -38,13 +38,7 @@ export const lease: CommandSpec = {
       use: "keep-alive [options] <leaseID>",
       completes: ["lease"],
       short: "Renew a lease until interrupted",
-      flags: [
-        {
-          name: "once",
-          kind: "bool",
-          usage: "renew the lease once and exit",
-        },
-      ],
+      flags: [{ name: "once", kind: "bool", usage: "renew the lease once and exit" }],
       load: async () => (await import("./lease.ts")).leaseKeepAlive,
     },
   ],

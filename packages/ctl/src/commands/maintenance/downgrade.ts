@@ -1,4 +1,4 @@
-import { DowngradeRequest_DowngradeAction } from "@kvorum/proto";
+import { DowngradeRequest_DowngradeAction as Action } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
 
@@ -10,7 +10,7 @@ function parseTargetVersion(args: readonly string[]): string {
   return version;
 }
 
-function createDowngradeCommand(action: "validate" | "enable", code: number): Command {
+function downgrade(action: "validate" | "enable", code: number): Command {
   return async ({ args, session }) => {
     const version = parseTargetVersion(args);
     const { client, call } = await session();
@@ -21,18 +21,12 @@ function createDowngradeCommand(action: "validate" | "enable", code: number): Co
   };
 }
 
-export const downgradeValidate: Command = createDowngradeCommand(
-  "validate",
-  DowngradeRequest_DowngradeAction.VALIDATE,
-);
-export const downgradeEnable: Command = createDowngradeCommand(
-  "enable",
-  DowngradeRequest_DowngradeAction.ENABLE,
-);
+export const downgradeValidate: Command = downgrade("validate", Action.VALIDATE);
+export const downgradeEnable: Command = downgrade("enable", Action.ENABLE);
 
 export const downgradeCancel: Command = async ({ session }) => {
   const { client, call } = await session();
-  const action = DowngradeRequest_DowngradeAction.CANCEL;
+  const action = Action.CANCEL;
   const response = await call((options) => client.maintenance.downgrade({ action }, options));
   return { kind: "downgrade", action: "cancel", response };
 };

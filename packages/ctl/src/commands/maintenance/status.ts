@@ -11,12 +11,10 @@ import {
   memberRows,
   rowCells,
 } from "../../diagnosis/member-rows.ts";
-import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts";
+import { QUICK_CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
-
-const QUICK_CHECKS = CHECKS.filter(({ isQuick }) => isQuick === true);
 
 function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
   const rows = memberRows(state, diagnosis);

@@ -26,21 +26,13 @@ export const makeMirror: CommandSpec = {
       kind: "string",
       usage: "replace --prefix with this prefix in the destination keys",
     },
-    {
-      name: "no-dest-prefix",
-      kind: "bool",
-      usage: "strip --prefix from the destination keys",
-    },
+    { name: "no-dest-prefix", kind: "bool", usage: "strip --prefix from the destination keys" },
     {
       name: "dest-cert",
       kind: "string",
       usage: "client certificate file for mTLS with the destination",
     },
-    {
-      name: "dest-key",
-      kind: "string",
-      usage: "private key file for --dest-cert",
-    },
+    { name: "dest-key", kind: "string", usage: "private key file for --dest-cert" },
     {
       name: "dest-cacert",
       kind: "string",

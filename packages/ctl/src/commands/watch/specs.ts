@@ -15,28 +15,10 @@ export const watch: CommandSpec = {
     },
     { name: "prefix", kind: "bool", usage: "watch all keys that start with the argument" },
     { name: "rev", kind: "int", usage: "replay events from this revision onward" },
-    {
-      name: "prev-kv",
-      kind: "bool",
-      usage: "include the previous key and value in each event",
-    },
-    {
-      name: "progress-notify",
-      kind: "bool",
-      usage: "request periodic progress notifications",
-    },
-    {
-      name: "diff",
-      extension: true,
-      kind: "bool",
-      usage: "show line-by-line diffs of the values",
-    },
-    {
-      name: "time",
-      extension: true,
-      kind: "bool",
-      usage: "print one timestamped line per event",
-    },
+    { name: "prev-kv", kind: "bool", usage: "include the previous key and value in each event" },
+    { name: "progress-notify", kind: "bool", usage: "request periodic progress notifications" },
+    { name: "diff", extension: true, kind: "bool", usage: "show line-by-line diffs of the values" },
+    { name: "time", extension: true, kind: "bool", usage: "print one timestamped line per event" },
     {
       name: "resume-file",
       extension: true,

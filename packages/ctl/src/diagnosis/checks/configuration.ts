@@ -49,18 +49,13 @@ function findDifferences({ members }: ClusterState, name: string): readonly Find
   const parts = [...byValue].map(
     ([value, holders]) => `${value} (${holders.map((holder) => holder.name).join(", ")})`,
   );
-  return [
-    {
-      where: CLUSTER,
-      severity: "warning",
-      problem: `--${name} differs between members: ${parts.join(", ")}`,
-      next: [
-        canSetClusterWide(members, name)
-          ? `kvorumctl config set ${name} ${mostCommon}`
-          : "give all members the same value, and restart them one by one",
-      ],
-    },
+  const problem = `--${name} differs between members: ${parts.join(", ")}`;
+  const next = [
+    canSetClusterWide(members, name)
+      ? `kvorumctl config set ${name} ${mostCommon}`
+      : "give all members the same value, and restart them one by one",
   ];
+  return [{ where: CLUSTER, severity: "warning", problem, next }];
 }
 
 /** True if the setting can be changed cluster-wide. etcd and Kvorum 0.1.0 members only support flags. */
@@ -88,14 +83,9 @@ export const versions: Check = {
     const parts = [...byRelease].map(
       ([release, group]) => `${release} (${group.map(({ name }) => name).join(", ")})`,
     );
-    return [
-      {
-        where: CLUSTER,
-        severity: "warning",
-        problem: `members run different releases: ${parts.toSorted().join(", ")}`,
-        next: ["complete the upgrade: install the newest release on the others, one by one"],
-      },
-    ];
+    const problem = `members run different releases: ${parts.toSorted().join(", ")}`;
+    const next = ["complete the upgrade: install the newest release on the others, one by one"];
+    return [{ where: CLUSTER, severity: "warning", problem, next }];
   },
 };
 

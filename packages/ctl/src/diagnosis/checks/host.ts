@@ -20,16 +20,11 @@ export const diskSpace: Check = {
       errors.flatMap((text) => {
         const [, left] = LOW_DISK_PATTERN.exec(text) ?? [];
         if (left === undefined) return [];
-        return [
-          {
-            where: name,
-            severity: "critical",
-            problem: `its disk is nearly full: ${left} left`,
-            next: [
-              "free up space on the disk that holds its data directory; the member then resumes automatically",
-            ],
-          },
+        const problem = `its disk is nearly full: ${left} left`;
+        const next = [
+          "free up space on the disk that holds its data directory; the member then resumes automatically",
         ];
+        return [{ where: name, severity: "critical", problem, next }];
       }),
     ),
 };
@@ -77,16 +72,11 @@ export const fileLimit: Check = {
       const problem = isFull
         ? `${open} of ${limit} file descriptors are in use; new connections will soon fail`
         : `its file descriptor limit is only ${limit}, and each client uses one`;
-      return [
-        {
-          where: name,
-          severity: isFull ? "critical" : "warning",
-          problem,
-          next: [
-            "set LimitNOFILE=65536 in its systemd unit (elsewhere: ulimit -n), and restart it",
-          ],
-        },
+      const severity = isFull ? "critical" : "warning";
+      const next = [
+        "set LimitNOFILE=65536 in its systemd unit (elsewhere: ulimit -n), and restart it",
       ];
+      return [{ where: name, severity, problem, next }];
     }),
 };
 
@@ -109,14 +99,11 @@ export const memory: Check = {
       ({ metrics }) => kvorumMetric(metrics, "kvorum_memory_used_ratio"),
       (ratio, { name }) => {
         if (ratio < MEMORY_USAGE_MAX) return [];
-        return [
-          {
-            where: name,
-            severity: "warning",
-            problem: `uses ${Math.floor(ratio * 100)}% of the memory of its machine or container`,
-            next: ["give it more memory, or remove keys and old versions: kvorumctl du --top 10"],
-          },
+        const problem = `uses ${Math.floor(ratio * 100)}% of the memory of its machine or container`;
+        const next = [
+          "give it more memory, or remove keys and old versions: kvorumctl du --top 10",
         ];
+        return [{ where: name, severity: "warning", problem, next }];
       },
     ),
 };
@@ -146,15 +133,10 @@ function slowPeers(
       const peer = members.find(({ id }) => hexId(id) === labels["To"]);
       // The metrics of removed members are still reported.
       if (peer === undefined) return [];
-      return [
-        {
-          where: name,
-          severity: "warning",
-          problem: `${slow} of ${total} round trips to ${peer.name} took over ${seconds} s`,
-          since: processStartTime(metrics),
-          next: [`check the network between ${name} and ${peer.name}, and the load of both`],
-        },
-      ];
+      const problem = `${slow} of ${total} round trips to ${peer.name} took over ${seconds} s`;
+      const since = processStartTime(metrics);
+      const next = [`check the network between ${name} and ${peer.name}, and the load of both`];
+      return [{ where: name, severity: "warning", problem, since, next }];
     },
   );
 }
@@ -174,14 +156,9 @@ export const clocks: Check = {
         if (Math.abs(skew) - errorMs <= MAX_SKEW_MS) return [];
         const seconds = Math.round(Math.abs(skew) / 1000).toLocaleString("en");
         const direction = skew > 0 ? "ahead of" : "behind";
-        return [
-          {
-            where: name,
-            severity: "warning",
-            problem: `its clock is about ${seconds} s ${direction} the other members' clocks`,
-            next: ["on its host: timedatectl set-ntp true"],
-          },
-        ];
+        const problem = `its clock is about ${seconds} s ${direction} the other members' clocks`;
+        const next = ["on its host: timedatectl set-ntp true"];
+        return [{ where: name, severity: "warning", problem, next }];
       },
     );
   },

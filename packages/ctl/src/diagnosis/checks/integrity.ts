@@ -104,17 +104,12 @@ export const corruption: Check = {
       ({ deep }) => kvorumMetric(deep.metricsAfterHash, "kvorum_damaged_records"),
       (count, { name, endpoint }) => {
         if (count === 0) return [];
-        return [
-          {
-            where: name,
-            severity: "critical",
-            problem: `${count === 1 ? "1 record is" : `${count} records are`} corrupt on its disk`,
-            next: [
-              `identify the keys: kvorumctl endpoint hashkv --endpoints=${endpoint}`,
-              "read each value from another member, put it again, and compact",
-            ],
-          },
+        const problem = `${count === 1 ? "1 record is" : `${count} records are`} corrupt on its disk`;
+        const next = [
+          `identify the keys: kvorumctl endpoint hashkv --endpoints=${endpoint}`,
+          "read each value from another member, put it again, and compact",
         ];
+        return [{ where: name, severity: "critical", problem, next }];
       },
     ),
 };
@@ -140,19 +135,13 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
   if (responsive.some(hasUndatedBackup)) {
     return [gap("etcd does not report the time of its last snapshot")];
   }
-  return [
-    {
-      where: CLUSTER,
-      severity: "warning",
-      problem: "no snapshot has been saved",
-      since: latestPossible,
-      next: [
-        "save one daily, and store it on another host:",
-        "kvorumctl snapshot save backup.db",
-        "if you use another backup method: kvorumctl doctor --skip backups",
-      ],
-    },
+  const problem = "no snapshot has been saved";
+  const next = [
+    "save one daily, and store it on another host:",
+    "kvorumctl snapshot save backup.db",
+    "if you use another backup method: kvorumctl doctor --skip backups",
   ];
+  return [{ where: CLUSTER, severity: "warning", problem, since: latestPossible, next }];
 }
 
 const gap = (reason: string): Gap => ({ where: CLUSTER, reason });

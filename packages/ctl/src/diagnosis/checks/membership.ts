@@ -33,16 +33,11 @@ function examineLeader(state: ClusterState): readonly Finding[] {
   const reason = lacksQuorum
     ? `${up} of ${voters.length} voters are responding, and quorum requires ${needed}`
     : "";
-  return [
-    {
-      where: CLUSTER,
-      severity: "critical",
-      problem: `no leader, so writes fail${lacksQuorum ? `: ${reason}` : ""}`,
-      next: lacksQuorum
-        ? ["start the members that are down", ...recoverySteps(responsive)]
-        : ["wait for the election; if it fails, check the network between the peer ports"],
-    },
-  ];
+  const problem = `no leader, so writes fail${lacksQuorum ? `: ${reason}` : ""}`;
+  const next = lacksQuorum
+    ? ["start the members that are down", ...recoverySteps(responsive)]
+    : ["wait for the election; if it fails, check the network between the peer ports"];
+  return [{ where: CLUSTER, severity: "critical", problem, next }];
 }
 
 /** Returns the steps to take if the unreachable members have lost their data. */
@@ -115,14 +110,9 @@ export const rejectedMembers: Check = {
       const rejection = findRejection(member, state);
       if (rejection === undefined) return [];
       const { release, needed } = rejection;
-      return [
-        {
-          where: member.name,
-          severity: "critical",
-          problem: `runs Kvorum ${release}, so the other members reject it: it would miss part of the log`,
-          next: [`on its machine: install Kvorum ${needed} or newer, and restart the member`],
-        },
-      ];
+      const problem = `runs Kvorum ${release}, so the other members reject it: it would miss part of the log`;
+      const next = [`on its machine: install Kvorum ${needed} or newer, and restart the member`];
+      return [{ where: member.name, severity: "critical", problem, next }];
     }),
 };
 
@@ -167,16 +157,11 @@ export const applyLag: Check = {
     return state.members.flatMap(({ id, name }): Finding[] => {
       const entries = all.get(id) ?? 0;
       if (entries <= LAG_ENTRIES_MAX) return [];
-      return [
-        {
-          where: name,
-          severity: "warning",
-          problem: `lagging ${entries.toLocaleString("en")} log entries behind the other members`,
-          next: [
-            "check whether it catches up: kvorumctl status --watch; its disk or network may be slow",
-          ],
-        },
+      const problem = `lagging ${entries.toLocaleString("en")} log entries behind the other members`;
+      const next = [
+        "check whether it catches up: kvorumctl status --watch; its disk or network may be slow",
       ];
+      return [{ where: name, severity: "warning", problem, next }];
     });
   },
 };
@@ -190,18 +175,13 @@ export const voters: Check = {
     if (count === 0 || count % 2 === 1) return [];
     const tolerance = count / 2 - 1;
     const survives = tolerance === 0 ? "no loss" : `the loss of ${tolerance}`;
-    return [
-      {
-        where: CLUSTER,
-        severity: "warning",
-        problem: `${count} voters survive ${survives}; ${count + 1} survive the loss of ${tolerance + 1}`,
-        next: [
-          serviceName(state) === "etcd"
-            ? "add a member: kvorumctl member add NAME --learner --peer-urls=URL"
-            : "add a member by running the command that this prints: kvorumctl member invite",
-        ],
-      },
+    const problem = `${count} voters survive ${survives}; ${count + 1} survive the loss of ${tolerance + 1}`;
+    const next = [
+      serviceName(state) === "etcd"
+        ? "add a member: kvorumctl member add NAME --learner --peer-urls=URL"
+        : "add a member by running the command that this prints: kvorumctl member invite",
     ];
+    return [{ where: CLUSTER, severity: "warning", problem, next }];
   },
 };
 
@@ -214,15 +194,10 @@ export const learners: Check = {
     const lag = applyLagByMember(state);
     return state.members.flatMap(({ id, name, isLearner, metrics }): Finding[] => {
       if (!isLearner || (lag.get(id) ?? Infinity) > CAUGHT_UP_ENTRIES_MAX) return [];
-      return [
-        {
-          where: name,
-          severity: "warning",
-          problem: "is still a learner: it has caught up but has not been promoted",
-          since: processStartTime(valueOf(metrics)),
-          next: [`kvorumctl member promote ${hexId(id)}`],
-        },
-      ];
+      const problem = "is still a learner: it has caught up but has not been promoted";
+      const since = processStartTime(valueOf(metrics));
+      const next = [`kvorumctl member promote ${hexId(id)}`];
+      return [{ where: name, severity: "warning", problem, since, next }];
     });
   },
 };

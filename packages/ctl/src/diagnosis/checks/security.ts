@@ -73,18 +73,13 @@ function exposureFindings(member: MemberState, isAuthEnabled: boolean): readonly
   const risk = isAuthenticated
     ? "anyone on the network path can read data and passwords"
     : "anyone who can reach it can read and write all keys";
-  return [
-    {
-      where: member.name,
-      severity: "warning",
-      problem: `${plaintextUrl ?? first} is exposed to all networks with ${missingProtections.join(" and ")}: ${risk}`,
-      next: [
-        "listen on private addresses only (--listen-client-urls), or secure it:",
-        ...(hasTls ? [] : ["--cert-file=FILE --key-file=FILE, and https: in its URLs"]),
-        ...(isAuthenticated ? [] : ["kvorumctl user add root && kvorumctl auth enable"]),
-      ],
-    },
+  const problem = `${plaintextUrl ?? first} is exposed to all networks with ${missingProtections.join(" and ")}: ${risk}`;
+  const next = [
+    "listen on private addresses only (--listen-client-urls), or secure it:",
+    ...(hasTls ? [] : ["--cert-file=FILE --key-file=FILE, and https: in its URLs"]),
+    ...(isAuthenticated ? [] : ["kvorumctl user add root && kvorumctl auth enable"]),
   ];
+  return [{ where: member.name, severity: "warning", problem, next }];
 }
 
 /** Also returns true if the setting is unknown, because etcd may take it from an environment variable. */

@@ -64,14 +64,10 @@ export const space: Check = {
     checkEachMember(state, quotaUsage, ({ size, quota }, { name }) => {
       if (size / quota < WARNING_RATIO) return [];
       const percent = Math.floor((size / quota) * 100);
-      return [
-        {
-          where: name,
-          severity: size / quota < CRITICAL_RATIO ? "warning" : "critical",
-          problem: `database at ${percent}% of its quota of ${humanizeBytes(quota)}; at 100%, writes are rejected`,
-          next: freeSpaceSteps(state),
-        },
-      ];
+      const severity = size / quota < CRITICAL_RATIO ? "warning" : "critical";
+      const problem = `database at ${percent}% of its quota of ${humanizeBytes(quota)}; at 100%, writes are rejected`;
+      const next = freeSpaceSteps(state);
+      return [{ where: name, severity, problem, next }];
     }),
 };
 
@@ -92,14 +88,9 @@ export const growth: Check = {
         const days = Math.floor((space.quota - space.size) / daily);
         if (days >= DAYS_UNTIL_FULL_MIN || days < 0) return [];
         const when = days === 0 ? "within a day" : `in ${pluralize(days, "day")}`;
-        return [
-          {
-            where: member.name,
-            severity: "warning",
-            problem: `its database grows by ${humanizeBytes(daily)} a day and will be full ${when}; writes will then be rejected`,
-            next: freeSpaceSteps(state),
-          },
-        ];
+        const problem = `its database grows by ${humanizeBytes(daily)} a day and will be full ${when}; writes will then be rejected`;
+        const next = freeSpaceSteps(state);
+        return [{ where: member.name, severity: "warning", problem, next }];
       },
     ),
 };
@@ -125,14 +116,9 @@ export const fragmentation: Check = {
     checkEachMember(state, quotaUsage, ({ size, quota }, { name, endpoint, status }): Finding[] => {
       const free = size - (valueOf(status)?.dbSizeInUse ?? size);
       if (size < SIZE_MIN * quota || free < FREE_MIN * size) return [];
-      return [
-        {
-          where: name,
-          severity: "warning",
-          problem: `${humanizeBytes(free)} of its ${humanizeBytes(size)} is free space that counts toward its quota`,
-          next: [`kvorumctl defrag --endpoints=${endpoint}`],
-        },
-      ];
+      const problem = `${humanizeBytes(free)} of its ${humanizeBytes(size)} is free space that counts toward its quota`;
+      const next = [`kvorumctl defrag --endpoints=${endpoint}`];
+      return [{ where: name, severity: "warning", problem, next }];
     }),
 };
 
@@ -160,19 +146,14 @@ function examineCompaction(state: ClusterState): readonly (Finding | Gap)[] {
   if (!isExcessive || !isCompactionInactive(state, lastCompactRevision)) return [];
   const size = humanizeBytes(Math.max(...responsive.map(([, { dbSizeInUse }]) => dbSizeInUse)));
   const keys = state.keys.value.toLocaleString("en");
-  return [
-    {
-      where: CLUSTER,
-      severity: "warning",
-      problem: `the history is not being compacted: ${retained.toLocaleString("en")} revisions of ${keys} keys use ${size}`,
-      next: [
-        canSetClusterWide(state.members, "auto-compaction-retention")
-          ? "kvorumctl config set auto-compaction-retention 1h, and for now:"
-          : "set --auto-compaction-retention=1h on all members and restart them one at a time; for now:",
-        ...freeSpaceSteps(state),
-      ],
-    },
+  const problem = `the history is not being compacted: ${retained.toLocaleString("en")} revisions of ${keys} keys use ${size}`;
+  const next = [
+    canSetClusterWide(state.members, "auto-compaction-retention")
+      ? "kvorumctl config set auto-compaction-retention 1h, and for now:"
+      : "set --auto-compaction-retention=1h on all members and restart them one at a time; for now:",
+    ...freeSpaceSteps(state),
   ];
+  return [{ where: CLUSTER, severity: "warning", problem, next }];
 }
 
 function getCompactRevision({ deep: { hash }, metrics }: MemberState): number | undefined {

@@ -31,17 +31,12 @@ function unusedLeases({ count, keys }: LeaseSample): readonly Finding[] {
   const empty = keys.filter((lease) => lease.keys === 0);
   const isNormal = count < LEASES_MIN || empty.length < MIN_EMPTY_RATIO * keys.length;
   if (isNormal || empty[0] === undefined) return [];
-  return [
-    {
-      where: CLUSTER,
-      severity: "warning",
-      problem: `${empty.length} of ${keys.length} inspected leases have no keys (${count.toLocaleString("en")} leases in total)`,
-      next: [
-        "find the client that grants leases without using them; to inspect one:",
-        `kvorumctl lease timetolive ${leaseId(empty[0].id)}`,
-      ],
-    },
+  const problem = `${empty.length} of ${keys.length} inspected leases have no keys (${count.toLocaleString("en")} leases in total)`;
+  const next = [
+    "find the client that grants leases without using them; to inspect one:",
+    `kvorumctl lease timetolive ${leaseId(empty[0].id)}`,
   ];
+  return [{ where: CLUSTER, severity: "warning", problem, next }];
 }
 
 function oversizedLeases({ keys }: LeaseSample): readonly Finding[] {
@@ -68,14 +63,9 @@ export const watchers: Check = {
       ({ deep }) => deep.lagging,
       (count, { name }) => {
         if (count === 0) return [];
-        return [
-          {
-            where: name,
-            severity: "warning",
-            problem: `${count === 1 ? "1 watcher is" : `${count} watchers are`} lagging`,
-            next: ["find the client that consumes its events slowly or watches too many keys"],
-          },
-        ];
+        const problem = `${count === 1 ? "1 watcher is" : `${count} watchers are`} lagging`;
+        const next = ["find the client that consumes its events slowly or watches too many keys"];
+        return [{ where: name, severity: "warning", problem, next }];
       },
     ),
 };

@@ -1,5 +1,6 @@
 /** A key's value, which formats display according to its content: JSON, text, a Kubernetes object or binary data. */
 import { isUtf8 } from "node:buffer";
+import { toBuffer } from "@kvorum/proto";
 import { textField } from "../format-key.ts";
 import { JsonText } from "./json-text.ts";
 
@@ -19,7 +20,7 @@ export class StoredValue {
   readonly bytes: Buffer;
 
   constructor(bytes: Uint8Array) {
-    this.bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.bytes = toBuffer(bytes);
   }
 
   /** Undefined if the value is not valid UTF-8. */

@@ -2,7 +2,7 @@
 import { type ClusterState, valueOf } from "../../diagnosis/observations.ts";
 import { diagnosisLines, sanitize } from "../../diagnosis/format-findings.ts";
 import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
-import { CHECKS, type Diagnosis, diagnose } from "../../diagnosis/run-checks.ts";
+import { QUICK_CHECKS, type Diagnosis, diagnose } from "../../diagnosis/run-checks.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { unstyled } from "../../io/style.ts";
 import type { Hint, Page } from "../context.ts";
@@ -18,7 +18,6 @@ import {
 import { wrapWords } from "../wrap.ts";
 import { RequestRate } from "./request-rate.ts";
 
-const QUICK_CHECKS = CHECKS.filter(({ isQuick }) => isQuick === true);
 const CHART_HEIGHT_MAX = 8;
 const [SIZE_WIDTH, NUMBER_WIDTH] = [8, 7];
 const formatInteger = (value: number): string => Math.round(value).toLocaleString("en");

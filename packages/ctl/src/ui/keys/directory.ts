@@ -252,9 +252,6 @@ const itemId = ({ name, isDirectory }: DirectoryItem): string =>
 const equalsPrefix = (name: Uint8Array, key: Uint8Array, end: number): boolean =>
   Buffer.compare(name, key.subarray(0, end)) === 0;
 
-// Finds a position near the end of a range without reading the keys before it. The server scans only forward but can
-// count keys, so the position is found by a binary search on each byte, using count requests.
-
 /** Target bounds for the number of keys that follow the returned position. */
 const [FOLLOWING_MIN, FOLLOWING_MAX] = [100, 2000];
 
@@ -265,7 +262,11 @@ export interface RangeQueries {
   readonly next: (name: Uint8Array) => Promise<Uint8Array | undefined>;
 }
 
-/** Expects a large range in which all keys start with `prefix`. */
+/**
+ * Finds a position near the end of a range without reading the keys before it. The server scans only forward but can
+ * count keys, so the position is found by a binary search on each byte, using count requests. Expects a large range in
+ * which all keys start with `prefix`.
+ */
 export async function seekNearEnd(
   prefix: Uint8Array,
   { count, next }: RangeQueries,

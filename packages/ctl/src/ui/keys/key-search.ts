@@ -1,4 +1,5 @@
 /** Scans key names for a substring, page by page, and lists the matches found so far. */
+import { toBuffer } from "@kvorum/proto";
 import { formatKey } from "../../printers/format-key.ts";
 import { retryOnCompaction, readPages, type Store } from "../../keyspace/pages.ts";
 import { prefixRange } from "../../input/key-range.ts";
@@ -81,7 +82,7 @@ export class KeySearch implements KeyList {
     })) {
       if (this.#isStopped) return;
       for (const { key } of kvs) {
-        const name = Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("utf8");
+        const name = toBuffer(key).toString("utf8");
         if ((ignoreCase ? name.toLowerCase() : name).includes(this.text)) {
           matches.push(Buffer.from(key));
         }

@@ -174,8 +174,8 @@ function renderRow(
     const text = kind === "before" ? "… earlier keys: Enter" : placeholderText(directory);
     return listLine([{ text: `${indent}  ${text}`, style: "dim" }], isSelected);
   }
-  const own = item.name.subarray(directory.prefix.length);
-  const name = own.length === 0 ? EMPTY_NAME_LABEL : normalizeWidth(formatKey(own));
+  const suffix = item.name.subarray(directory.prefix.length);
+  const name = suffix.length === 0 ? EMPTY_NAME_LABEL : normalizeWidth(formatKey(suffix));
   const marker = item.isDirectory ? (item.open === undefined ? "▸ " : "▾ ") : "  ";
   const cells = [{ text: `${indent}${marker}${name}` }];
   if (!item.isDirectory) return listLine(cells, isSelected);
@@ -212,8 +212,8 @@ function rowCount(directory: Directory): number {
   const nestedRows = directory.expanded.map(({ open }) =>
     open === undefined ? 0 : rowCount(open),
   );
-  const own = leadingRows(directory) + directory.items.length + trailingRows(directory);
-  return nestedRows.reduce((sum, count) => sum + count, own);
+  const directRows = leadingRows(directory) + directory.items.length + trailingRows(directory);
+  return nestedRows.reduce((sum, count) => sum + count, directRows);
 }
 
 function rowAt(directory: Directory, index: number, depth = 0): Row | undefined {

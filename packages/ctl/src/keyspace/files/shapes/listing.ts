@@ -104,11 +104,9 @@ export class ListingShape implements Shape {
       throw new InputError(last.line, message);
     }
     if (hasMore || count > this.#pairCount) yield { isPartial: true };
-    [this.#dialect, this.#pairCount, this.#hasValues, this.#lastPair] = [
-      undefined,
-      0,
-      false,
-      undefined,
-    ];
+    this.#dialect = undefined;
+    this.#pairCount = 0;
+    this.#hasValues = false;
+    this.#lastPair = undefined;
   }
 }
