@@ -61,8 +61,8 @@ export {
 export { type Namespace, Session } from "./namespace.ts";
 export { type Endpoint, parseEndpoint } from "./net/endpoint.ts";
 export { type Proxy, proxyFor } from "./net/proxy.ts";
-export { lookUpService, type ServiceAddress } from "./net/srv-records.ts";
-export { type TlsOptions, verifyHost } from "./net/tls.ts";
+export { lookUpService, type ServiceAddress } from "./net/look-up-service.ts";
+export { type TlsOptions, verifyHost } from "./net/verify-host.ts";
 export type { ClusterClient, Identity } from "./rpc/cluster-client.ts";
 export type { ChangesInput, HistoryClient, RangeAtInput } from "./rpc/history-client.ts";
 export type { KeepAliveOptions } from "./rpc/keep-alive.ts";

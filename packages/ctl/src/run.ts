@@ -15,7 +15,7 @@ import {
   fullCommandName,
 } from "./grammar/command-spec.ts";
 import { findCommand } from "./grammar/find-command.ts";
-import { type ScannedArguments, toFlagValues, scanCommand } from "./grammar/flag-scan.ts";
+import { type ScannedArguments, toFlagValues, scanCommand } from "./grammar/scan-arguments.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
 import { markLineBreaks } from "./io/escape.ts";
 import { type EscapePolicy, escapingIo } from "./io/escaping-io.ts";
@@ -150,7 +150,7 @@ async function showHelp(io: Io, path: CommandPath): Promise<void> {
 
 async function dispatch(io: Io, policy: EscapePolicy): Promise<void> {
   if (io.args[0] === COMPLETE_COMMAND) {
-    return (await import("./completion/shell-request.ts")).printCompletions(ROOT, io);
+    return (await import("./completion/print-completions.ts")).printCompletions(ROOT, io);
   }
   const { path, args, error } = findCommand(ROOT, io.args);
   policy.escapesInPipes = isExtensionCommand(path);

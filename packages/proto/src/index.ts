@@ -27,7 +27,7 @@ export type { KeyRange } from "./requests/key-range.ts";
 export * from "./requests/request-input.ts";
 export * from "./requests/request-op.ts";
 export * from "./units.ts";
-export * from "./url-scheme.ts";
+export * from "./with-scheme.ts";
 export type { FieldInfo, FieldKind, MessageType, MethodDefinition } from "./wire/message-type.ts";
 export {
   BinaryReader,

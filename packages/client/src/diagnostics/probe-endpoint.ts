@@ -10,7 +10,7 @@ import {
   type TLSSocket,
 } from "node:tls";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
-import { type TlsOptions, verifyHost } from "../net/tls.ts";
+import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
 import { dial, PROBE_TIMEOUT_MS } from "./dial.ts";
 import { type EndpointFailure, type FailureCause, NO_RESPONSE, toFailure } from "./errors.ts";
 

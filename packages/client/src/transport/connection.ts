@@ -12,7 +12,7 @@ import type { MethodDefinition } from "@kvorum/proto";
 import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
-import { type TlsOptions, verifyHost } from "../net/tls.ts";
+import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
 import type { CallScope } from "./call-scope.ts";
 import type { GrpcJs } from "./grpc-js.ts";
 import type { TransportOptions } from "./options.ts";

@@ -1,5 +1,5 @@
 import type { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
-import type { TlsOptions } from "../net/tls.ts";
+import type { TlsOptions } from "../net/verify-host.ts";
 import type { RetryPolicy } from "./retry.ts";
 
 /** Options for connecting to a cluster. Durations are in milliseconds and sizes in bytes. */

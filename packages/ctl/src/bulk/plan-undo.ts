@@ -3,7 +3,7 @@ import type { KeyValue } from "@kvorum/proto";
 import type { ProgressBar } from "../io/progress.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { readPages, type Store } from "../keyspace/pages.ts";
-import { diffRanges, hasSameValue } from "../history/range-diff.ts";
+import { diffRanges, hasSameValue } from "../history/diff-ranges.ts";
 import type { History } from "../history/history.ts";
 import { IncompleteRanges } from "../history/incomplete-ranges.ts";
 import { ConcurrentModificationError } from "./guarded-writer.ts";

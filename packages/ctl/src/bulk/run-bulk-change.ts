@@ -19,7 +19,7 @@ import type { Report } from "../report.ts";
 import { choosePrinter } from "../session/choose-printer.ts";
 import { ConcurrentModificationError } from "./guarded-writer.ts";
 import { Plan } from "./plan.ts";
-import { planReport, printPlan } from "./plan-printer.ts";
+import { planReport, printPlan } from "./print-plan.ts";
 import { checkPermissions, checkSize } from "./preflight.ts";
 import { writePlan } from "./write-plan.ts";
 

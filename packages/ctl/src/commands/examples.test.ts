@@ -7,7 +7,7 @@ import {
   fullCommandName,
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
-import { scanCommand } from "../grammar/flag-scan.ts";
+import { scanCommand } from "../grammar/scan-arguments.ts";
 import { EXAMPLES, getExamples } from "./examples.ts";
 import { ROOT } from "./root.ts";
 

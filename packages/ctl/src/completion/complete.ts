@@ -13,7 +13,7 @@ import {
   type ResourceKind,
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
-import { scanArguments, toFlagValues } from "../grammar/flag-scan.ts";
+import { scanArguments, toFlagValues } from "../grammar/scan-arguments.ts";
 import type { Io } from "../io/io.ts";
 import { openSession, type OpenSession } from "../session/session.ts";
 import { isPrintable } from "./shell-line.ts";
@@ -92,7 +92,7 @@ function lookUp(io: Io, { path, precedingArgs, text, resource }: CompletionTarge
   };
   const names = async (): Promise<readonly string[]> => {
     if (resource === undefined) return [];
-    return (await import("./live-names.ts")).lookUpNames(resource, text, { io, open });
+    return (await import("./look-up-names.ts")).lookUpNames(resource, text, { io, open });
   };
   const close = (): void => void session?.then((opened) => opened.close()).catch(() => undefined);
   return { names: names(), close };

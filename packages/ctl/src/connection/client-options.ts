@@ -21,7 +21,7 @@ function isTlsEnabled(flags: FlagValues): boolean {
 
 export async function tlsOptions(flags: FlagValues): Promise<TlsOptions | undefined> {
   if (!isTlsEnabled(flags)) return undefined;
-  const options = await (await import("./tls-files.ts")).readTlsOptions(flags);
+  const options = await (await import("./read-tls-options.ts")).readTlsOptions(flags);
   // SRV records can be forged, so server certificates must be valid for the discovery domain unless
   // --insecure-discovery is set.
   const domain = flags.bool("insecure-discovery") ? "" : flags.string("discovery-srv");
@@ -52,7 +52,7 @@ async function createDebugLog(flags: FlagValues, io: Io): Promise<ClientOptions[
 /** Returns the endpoints discovered through `--discovery-srv`, falling back to `--endpoints`. */
 async function resolveEndpoints(flags: FlagValues, io: Io): Promise<readonly string[]> {
   if (flags.string("discovery-srv") !== "") {
-    const { discoverEndpoints } = await import("./discovery.ts");
+    const { discoverEndpoints } = await import("./discover-endpoints.ts");
     const discovered = await discoverEndpoints(flags, io);
     if (discovered.length > 0) return discovered;
   }

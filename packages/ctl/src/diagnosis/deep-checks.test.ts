@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { ResponseHeader } from "@kvorum/proto";
 import type { ClusterState, DeepObservations, Observation, MemberState } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
-import { CHECKS, diagnose } from "./run-checks.ts";
+import { CHECKS, diagnose } from "./diagnose.ts";
 import {
   cluster,
   deepObservations,

@@ -4,7 +4,7 @@ import { formatKey } from "../printers/format-key.ts";
 import { formatTime } from "../printers/wall-time.ts";
 import { displayWidth } from "../printers/display-width.ts";
 import { groupBy } from "./group-by.ts";
-import type { Diagnosis } from "./run-checks.ts";
+import type { Diagnosis } from "./diagnose.ts";
 
 const COLUMNS = 80;
 const STEP_INDENT = "    ";

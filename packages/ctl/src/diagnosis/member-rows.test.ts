@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { memberRows } from "./member-rows.ts";
-import { CHECKS, diagnose } from "./run-checks.ts";
+import { CHECKS, diagnose } from "./diagnose.ts";
 import { cluster, down, member } from "./testing/observations.ts";
 
 test("a member that rejects the caller is not reported as down", () => {

@@ -8,7 +8,7 @@ import { applyLagByMember } from "./checks/membership.ts";
 import { type ClusterState, type MemberState, formatRelease, valueOf } from "./observations.ts";
 import { sanitize } from "./format-findings.ts";
 import { processStartTime } from "./metrics.ts";
-import type { Diagnosis } from "./run-checks.ts";
+import type { Diagnosis } from "./diagnose.ts";
 
 export interface MemberRow {
   readonly member: MemberState;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { flagsFromEnvironment } from "./environment.ts";
-import { scanArguments, toFlagValues } from "./flag-scan.ts";
+import { scanArguments, toFlagValues } from "./scan-arguments.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
 
 const read = (args: string[], env: NodeJS.ProcessEnv) => {

@@ -9,7 +9,7 @@ import {
   fullCommandName,
 } from "./command-spec.ts";
 import { findCommand } from "./find-command.ts";
-import { type ScannedArguments, scanCommand } from "./flag-scan.ts";
+import { type ScannedArguments, scanCommand } from "./scan-arguments.ts";
 
 function scan(line: string): ScannedArguments {
   const { path, args } = findCommand(ROOT, line.split(" "));

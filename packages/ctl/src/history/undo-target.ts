@@ -4,7 +4,7 @@ import { fromBytes } from "../go/byte-string.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Store } from "../keyspace/pages.ts";
-import { rejectIfPrefix } from "./prefix-hint.ts";
+import { rejectIfPrefix } from "./reject-if-prefix.ts";
 import type { History } from "./history.ts";
 
 export interface UndoTarget {

@@ -4,7 +4,7 @@ import type { KeyValue } from "@kvorum/proto";
 import { fromBytes } from "../go/byte-string.ts";
 import type { Style } from "../io/style.ts";
 import { formatKey } from "../printers/format-key.ts";
-import type { Difference } from "./range-diff.ts";
+import type { Difference } from "./diff-ranges.ts";
 import { prettyJsonLines } from "./pretty-json.ts";
 import { colorizeDiffLine, toDisplayLines } from "./format-value.ts";
 

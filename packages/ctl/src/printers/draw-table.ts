@@ -2,7 +2,7 @@
 import { escapeCell } from "../io/escape.ts";
 import { displayWidth, truncate, codePointsWidth } from "./display-width.ts";
 import type { Output } from "./output.ts";
-import { columnWidths, type Grid, toGrid, renderGrid } from "./render-table.ts";
+import { columnWidths, type Grid, toGrid, renderGrid } from "./render-grid.ts";
 import type { TableData } from "./table-data.ts";
 
 /** If a column would have to be narrower than this, the table is printed vertically instead. */

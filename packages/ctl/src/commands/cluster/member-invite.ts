@@ -1,7 +1,7 @@
 /** `member invite`: prints the command that starts a new member. */
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { withUnsupportedMessage } from "../shared/kvorum-rpc.ts";
+import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
 const UNSUPPORTED_MESSAGE =
   "etcd does not support invitations: use member add; Kvorum supports them since 0.2.0";

@@ -1,7 +1,7 @@
 import { quorumSize } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
-import { changeMember } from "./member-argument.ts";
+import { changeMember } from "./change-member.ts";
 import { badArguments, isSerializable } from "../shared/arguments.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";

@@ -1,6 +1,6 @@
 import type { MoveLeaderResponse } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
-import { changeMember } from "./member-argument.ts";
+import { changeMember } from "./change-member.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 

@@ -2,7 +2,7 @@
 import { toGoDuration } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { withUnsupportedMessage } from "../shared/kvorum-rpc.ts";
+import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
 export const SETTINGS_UNSUPPORTED =
   "this server does not support cluster-wide settings: set the flag on each member; Kvorum supports them since 0.2.0";

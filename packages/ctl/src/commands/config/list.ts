@@ -7,7 +7,7 @@ import { Prober } from "../../diagnosis/prober.ts";
 import { alignLines } from "../../printers/columns.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { SETTINGS_UNSUPPORTED } from "./config.ts";
-import { withUnsupportedMessage } from "../shared/kvorum-rpc.ts";
+import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 
 interface Setting {

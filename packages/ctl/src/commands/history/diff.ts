@@ -10,7 +10,7 @@ import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { textField } from "../../printers/format-key.ts";
 import { readPages, type Store } from "../../keyspace/pages.ts";
 import { withOffline } from "../../offline.ts";
-import { type Difference, diffRanges } from "../../history/range-diff.ts";
+import { type Difference, diffRanges } from "../../history/diff-ranges.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { loadValueDiff, formatPatch } from "../../history/value-diff.ts";

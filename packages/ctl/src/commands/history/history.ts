@@ -11,12 +11,12 @@ import {
   type History,
 } from "../../history/history.ts";
 import { changeJson, changeLine, changePatch } from "../../history/format-change.ts";
-import { rejectIfPrefix } from "../../history/prefix-hint.ts";
+import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { keyRangeArgument } from "./key-argument.ts";
+import { keyRangeArgument } from "./key-range-argument.ts";
 import { parseTimeFlag } from "../shared/time-flag.ts";
 
 interface Bounds {

@@ -15,7 +15,7 @@ import { promptYesNo } from "../../io/confirm.ts";
 import { inferScope, knownKeyScope, prefixScope, type PurgeScope } from "./purge-scope.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { withUnsupportedMessage } from "../shared/kvorum-rpc.ts";
+import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import { formatKey, textField, pluralize } from "../../printers/format-key.ts";
 
 const UNSUPPORTED_MESSAGE =

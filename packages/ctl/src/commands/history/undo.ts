@@ -6,13 +6,13 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { KeyRange } from "../../input/key-range.ts";
 import type { Store } from "../../keyspace/pages.ts";
-import { rejectIfPrefix } from "../../history/prefix-hint.ts";
+import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { findUndoTarget } from "../../history/undo-target.ts";
 import type { History } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { keyRangeArgument } from "./key-argument.ts";
+import { keyRangeArgument } from "./key-range-argument.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
 
 /** Throws if two versions of the key have the timestamp `time`, which makes `--to` ambiguous. */

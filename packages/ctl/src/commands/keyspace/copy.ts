@@ -5,7 +5,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
-import { rejectIfPrefix } from "../../history/prefix-hint.ts";
+import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefined> {

@@ -147,7 +147,7 @@ export const get: Command = async (context) => {
     );
   const response = !isHistorical
     ? await read(request)
-    : await (await import("./get-at.ts")).readAt(context, request, read);
+    : await (await import("./read-at.ts")).readAt(context, request, read);
   const isPlain = printer.isStructured === true;
   if (flags.bool("count-only") && printer.format !== "fields" && !isPlain) {
     throw badArguments("--count-only is only for `--write-out=fields`");

@@ -2,7 +2,7 @@ import { type Compare, RequestOp, TxnRequest } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { type CommandSpec, localFlags } from "../../grammar/command-spec.ts";
 import { findCommand } from "../../grammar/find-command.ts";
-import { toFlagValues, scanArguments } from "../../grammar/flag-scan.ts";
+import { toFlagValues, scanArguments } from "../../grammar/scan-arguments.ts";
 import { formatUsage } from "../../grammar/help-text.ts";
 import { markLineBreaks } from "../../io/escape.ts";
 import type { Io } from "../../io/io.ts";

@@ -3,7 +3,7 @@ import type { Command } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines } from "../../diagnosis/format-findings.ts";
-import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts";
+import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/diagnose.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { openSpinner } from "../../io/progress.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -11,7 +11,7 @@ import {
   memberRows,
   rowCells,
 } from "../../diagnosis/member-rows.ts";
-import { QUICK_CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts";
+import { QUICK_CHECKS, diagnose, type Diagnosis } from "../../diagnosis/diagnose.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -40,7 +40,7 @@ function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
 }
 
 async function watch(context: CommandContext): Promise<undefined> {
-  const { FindingTracker, watchStatus } = await import("./status-watch.ts");
+  const { FindingTracker, watchStatus } = await import("./watch-status.ts");
   const tracker = new FindingTracker();
   const style = await context.io.loadStyle("stdout");
   let collector: Collector | undefined;

@@ -3,7 +3,7 @@ import type { Watcher } from "@kvorum/client";
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { scanArguments, toFlagValues } from "../../grammar/flag-scan.ts";
+import { scanArguments, toFlagValues } from "../../grammar/scan-arguments.ts";
 import { StdinLines } from "../../io/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -6,7 +6,7 @@ import { chooseShape, type ReadOptions } from "./shapes/choose-shape.ts";
 import { relativeRecord, requirePrefix } from "./shapes/relative-keys.ts";
 import type { Shape } from "./shapes/shape.ts";
 import { ASSIGNMENT, parseEnv } from "./syntax/env.ts";
-import { jsonFragments } from "./syntax/json-chunks.ts";
+import { jsonFragments } from "./syntax/json-fragments.ts";
 
 export interface EntryOptions extends ReadOptions {
   /** True if the file name ends with ".env", so that a malformed first line is not mistaken for YAML. */
@@ -20,7 +20,7 @@ const SNIFFED_LENGTH = 64 * 1024;
 /** Up to this size, bracketed input that is not valid JSON is tried as flow-style YAML, which cannot be streamed. */
 const FLOW_YAML_LENGTH_MAX = 4 * MIB;
 
-const loadYaml = () => import("./syntax/yaml-chunks.ts");
+const loadYaml = () => import("./syntax/yaml-fragments.ts");
 
 function detectSyntax(start: string, { format, isEnvByName }: EntryOptions): Syntax {
   if (format === "env" || format === "yaml") return format;

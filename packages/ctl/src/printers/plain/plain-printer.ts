@@ -57,7 +57,7 @@ async function tablePrinter(): Promise<Printer> {
 }
 
 async function rawPrinter(): Promise<Printer> {
-  const { writeValues } = await import("./raw.ts");
+  const { writeValues } = await import("./write-values.ts");
   return plainPrinter(writeValues);
 }
 

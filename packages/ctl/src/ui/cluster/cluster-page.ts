@@ -2,7 +2,7 @@
 import { type ClusterState, valueOf } from "../../diagnosis/observations.ts";
 import { diagnosisLines, sanitize } from "../../diagnosis/format-findings.ts";
 import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
-import { QUICK_CHECKS, type Diagnosis, diagnose } from "../../diagnosis/run-checks.ts";
+import { QUICK_CHECKS, type Diagnosis, diagnose } from "../../diagnosis/diagnose.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { unstyled } from "../../io/style.ts";
 import type { Hint, Page } from "../context.ts";

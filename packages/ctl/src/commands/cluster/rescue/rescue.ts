@@ -62,9 +62,9 @@ export const clusterRescue: Command = async (context) => {
     throw badArguments("--wal-dir requires a single data directory");
   }
   if (directories === undefined) {
-    return (await import("./endpoints.ts")).rescueEndpoints(context, args);
+    return (await import("./rescue-endpoints.ts")).rescueEndpoints(context, args);
   }
   for (const directory of directories) checkOwner(directory);
   const paths = { directories, walDir: walDir && resolve(walDir) };
-  return (await import("./data-dirs.ts")).rescueDirectories(context, paths);
+  return (await import("./rescue-directories.ts")).rescueDirectories(context, paths);
 };

@@ -3,7 +3,7 @@ import { createSocket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
 import { test, type TestContext } from "node:test";
-import { lookUpService } from "./srv-records.ts";
+import { lookUpService } from "./look-up-service.ts";
 
 const HEADER_BYTES = 12;
 const PORT = 2380;

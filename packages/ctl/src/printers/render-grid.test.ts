@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { toGrid, renderGrid } from "./render-table.ts";
+import { toGrid, renderGrid } from "./render-grid.ts";
 import type { TableData } from "./table-data.ts";
 
 const renderTable = (rows: TableData): string => renderGrid(toGrid(rows));

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MemoryIo } from "../testing/memory-io.ts";
 import { Output } from "./output.ts";
 import { loadPlainPrinter } from "./plain/plain-printer.ts";
-import { printStreamed } from "./streamed-list.ts";
+import { printStreamed } from "./print-streamed.ts";
 
 const ITEMS = [{ key: "a" }, { key: "b\u202e", after: "x\n\n" }, { key: "c", after: " \n" }];
 

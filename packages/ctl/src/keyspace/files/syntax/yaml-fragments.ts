@@ -3,9 +3,9 @@ import { InputError } from "../input-error.ts";
 import { formatCount, EMPTY_DOCUMENTS_MAX } from "../limits.ts";
 import { kvsPlaceholder, type MapNode, type Node, type Fragment } from "./tree.ts";
 import { Anchors } from "./yaml-anchors.ts";
-import { parseYaml } from "./yaml-parser.ts";
+import { parseYaml } from "./parse-yaml.ts";
 import { type Section, yamlSections } from "./yaml-sections.ts";
-import { TreeBuilder } from "./yaml-tree.ts";
+import { TreeBuilder } from "./tree-builder.ts";
 
 function parseSection({ text, line }: Section, anchors: Anchors): Node | undefined {
   const yaml = parseYaml(text, line);

@@ -1,6 +1,6 @@
 /**
  * Parses a command's arguments with yargs-parser, and reports errors in the words of Go's pflag, as etcdctl does.
- * `pflag-tokens.ts` prepares the input so that both libraries read it the same way.
+ * `tokenize.ts` prepares the input so that both libraries read it the same way.
  *
  * In pflag, a flag that needs a value consumes the next argument even if that looks like a flag, so an unset shell
  * variable turns `--prefix $PREFIX --dry-run` into a real run. That rule therefore applies only where compatibility
@@ -16,7 +16,7 @@ import {
   isExtensionCommand,
 } from "./command-spec.ts";
 import { unitHint, defaultValue, FlagValues, parseFlagValue } from "./flag-values.ts";
-import { END, type Grammar, inlineValue, tokenize } from "./pflag-tokens.ts";
+import { END, type Grammar, inlineValue, tokenize } from "./tokenize.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FlagSpec } from "./command-spec.ts";
-import { scanArguments, toFlagValues } from "./flag-scan.ts";
+import { scanArguments, toFlagValues } from "./scan-arguments.ts";
 
 const FLAGS: readonly FlagSpec[] = [
   { name: "all", shorthand: "a", kind: "bool", usage: "" },

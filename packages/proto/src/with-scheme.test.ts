@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withScheme } from "./url-scheme.ts";
+import { withScheme } from "./with-scheme.ts";
 
 test("an address without a scheme gets one, and others are unchanged", () => {
   for (const address of ["10.0.0.1:2380", "[::1]:2380", "localhost:2379", "m1.example", ":2380"]) {

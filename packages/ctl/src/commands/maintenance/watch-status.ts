@@ -1,5 +1,5 @@
 /** `status --watch`: keeps the status on screen and refreshes it. */
-import type { Diagnosis } from "../../diagnosis/run-checks.ts";
+import type { Diagnosis } from "../../diagnosis/diagnose.ts";
 import type { Io } from "../../io/io.ts";
 import { requireTerminal } from "../../io/require-terminal.ts";
 import { displayWidth } from "../../printers/display-width.ts";

@@ -4,7 +4,7 @@ import { InputError } from "../input-error.ts";
 import { checkTrailingComment } from "./trailing-comment.ts";
 import type { Member, Node, ScalarNode } from "./tree.ts";
 import type { Anchors } from "./yaml-anchors.ts";
-import type { ParsedYaml } from "./yaml-parser.ts";
+import type { ParsedYaml } from "./parse-yaml.ts";
 
 /** Tags that do not change the text. */
 const HARMLESS_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|timestamp|map|seq)$/;

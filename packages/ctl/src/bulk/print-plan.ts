@@ -8,7 +8,7 @@ import type { Style } from "../io/style.ts";
 import { formatKey, textField } from "../printers/format-key.ts";
 import { loadValueDiff, type ValueDiff } from "../history/value-diff.ts";
 import { colorizeDiffLine } from "../history/format-value.ts";
-import { printStreamed } from "../printers/streamed-list.ts";
+import { printStreamed } from "../printers/print-streamed.ts";
 import type { Listing } from "../report.ts";
 import type { Edit, Plan } from "./plan.ts";
 import type { WriteOutcome } from "./write-plan.ts";
