@@ -13,3 +13,12 @@ export function toSafeJson(value: unknown): string {
 }
 
 export type Fields = Readonly<Record<string, unknown>>;
+
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

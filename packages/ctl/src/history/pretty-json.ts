@@ -1,17 +1,10 @@
+import { isJson } from "../plain-json.ts";
+
 /** Pretty-prints single-line JSON, so that a change to one property is a one-line diff. */
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
 const ENDS_WITH_OPEN_BRACKET = /[{[]$/;
 const CLOSE_BRACKETS: ReadonlySet<string> = new Set(["}", "]"]);
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
 
 /**
  * Returns one line per property or element, preserving number and string literals. Returns undefined if

@@ -2,6 +2,7 @@
  * Reports the progress of a long-running command on stderr: a spinner with bytes and rate on a terminal, and
  * etcdctl's log lines otherwise.
  */
+import type { Ora } from "ora";
 import { humanizeBytes } from "../go/humanize.ts";
 import { escapeCell } from "./escape.ts";
 import type { Io } from "./io.ts";
@@ -30,15 +31,15 @@ function createLogProgress(io: Io): Progress {
   };
 }
 
+async function startSpinner(title: string): Promise<Ora> {
+  const { default: ora } = await import("ora");
+  return ora({ text: escapeCell(title), stream: process.stderr, discardStdin: false }).start();
+}
+
 /** Loads ora only if stderr is a terminal. */
 export async function openSpinner(io: Pick<Io, "stderrIsTTY">, title: string): Promise<Spinner> {
   if (!io.stderrIsTTY) return { show: () => undefined, end: () => undefined };
-  const { default: ora } = await import("ora");
-  const spinner = ora({
-    text: escapeCell(title),
-    stream: process.stderr,
-    discardStdin: false,
-  }).start();
+  const spinner = await startSpinner(title);
   return {
     show: (text) => void (spinner.text = escapeCell(`${title}: ${text}`)),
     end: () => void spinner.stop(),
@@ -48,12 +49,7 @@ export async function openSpinner(io: Pick<Io, "stderrIsTTY">, title: string): P
 /** Loads ora only if stderr is a terminal. */
 export async function openProgress(io: Io, title: string): Promise<Progress> {
   if (!io.stderrIsTTY) return createLogProgress(io);
-  const { default: ora } = await import("ora");
-  const spinner = ora({
-    text: escapeCell(title),
-    stream: process.stderr,
-    discardStdin: false,
-  }).start();
+  const spinner = await startSpinner(title);
   const start = performance.now();
   return {
     log: () => undefined,

@@ -3,7 +3,7 @@
  */
 import type { KeyValue } from "@kvorum/proto";
 import { toBytes } from "../../go/byte-string.ts";
-import { prefixRange } from "../../input/key-range.ts";
+import { prefixRange, startsWith } from "../../input/key-range.ts";
 import { DirectorySplitter } from "../../keyspace/directories.ts";
 import { readPages, type Store } from "../../keyspace/pages.ts";
 
@@ -72,7 +72,7 @@ class UsageAggregator {
 
   add({ key, value, modRevision }: KeyValue): void {
     const bytes = key.length + value.length;
-    while (this.#stack.length > 1 && !isInDirectory(key, this.#stack.at(-1) as Usage)) this.#pop();
+    while (this.#stack.length > 1 && !startsWith(key, this.#stack.at(-1)!.name)) this.#pop();
     const ends = this.#splitter.ends(key, this.#query.depth);
     for (const finish of ends.slice(this.#stack.length - 1)) {
       const opened = emptyDirectory(Buffer.from(key.subarray(0, finish)));
@@ -105,10 +105,6 @@ const emptyDirectory = (name: Uint8Array): Usage => ({
   bytes: 0,
   modRevision: 0,
 });
-
-function isInDirectory(key: Uint8Array, { name }: Usage): boolean {
-  return Buffer.compare(key.subarray(0, name.length), name) === 0;
-}
 
 function accumulate(usage: Usage, delta: Pick<Usage, "keys" | "bytes" | "modRevision">): void {
   usage.keys += delta.keys;

@@ -7,6 +7,7 @@ import { relativeRecord, requirePrefix } from "./shapes/relative-keys.ts";
 import type { Shape } from "./shapes/shape.ts";
 import { ASSIGNMENT, parseEnv } from "./syntax/env.ts";
 import { jsonFragments } from "./syntax/json-fragments.ts";
+import { isJson } from "../../plain-json.ts";
 
 export interface EntryOptions extends ReadOptions {
   /** True if the file name ends with ".env", so that a malformed first line is not mistaken for YAML. */
@@ -27,15 +28,6 @@ function detectSyntax(start: string, { format, isEnvByName }: EntryOptions): Syn
   if (format === "json" || format === "jsonl" || /^\s*(?:[{[]|$)/.test(start)) return "json";
   const first = start.split(/[\r\n]/).find((line) => !/^\s*(?:#|$)/.test(line)) ?? "";
   return format === undefined && (isEnvByName || ASSIGNMENT.test(first)) ? "env" : "yaml";
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 async function sniff(
