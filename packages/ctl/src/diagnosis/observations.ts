@@ -106,3 +106,27 @@ export function formatRelease({ about, status }: MemberState): string | undefine
   if ("missing" in status) return undefined;
   return about === undefined ? `etcd ${status.value.version}` : `kvorum ${about.version}`;
 }
+
+export interface QuotaUsage {
+  /** The bytes that count toward the quota. */
+  readonly size: number;
+  readonly quota: number;
+}
+
+/**
+ * Returns false for etcd and for Kvorum before 0.3, where free space counts toward the quota until the next
+ * defragmentation.
+ */
+export function reclaimsSpace({ about }: Pick<MemberState, "about">): boolean {
+  return about !== undefined && !/^0\.[12]\./.test(about.version);
+}
+
+/** Members older than etcd 3.6 report their quota only in their metrics. */
+export function quotaUsage({ about, status, metrics }: MemberState): Observation<QuotaUsage> {
+  if ("missing" in status) return status;
+  const { dbSize, dbSizeInUse, dbSizeQuota } = status.value;
+  const size = reclaimsSpace({ about }) ? dbSizeInUse : dbSize;
+  const quota = dbSizeQuota || valueOf(metrics)?.value("etcd_server_quota_backend_bytes");
+  if (quota !== undefined) return { value: { size, quota } };
+  return "missing" in metrics ? metrics : { missing: "its metrics do not include the quota" };
+}

@@ -6,10 +6,10 @@ import {
   valueOf,
   responsiveMembers,
   formatRelease,
+  quotaUsage,
 } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, checkEachMember } from "../finding.ts";
 import { groupBy } from "../group-by.ts";
-import { quotaUsage } from "./storage.ts";
 
 const QUOTA = "quota-backend-bytes";
 /** `config set` accepts this setting only together with the retention. */

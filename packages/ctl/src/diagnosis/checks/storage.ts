@@ -6,6 +6,8 @@ import {
   type Observation,
   type MemberState,
   valueOf,
+  quotaUsage,
+  reclaimsSpace,
 } from "../observations.ts";
 import {
   type Check,
@@ -22,30 +24,6 @@ import { canSetClusterWide, hasAutoCompaction } from "./configuration.ts";
 /** Members log warnings at the same thresholds. */
 const WARNING_RATIO = 0.75;
 const CRITICAL_RATIO = 0.9;
-
-export interface QuotaUsage {
-  /** The bytes that count toward the quota. */
-  readonly size: number;
-  readonly quota: number;
-}
-
-/**
- * Returns false for etcd and for Kvorum before 0.3, where free space counts toward the quota until the next
- * defragmentation.
- */
-function reclaimsSpace({ about }: Pick<MemberState, "about">): boolean {
-  return about !== undefined && !/^0\.[12]\./.test(about.version);
-}
-
-/** Members older than etcd 3.6 report their quota only in their metrics. */
-export function quotaUsage({ about, status, metrics }: MemberState): Observation<QuotaUsage> {
-  if ("missing" in status) return status;
-  const { dbSize, dbSizeInUse, dbSizeQuota } = status.value;
-  const size = reclaimsSpace({ about }) ? dbSizeInUse : dbSize;
-  const quota = dbSizeQuota || valueOf(metrics)?.value("etcd_server_quota_backend_bytes");
-  if (quota !== undefined) return { value: { size, quota } };
-  return "missing" in metrics ? metrics : { missing: "its metrics do not include the quota" };
-}
 
 /** Returns the commands that compact all history and reclaim its space. */
 export function freeSpaceSteps(state: ClusterState): readonly string[] {
