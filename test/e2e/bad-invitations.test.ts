@@ -134,7 +134,7 @@ describe("unusable invitations", { skip }, () => {
     mkdirSync(join(dir, "own/member/wal"), { recursive: true });
     await assertRejects(
       `${line} --data-dir=own`,
-      /^data directory own already has a member: /,
+      /^data directory own already contains a member: /,
       dir,
     );
     mkdirSync(join(dir, "etcd/member/snap"), { recursive: true });

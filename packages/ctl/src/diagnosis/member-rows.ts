@@ -4,11 +4,11 @@ import type { Style } from "../io/style.ts";
 import { alignCells, COLUMN_GAP, measureColumns } from "../printers/columns.ts";
 import { truncate } from "../printers/display-width.ts";
 import { formatAge } from "../printers/format-age.ts";
-import { applyLagByMember } from "./checks/apply-lag.ts";
+import { applyLagByMember } from "./checks/membership.ts";
 import { type ClusterState, type MemberState, formatRelease, valueOf } from "./observations.ts";
 import { sanitize } from "./format-findings.ts";
 import { processStartTime } from "./metrics.ts";
-import type { Diagnosis } from "./run-checks.ts";
+import type { Diagnosis } from "./diagnose.ts";
 
 export interface MemberRow {
   readonly member: MemberState;

@@ -6,15 +6,17 @@ import {
   HistoryUnavailableError,
   formatHistoryPoint,
   NoTimestampsError,
-} from "../../history/errors.ts";
+  type Change,
+  type HistoryPoint,
+  type History,
+} from "../../history/history.ts";
 import { changeJson, changeLine, changePatch } from "../../history/format-change.ts";
-import { rejectIfPrefix } from "../../history/prefix-hint.ts";
-import type { Change, HistoryPoint, History } from "../../history/history.ts";
+import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { keyRangeArgument } from "./key-argument.ts";
+import { keyRangeArgument } from "./key-range-argument.ts";
 import { parseTimeFlag } from "../shared/time-flag.ts";
 
 interface Bounds {
@@ -48,10 +50,8 @@ async function resolveBounds(
   });
   const to = until && (await keyHistory.resolve(until)).revision;
   if (since === undefined) return { from: undefined, to, isTruncated: false };
-  const [requested, { revision }] = [
-    await resolveSince(keyHistory, since),
-    await keyHistory.oldest(range),
-  ];
+  const requested = await resolveSince(keyHistory, since);
+  const { revision } = await keyHistory.oldest(range);
   return {
     from: Math.max(requested, revision + 1),
     to,

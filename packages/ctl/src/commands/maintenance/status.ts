@@ -11,12 +11,10 @@ import {
   memberRows,
   rowCells,
 } from "../../diagnosis/member-rows.ts";
-import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts";
+import { QUICK_CHECKS, diagnose, type Diagnosis } from "../../diagnosis/diagnose.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
-
-const QUICK_CHECKS = CHECKS.filter(({ isQuick }) => isQuick === true);
 
 function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
   const rows = memberRows(state, diagnosis);
@@ -42,7 +40,7 @@ function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
 }
 
 async function watch(context: CommandContext): Promise<undefined> {
-  const { FindingTracker, watchStatus } = await import("./status-watch.ts");
+  const { FindingTracker, watchStatus } = await import("./watch-status.ts");
   const tracker = new FindingTracker();
   const style = await context.io.loadStyle("stdout");
   let collector: Collector | undefined;

@@ -1,0 +1,90 @@
+/** `status --watch`: keeps the status on screen and refreshes it. */
+import type { Diagnosis } from "../../diagnosis/diagnose.ts";
+import type { Io } from "../../io/io.ts";
+import { requireTerminal } from "../../io/require-terminal.ts";
+import { displayWidth } from "../../printers/display-width.ts";
+import { singlePaneFrame, textLine } from "../../ui/frame.ts";
+import { isDumbTerminal, Terminal, terminalSize } from "../../ui/terminal/terminal.ts";
+
+const REFRESH_INTERVAL_MS = 2_000;
+const QUIT_KEYS: ReadonlySet<string> = new Set(["q", "Q", "ctrl-c", "ctrl-d", "escape"]);
+
+/** Records when each finding first appeared, because the cluster does not report that. */
+export class FindingTracker {
+  #firstSeen: ReadonlyMap<string, number> | undefined;
+
+  addStartTimes({ findings, gaps }: Diagnosis, now: number): Diagnosis {
+    const previous = this.#firstSeen;
+    const toKey = ({ check, where }: { check: string; where: string }): string =>
+      `${check} ${where}`;
+    // Findings in the first poll get 0, because their start time is unknown.
+    const getFirstSeen = (key: string): number =>
+      previous === undefined ? 0 : (previous.get(key) ?? now);
+    this.#firstSeen = new Map(
+      findings.map((finding) => [toKey(finding), getFirstSeen(toKey(finding))]),
+    );
+    const dated = findings.map((finding) => ({
+      ...finding,
+      since: finding.since ?? (this.#firstSeen?.get(toKey(finding)) || undefined),
+    }));
+    return { findings: dated, gaps };
+  }
+}
+
+/**
+ * Repeatedly displays the lines that `poll` returns until the user quits. On a dumb terminal, changed lines
+ * are appended below the previous ones.
+ */
+export async function watchStatus(io: Io, poll: () => Promise<readonly string[]>): Promise<void> {
+  requireTerminal(io, "status --watch", "omit --watch to print the status once");
+  const { dim } = await io.loadStyle("stdout");
+  const isDumb = isDumbTerminal(io.env);
+  let displayed: readonly string[] = [];
+  const draw = (): void => {
+    const { columns, rows } = terminalSize();
+    const screen = [...displayed.slice(0, rows - 1), dim("q quits")];
+    const appended = displayed.length === 0 ? screen : ["", ...displayed];
+    const lines = (isDumb ? appended : screen).map((text) => textLine(text));
+    // A dumb terminal wraps long lines, so they are not truncated.
+    const width = isDumb ? Math.max(columns, ...appended.map(displayWidth)) : columns;
+    terminal.draw(singlePaneFrame(lines, width));
+  };
+  const stop = new AbortController();
+  let failure: Error | undefined;
+  const terminal = await Terminal.create({
+    isDumb,
+    onKey: (key) => QUIT_KEYS.has(key) && stop.abort(),
+    onInvalidate: draw,
+    onError: (error) => {
+      failure = error as Error;
+      stop.abort();
+    },
+  });
+  terminal.open();
+  try {
+    const stopped = new Promise<void>((resolve) =>
+      stop.signal.addEventListener("abort", () => resolve()),
+    );
+    while (!stop.signal.aborted) {
+      const lines = await Promise.race([poll(), stopped]);
+      if (lines === undefined) break;
+      displayed = lines;
+      draw();
+      await sleep(REFRESH_INTERVAL_MS, stop.signal);
+    }
+  } finally {
+    terminal.close();
+  }
+  if (failure !== undefined) throw failure;
+}
+
+/** Resolves early if the signal is aborted. */
+function sleep(ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, ms);
+    signal.addEventListener("abort", () => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
+}

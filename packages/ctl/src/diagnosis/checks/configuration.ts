@@ -1,0 +1,95 @@
+/** Checks that all members have the same settings and release. */
+import { CLUSTER_SETTINGS, COMPARED_SETTINGS } from "@kvorum/proto";
+import {
+  type ClusterState,
+  type MemberState,
+  valueOf,
+  responsiveMembers,
+  formatRelease,
+  quotaUsage,
+} from "../observations.ts";
+import { type Check, CLUSTER, type Finding, checkEachMember } from "../finding.ts";
+import { groupBy } from "../group-by.ts";
+
+const QUOTA = "quota-backend-bytes";
+/** `config set` accepts this setting only together with the retention. */
+const MODE = "auto-compaction-mode";
+
+/** Detects differences in settings that must be the same on all members. */
+export const settings: Check = {
+  name: "settings",
+  examine: (state) => [
+    ...checkEachMember(
+      state,
+      ({ deep }) => deep.settings,
+      () => [],
+    ),
+    ...COMPARED_SETTINGS.flatMap((name) => findDifferences(state, name)),
+  ],
+};
+
+/**
+ * Returns undefined if the member does not report the setting, which may then have its default or come from an
+ * environment variable.
+ */
+function settingValue(member: MemberState, name: string): string | undefined {
+  // Members report their quota even if their settings are unknown.
+  const quota = name === QUOTA ? valueOf(quotaUsage(member))?.quota : undefined;
+  return quota === undefined ? valueOf(member.deep.settings)?.get(name) : String(quota);
+}
+
+function findDifferences({ members }: ClusterState, name: string): readonly Finding[] {
+  const known = members.flatMap((member) => {
+    const value = settingValue(member, name);
+    return value === undefined ? [] : [{ value, name: member.name }];
+  });
+  const byValue = groupBy(known, ({ value }) => value);
+  if (byValue.size < 2) return [];
+  const [[mostCommon] = [""]] = [...byValue].toSorted(([, a], [, b]) => b.length - a.length);
+  const parts = [...byValue].map(
+    ([value, holders]) => `${value} (${holders.map((holder) => holder.name).join(", ")})`,
+  );
+  const problem = `--${name} differs between members: ${parts.join(", ")}`;
+  const next = [
+    canSetClusterWide(members, name)
+      ? `kvorumctl config set ${name} ${mostCommon}`
+      : "give all members the same value, and restart them one by one",
+  ];
+  return [{ where: CLUSTER, severity: "warning", problem, next }];
+}
+
+/** True if the setting can be changed cluster-wide. etcd and Kvorum 0.1.0 members only support flags. */
+export function canSetClusterWide(members: readonly MemberState[], name: string): boolean {
+  const isSetting = (CLUSTER_SETTINGS as readonly string[]).includes(name) && name !== MODE;
+  return isSetting && members.every(({ about }) => about !== undefined);
+}
+
+/**
+ * Reports whether auto-compaction is enabled. Undefined if unknown, because it may be set by an environment variable.
+ */
+export function hasAutoCompaction({ deep }: MemberState): boolean | undefined {
+  const retention = valueOf(deep.settings)?.get("auto-compaction-retention");
+  return retention === undefined ? undefined : !/^(?:0[a-z]*)?$/.test(retention);
+}
+
+/** Detects members that run different releases, as after an incomplete upgrade. */
+export const versions: Check = {
+  name: "versions",
+  examine: (state) => {
+    const members = responsiveMembers(state).map(([member]) => member);
+    const isKvorum = members.some(({ about }) => about !== undefined);
+    const byRelease = groupBy(members, (member) => releaseName(member, isKvorum));
+    if (byRelease.size < 2) return [];
+    const parts = [...byRelease].map(
+      ([release, group]) => `${release} (${group.map(({ name }) => name).join(", ")})`,
+    );
+    const problem = `members run different releases: ${parts.toSorted().join(", ")}`;
+    const next = ["complete the upgrade: install the newest release on the others, one by one"];
+    return [{ where: CLUSTER, severity: "warning", problem, next }];
+  },
+};
+
+/** Kvorum 0.1.0 does not report its own version. */
+function releaseName(member: MemberState, isKvorum: boolean): string {
+  return isKvorum && member.about === undefined ? "kvorum 0.1.0" : (formatRelease(member) ?? "");
+}

@@ -1,0 +1,66 @@
+import type { ClusterState } from "./observations.ts";
+import type { Check, Finding, Gap } from "./finding.ts";
+import { access, certificates } from "./checks/security.ts";
+import { alarms, backups, corruption, hashes } from "./checks/integrity.ts";
+import {
+  applyLag,
+  endpoints,
+  leader,
+  learners,
+  membersDown,
+  rejectedMembers,
+  voters,
+} from "./checks/membership.ts";
+import { clocks, diskSpace, diskLatency, fileLimit, memory, peers } from "./checks/host.ts";
+import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
+import { leases, watchers } from "./checks/workload.ts";
+import { settings, versions } from "./checks/configuration.ts";
+
+/** All checks, in the order in which their findings are displayed. */
+export const CHECKS: readonly Check[] = [
+  leader,
+  membersDown,
+  rejectedMembers,
+  alarms,
+  hashes,
+  corruption,
+  endpoints,
+  applyLag,
+  diskSpace,
+  space,
+  growth,
+  compaction,
+  fragmentation,
+  certificates,
+  backups,
+  fileLimit,
+  memory,
+  diskLatency,
+  peers,
+  clocks,
+  versions,
+  settings,
+  voters,
+  learners,
+  leases,
+  watchers,
+  access,
+];
+
+export const QUICK_CHECKS: readonly Check[] = CHECKS.filter(({ isQuick }) => isQuick === true);
+
+export interface Diagnosis {
+  /** Critical findings come first. */
+  readonly findings: readonly (Finding & { readonly check: string })[];
+  readonly gaps: readonly (Gap & { readonly check: string })[];
+}
+
+export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnosis {
+  const results = checks.flatMap(({ name: check, examine }) =>
+    examine(state).map((result) => ({ ...result, check })),
+  );
+  const findings = results.filter((result) => "problem" in result);
+  const gaps = results.filter((result) => "reason" in result);
+  const rank = ({ severity }: Finding): number => (severity === "critical" ? 0 : 1);
+  return { findings: findings.toSorted((a, b) => rank(a) - rank(b)), gaps };
+}
