@@ -1,10 +1,9 @@
 /** Assembles a member's gRPC API: the methods, interceptors and error mapping for an RPC server. */
-import { type MemberDetails, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type MemberDetails } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
-import type { InvariantError } from "../lib/assert.ts";
+import { InvariantError } from "../lib/assert.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
-import type { Interceptor } from "../rpc/interceptor.ts";
-import type { MethodRegistration } from "../rpc/service.ts";
+import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
 import { authMethods } from "./auth.ts";
 import { clusterMethods } from "./cluster.ts";
@@ -19,7 +18,6 @@ import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
 import { requestLog } from "./request-log.ts";
 import { settingsMethods } from "./settings.ts";
-import { createStatusConverter } from "./status-converter.ts";
 import { watchMethods } from "./watch.ts";
 
 export interface ApiOptions {
@@ -74,5 +72,28 @@ export function createApi(options: ApiOptions): Api {
       onInvariantViolation: options.onInvariantViolation,
     }),
     stopStatus: new RpcError(EtcdErrors.stopped.code, EtcdErrors.stopped.message),
+  };
+}
+
+interface StatusConverterOptions {
+  readonly log: Log;
+  /** Called when a handler throws an `InvariantError`. Must terminate the process. */
+  readonly onInvariantViolation: (error: InvariantError) => void;
+}
+
+/**
+ * The only place where member errors are converted to gRPC statuses.
+ *
+ * Creates the converter. An `EtcdError` keeps its code and message. Any other error except an `RpcError` is
+ * unexpected: it is logged with its stack, and the client receives code Unknown with only the message.
+ */
+function createStatusConverter(options: StatusConverterOptions): (error: unknown) => RpcError {
+  return (error) => {
+    if (error instanceof EtcdError) return new RpcError(error.code, error.message);
+    if (error instanceof RpcError) return error;
+    if (error instanceof InvariantError) options.onInvariantViolation(error);
+    const stack = error instanceof Error ? error.stack : undefined;
+    options.log.warn("unexpected error while serving a request", { error, stacktrace: stack });
+    return RpcError.from(error);
   };
 }

@@ -1,7 +1,6 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
-import type { Interceptor } from "../rpc/interceptor.ts";
-import type { Call } from "../rpc/service.ts";
+import type { Call, Interceptor } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
 
 /** The metadata key that a client sets to `true` to require a leader. */

@@ -11,8 +11,7 @@ import type { Clock, Log, LogFields } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
 import { quoteBytes } from "../lib/quote-bytes.ts";
-import type { Interceptor } from "../rpc/interceptor.ts";
-import type { Call } from "../rpc/service.ts";
+import type { Call, Interceptor } from "../rpc/service.ts";
 
 const SAMPLE_FIRST = 100;
 const SAMPLE_THEREAFTER = 100;

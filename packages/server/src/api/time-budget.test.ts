@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../env/node-env.ts";
-import { TimeBudget } from "./time-budget.ts";
+import { TimeBudget } from "./watch.ts";
 
 /** A budget whose clock advances by half a millisecond on each read. */
 function createBudget(): { budget: TimeBudget; nextIteration: () => void } {

@@ -22,7 +22,6 @@ import {
 } from "../rpc/service.ts";
 import { ResponseHeaders } from "./response-headers.ts";
 import { getCredentials } from "./caller-scope.ts";
-import { TimeBudget } from "./time-budget.ts";
 
 /** The watch ID of responses that are not tied to a particular watcher. */
 const NO_WATCH_ID = -1;
@@ -132,5 +131,41 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   #close(): void {
     this.#watchers.close();
     this.#drained?.resolve();
+  }
+}
+
+const BUDGET_MS = 1;
+
+/**
+ * Limits how long one kind of request may run per event-loop iteration, across all streams. Each request is
+ * cheap, but a client may send a hundred thousand at once.
+ */
+export class TimeBudget {
+  readonly #clock: Clock;
+  #isOpen = false;
+  #endMs = 0;
+  #nextIteration: Deferred<void> | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Call after each request. If it returns a promise, await it before handling the next request. */
+  spend(): Promise<void> | undefined {
+    const nowMs = this.#clock.monotonicMs();
+    if (!this.#isOpen) {
+      this.#isOpen = true;
+      this.#endMs = nowMs + BUDGET_MS;
+      this.#clock.defer(() => this.#close());
+    }
+    if (nowMs < this.#endMs) return undefined;
+    this.#nextIteration ??= createDeferred<void>();
+    return this.#nextIteration.promise;
+  }
+
+  #close(): void {
+    this.#isOpen = false;
+    this.#nextIteration?.resolve();
+    this.#nextIteration = undefined;
   }
 }

@@ -1,4 +1,5 @@
 /** The daemon's configuration, validated and converted to internal units. */
+import { COMPARED_SETTINGS } from "@kvorum/proto";
 import { type AuthTokenSettings, authTokenSettings } from "./auth-token.ts";
 import { getDataDir } from "./data-dir.ts";
 import { type DiscoverySettings, discoverySettings } from "./discovery-settings.ts";
@@ -8,7 +9,6 @@ import type { JoinSettings } from "./join-settings.ts";
 import type { JoinedSettings } from "./joined-settings.ts";
 import { type LogRotation, parseLogRotation } from "./log-rotation.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
-import { type SharedSetting, sharedSettings } from "./shared-settings.ts";
 import { type TracingSettings, tracingSettings } from "./tracing-settings.ts";
 import { clientTlsSettings, peerTlsSettings, type TlsSettings } from "./tls-settings.ts";
 
@@ -334,4 +334,44 @@ export function buildConfig(
     ...securityPart(flags),
     ...operationPart(flags),
   };
+}
+
+/** A flag name without dashes, and its value in flag syntax. */
+export interface SharedSetting {
+  readonly flag: string;
+  readonly value: string;
+}
+
+const SHARED = [
+  // `auth-token` refers to files, which the operator must copy to each host.
+  ...COMPARED_SETTINGS.filter((flag) => flag !== "auth-token"),
+  "max-learners",
+  "join-timeout",
+  "strict-reconfig-check",
+  "pre-vote",
+  "auth-token-ttl",
+  "bcrypt-cost",
+  "auto-tls",
+  "peer-auto-tls",
+  "client-cert-allowed-cn",
+  "client-cert-allowed-hostname",
+  "peer-client-cert-auth",
+  "peer-cert-allowed-cn",
+  "peer-cert-allowed-hostname",
+  "peer-skip-client-san-verification",
+  "self-signed-cert-validity",
+  "cipher-suites",
+  "tls-min-version",
+  "tls-max-version",
+];
+
+/**
+ * Settings that should be identical on all members. A joining member receives them from an existing one.
+ *
+ * Returns the shared settings that differ from their defaults.
+ */
+function sharedSettings(flags: FlagSet): SharedSetting[] {
+  return SHARED.filter((flag) => !flags.isDefault(flag)).map((flag) => {
+    return { flag, value: flags.getRaw(flag) ?? "" };
+  });
 }

@@ -6,6 +6,7 @@
 import { once } from "node:events";
 import { platform, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
+import type { BucketSource } from "../backup/bolt/bucket-source.ts";
 import { openSnapshotStream, type SnapshotStream } from "../backup/snapshot-stream.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
@@ -21,7 +22,6 @@ import type {
   BackupRequest,
   StopRequest,
 } from "./backup-threads.ts";
-import { throttledSource } from "./throttled-source.ts";
 
 /** Larger chunks are cheaper for both threads, but sending them delays other work on the same CPU. */
 const CHUNK_BYTES = 256 * 1024;
@@ -107,4 +107,47 @@ async function send(engine: Engine, requestCounter: Int32Array, isPartial: boole
     port!.postMessage(chunk, [chunk.buffer as ArrayBuffer]);
   }
   release = () => undefined;
+}
+
+const SLICE_MS = 0.5;
+const SLEEP_MS = 0.05;
+
+/** Never notified, so that a wait on it always sleeps for the full timeout. */
+const sleepCell = new Int32Array(new SharedArrayBuffer(4));
+
+/**
+ * Splits backup work into short time slices and sleeps after each one while requests are being served.
+ * Otherwise a thread that wakes up for a request would wait several milliseconds for the kernel to preempt
+ * the backup thread, however low its priority.
+ *
+ * Sleeps by blocking the current thread, which must be the backup thread. `requestCounter` changes with each
+ * request served. Reading throws once `signal` is aborted.
+ */
+function throttledSource(
+  source: BucketSource,
+  requestCounter: Int32Array,
+  signal: AbortSignal,
+): BucketSource {
+  return {
+    name: source.name,
+    lengths: () => throttle(source.lengths(), requestCounter, signal),
+    entries: () => throttle(source.entries(), requestCounter, signal),
+  };
+}
+
+async function* throttle<T>(
+  batches: AsyncIterable<T>,
+  requestCounter: Int32Array,
+  signal: AbortSignal,
+): AsyncGenerator<T> {
+  let sliceStartMs = nodeClock.monotonicMs();
+  let lastCount = requestCounter[0];
+  for await (const batch of batches) {
+    signal.throwIfAborted();
+    yield batch;
+    if (nodeClock.monotonicMs() < sliceStartMs + SLICE_MS) continue;
+    if (requestCounter[0] !== lastCount) Atomics.wait(sleepCell, 0, 0, SLEEP_MS);
+    lastCount = requestCounter[0];
+    sliceStartMs = nodeClock.monotonicMs();
+  }
 }

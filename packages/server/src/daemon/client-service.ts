@@ -14,7 +14,7 @@ import { MemberApi } from "../member/member-api.ts";
 import type { Member } from "../member/member.ts";
 import { type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
-import type { Interceptor } from "../rpc/interceptor.ts";
+import type { Interceptor } from "../rpc/service.ts";
 import type { PeerStatistics } from "../v2/http/stats-route.ts";
 import { memberDetailsMetrics } from "./member-details.ts";
 import { createDebugEndpoints } from "./debug-endpoints.ts";

@@ -33,7 +33,7 @@ import { createJoinConfig } from "./join-config.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { bootstrapOptions, memberSettings } from "./member-settings.ts";
-import { MetricsPorts } from "./metrics-ports.ts";
+import { MetricsPorts } from "./client-ports.ts";
 import { ResourceLimits } from "./resource-limits.ts";
 import { loadTlsConfigs, type TlsConfigs } from "./tls-configs.ts";
 import type { Tracing } from "./tracing/tracing.ts";

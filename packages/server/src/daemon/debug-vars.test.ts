@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readProcessUsage } from "../env/process-usage.ts";
 import type { Status } from "../raft/status.ts";
-import { debugVars } from "./debug-vars.ts";
+import { debugVars } from "./debug-endpoints.ts";
 
 const FOLLOWER: Status = {
   id: 0xabn,

@@ -1,14 +1,15 @@
 /** Converts the validated configuration into member settings. */
 import { type AutoCompaction, parseCompaction } from "../config/auto-compaction.ts";
 import type { Config } from "../config/config.ts";
-import type { Env } from "../env/env.ts";
+import type { Clock, Env } from "../env/env.ts";
 import { memoryBytesMax } from "../env/process-usage.ts";
+import { sleep } from "../env/sleep.ts";
 import { assert } from "../lib/assert.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
+import { parseUrl } from "../lib/member-url.ts";
 import type { BootstrapOptions } from "../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../member/member-options.ts";
 import { memoryBudgets } from "./resource-limits.ts";
-import { UrlResolver } from "./url-resolver.ts";
 
 export function memberSettings(config: Config, walDirectory: string): MemberSettings {
   const isGateEnabled = (gate: string): boolean => config.featureGates.get(gate) === true;
@@ -78,4 +79,52 @@ export function bootstrapOptions(
     resolveUrl: (url) => resolver.resolve(url),
     fetchMembership,
   };
+}
+
+/** A host's DNS record may appear only some time after the host starts. */
+const WAIT_MS_MAX = 30_000;
+const RETRY_MS = 1_000;
+
+/** Rejects when the host has no address. */
+export type LookUp = (host: string) => Promise<string>;
+
+const lookUpAddress: LookUp = async (host) => {
+  const { lookup } = await import("node:dns/promises");
+  return (await lookup(host, { verbatim: false })).address;
+};
+
+/** Resolves the host names in peer URLs to IP addresses. */
+export class UrlResolver {
+  readonly #clock: Clock;
+  readonly #lookUp: LookUp;
+  readonly #resolved = new Map<string, Promise<string>>();
+
+  constructor(clock: Clock, lookUp: LookUp = lookUpAddress) {
+    this.#clock = clock;
+    this.#lookUp = lookUp;
+  }
+
+  /**
+   * Returns the URL with its host replaced by an IP address. The URL is returned unchanged for a unix socket,
+   * or if the name does not resolve within 30 seconds.
+   */
+  resolve(url: string): Promise<string> {
+    const resolved = this.#resolved.get(url) ?? this.#resolve(url);
+    this.#resolved.set(url, resolved);
+    return resolved;
+  }
+
+  async #resolve(url: string): Promise<string> {
+    const { hostname, port, scheme, socketPath } = parseUrl(url);
+    if (socketPath !== "") return url;
+    const endMs = this.#clock.monotonicMs() + WAIT_MS_MAX;
+    while (this.#clock.monotonicMs() < endMs) {
+      try {
+        return `${scheme}://${await this.#lookUp(hostname)}:${port}`;
+      } catch {
+        await sleep(this.#clock, RETRY_MS);
+      }
+    }
+    return url;
+  }
 }

@@ -19,7 +19,7 @@ import {
 import { StoreCounts } from "../v2/http/store-counts.ts";
 import { V2Http } from "../v2/http/v2-http.ts";
 import { KeyTree } from "../v2/keys/key-tree.ts";
-import { SequenceNumbers } from "../v2/keys/sequence-numbers.ts";
+import { SequenceNumbers } from "../v2/keys/create-in-order.ts";
 import { waitForEvents } from "../v2/watch/wait-for-events.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
 

@@ -1,12 +1,15 @@
 /** Discovers the initial members of a cluster through a discovery service, which is another cluster. */
+import { type Client, createClient, passwordToken, type TlsOptions } from "@kvorum/client";
 import type { ServiceDiscovery } from "../config/discovery-settings.ts";
 import type { Env } from "../env/env.ts";
+import type { FileSystem } from "../env/file-system.ts";
 import { toError } from "../lib/error-code.ts";
 import { type InitialMember, parseInitialCluster } from "../lib/initial-cluster.ts";
 import { StartError, type InitialCluster } from "../member/bootstrap/bootstrap.ts";
 import { computeMemberId, formatId } from "../membership/member.ts";
+import { CertificateError } from "../tls/certificate-error.ts";
+import { readContents, toCertificates } from "../tls/certificate-files.ts";
 import { FullClusterError, Registry } from "./registry.ts";
-import { openServiceClient } from "./service-client.ts";
 
 /** Rejects with StartError. */
 export async function discoverByService(
@@ -58,4 +61,37 @@ function reportUsedToken({ endpoints, token }: ServiceDiscovery, { log }: Env): 
   const fields = { "discovery-token": token, "discovery-endpoints": endpoints };
   log.warn("failed to bootstrap; discovery token was already used", fields);
   log.warn("do not reuse discovery token; generate a new one to bootstrap a cluster");
+}
+
+async function tlsOptions(settings: ServiceDiscovery, fs: FileSystem): Promise<TlsOptions> {
+  const { certFile, keyFile, trustedCaFile, skipsVerification } = settings;
+  if ((certFile === "") !== (keyFile === "")) {
+    throw new CertificateError(
+      `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`,
+    );
+  }
+  const served = { certFile: "", keyFile: "", crlFile: "" };
+  const files = { ...served, dialCertFile: certFile, dialKeyFile: keyFile, trustedCaFile };
+  const { dialPair, ca } = toCertificates(await readContents(fs, files), files);
+  return { ...dialPair, ca, insecureSkipVerify: skipsVerification };
+}
+
+/**
+ * The client for the discovery service.
+ *
+ * The client connects lazily. Rejects with CertificateError if the TLS files are unusable.
+ */
+async function openServiceClient(settings: ServiceDiscovery, fs: FileSystem): Promise<Client> {
+  const { endpoints, dialTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = settings;
+  const { user: name, password } = settings;
+  const authenticate = (client: Client): Promise<string | undefined> =>
+    passwordToken(client, { name, password }, dialTimeoutMs);
+  return createClient({
+    endpoints,
+    dialTimeoutMs,
+    keepaliveTimeMs,
+    keepaliveTimeoutMs,
+    tls: settings.usesTls ? await tlsOptions(settings, fs) : undefined,
+    authToken: name === "" ? undefined : authenticate,
+  });
 }

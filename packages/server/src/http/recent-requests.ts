@@ -5,8 +5,7 @@
 import { grpcCodeName } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
-import type { Interceptor } from "../rpc/interceptor.ts";
-import type { Call } from "../rpc/service.ts";
+import type { Call, Interceptor } from "../rpc/service.ts";
 import type { HttpDocument } from "./client-http.ts";
 
 /**

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { CpuProfile, HeapProfile } from "../env/profiler.ts";
-import { cpuSamples, heapSamples, type StackSample } from "./stack-samples.ts";
+import { cpuSamples, heapSamples, type StackSample } from "./pprof.ts";
 
 const frame = (functionName: string) => {
   return { functionName, scriptId: "1", url: "a.js", lineNumber: 1, columnNumber: 1 };

@@ -8,14 +8,14 @@ import type { Clock } from "../env/env.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { getClient } from "../rpc/client.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
-import type { Interceptor } from "../rpc/interceptor.ts";
-import type { ReadAdmission } from "../rpc/read-admission.ts";
 import type {
   BidiRegistration,
+  Interceptor,
   MethodRegistration,
   ServerStreamRegistration,
   UnaryRegistration,
 } from "../rpc/service.ts";
+import type { ReadAdmission } from "../rpc/read-admission.ts";
 import { RpcError, StatusCode } from "../rpc/status.ts";
 import { HttpCall } from "./http-call.ts";
 import { errorBody, toHttpStatus } from "./http-status.ts";

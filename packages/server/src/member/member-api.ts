@@ -34,6 +34,7 @@ import type {
   StatusResponse,
   TxnRequest,
   TxnResponse,
+  WatchCreateRequest,
 } from "@kvorum/proto";
 import { ANONYMOUS, type Caller, MEMBER, type GetCaller } from "../auth/caller.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
@@ -54,7 +55,6 @@ import type {
   WatchStreamInterface,
 } from "./interfaces.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "./raft-request.ts";
-import { CheckedWatchStream } from "./services/checked-watch-stream.ts";
 
 const NO_CREDENTIALS: Credentials = { token: undefined, certificateName: undefined };
 const PORT = /:\d+$/;
@@ -338,5 +338,40 @@ export class MemberApi implements MemberInterface {
 
   #checkUser(): void {
     this.#member.auth.checkUser(this.#getCaller);
+  }
+}
+
+/** The start key for a watcher that specifies none. */
+const SMALLEST_KEY = Buffer.of(0);
+
+/** Checks permissions when a watcher is created: `check` throws if the client may not watch the range. */
+class CheckedWatchStream implements WatchStreamInterface {
+  readonly #stream: WatchStreamInterface;
+  readonly #check: (request: WatchCreateRequest) => void;
+
+  constructor(stream: WatchStreamInterface, check: (request: WatchCreateRequest) => void) {
+    this.#stream = stream;
+    this.#check = check;
+  }
+
+  create(request: WatchCreateRequest, onCreated: (watchId: number) => void): number {
+    this.#check(request.key.length === 0 ? { ...request, key: SMALLEST_KEY } : request);
+    return this.#stream.create(request, onCreated);
+  }
+
+  cancel(watchId: number): boolean {
+    return this.#stream.cancel(watchId);
+  }
+
+  requestProgress(): void {
+    this.#stream.requestProgress();
+  }
+
+  resume(): void {
+    this.#stream.resume();
+  }
+
+  close(): void {
+    this.#stream.close();
   }
 }

@@ -1,18 +1,17 @@
 /** The Raft transport: maintains one `Peer` per remote member and routes messages to it. */
 import type { Socket } from "node:net";
 import type { RejectedMember } from "@kvorum/proto";
-import type { Env } from "../env/env.ts";
+import type { Clock, Env } from "../env/env.ts";
+import { FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
 import type { PeerHandler, PeerRequests, Transport } from "../member/interfaces.ts";
 import { encodeMessage } from "../raft/codec.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import { frameHeader } from "./framing.ts";
-import type { PeerIdentity } from "./identity.ts";
-import { IncomingStreams } from "./incoming-streams.ts";
+import { formatHex, type PeerIdentity } from "./identity.ts";
 import { uploadToPeer } from "./peer-client.ts";
 import { bodyOrThrow } from "./peer-error.ts";
-import { PeerReleases } from "./peer-releases.ts";
 import { Peer } from "./peer.ts";
 import { PATHS } from "./protocol.ts";
 import { type PeerTraffic, trafficMetrics } from "./traffic.ts";
@@ -238,4 +237,112 @@ async function* withMessage(
   yield frameHeader(bytes.length);
   yield bytes;
   yield* chunks;
+}
+
+interface PeerStreams {
+  /** Briefly holds two sockets when the peer redials. */
+  readonly sockets: Set<Socket>;
+  readonly sinceMs: number;
+}
+
+/**
+ * The streams that peers have opened to us, by member id. The peer may still be unknown: a joining member can
+ * dial before this member has applied the entry that adds it.
+ */
+class IncomingStreams {
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #streams = new Map<NodeId, PeerStreams>();
+
+  constructor(clock: Pick<Clock, "monotonicMs">) {
+    this.#clock = clock;
+  }
+
+  add(id: NodeId, socket: Socket): void {
+    const streams = this.#streams.get(id);
+    if (streams !== undefined) streams.sockets.add(socket);
+    else {
+      this.#streams.set(id, { sockets: new Set([socket]), sinceMs: this.#clock.monotonicMs() });
+    }
+  }
+
+  remove(id: NodeId, socket: Socket): void {
+    const streams = this.#streams.get(id);
+    streams?.sockets.delete(socket);
+    if (streams?.sockets.size === 0) this.#streams.delete(id);
+  }
+
+  /**
+   * Returns the monotonic time in ms since which the peer has been continuously connected, or undefined if it
+   * has no stream.
+   */
+  activeSince(id: NodeId): number | undefined {
+    return this.#streams.get(id)?.sinceMs;
+  }
+
+  /** Bytes received on the streams that are still open. */
+  receivedBytes(id: NodeId): number {
+    const sockets = [...(this.#streams.get(id)?.sockets ?? [])];
+    return sockets.reduce((total, socket) => total + socket.bytesRead, 0);
+  }
+
+  close(id: NodeId): void {
+    for (const socket of this.#streams.get(id)?.sockets ?? []) socket.destroy();
+  }
+
+  closeAll(): void {
+    for (const id of this.#streams.keys()) this.close(id);
+  }
+}
+
+/** Tracks the release of each peer, and whether it supports every request type in the Raft log. */
+class PeerReleases {
+  /** The release that each peer reported when it last connected. */
+  readonly #reported = new Map<NodeId, string>();
+  /** The releases of the peers whose last connection attempt was rejected. */
+  readonly #rejected = new Map<NodeId, string>();
+  readonly #getRequiredRelease: () => string;
+  /** Caches the last successful comparison in `supportsLog`. */
+  #lastSupported = { needed: "", release: "" };
+
+  /** `needed` returns the earliest release that supports every request type in the log. */
+  constructor(needed: () => string) {
+    this.#getRequiredRelease = needed;
+  }
+
+  recordAccepted(id: NodeId, release: string): void {
+    this.#reported.set(id, release);
+    this.#rejected.delete(id);
+  }
+
+  /** Records that a peer was rejected because its release is too old. */
+  recordRejected(id: NodeId, release: string): void {
+    this.#rejected.set(id, release);
+  }
+
+  remove(id: NodeId): void {
+    this.#reported.delete(id);
+    this.#rejected.delete(id);
+  }
+
+  get(id: NodeId): string | undefined {
+    return this.#reported.get(id);
+  }
+
+  /** An unknown release counts as too old, because the peer may have been downgraded. */
+  supportsLog(release: string | undefined): boolean {
+    const needed = this.#getRequiredRelease();
+    if (needed === FIRST_VERSION) return true;
+    if (release === undefined) return false;
+    // This runs for every message, and comparing releases takes a microsecond.
+    if (this.#lastSupported.needed !== needed || this.#lastSupported.release !== release) {
+      if (isReleaseBefore(release, needed)) return false;
+      this.#lastSupported = { needed, release };
+    }
+    return true;
+  }
+
+  get rejectedMembers(): RejectedMember[] {
+    const needed = this.#getRequiredRelease();
+    return [...this.#rejected].map(([id, release]) => ({ id: formatHex(id), release, needed }));
+  }
 }

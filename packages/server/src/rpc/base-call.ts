@@ -1,10 +1,9 @@
 /** The transport-independent lifecycle of a call: it is open until its handler ends it or it is canceled. */
 import type { Clock } from "../env/env.ts";
 import { runWithAdmission } from "../lib/read-memory.ts";
-import type { Interceptor } from "./interceptor.ts";
+import type { Call, CallClient, Exchange, Interceptor, LongCallKind } from "./service.ts";
 import type { MethodCounts } from "./method-counts.ts";
 import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
-import type { Call, CallClient, Exchange, LongCallKind } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
 const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");

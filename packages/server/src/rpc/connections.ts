@@ -4,12 +4,11 @@
  */
 import type { RequestListener, Server } from "node:http";
 import type { Socket } from "node:net";
-import type { Duplex } from "node:stream";
+import { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import { clientAddress } from "./client-address.ts";
 import { assignClient, type Client } from "./client.ts";
-import { duplexPair } from "./duplex-pair.ts";
 import { openAccount, withBodyAdmission } from "./http1-memory.ts";
 import { createHttp1Server } from "./http1-server.ts";
 import {
@@ -254,4 +253,43 @@ function readPreface(socket: Socket, events: PrefaceEvents): void {
     else events.onOther(socket, bytes);
   };
   socket.on("data", onData);
+}
+
+class PipeEnd extends Duplex {
+  peer: PipeEnd = this;
+  /** Mirrors `Socket.bytesRead`. */
+  bytesRead = 0;
+  /** Completes the peer's pending write once this side's reader wants more data. */
+  #resumePeer: (() => void) | undefined;
+
+  override _read(): void {
+    const resume = this.#resumePeer;
+    this.#resumePeer = undefined;
+    resume?.();
+  }
+
+  override _write(chunk: Buffer, _encoding: string, done: () => void): void {
+    // An empty chunk triggers no read, so its write would never complete.
+    if (chunk.length === 0) return done();
+    this.peer.#resumePeer = done;
+    this.peer.bytesRead += chunk.length;
+    this.peer.push(chunk);
+  }
+
+  override _final(done: () => void): void {
+    this.peer.once("end", done).push(null);
+  }
+}
+
+/**
+ * Two connected in-process streams. Node.js 21 and 22.0 to 22.5 lack `stream.duplexPair`.
+ *
+ * Each stream reads what is written to the other, with backpressure.
+ */
+export function duplexPair(): [Duplex, Duplex] {
+  const near = new PipeEnd();
+  const far = new PipeEnd();
+  near.peer = far;
+  far.peer = near;
+  return [near, far];
 }

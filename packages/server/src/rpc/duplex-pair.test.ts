@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { duplexPair } from "./duplex-pair.ts";
+import { duplexPair } from "./connections.ts";
 
 test("a duplex pair carries data and EOF in both directions", async () => {
   const [near, far] = duplexPair();

@@ -9,9 +9,15 @@ import { test } from "node:test";
 import { Client, credentials } from "@grpc/grpc-js";
 import { createDeferred } from "../lib/deferred.ts";
 import { Reply } from "../lib/reply.ts";
-import type { Interceptor } from "./interceptor.ts";
+import {
+  bidi,
+  type Call,
+  type Interceptor,
+  type ResponseSink,
+  serverStream,
+  unary,
+} from "./service.ts";
 import { ListenError } from "./listener.ts";
-import { bidi, type Call, type ResponseSink, serverStream, unary } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "./testing/raw-client.ts";
 import { callUnary, openChat, openCount, startToyServer, Toy } from "./testing/toy-service.ts";

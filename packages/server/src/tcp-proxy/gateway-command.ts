@@ -1,12 +1,14 @@
 /** `kvorum gateway start`: a TCP proxy that takes the same flags as `etcd gateway start`. */
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
+import { connect } from "node:tls";
 import type { ServiceAddress } from "@kvorum/client";
 import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
-import type { Env } from "../env/env.ts";
+import type { Env, Log } from "../env/env.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
-import { discoverEndpoints } from "./discovered-endpoints.ts";
 import { formatAddress, TcpProxy } from "./tcp-proxy.ts";
 
 const FLAGS = [
@@ -62,4 +64,59 @@ function parseAddress(text: string): ServiceAddress {
     throw new ValueError(`error parsing endpoint ${quote(text)}`);
   }
   return { host: host === "" ? "0.0.0.0" : host, port: Number(port) };
+}
+
+interface DomainOptions {
+  readonly domain: string;
+  /** Suffix of the SRV service names; may be empty. */
+  readonly serviceName: string;
+  /** True if endpoints without a valid certificate are accepted. */
+  readonly isInsecure: boolean;
+  /** CA bundle for verifying the endpoints' certificates; empty for the system CAs. */
+  readonly trustedCaFile: string;
+}
+
+const HANDSHAKE_TIMEOUT_MS = 5_000;
+
+/**
+ * Discovers client endpoints from a domain's SRV records, ignoring their priorities and weights. Returns an
+ * empty list if there are none.
+ */
+async function discoverEndpoints(options: DomainOptions, log: Log): Promise<ServiceAddress[]> {
+  const { lookUpService } = await import("@kvorum/client");
+  const suffix = options.serviceName === "" ? "" : `-${options.serviceName}`;
+  const services = ["etcd-client-ssl", ...(options.isInsecure ? ["etcd-client"] : [])];
+  const found: ServiceAddress[] = [];
+  for (const service of services) {
+    try {
+      found.push(...(await lookUpService(`${service}${suffix}`, options.domain)));
+    } catch (error) {
+      log.warn("no endpoints in DNS", { service, error });
+    }
+  }
+  if (options.isInsecure) return found;
+  const ca = options.trustedCaFile === "" ? undefined : readFileSync(options.trustedCaFile);
+  const isVerified = await Promise.all(found.map((endpoint) => verifyEndpoint(endpoint, ca, log)));
+  return found.filter((_endpoint, index) => isVerified[index]);
+}
+
+async function verifyEndpoint(
+  endpoint: ServiceAddress,
+  ca: Buffer | undefined,
+  log: Log,
+): Promise<boolean> {
+  const servername = isIP(endpoint.host) === 0 ? endpoint.host : "";
+  const socket = connect({ ...endpoint, servername, ...(ca && { ca }) });
+  socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () =>
+    socket.destroy(new Error("TLS handshake timed out")),
+  );
+  try {
+    await once(socket, "secureConnect");
+    return true;
+  } catch (error) {
+    log.warn("rejected an endpoint discovered through DNS", { ...endpoint, error });
+    return false;
+  } finally {
+    socket.destroy();
+  }
 }

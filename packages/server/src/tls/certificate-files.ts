@@ -6,7 +6,7 @@ import { readFile } from "../env/file-io.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { type CertificateDates, getCertificateDates } from "./certificate-dates.ts";
 import { CertificateError } from "./certificate-error.ts";
-import { readRevokedSerials } from "./revocation-list.ts";
+import { readRevokedSerials } from "./revocation.ts";
 
 /** File paths. An empty string means that the file is not configured. */
 export interface CertificateFiles {

@@ -1,9 +1,10 @@
+import type { TLSSocket } from "node:tls";
 import type { Env } from "../env/env.ts";
 import { captureCallSite } from "../lib/call-site.ts";
+import { errorCode } from "../lib/error-code.ts";
 import { TokenBucket } from "../rpc/http2/token-bucket.ts";
 import type { HandshakeRejection } from "../rpc/tls.ts";
 import { getSubjectAltNames } from "./certificate-names.ts";
-import { failureReason } from "./handshake-failure.ts";
 
 const BURST = 10;
 const LINES_PER_SECOND = 1;
@@ -40,4 +41,48 @@ export class RejectionLog {
     this.#env.log.warn(this.#message, fields, captureCallSite(1));
     this.#suppressed = 0;
   }
+}
+
+const UNKNOWN_AUTHORITY = "x509: certificate signed by unknown authority";
+const NO_HANDSHAKE = "tls: first record does not look like a TLS handshake";
+
+const REASONS: Readonly<Record<string, string>> = {
+  ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: "tls: client didn't provide a certificate",
+  ERR_SSL_HTTP_REQUEST: NO_HANDSHAKE,
+  ERR_SSL_WRONG_VERSION_NUMBER: NO_HANDSHAKE,
+  ERR_SSL_UNSUPPORTED_PROTOCOL: "tls: client offered only unsupported versions",
+  ERR_SSL_NO_SHARED_CIPHER: "tls: no cipher suite supported by both client and server",
+  ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: "remote error: tls: bad certificate",
+  ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN: "remote error: tls: unknown certificate",
+  ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "remote error: tls: unknown certificate authority",
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_AUTHORITY,
+  UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_AUTHORITY,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_AUTHORITY,
+  CERT_SIGNATURE_FAILURE: UNKNOWN_AUTHORITY,
+  DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_AUTHORITY,
+  SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
+  CERT_HAS_EXPIRED: "x509: certificate has expired or is not yet valid",
+  CERT_NOT_YET_VALID: "x509: certificate has expired or is not yet valid",
+  // Node has no names for these errors.
+  UNSPECIFIED:
+    "x509: certificate has a key that is too short, a weak signature, a forbidden name or an unknown critical extension",
+  INVALID_PURPOSE: "x509: certificate specifies an incompatible key usage",
+};
+
+/**
+ * Maps handshake failures to the error messages that etcd logs.
+ *
+ * Returns the reason to log, or undefined if the client simply disconnected.
+ */
+function failureReason(socket: TLSSocket, error: Error): string | undefined {
+  // When Node rejects a client's certificate, it closes the connection and stores the code in this property.
+  const verifyError = socket.authorizationError as unknown;
+  const code = typeof verifyError === "string" ? verifyError : errorCode(error);
+  if (code === "ECONNRESET") return undefined;
+  // OpenSSL's full message starts with a source location.
+  const { reason } = error as { reason?: string };
+  return (
+    REASONS[code ?? ""] ??
+    (typeof verifyError === "string" ? verifyError : (reason ?? error.message))
+  );
 }

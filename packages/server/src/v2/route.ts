@@ -30,3 +30,7 @@ export interface EventSource extends AsyncIterable<object> {
 }
 
 export type V2Route = (request: V2Request) => Promise<V2Response>;
+
+export function notAllowed(methods: readonly string[]): V2Response {
+  return { status: 405, headers: { allow: methods.join(",") }, body: "Method Not Allowed\n" };
+}

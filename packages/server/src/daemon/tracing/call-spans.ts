@@ -9,8 +9,7 @@ import {
 } from "@opentelemetry/api";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { GrpcCode, grpcCodeName } from "@kvorum/proto";
-import type { Interceptor } from "../../rpc/interceptor.ts";
-import type { Call } from "../../rpc/service.ts";
+import type { Call, Interceptor } from "../../rpc/service.ts";
 import { describeRequest } from "./request-span.ts";
 
 /** Status codes that indicate a server error. Other codes do not mark a span as failed. */

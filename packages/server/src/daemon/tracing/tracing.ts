@@ -18,7 +18,7 @@ import type { TracingSettings } from "../../config/tracing-settings.ts";
 import type { Clock, Env, Log } from "../../env/env.ts";
 import { setGrpcProxy } from "../../env/grpc-proxy.ts";
 import { sleep } from "../../env/sleep.ts";
-import type { Interceptor } from "../../rpc/interceptor.ts";
+import type { Interceptor } from "../../rpc/service.ts";
 import { CallSpans } from "./call-spans.ts";
 
 const SCOPE = "kvorum";

@@ -17,6 +17,7 @@ import { RevisionMetaStore } from "../../history/revision-meta/revision-meta-sto
 import { Invitations } from "../../invitation/invitations.ts";
 import { LeaseClock } from "../../lease/lease-clock.ts";
 import { Lessor } from "../../lease/lessor.ts";
+import { CorruptionError } from "../../lib/corruption-error.ts";
 import { Cluster } from "../../membership/cluster.ts";
 import {
   finishedCompactKey,
@@ -29,11 +30,11 @@ import { Store } from "../../mvcc/store.ts";
 import { Foreground } from "../../mvcc/time-slicer.ts";
 import { createConfState, type SnapshotMetadata } from "../../raft/messages.ts";
 import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
+import { buckets } from "../../storage/buckets.ts";
 import { SUPPORTED_SINCE } from "../supported-since.ts";
 import { ClusterSettings } from "../settings/cluster-settings.ts";
 import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
-import { checkRecordCounts, saveRecordCounts } from "./record-counts.ts";
 import { YieldingView } from "./yielding-view.ts";
 
 export interface StateMachineOptions {
@@ -314,4 +315,48 @@ function loadAppliedPosition(backend: Backend): SnapshotMetadata {
   return applied === undefined
     ? { index: 0, term: 0, confState: createConfState() }
     : decodeApplied(applied);
+}
+
+const KEY = Buffer.from("census");
+
+interface RecordCountSource {
+  readonly lessor: Pick<Lessor, "size">;
+  readonly cluster: Pick<Cluster, "size" | "removedCount">;
+  readonly alarms: Pick<AlarmStore, "size">;
+  readonly auth: Pick<AuthStore, "userCount" | "roleCount">;
+}
+
+function formatCounts({ lessor, cluster, alarms, auth }: RecordCountSource): string {
+  return [
+    `leases ${lessor.size}`,
+    `members ${cluster.size}`,
+    `removed ${cluster.removedCount}`,
+    `alarms ${alarms.size}`,
+    `users ${auth.userCount}`,
+    `roles ${auth.roleCount}`,
+  ].join(", ");
+}
+
+/**
+ * Every checkpoint records the number of leases, members, alarms, users and roles, so that missing records can be
+ * detected. Record checksums cannot detect them, and the storage engine neither verifies its blocks nor reports the
+ * unreadable ones that it skips.
+ *
+ * Call synchronously when a checkpoint starts. `source` is undefined if the counts are unknown.
+ */
+function saveRecordCounts(
+  backend: Pick<Backend, "put" | "delete">,
+  source: RecordCountSource | undefined,
+): void {
+  if (source === undefined) backend.delete(buckets.meta, KEY);
+  else backend.put(buckets.meta, KEY, Buffer.from(formatCounts(source)));
+}
+
+/** Checks the state loaded from the last checkpoint. Throws `CorruptionError` if a count differs. */
+function checkRecordCounts(backend: Pick<Backend, "get">, source: RecordCountSource): void {
+  const stored = backend.get(buckets.meta, KEY);
+  const found = formatCounts(source);
+  if (stored === undefined || Buffer.from(stored).equals(Buffer.from(found))) return;
+  const reason = `found ${found}; expected ${Buffer.from(stored).toString()}`;
+  throw new CorruptionError("the store", "the last checkpoint", reason);
 }

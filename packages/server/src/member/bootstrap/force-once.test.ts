@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
-import { forceOnce } from "./force-once.ts";
+import { forceOnce } from "./force-new-cluster.ts";
 
 test("the flag takes effect once, and again only after a start without it", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });

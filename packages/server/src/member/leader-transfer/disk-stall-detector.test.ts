@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { WalWrite } from "../../wal/wal.ts";
-import { DiskStallDetector } from "./disk-stall-detector.ts";
+import { DiskStallDetector } from "./disk-stall-transfer.ts";
 
 const TICKS_MAX = 10;
 

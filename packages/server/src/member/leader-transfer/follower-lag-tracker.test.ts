@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FollowerLagTracker } from "./follower-lag-tracker.ts";
+import { FollowerLagTracker } from "./candidates.ts";
 
 const FAST = 2n;
 const SLOW = 3n;

@@ -28,7 +28,6 @@ import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { Identity } from "../member-options.ts";
 import type { IssueCredentials } from "../interfaces.ts";
-import { findUnstartedLearner, withLearnerLimitHint } from "./unstarted-learners.ts";
 import type { MembershipService } from "./membership-service.ts";
 
 const TTL_SECONDS = 60 * 60;
@@ -269,4 +268,41 @@ function failedPrecondition(reason: string): EtcdError {
 
 function invalidArgument(reason: string): EtcdError {
   return new EtcdError(GrpcCode.InvalidArgument, reason);
+}
+
+type MembershipState = Pick<StateMachine, "cluster" | "invitations">;
+
+function unstartedLearners({ cluster, invitations }: MembershipState): Member[] {
+  const isInvited = (id: bigint): boolean =>
+    invitations.all.some(({ memberId }) => memberId === id);
+  return cluster
+    .members()
+    .filter(({ id, name, isLearner }) => isLearner && name === "" && !isInvited(id));
+}
+
+/** Learners that were added by `member add`, as `kvorumctl member replace` does, but have not started yet. */
+function findUnstartedLearner(
+  state: MembershipState,
+  peerURLs: readonly string[],
+): Member | undefined {
+  return unstartedLearners(state).find((learner) => learner.peerURLs.join() === peerURLs.join());
+}
+
+/**
+ * Runs `check` for a joining member. If the learner limit is reached, adds the unstarted learner's URL to the error.
+ * The joining host may be that learner, started without the peer URL it was added with.
+ */
+function withLearnerLimitHint(state: MembershipState, check: () => void): void {
+  try {
+    check();
+  } catch (error) {
+    const isFull = error instanceof EtcdError && error.is(EtcdErrors.tooManyLearners);
+    const [waiting] = isFull ? unstartedLearners(state) : [];
+    if (!isFull || waiting === undefined) throw error;
+    const urls = waiting.peerURLs.join(",");
+    const reason =
+      `${error.message}: the cluster is waiting for the learner at ${urls}; ` +
+      `if that is this machine, start it with --initial-advertise-peer-urls=${urls}`;
+    throw new EtcdError(error.code, reason, { cause: error });
+  }
 }

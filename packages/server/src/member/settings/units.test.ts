@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseSize } from "@kvorum/proto";
-import { formatDuration, formatSize, parseNonNegativeMs } from "./units.ts";
+import { formatDuration, formatSize, parseNonNegativeMs } from "./setting-values.ts";
 
 test("formatted values round-trip, and equal values format identically", () => {
   const sizes = { "8GiB": 8 * 1024 ** 3, "1536MiB": 1.5 * 1024 ** 3, "1000": 1000, "0": 0 };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { OpenStreams } from "./open-streams.ts";
+import { OpenStreams } from "./stream-table.ts";
 import { Http2Stream, type StreamHost } from "./stream.ts";
 
 const host = {} as StreamHost;

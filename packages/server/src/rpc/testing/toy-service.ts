@@ -2,9 +2,8 @@
 import { Client, credentials, Metadata } from "@grpc/grpc-js";
 import { nodeClock } from "../../env/node-env.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
-import type { Interceptor } from "../interceptor.ts";
+import type { Interceptor, MethodRegistration, RpcMethod, UnaryMethod } from "../service.ts";
 import { RpcServer, type RpcServerOptions } from "../server.ts";
-import type { MethodRegistration, RpcMethod, UnaryMethod } from "../service.ts";
 import { RpcError, StatusCode } from "../status.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 

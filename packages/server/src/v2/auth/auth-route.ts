@@ -1,12 +1,10 @@
 /** `/v2/auth`: v3 users and roles, exposed through the v2 API. */
 import { AuthDisableRequest, AuthEnableRequest, EtcdErrors } from "@kvorum/proto";
 import type { MemberInterface } from "../../member/interfaces.ts";
-import { notAllowed } from "../not-allowed.ts";
-import type { V2Response, V2Request, V2Route } from "../route.ts";
-import { readRole, readUser } from "./auth-json.ts";
+import { notAllowed, type V2Request, type V2Response, type V2Route } from "../route.ts";
 import { V2AuthError, toV2AuthError, mapError } from "./v2-auth-error.ts";
-import { type Paths, Roles } from "./roles.ts";
-import { Users } from "./users.ts";
+import { type Paths, type RoleChange, Roles } from "./roles.ts";
+import { type UserRequest, Users } from "./users.ts";
 
 const PREFIX = "/v2/auth/";
 
@@ -120,4 +118,70 @@ function isEmpty({ read, write }: Paths): boolean {
 function expectName(kind: "User" | "Role", name: string, inPath: string): void {
   if (name === inPath) return;
   throw new V2AuthError(400, `${kind} JSON name does not match the name in the URL`);
+}
+
+interface RoleRequest extends RoleChange {
+  readonly role: string;
+  readonly permissions: Paths;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Parses the users and roles that clients send. Fields may be missing or null. */
+function readUser(body: string): UserRequest {
+  const fields = toFields(parse(body));
+  return {
+    user: toStringField(fields["user"]),
+    password: toStringField(fields["password"]),
+    roles: toStringList(fields["roles"]),
+    grant: toStringList(fields["grant"]),
+    revoke: toStringList(fields["revoke"]),
+  };
+}
+
+function readRole(body: string): RoleRequest {
+  const fields = toFields(parse(body));
+  return {
+    role: toStringField(fields["role"]),
+    permissions: toPaths(fields["permissions"]),
+    grant: toPaths(fields["grant"]),
+    revoke: toPaths(fields["revoke"]),
+  };
+}
+
+function parse(body: string): unknown {
+  try {
+    return JSON.parse(body);
+  } catch {
+    return throwInvalidJson();
+  }
+}
+
+function toPaths(permissions: unknown): Paths {
+  const kv = toFields(toFields(permissions ?? {})["kv"] ?? {});
+  return { read: toStringList(kv["read"]), write: toStringList(kv["write"]) };
+}
+
+function toFields(value: unknown): Fields {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) {
+    return throwInvalidJson();
+  }
+  return value as Fields;
+}
+
+function toStringField(value: unknown): string {
+  return typeof value === "string"
+    ? value
+    : value === undefined || value === null
+      ? ""
+      : throwInvalidJson();
+}
+
+function toStringList(value: unknown): string[] {
+  if (value === undefined || value === null) return [];
+  return Array.isArray(value) ? value.map(toStringField) : throwInvalidJson();
+}
+
+function throwInvalidJson(): never {
+  throw new V2AuthError(400, "Invalid JSON in request body.");
 }

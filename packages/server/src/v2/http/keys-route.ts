@@ -1,8 +1,13 @@
 /** `/v2/keys`: reads, writes and watches the tree. */
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
-import { notAllowed } from "../not-allowed.ts";
-import type { EventSource, V2Response, V2Request, V2Route } from "../route.ts";
+import {
+  type EventSource,
+  notAllowed,
+  type V2Request,
+  type V2Response,
+  type V2Route,
+} from "../route.ts";
 import type { Tree, TreeResult } from "../tree.ts";
 import { type KeyRequest, readKeyRequest } from "./key-request.ts";
 import type { StoreCounts } from "./store-counts.ts";

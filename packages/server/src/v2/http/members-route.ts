@@ -3,8 +3,7 @@ import { EtcdError, EtcdErrors, type EtcdStatus, type Member } from "@kvorum/pro
 import { parseUrl } from "../../lib/member-url.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
-import type { V2Response, V2Request, V2Route } from "../route.ts";
-import { notAllowed } from "../not-allowed.ts";
+import { notAllowed, type V2Request, type V2Response, type V2Route } from "../route.ts";
 
 export const MEMBERS_PATH = "/v2/members";
 const ID = /^[0-9a-f]{1,16}$/i;

@@ -3,8 +3,7 @@
  */
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { formatGoDuration } from "../../lib/go-duration.ts";
-import type { V2Response, V2Route } from "../route.ts";
-import { notAllowed } from "../not-allowed.ts";
+import { notAllowed, type V2Response, type V2Route } from "../route.ts";
 import type { StoreCounts } from "./store-counts.ts";
 
 /** Times are in milliseconds since the Unix epoch. */

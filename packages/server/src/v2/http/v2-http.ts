@@ -1,19 +1,24 @@
 /** Serves the etcd v2 API on the client ports: reads each request, routes it, and sends the response. */
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import type { Clock } from "../../env/env.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { ClientConnection, MemberInterface } from "../../member/interfaces.ts";
 import { getClient } from "../../rpc/client.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
 import { sendResponse } from "../../rpc/http1-response.ts";
-import type { ReadAdmission } from "../../rpc/read-admission.ts";
+import {
+  type ReadAdmission,
+  type Delivery,
+  type Reservation,
+  SMALL_READ_BYTES,
+} from "../../rpc/read-admission.ts";
 import type { RpcError } from "../../rpc/status.ts";
 import { toTreeError } from "../keys/member-errors.ts";
 import type { EventSource, V2Response, V2Route } from "../route.ts";
 import { TreeError } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
-import { ResponseMemory } from "./response-memory.ts";
 
 const PREFIX = "/v2/";
 const KEYS_PATH = "/v2/keys";
@@ -232,4 +237,38 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<str
   const body = Buffer.concat(chunks);
   if (!isUtf8(body)) throw new TreeError(210, "the body is not valid UTF-8");
   return body.toString();
+}
+
+/** The memory reserved for one response. It is released when the response completes or the client disconnects. */
+class ResponseMemory implements ReadMemory {
+  readonly #reads: ReadAdmission;
+  readonly #socket: Socket;
+  readonly #delivery: Delivery;
+  #reservation: Reservation | undefined;
+  /** The number of bytes that the result retains. */
+  bytes = 0;
+
+  constructor(reads: ReadAdmission, response: ServerResponse, delivery: Delivery) {
+    this.#reads = reads;
+    this.#socket = response.req.socket;
+    this.#delivery = delivery;
+    response.once("close", () => this.#reservation?.release());
+  }
+
+  get readBytesMax(): number {
+    return this.#reads.readBytesMax;
+  }
+
+  reserve(bytes: number, certainBytes = 0): void {
+    this.bytes = certainBytes;
+    if (bytes <= SMALL_READ_BYTES) return;
+    if (this.#socket.destroyed) throw new TreeError(300, "the client has closed the connection");
+    this.#reservation ??= this.#reads.open(getClient(this.#socket), this.#delivery);
+    this.#reservation.reserve(bytes, certainBytes);
+  }
+
+  /** Call before writing the response. */
+  sending(): void {
+    if (!this.#socket.destroyed) this.#reservation?.markSending(this.bytes);
+  }
 }

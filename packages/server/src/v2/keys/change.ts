@@ -1,12 +1,19 @@
 /** A planned write: one transaction, and the response to return if it succeeds. */
 import {
   type Compare,
+  type DeleteRangeResponse,
   type KeyRange,
   type KeyValue,
   type RequestOp,
+  toDeleteRangeRequest,
   toText as toValue,
+  TxnRequest,
+  type TxnResponse,
 } from "@kvorum/proto";
-import type { Action, TreeNode } from "../tree.ts";
+import type { AsyncResult } from "../../lib/reply.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
+import type { Action, TreeNode, TreeResult } from "../tree.ts";
+import { ignorePermissionDenied } from "./member-errors.ts";
 import type { TtlFields, NodeTtls } from "./node-ttls.ts";
 import { toText } from "./paths.ts";
 import type { RequestLease } from "./request-lease.ts";
@@ -84,4 +91,46 @@ export function directoryNode(
 
 export function toIndexFields({ modRevision, createRevision }: Revisions): TreeNode {
   return { modifiedIndex: modRevision, createdIndex: createRevision };
+}
+
+export type WriteBackend = Pick<MemberInterface, "txn" | "deleteRange">;
+
+/**
+ * Commits a planned change and builds its response.
+ *
+ * Returns undefined if a concurrent write invalidated the change.
+ */
+export async function commit(
+  member: WriteBackend,
+  change: Change,
+): Promise<TreeResult | undefined> {
+  const { action, node, prevNode, bulkDeletes = [] } = change;
+  const { succeeded, header, responses } = await submitTxn(member, change);
+  if (!succeeded) return undefined;
+  let index = header!.revision;
+  if (bulkDeletes.length > 0) {
+    const deletions: DeleteRangeResponse[] = [];
+    for (const keys of bulkDeletes) {
+      deletions.push(await member.deleteRange(toDeleteRangeRequest(keys)));
+    }
+    const last = deletions.findLast(({ deleted }) => deleted > 0);
+    if (last === undefined) return undefined;
+    index = last.header!.revision;
+  }
+  const replaced = responses.find(({ responsePut }) => responsePut?.prevKv)?.responsePut?.prevKv;
+  const before = prevNode && { prevNode: prevNode(replaced) };
+  return { action, node: node(index, replaced), ...before, index };
+}
+
+async function submitTxn(
+  member: WriteBackend,
+  { guards, writes, parentMarker = [] }: Change,
+): Promise<TxnResponse> {
+  const submit = (ops: readonly RequestOp[]): AsyncResult<TxnResponse> =>
+    member.txn(TxnRequest.create({ compare: [...guards], success: [...ops] }));
+  const submitWithMarker =
+    parentMarker.length === 0 ? undefined : () => submit([...parentMarker, ...writes]);
+  return (
+    (submitWithMarker && (await ignorePermissionDenied(submitWithMarker))) ?? (await submit(writes))
+  );
 }

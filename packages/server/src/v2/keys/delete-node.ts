@@ -1,5 +1,13 @@
 /** Plans the deletion of a node: `delete` or `compareAndDelete`. */
-import { type Compare, keyMissing, type KeyRange, keyRange } from "@kvorum/proto";
+import {
+  type Compare,
+  deleteOp,
+  keyMissing,
+  keyRange,
+  type KeyRange,
+  type KeyValue,
+  type RequestOp,
+} from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
 import type { DeleteOptions } from "../tree.ts";
@@ -12,17 +20,17 @@ import {
   buildPrevNode,
 } from "./change.ts";
 import { checkConditions, hasConditions } from "./conditions.ts";
-import { toDeleteOp, preserveParent, type Span, prefixSpan, keySpan } from "./preserve-parent.ts";
 import { notFoundError, type Parents, resolveParents } from "./parents.ts";
-import { rangeUnder, toText } from "./paths.ts";
+import { directoryPrefixes, parentPath, rangeUnder, toText } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
 import {
+  checkNotRoot,
+  existsGuard,
   type FoundNode,
   isMarkerOf,
-  unchangedGuard,
   lookUpNode,
   readablePrefixes,
-  checkNotRoot,
+  unchangedGuard,
 } from "./stored-node.ts";
 
 interface Deletion extends Omit<Change, "writes"> {
@@ -121,4 +129,56 @@ async function planBulkDeletes(
     if (count > 0) bulkDeletes.push(keys);
   }
   return total > KEYS_MAX ? { bulkDeletes } : {};
+}
+
+/** The half-open key range [`start`, `end`). */
+interface Span {
+  readonly start: string;
+  readonly end: string;
+}
+
+/** A directory outlives its last child, so deleting that child must write a directory marker. */
+function keySpan(key: string): Span {
+  return { start: key, end: `${key}\0` };
+}
+
+/** `prefix` must end with a slash. */
+function prefixSpan(prefix: string): Span {
+  return { start: prefix, end: `${prefix.slice(0, -1)}0` };
+}
+
+function toDeleteOp({ start, end }: Span): RequestOp {
+  const key = keyToBytes(start);
+  return deleteOp(end === `${start}\0` ? key : keyRange(key, keyToBytes(end)));
+}
+
+/** Returns the guards and writes that keep the parent directory in existence when `deleted` is removed. */
+async function preserveParent(
+  path: string,
+  deleted: readonly Span[],
+  parents: Parents,
+  snapshot: Snapshot,
+): Promise<Required<Pick<Change, "guards" | "parentMarker">>> {
+  if (parents.parentMarker.length === 0) return { guards: [], parentMarker: [] };
+  for (const prefix of directoryPrefixes(parentPath(path))) {
+    const sibling = await findSurvivingKey(snapshot, prefix, deleted);
+    if (sibling !== undefined) return { guards: [existsGuard(sibling)], parentMarker: [] };
+  }
+  return { guards: parents.guards, parentMarker: parents.parentMarker };
+}
+
+async function findSurvivingKey(
+  snapshot: Snapshot,
+  prefix: string,
+  deleted: readonly Span[],
+): Promise<KeyValue | undefined> {
+  const { key, rangeEnd } = rangeUnder(prefix);
+  for (let start = key; ; ) {
+    const kv = (await snapshot.read({ key: start, rangeEnd }, 1))?.kvs[0];
+    if (kv === undefined) return undefined;
+    const found = bytesToKey(kv.key);
+    const span = deleted.find(({ start: from, end }) => found >= from && found < end);
+    if (span === undefined) return kv;
+    start = keyToBytes(span.end);
+  }
 }

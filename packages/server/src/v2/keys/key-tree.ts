@@ -6,13 +6,14 @@ import { TreeError } from "../tree-error.ts";
 import type { DeleteOptions, GetOptions, SetOptions, Tree, TreeNode, TreeResult } from "../tree.ts";
 import {
   type Change,
+  commit,
   directoryNode,
   fileNode,
   type SetContext,
   type TreeContext,
+  type WriteBackend,
 } from "./change.ts";
-import { commit, type WriteBackend } from "./commit.ts";
-import { createInOrder } from "./create-in-order.ts";
+import { createInOrder, SequenceNumbers } from "./create-in-order.ts";
 import { deleteNode } from "./delete-node.ts";
 import { type LeaseBackend, NodeTtls } from "./node-ttls.ts";
 import { listDirectory } from "./listing.ts";
@@ -20,7 +21,6 @@ import { isConflict, isOutcomeUnknown, toTreeError } from "./member-errors.ts";
 import { notFoundError, resolveParents } from "./parents.ts";
 import { toPath } from "./paths.ts";
 import { RequestLease } from "./request-lease.ts";
-import { SequenceNumbers } from "./sequence-numbers.ts";
 import { setNode } from "./set-node.ts";
 import { Snapshot, type SnapshotOptions } from "./snapshot.ts";
 import { isMarkerOf, lookUpNode } from "./stored-node.ts";

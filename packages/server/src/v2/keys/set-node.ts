@@ -1,17 +1,24 @@
 /** Plans a write to a node: `set`, `create`, `update` or `compareAndSwap`. */
-import type { KeyValue } from "@kvorum/proto";
-import { bytesToKey } from "../../lib/bytes.ts";
+import { type KeyValue, compare, deleteOp, keyExists, putOp, toBytes } from "@kvorum/proto";
+import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
 import type { Action, Conditions, SetOptions } from "../tree.ts";
-import { type Change, type TreeContext, type SetContext, buildPrevNode } from "./change.ts";
+import {
+  buildPrevNode,
+  type Change,
+  directoryNode,
+  fileNode,
+  revisionsAfterWrite,
+  type SetContext,
+  type TreeContext,
+} from "./change.ts";
 import { checkConditions, hasConditions } from "./conditions.ts";
 import { setDirectoryTtl } from "./directory-ttl.ts";
 import { notFoundError, resolveParents } from "./parents.ts";
-import { toText } from "./paths.ts";
-import type { PreviousLease } from "./request-lease.ts";
+import { markerKey, toText } from "./paths.ts";
+import type { NodeLease, PreviousLease } from "./request-lease.ts";
 import { deriveLeaseId } from "./lease-id.ts";
-import { lookUpNode, checkNotRoot, type StoredNode } from "./stored-node.ts";
-import { writeDirectory, writeFileNode } from "./write-node.ts";
+import { checkNotRoot, lookUpNode, type StoredNode, unchangedGuard } from "./stored-node.ts";
 
 export async function setNode(
   path: string,
@@ -82,4 +89,44 @@ async function checkNode(
   } else if (action !== "update" || (options.value ?? "") !== "") {
     fail(102);
   }
+}
+
+type WritePlan = Pick<Change, "guards" | "writes" | "node">;
+
+/** Plans the write of a new node, or of one that replaces a file. */
+function writeDirectory(path: string, before: KeyValue | undefined, lease: NodeLease): WritePlan {
+  const marker = putOp(keyToBytes(markerKey(path)), "", { lease: lease.id });
+  return {
+    guards: before === undefined ? [] : [unchangedGuard(before)],
+    writes: before === undefined ? [marker] : [deleteOp(before.key), marker],
+    node: (revision) => directoryNode(path, revisionsAfterWrite(revision), lease.ttlFields),
+  };
+}
+
+function writeFileNode(
+  path: string,
+  before: KeyValue | undefined,
+  options: SetOptions,
+  lease: NodeLease,
+): WritePlan {
+  const keepsValue = options.refresh && before !== undefined;
+  const guards = before === undefined ? [] : overwriteGuards(before, options);
+  if (keepsValue && before.lease === lease.id) {
+    const node = fileNode(path, before.value, before, lease.ttlFields);
+    return { guards, writes: [], node: () => node };
+  }
+  const value = keepsValue ? before.value : toBytes(options.value ?? "");
+  const put = putOp(before?.key ?? keyToBytes(path), value, { lease: lease.id, prevKv: true });
+  return {
+    guards,
+    writes: [put],
+    node: (revision, replaced) =>
+      fileNode(path, value, revisionsAfterWrite(revision, replaced), lease.ttlFields),
+  };
+}
+
+/** Unconditional writes do not conflict with each other. */
+function overwriteGuards(before: KeyValue, options: SetOptions): Change["guards"] {
+  if (options.refresh || hasConditions(options)) return [unchangedGuard(before)];
+  return [keyExists(before.key), compare(before.key, "lease", "=", before.lease)];
 }

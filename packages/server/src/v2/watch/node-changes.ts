@@ -1,8 +1,8 @@
 /** Converts the key changes of a revision into changes of the nodes that a client watches. */
-import { Event_EventType, type KeyValue } from "@kvorum/proto";
+import { EtcdError, Event_EventType, type KeyValue, RangeRequest } from "@kvorum/proto";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { isTtlChange, isLeaseOnlyChange } from "../keys/lease-id.ts";
-import { DirectorySnapshot } from "./directory-snapshot.ts";
+import { rangeUnder, parentPath, directoryPrefixes } from "../keys/paths.ts";
 import type { KeyChange } from "./range-changes.ts";
 import { keyToNode, type WatchedPath } from "./watched-path.ts";
 
@@ -100,4 +100,58 @@ function isParentMarker(
   return (
     isDirectory && after !== undefined && all.some((second) => second.path.startsWith(`${path}/`))
   );
+}
+
+/** The state of the directories at one revision. A directory ceases to exist when its last key is deleted. */
+class DirectorySnapshot {
+  readonly #member: Pick<MemberInterface, "range">;
+  readonly #revision: number;
+  readonly #counts = new Map<string, Promise<number>>();
+
+  constructor(member: Pick<MemberInterface, "range">, revision: number) {
+    this.#member = member;
+    this.#revision = revision;
+  }
+
+  /**
+   * Counts the keys in a directory, including its marker. The count is capped at 2, and is also 2 if the directory
+   * cannot be read.
+   */
+  count(path: string): Promise<number> {
+    let count = this.#counts.get(path);
+    if (count === undefined) {
+      count = this.#read(path);
+      this.#counts.set(path, count);
+    }
+    return count;
+  }
+
+  /** Returns the topmost node that was removed together with the deleted node at `path`. */
+  async findTopmostRemoved(path: string): Promise<string> {
+    let top = path;
+    for (
+      let ancestor = parentPath(path);
+      ancestor !== "" && (await this.count(ancestor)) === 0;
+      ancestor = parentPath(ancestor)
+    ) {
+      top = ancestor;
+    }
+    return top;
+  }
+
+  async #read(path: string): Promise<number> {
+    const options = { revision: this.#revision, limit: 2, keysOnly: true, serializable: true };
+    let count = 0;
+    try {
+      for (const prefix of directoryPrefixes(path)) {
+        const request = RangeRequest.create({ ...rangeUnder(prefix), ...options });
+        count += (await this.#member.range(request)).kvs.length;
+      }
+      return Math.min(count, 2);
+    } catch (error) {
+      // The revision may be compacted, or the client may lack permission to read the directory.
+      if (error instanceof EtcdError) return 2;
+      throw error;
+    }
+  }
 }
