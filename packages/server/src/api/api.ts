@@ -67,33 +67,22 @@ export function createApi(options: ApiOptions): Api {
       clientVersionGuard,
       leaderGuard(member),
     ],
-    errorToStatus: createStatusConverter({
-      log,
-      onInvariantViolation: options.onInvariantViolation,
-    }),
+    errorToStatus: (error) => errorToStatus(error, options),
     stopStatus: new RpcError(EtcdErrors.stopped.code, EtcdErrors.stopped.message),
   };
-}
-
-interface StatusConverterOptions {
-  readonly log: Log;
-  /** Called when a handler throws an `InvariantError`. Must terminate the process. */
-  readonly onInvariantViolation: (error: InvariantError) => void;
 }
 
 /**
  * The only place where member errors are converted to gRPC statuses.
  *
- * Creates the converter. An `EtcdError` keeps its code and message. Any other error except an `RpcError` is
+ * An `EtcdError` keeps its code and message. Any other error except an `RpcError` is
  * unexpected: it is logged with its stack, and the client receives code Unknown with only the message.
  */
-function createStatusConverter(options: StatusConverterOptions): (error: unknown) => RpcError {
-  return (error) => {
-    if (error instanceof EtcdError) return new RpcError(error.code, error.message);
-    if (error instanceof RpcError) return error;
-    if (error instanceof InvariantError) options.onInvariantViolation(error);
-    const stack = error instanceof Error ? error.stack : undefined;
-    options.log.warn("unexpected error while serving a request", { error, stacktrace: stack });
-    return RpcError.from(error);
-  };
+function errorToStatus(error: unknown, options: ApiOptions): RpcError {
+  if (error instanceof EtcdError) return new RpcError(error.code, error.message);
+  if (error instanceof RpcError) return error;
+  if (error instanceof InvariantError) options.onInvariantViolation(error);
+  const stack = error instanceof Error ? error.stack : undefined;
+  options.log.warn("unexpected error while serving a request", { error, stacktrace: stack });
+  return RpcError.from(error);
 }

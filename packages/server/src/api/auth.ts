@@ -1,8 +1,7 @@
 import { Auth } from "@kvorum/proto";
 import type { AuthChangeKind, AuthChanges, MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
-import { ResponseHeaders } from "./response-headers.ts";
-import { scopedUnary } from "./caller-scope.ts";
+import { unaryWithHeader } from "./caller-scope.ts";
 
 type Change<K extends AuthChangeKind> = UnaryMethod<
   AuthChanges[K]["message"],
@@ -10,28 +9,23 @@ type Change<K extends AuthChangeKind> = UnaryMethod<
 >;
 
 export function authMethods(member: MemberInterface): MethodRegistration[] {
-  const { complete } = new ResponseHeaders(member);
+  const handle = unaryWithHeader(member);
   const change = <K extends AuthChangeKind>(method: Change<K>, kind: K): MethodRegistration =>
-    scopedUnary(member, method, (scoped, request) => scoped.changeAuth(kind, request), complete);
+    handle(method, (scoped, request) => scoped.changeAuth(kind, request));
   return [
-    scopedUnary(
-      member,
-      Auth.authenticate,
-      (scoped, request) => scoped.authenticate(request),
-      complete,
-    ),
-    scopedUnary(member, Auth.authStatus, (scoped) => scoped.authStatus(), complete),
+    handle(Auth.authenticate, (scoped, request) => scoped.authenticate(request)),
+    handle(Auth.authStatus, (scoped) => scoped.authStatus()),
     change(Auth.authEnable, "authEnable"),
     change(Auth.authDisable, "authDisable"),
-    scopedUnary(member, Auth.userGet, (scoped, { name }) => scoped.userGet(name), complete),
-    scopedUnary(member, Auth.userList, (scoped) => scoped.userList(), complete),
+    handle(Auth.userGet, (scoped, { name }) => scoped.userGet(name)),
+    handle(Auth.userList, (scoped) => scoped.userList()),
     change(Auth.userAdd, "authUserAdd"),
     change(Auth.userDelete, "authUserDelete"),
     change(Auth.userChangePassword, "authUserChangePassword"),
     change(Auth.userGrantRole, "authUserGrantRole"),
     change(Auth.userRevokeRole, "authUserRevokeRole"),
-    scopedUnary(member, Auth.roleGet, (scoped, { role }) => scoped.roleGet(role), complete),
-    scopedUnary(member, Auth.roleList, (scoped) => scoped.roleList(), complete),
+    handle(Auth.roleGet, (scoped, { role }) => scoped.roleGet(role)),
+    handle(Auth.roleList, (scoped) => scoped.roleList()),
     change(Auth.roleAdd, "authRoleAdd"),
     change(Auth.roleDelete, "authRoleDelete"),
     change(Auth.roleGrantPermission, "authRoleGrantPermission"),

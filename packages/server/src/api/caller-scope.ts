@@ -13,6 +13,7 @@ import {
   unary,
   type UnaryMethod,
 } from "../rpc/service.ts";
+import { ResponseHeaders, type WithHeader } from "./response-headers.ts";
 
 const BEARER_PREFIX = "Bearer ";
 /** Metadata set by the gRPC gateway. The gateway's certificate does not identify the client behind it. */
@@ -44,6 +45,15 @@ export function scopedUnary<Request, Response>(
     return Promise.resolve(verified).then(() => handler(scoped, request, call));
   };
   return unary(method, handle, complete);
+}
+
+/** Binds `scopedUnary` to a member, for methods whose response header needs completing. */
+export function unaryWithHeader(member: MemberInterface) {
+  const { complete } = new ResponseHeaders(member);
+  return <Request, Response extends WithHeader>(
+    method: UnaryMethod<Request, Response>,
+    handler: ClientHandler<Request, Response>,
+  ): MethodRegistration => scopedUnary(member, method, handler, complete);
 }
 
 /** Like `serverStream`, but runs the handler with the caller's credentials. */

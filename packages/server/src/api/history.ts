@@ -3,14 +3,14 @@ import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { ResponseHeaders } from "./response-headers.ts";
 import { admitScan } from "./admission.ts";
-import { type ResponseStream, scopedServerStream, scopedUnary } from "./caller-scope.ts";
+import { type ResponseStream, scopedServerStream, unaryWithHeader } from "./caller-scope.ts";
 import { requireClusterSupport } from "./cluster-support.ts";
 import { waitForWritable } from "./wait-for-writable.ts";
 
 /** The `kvorumpb.History` service, a Kvorum extension. */
 export function historyMethods(member: MemberInterface): MethodRegistration[] {
   const headers = new ResponseHeaders(member);
-  const { complete } = headers;
+  const handle = unaryWithHeader(member);
   return [
     scopedServerStream(member, History.changes, (scoped, request, stream) =>
       sendAll(scoped.history.changes(request), headers, stream),
@@ -18,27 +18,17 @@ export function historyMethods(member: MemberInterface): MethodRegistration[] {
     scopedServerStream(member, History.rangeAt, (scoped, request, stream) =>
       sendAll(scoped.history.rangeAt(request), headers, stream),
     ),
-    scopedUnary(
-      member,
-      History.revisionAt,
-      (scoped, request) => scoped.history.revisionAt(request),
-      complete,
-    ),
-    scopedUnary(
-      member,
-      History.purge,
-      async (scoped, request) => {
-        // A member on an older release would skip the purge and, once upgraded, retain the purged versions.
-        await requireClusterSupport("historyPurge", "history", scoped);
-        return scoped.history.purge(request);
-      },
-      complete,
-    ),
+    handle(History.revisionAt, (scoped, request) => scoped.history.revisionAt(request)),
+    handle(History.purge, async (scoped, request) => {
+      // A member on an older release would skip the purge and, once upgraded, retain the purged versions.
+      await requireClusterSupport("historyPurge", "history", scoped);
+      return scoped.history.purge(request);
+    }),
     scopedServerStream(member, History.erase, async (scoped, request, { call, sink }) => {
       // There is only one short response per member, so flow control is unnecessary.
       for await (const response of scoped.history.erase(request)) {
         if (call.isCanceled) return;
-        sink.write(complete(response));
+        sink.write(headers.complete(response));
       }
       sink.end();
     }),

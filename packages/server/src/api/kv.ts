@@ -13,7 +13,7 @@ import type { AsyncResult } from "../lib/reply.ts";
 import type { EncodedRangeResponse, MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
 import { ResponseHeaders } from "./response-headers.ts";
-import { type ResponseStream, scopedServerStream, scopedUnary } from "./caller-scope.ts";
+import { type ResponseStream, scopedServerStream, unaryWithHeader } from "./caller-scope.ts";
 import { waitForWritable } from "./wait-for-writable.ts";
 
 const RANGE: UnaryMethod<RangeRequest, RangeResponse> = {
@@ -45,21 +45,16 @@ function encodeChunk(rangeResponse: RangeResponse): Uint8Array | LongMessage {
 /** The KV service. Requests are validated by the member. */
 export function kvMethods(member: MemberInterface): MethodRegistration[] {
   const headers = new ResponseHeaders(member);
-  const { complete } = headers;
+  const handle = unaryWithHeader(member);
   return [
-    scopedUnary(member, RANGE, range, complete),
+    handle(RANGE, range),
     scopedServerStream(member, KV.rangeStream, (scoped, request, stream) =>
       streamRange(scoped.rangeStream(request, stream.call), headers, stream),
     ),
-    scopedUnary(member, KV.put, (scoped, request) => scoped.put(request), complete),
-    scopedUnary(
-      member,
-      KV.deleteRange,
-      (scoped, request, call) => scoped.deleteRange(request, call),
-      complete,
-    ),
-    scopedUnary(member, KV.txn, (scoped, request, call) => scoped.txn(request, call), complete),
-    scopedUnary(member, KV.compact, (scoped, request) => scoped.compact(request), complete),
+    handle(KV.put, (scoped, request) => scoped.put(request)),
+    handle(KV.deleteRange, (scoped, request, call) => scoped.deleteRange(request, call)),
+    handle(KV.txn, (scoped, request, call) => scoped.txn(request, call)),
+    handle(KV.compact, (scoped, request) => scoped.compact(request)),
   ];
 }
 

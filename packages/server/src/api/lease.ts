@@ -9,39 +9,25 @@ import type { MemberInterface } from "../member/interfaces.ts";
 import { bidi, type MethodRegistration } from "../rpc/service.ts";
 import { ResponseHeaders } from "./response-headers.ts";
 import { KeepAliveStream } from "./keep-alive-stream.ts";
-import { getCredentials, scopedUnary } from "./caller-scope.ts";
+import { getCredentials, unaryWithHeader } from "./caller-scope.ts";
 
 /** The TTL returned for a lease that does not exist. */
 const UNKNOWN_TTL = -1;
 
 export function leaseMethods(member: MemberInterface): MethodRegistration[] {
   const headers = new ResponseHeaders(member);
-  const { complete } = headers;
+  const handle = unaryWithHeader(member);
   return [
-    scopedUnary(
-      member,
-      Lease.leaseGrant,
-      (scoped, request) => scoped.leaseGrant(request),
-      complete,
-    ),
-    scopedUnary(
-      member,
-      Lease.leaseRevoke,
-      (scoped, request) => scoped.leaseRevoke(request),
-      complete,
-    ),
-    scopedUnary(member, Lease.leaseTimeToLive, timeToLive, complete),
-    scopedUnary(member, Lease.leaseLeases, (scoped) => scoped.leaseLeases(), complete),
+    handle(Lease.leaseGrant, (scoped, request) => scoped.leaseGrant(request)),
+    handle(Lease.leaseRevoke, (scoped, request) => scoped.leaseRevoke(request)),
+    handle(Lease.leaseTimeToLive, timeToLive),
+    handle(Lease.leaseLeases, (scoped) => scoped.leaseLeases()),
     bidi(
       Lease.leaseKeepAlive,
       (call, sink) =>
         new KeepAliveStream(member.withCredentials(getCredentials(call)), headers, sink),
     ),
   ];
-}
-
-function isUnknownLease(error: unknown): boolean {
-  return error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
 }
 
 async function timeToLive(
@@ -51,7 +37,7 @@ async function timeToLive(
   try {
     return await member.leaseTimeToLive(request);
   } catch (error) {
-    if (!isUnknownLease(error)) throw error;
+    if (!(error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound))) throw error;
     return LeaseTimeToLiveResponse.create({ ID: request.ID, TTL: UNKNOWN_TTL });
   }
 }

@@ -16,9 +16,8 @@ import { CLUSTER_VERSION } from "../lib/version.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { RpcError, StatusCode } from "../rpc/status.ts";
-import { ResponseHeaders } from "./response-headers.ts";
 import { admitScan } from "./admission.ts";
-import { scopedServerStream, scopedUnary } from "./caller-scope.ts";
+import { scopedServerStream, scopedUnary, unaryWithHeader } from "./caller-scope.ts";
 import { sendSnapshot } from "./snapshot.ts";
 import { checkDowngrade } from "./validate.ts";
 
@@ -31,33 +30,19 @@ export function maintenanceMethods(
   member: MemberInterface,
   { log, getDetails }: MaintenanceOptions,
 ): MethodRegistration[] {
-  const headers = new ResponseHeaders(member);
-  const { complete } = headers;
+  const handle = unaryWithHeader(member);
   return [
-    scopedUnary(member, Maintenance.alarm, (scoped, request) => scoped.alarm(request), complete),
-    scopedUnary(
-      member,
-      Maintenance.status,
-      (scoped, _request, call) => {
-        if (call.get(DETAILS_REQUEST) === "true") {
-          call.setHeader(DETAILS_RESPONSE, Buffer.from(JSON.stringify(getDetails())));
-        }
-        return scoped.status();
-      },
-      complete,
-    ),
+    handle(Maintenance.alarm, (scoped, request) => scoped.alarm(request)),
+    handle(Maintenance.status, (scoped, _request, call) => {
+      if (call.get(DETAILS_REQUEST) === "true") {
+        call.setHeader(DETAILS_RESPONSE, Buffer.from(JSON.stringify(getDetails())));
+      }
+      return scoped.status();
+    }),
     scopedUnary(member, Maintenance.defragment, (scoped) => defragment(scoped, log)),
-    scopedUnary(
-      member,
-      Maintenance.hash,
-      (scoped, _request, call) => admitScan(call).then(() => scoped.hash()),
-      complete,
-    ),
-    scopedUnary(
-      member,
-      Maintenance.hashKV,
-      (scoped, request, call) => admitScan(call).then(() => scoped.hashKV(request)),
-      complete,
+    handle(Maintenance.hash, (scoped, _request, call) => admitScan(call).then(() => scoped.hash())),
+    handle(Maintenance.hashKV, (scoped, request, call) =>
+      admitScan(call).then(() => scoped.hashKV(request)),
     ),
     scopedServerStream(member, Maintenance.snapshot, (scoped, _request, stream) =>
       sendSnapshot(scoped, log, stream),
@@ -67,7 +52,7 @@ export function maintenanceMethods(
       await scoped.moveLeader(targetID);
       return MoveLeaderResponse.create();
     }),
-    scopedUnary(member, Maintenance.downgrade, downgrade, complete),
+    handle(Maintenance.downgrade, downgrade),
   ];
 }
 

@@ -1,7 +1,7 @@
 import { ResponseHeader } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 
-interface WithHeader {
+export interface WithHeader {
   header: ResponseHeader | undefined;
 }
 

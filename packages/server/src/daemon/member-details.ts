@@ -24,11 +24,8 @@ export function getMemberDetails(
   };
 }
 
-export function memberDetailsMetrics({
-  version,
-  clusterVersion,
-  certificates,
-}: MemberDetails): MetricFamily[] {
+export function memberDetailsMetrics(details: MemberDetails): MetricFamily[] {
+  const { version, clusterVersion, certificates } = details;
   return [
     gauge(
       "kvorum_server_version",

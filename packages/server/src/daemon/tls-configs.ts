@@ -27,12 +27,8 @@ async function loadTlsConfig(
   return TlsConfig.open({ ...settings, ...pair }, env);
 }
 
-function isTlsConfigured({
-  isSelfSigned,
-  certFile,
-  dialCertFile,
-  trustedCaFile,
-}: TlsSettings): boolean {
+function isTlsConfigured(settings: TlsSettings): boolean {
+  const { isSelfSigned, certFile, dialCertFile, trustedCaFile } = settings;
   return isSelfSigned || [certFile, dialCertFile, trustedCaFile].some((file) => file !== "");
 }
 

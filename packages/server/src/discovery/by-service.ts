@@ -76,11 +76,7 @@ async function tlsOptions(settings: ServiceDiscovery, fs: FileSystem): Promise<T
   return { ...dialPair, ca, insecureSkipVerify: skipsVerification };
 }
 
-/**
- * The client for the discovery service.
- *
- * The client connects lazily. Rejects with CertificateError if the TLS files are unusable.
- */
+/** The client connects lazily. Rejects with CertificateError if the TLS files are unusable. */
 async function openServiceClient(settings: ServiceDiscovery, fs: FileSystem): Promise<Client> {
   const { endpoints, dialTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = settings;
   const { user: name, password } = settings;

@@ -140,11 +140,7 @@ export interface StackSample {
 /** V8's synthetic frames for idle time and for the root of the call tree. */
 const SYNTHETIC_FRAMES: ReadonlySet<string> = new Set(["(idle)", "(root)"]);
 
-/**
- * Converts V8 profiles to stack samples.
- *
- * Returns the hit count and the CPU time in nanoseconds for each stack.
- */
+/** Converts a V8 profile to stack samples, each with its hit count and CPU time in nanoseconds. */
 export function cpuSamples({ nodes, samples = [], timeDeltas = [] }: CpuProfile): StackSample[] {
   const microseconds = new Map<number, number>();
   for (const [index, id] of samples.entries()) {

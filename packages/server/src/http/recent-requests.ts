@@ -53,13 +53,9 @@ export class RecentRequests implements Interceptor {
     const { active, finished } = this.#getService(call);
     active.delete(call);
     const { path, peer } = call;
+    const startedAtMs = this.#clock.wallMs() - durationMs;
     // Do not retain the call itself, because it references the request.
-    const record = {
-      call: { path, peer },
-      code,
-      durationMs,
-      startedAtMs: this.#clock.wallMs() - durationMs,
-    };
+    const record = { call: { path, peer }, code, durationMs, startedAtMs };
     for (const [index, calls] of finished.entries()) {
       const belongs = index === FAILED ? code !== 0 : durationMs >= BUCKETS_MS[index]!;
       if (!belongs) continue;
@@ -108,12 +104,8 @@ export class RecentRequests implements Interceptor {
     const now = { wallMs: this.#clock.wallMs(), monotonicMs: this.#clock.monotonicMs() };
     return [...active].slice(0, ACTIVE_LISTED_MAX).map(([call, startMs]) => {
       const durationMs = now.monotonicMs - startMs;
-      return formatCall({
-        call,
-        code: undefined,
-        durationMs,
-        startedAtMs: now.wallMs - durationMs,
-      });
+      const startedAtMs = now.wallMs - durationMs;
+      return formatCall({ call, code: undefined, durationMs, startedAtMs });
     });
   }
 }

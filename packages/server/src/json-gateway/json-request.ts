@@ -162,7 +162,7 @@ function decodeDigits(digits: string): Buffer | undefined {
 }
 
 /**
- * Parses scalar JSON values following the rules of Go's `protojson`. Invalid values yield undefined.
+ * Returns undefined if the text is invalid.
  *
  * Decodes standard or URL-safe base64, but not a mix of the two. Line breaks are ignored, with one quirk copied from
  * Go: padding is required if the length including line breaks is a multiple of four, and rejected otherwise.
@@ -200,6 +200,7 @@ const BOUNDS: Readonly<Record<string, readonly [bigint, bigint]>> = {
   uint64: [0n, 2n ** 64n - 1n],
 };
 
+/** Returns undefined if the text is not an integer in the range of `kind`. */
 function parseInteger(text: string, kind: string): bigint | undefined {
   const integer = parseIntegral(text);
   const [min, max] = BOUNDS[kind]!;

@@ -52,11 +52,11 @@ export class JsonSplitter {
     let offset = from;
     while (this.#isInString && offset < characters.length) {
       STRING_SPECIALS.lastIndex = offset;
-      const found = this.#isEscaped ? undefined : STRING_SPECIALS.exec(characters);
-      if (found === null) return characters.length;
-      offset = (found?.index ?? offset) + 1;
-      this.#isEscaped = found?.[0] === "\\";
-      this.#isInString = found?.[0] !== '"';
+      const match = this.#isEscaped ? undefined : STRING_SPECIALS.exec(characters);
+      if (match === null) return characters.length;
+      offset = (match?.index ?? offset) + 1;
+      this.#isEscaped = match?.[0] === "\\";
+      this.#isInString = match?.[0] !== '"';
     }
     return offset;
   }

@@ -34,7 +34,6 @@ export interface LessorOptions {
   readonly minTtlSeconds: number;
   /** True if the primary periodically checkpoints remaining TTLs. See `dueCheckpoints`. */
   readonly checkpoints?: boolean;
-  readonly checkpointIntervalMs?: number;
 }
 
 export interface DueCheckpoint {
@@ -346,10 +345,9 @@ export class Lessor {
   #scheduleCheckpoint(lease: Lease): void {
     if (this.#options.checkpoints !== true) return;
     if (lease.checkpointEntry !== undefined) this.#checkpointQueue.delete(lease.checkpointEntry);
-    const intervalMs = this.#options.checkpointIntervalMs ?? CHECKPOINT_INTERVAL_MS;
     const seconds = lease.remainingTtlSeconds > 0 ? lease.remainingTtlSeconds : lease.ttlSeconds;
-    if (seconds * 1000 > intervalMs) {
-      const atMs = this.#clock.monotonicMs() + intervalMs;
+    if (seconds * 1000 > CHECKPOINT_INTERVAL_MS) {
+      const atMs = this.#clock.monotonicMs() + CHECKPOINT_INTERVAL_MS;
       lease.checkpointEntry = this.#checkpointQueue.add(lease, atMs);
     }
   }

@@ -170,15 +170,13 @@ export class MemberCore {
 
   #createDriver(): RaftDriver {
     const { settings, deps, opened, onFatal, onTick } = this.#context;
-    const { clock, log } = deps.env;
     return new RaftDriver({
       id: opened.identity.memberId,
       node: this.node,
       stableLog: opened.stableLog,
       wal: opened.wal,
       transport: this.transport,
-      clock,
-      log,
+      clock: deps.env.clock,
       proposals: this.proposals,
       reads: this.reads,
       tickMs: settings.tickMs,

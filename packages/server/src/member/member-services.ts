@@ -1,5 +1,8 @@
 import { Passwords } from "../auth/passwords.ts";
 import { SignedTokenProvider } from "../auth/signed-token-provider.ts";
+import type { StateMachine } from "./apply/state-machine.ts";
+import type { LinearizableReads } from "./log/linearizable-reads.ts";
+import type { Proposals } from "./log/proposals.ts";
 import type { MemberCore } from "./member-core.ts";
 import { type MemberSettings, type MemberDeps, requestTimeoutMs } from "./member-options.ts";
 import type { OpenedMember } from "./open-member.ts";
@@ -29,57 +32,44 @@ export interface MemberComponents {
   readonly disk: LowDiskMonitor;
 }
 
-export function createKv({ settings, opened, core, space }: MemberComponents): KvService {
-  const { proposals, reads } = core;
-  const { txnOpsMax, requestBytesMax } = settings;
-  return new KvService({
-    state: opened.state,
-    proposals,
-    reads,
-    space,
-    txnOpsMax,
-    requestBytesMax,
-  });
+/** The options that most services share. */
+export interface ServiceOptions {
+  readonly state: StateMachine;
+  readonly proposals: Proposals;
+  readonly reads: LinearizableReads;
 }
 
-export function createLeases({
-  settings,
-  deps,
-  opened,
-  core,
-  space,
-}: MemberComponents): LeaseService {
-  const { driver, proposals, reads, transport } = core;
-  const { random, clock } = deps.env;
-  return new LeaseService({
-    state: opened.state,
-    driver,
-    proposals,
-    reads,
-    space,
-    transport,
-    random,
-    clock,
-    timeoutMs: requestTimeoutMs(settings),
-  });
+function serviceOptions({ opened, core }: MemberComponents): ServiceOptions {
+  return { state: opened.state, proposals: core.proposals, reads: core.reads };
 }
 
-export function createAuth({ settings, deps, opened, core }: MemberComponents): AuthService {
-  const { proposals, reads } = core;
-  const { env, passwordHashing, tokenSigner } = deps;
-  const { state } = opened;
+export function createKv(parts: MemberComponents): KvService {
+  const { txnOpsMax, requestBytesMax } = parts.settings;
+  const { space } = parts;
+  return new KvService({ ...serviceOptions(parts), space, txnOpsMax, requestBytesMax });
+}
+
+export function createLeases(parts: MemberComponents): LeaseService {
+  const { driver, transport } = parts.core;
+  const { random, clock } = parts.deps.env;
+  const timeoutMs = requestTimeoutMs(parts.settings);
+  const options = { driver, space: parts.space, transport, random, clock, timeoutMs };
+  return new LeaseService({ ...serviceOptions(parts), ...options });
+}
+
+export function createAuth(parts: MemberComponents): AuthService {
+  const { env, passwordHashing, tokenSigner } = parts.deps;
   const passwords = new Passwords(passwordHashing);
-  const { usesCertificates = false } = settings;
+  const { usesCertificates = false } = parts.settings;
   const tokens =
     tokenSigner === undefined
-      ? new SimpleTokenProvider({ state, proposals, reads, random: env.random })
+      ? new SimpleTokenProvider({ ...serviceOptions(parts), random: env.random })
       : new SignedTokenProvider(tokenSigner, env.clock);
-  return new AuthService({ state, proposals, reads, passwords, tokens, usesCertificates });
+  return new AuthService({ ...serviceOptions(parts), passwords, tokens, usesCertificates });
 }
 
-export function createHistory({ opened, core }: MemberComponents): HistoryService {
-  const { proposals, reads } = core;
-  return new HistoryService({ state: opened.state, proposals, reads });
+export function createHistory(parts: MemberComponents): HistoryService {
+  return new HistoryService(serviceOptions(parts));
 }
 
 export function createErasure(
@@ -93,12 +83,8 @@ export function createErasure(
   return new ErasureService({ ...parts, memberId: identity.memberId, log: deps.env.log });
 }
 
-export function createMembership({
-  settings,
-  deps,
-  opened,
-  core,
-}: MemberComponents): MembershipService {
+export function createMembership(components: MemberComponents): MembershipService {
+  const { settings, deps, opened, core } = components;
   const { ids, driver, proposals, reads, transport } = core;
   const { clock } = deps.env;
   const { learnersMax, strictReconfigCheck: strict } = settings;
@@ -118,25 +104,17 @@ export function createInvitations(
   return new InvitationService({ identity, state, proposals, reads, membership, env: deps.env });
 }
 
-export function createSettings({ settings, opened, core }: MemberComponents): SettingsService {
-  const { proposals, reads } = core;
-  return new SettingsService({
-    state: opened.state,
-    proposals,
-    reads,
-    flags: getFlagValues(settings),
-  });
+export function createSettings(parts: MemberComponents): SettingsService {
+  return new SettingsService({ ...serviceOptions(parts), flags: getFlagValues(parts.settings) });
 }
 
 export function createMaintenance(parts: MemberComponents): MaintenanceService {
   const { settings, deps, opened, core, space, disk } = parts;
   const { state, store, measurements } = opened;
   return new MaintenanceService({
-    state,
+    ...serviceOptions(parts),
     measurements,
     driver: core.driver,
-    proposals: core.proposals,
-    reads: core.reads,
     space,
     disk,
     clock: deps.env.clock,

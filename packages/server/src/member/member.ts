@@ -62,6 +62,7 @@ import { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 
 export class Member {
   readonly identity: Identity;
+  readonly core: MemberCore;
   readonly kv: KvService;
   readonly leases: LeaseService;
   readonly auth: AuthService;
@@ -80,7 +81,6 @@ export class Member {
   readonly #settings: MemberSettings;
   readonly #deps: MemberDeps;
   readonly #opened: OpenedMember;
-  readonly #core: MemberCore;
   readonly #space: SpaceGuard;
   readonly #reclaimer: SpaceReclaimer;
   readonly #leaseExpiry: LeaseExpiry;
@@ -110,9 +110,9 @@ export class Member {
     logOverriddenFlags(getFlagValues(settings), opened.state.settings.rawValues, deps.env.log);
     // Measure the size before serving any Status request, because etcdctl divides by it.
     await member.#space.measure();
-    member.#core.connect();
+    member.core.connect();
     if (settings.initialCorruptCheck === true) await member.#corruptionCheck.checkAtStart();
-    member.#core.start();
+    member.core.start();
     member.#publisher.start();
     void member.#defragment(settings.defragmentGainBytesMin ?? 0);
     // The previous run may have applied this member's removal and stopped before acting on it.
@@ -131,7 +131,7 @@ export class Member {
     this.#deps = deps;
     this.#opened = opened;
     const { state } = opened;
-    this.#core = new MemberCore({
+    this.core = new MemberCore({
       settings,
       deps,
       opened,
@@ -145,7 +145,7 @@ export class Member {
     });
     this.disk = this.#createLowDiskMonitor();
     this.#space = this.#createSpaceGuard();
-    const components = { core: this.#core, space: this.#space, disk: this.disk };
+    const components = { core: this.core, space: this.#space, disk: this.disk };
     const parts = { settings, deps, opened, ...components };
     this.kv = createKv(parts);
     this.leases = createLeases(parts);
@@ -156,7 +156,7 @@ export class Member {
     this.settings = createSettings(parts);
     this.maintenance = createMaintenance(parts);
     this.erasure = createErasure(parts, this.maintenance);
-    const { transport } = this.#core;
+    const { transport } = this.core;
     this.backfill = new HistoryBackfill({ state, transport, log: deps.env.log });
     this.#reclaimer = new SpaceReclaimer({
       state,
@@ -178,7 +178,7 @@ export class Member {
       compaction: () => state.settings.values.autoCompaction ?? settings.autoCompaction,
       isLeader: () => this.isLeader,
       currentRevision: () => state.store.currentRevision,
-      proposals: this.#core.proposals,
+      proposals: this.core.proposals,
       log: deps.env.log,
     });
     this.#corruptionCheck = createCorruptionCheck(parts, this.maintenance);
@@ -206,11 +206,11 @@ export class Member {
 
   /** 0n when no leader is known. */
   get leaderId(): bigint {
-    return this.#core.driver.leader;
+    return this.core.driver.leader;
   }
 
   get isLeader(): boolean {
-    return this.#core.driver.isLeader;
+    return this.core.driver.isLeader;
   }
 
   get isLearner(): boolean {
@@ -238,13 +238,9 @@ export class Member {
     return this.#opened.state.revisionMeta.lastWriteMs;
   }
 
-  get core(): MemberCore {
-    return this.#core;
-  }
-
   /** The header fields for every response. The object is cached until the term changes. */
   headerFields(): HeaderFields {
-    const raftTerm = this.#core.node.term;
+    const raftTerm = this.core.node.term;
     if (this.#headerFields?.raftTerm !== raftTerm) {
       this.#headerFields = { ...this.identity, raftTerm };
     }
@@ -254,7 +250,7 @@ export class Member {
   metrics(): MetricFamily[] {
     return memberMetrics({
       opened: this.#opened,
-      core: this.#core,
+      core: this.core,
       watches: this.watches,
       space: this.#space,
       disk: this.disk,
@@ -288,7 +284,7 @@ export class Member {
   }
 
   async #shutDown(): Promise<void> {
-    const { proposals, reads, driver, applyQueue, checkpointer, snapshots, transport } = this.#core;
+    const { proposals, reads, driver, applyQueue, checkpointer, snapshots, transport } = this.core;
     this.disk.stopWaiting();
     this.#publisher.stop();
     this.backfill.stop();
@@ -317,7 +313,7 @@ export class Member {
     this.disk.tick(nowMs);
     this.#space.tick(nowMs);
     this.#reclaimer.tick(nowMs);
-    this.#core.checkpointer.tick();
+    this.core.checkpointer.tick();
     this.#leaseExpiry.tick(nowMs);
     this.leaderTransfer.tick(nowMs);
     this.#publisher.tick();
@@ -379,13 +375,13 @@ export class Member {
   }
 
   #createPeerService(): PeerService {
-    const { env, bootstrap } = this.#deps;
+    const { clock, log } = this.#deps.env;
     return new PeerService({
       ...this.#opened,
       member: () => this,
-      fetchMembership: bootstrap.fetchMembership,
-      clock: env.clock,
-      log: env.log,
+      fetchMembership: this.#deps.bootstrap.fetchMembership,
+      clock,
+      log,
       onRemoved: () => this.#onRemoved(),
     });
   }
@@ -409,7 +405,7 @@ export class Member {
       quotaBytes: this.#settings.quotaBytes,
       state: this.#opened.state,
       replayedIndex: this.#opened.stableLog.lastIndex(),
-      proposals: this.#core.proposals,
+      proposals: this.core.proposals,
       disk: this.disk,
       log: this.#deps.env.log,
     });
@@ -421,14 +417,14 @@ export class Member {
       memberId: this.identity.memberId,
       disks: disks === undefined ? [] : [...new Set([disks.data, disks.log])],
       state: this.#opened.state,
-      transport: this.#core.transport,
+      transport: this.core.transport,
       transferLeadership: (transferees) => this.leaderTransfer.transferLeadership(transferees),
       log: env.log,
     });
   }
 
   #createLeaseExpiry(): LeaseExpiry {
-    const { proposals, reads } = this.#core;
+    const { proposals, reads } = this.core;
     const { lessor } = this.#opened.state;
     return new LeaseExpiry({
       isAnyDue: () => lessor.isAnyDue,
@@ -441,7 +437,7 @@ export class Member {
   }
 
   #createLeaderTransfer(): LeaderTransfer {
-    const { driver, transport } = this.#core;
+    const { driver, transport } = this.core;
     const { state, wal } = this.#opened;
     const { electionTicks, tickMs, leaderPriority = 0 } = this.#settings;
     return new LeaderTransfer({
@@ -459,7 +455,7 @@ export class Member {
   }
 
   #createReleases(): ReleaseTracker {
-    const { proposals, transport } = this.#core;
+    const { proposals, transport } = this.core;
     return new ReleaseTracker({
       memberId: this.identity.memberId,
       state: this.#opened.state,
@@ -477,7 +473,7 @@ export class Member {
       name: this.#settings.name,
       clientURLs: this.#settings.clientURLs,
       state: this.#opened.state,
-      proposals: this.#core.proposals,
+      proposals: this.core.proposals,
       isLeader: () => this.isLeader,
       clock,
       log,

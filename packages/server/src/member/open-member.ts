@@ -30,11 +30,8 @@ import {
   type MemberDeps,
 } from "./member-options.ts";
 
-export interface OpenedMember {
-  readonly measurements: Measurements;
+export interface OpenedMember extends LoadedMember {
   readonly identity: Identity;
-  readonly store: MemberStore;
-  readonly state: StateMachine;
   readonly wal: Wal;
   readonly stableLog: StableLog;
   /** Peers to connect to before they appear in the log. */
@@ -140,7 +137,7 @@ async function openExistingWal(
   return undefined;
 }
 
-interface LoadedMember {
+export interface LoadedMember {
   readonly measurements: Measurements;
   readonly store: MemberStore;
   readonly state: StateMachine;
@@ -207,13 +204,8 @@ async function restart(
     force: async () => {
       if (isLogEmpty) return;
       const log = { wal, stableLog };
-      await forceNewCluster({
-        identity,
-        state: loaded.state,
-        log,
-        env: deps.env,
-        fetchMembership,
-      });
+      const { state } = loaded;
+      await forceNewCluster({ identity, state, log, env: deps.env, fetchMembership });
     },
   });
   return { identity, ...loaded, wal, stableLog, remotes };

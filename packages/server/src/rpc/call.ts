@@ -159,11 +159,8 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   }
 
   protected openReservation(reads: ReadAdmission): Reservation {
-    this.stream.reservation = reads.open(
-      this.client,
-      this.connection.createDelivery(this.stream),
-      this.isStream,
-    );
+    const delivery = this.connection.createDelivery(this.stream);
+    this.stream.reservation = reads.open(this.client, delivery, this.isStream);
     return this.stream.reservation;
   }
 

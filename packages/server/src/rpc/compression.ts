@@ -3,6 +3,7 @@
  * gets gzipped responses. `grpc-accept-encoding` alone does not enable response compression.
  */
 import { constants, gunzipSync, gzipSync } from "node:zlib";
+import { errorCode, toError } from "../lib/error-code.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
 export const ACCEPTED_ENCODINGS = "identity,gzip";
@@ -35,15 +36,11 @@ export function gzipMessage(bytes: Uint8Array): Buffer {
   return Buffer.concat([prefix, gzipped]);
 }
 
-function getErrorCode(error: unknown): unknown {
-  return error instanceof Error && "code" in error ? error.code : undefined;
-}
-
 /** Returns grpc-go's error message for malformed gzip data, where zlib distinguishes the same cases. */
 function gzipErrorMessage(bytes: Uint8Array, error: unknown): string {
   const header = "grpc: failed to decompress the message: ";
   const body = "grpc: failed to read decompressed data: ";
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = toError(error).message;
   if (bytes.length === 0) return `${header}EOF`;
   if (bytes.length < GZIP_HEADER_BYTES) return `${header}unexpected EOF`;
   if (reason === "incorrect header check") return `${header}gzip: invalid header`;
@@ -59,7 +56,7 @@ export function inflate(bytes: Uint8Array, bytesMax: number): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: Math.max(1, bytesMax) });
   } catch (error) {
-    if (getErrorCode(error) === "ERR_BUFFER_TOO_LARGE") {
+    if (errorCode(error) === "ERR_BUFFER_TOO_LARGE") {
       const message = `grpc: received message after decompression larger than max ${bytesMax}`;
       throw new RpcError(StatusCode.ResourceExhausted, message, { cause: error });
     }

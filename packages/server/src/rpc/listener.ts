@@ -111,17 +111,11 @@ function closeServer(server: Server): Promise<void> {
   });
 }
 
-function withTls(address: ListenAddress, onConnection: (socket: Socket) => void) {
+function withTls(address: ListenAddress, onSecure: (socket: Socket) => void) {
   const { secure: port, allowsPlaintext, protocols, onRejection } = address;
-  if (port === undefined) return onConnection;
-  const onPlain = allowsPlaintext === true ? onConnection : undefined;
-  const acceptor = new TlsAcceptor({
-    port,
-    protocols,
-    onSecure: onConnection,
-    onPlain,
-    onRejection,
-  });
+  if (port === undefined) return onSecure;
+  const onPlain = allowsPlaintext === true ? onSecure : undefined;
+  const acceptor = new TlsAcceptor({ port, protocols, onSecure, onPlain, onRejection });
   return (socket: Socket): void => acceptor.accept(socket);
 }
 

@@ -14,7 +14,12 @@ import {
 import type { KvInterface, MemberInterface } from "../../member/interfaces.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
 import { ResponseHeaders } from "../response-headers.ts";
-import { type ResponseStream, scopedServerStream, scopedUnary } from "../caller-scope.ts";
+import {
+  type ResponseStream,
+  scopedServerStream,
+  scopedUnary,
+  unaryWithHeader,
+} from "../caller-scope.ts";
 import { waitForWritable } from "../wait-for-writable.ts";
 import { findLeader, type ObservedLeader, observeLeader } from "./leaders.ts";
 import { type HeldKey, WaitQueue } from "./wait-queue.ts";
@@ -23,32 +28,28 @@ import { throwWithoutCode, withoutErrorCodes } from "./without-error-codes.ts";
 /** The Election service. `campaign` returns a key; the caller is the leader for as long as that key exists. */
 export function electionMethods(member: MemberInterface): MethodRegistration[] {
   const headers = new ResponseHeaders(member);
-  const { complete } = headers;
+  const handle = unaryWithHeader(member);
   return [
-    openEnded(scopedUnary(member, Election.campaign, withoutErrorCodes(campaign), complete)),
-    scopedUnary(
-      member,
+    openEnded(handle(Election.campaign, withoutErrorCodes(campaign))),
+    handle(
       Election.proclaim,
       withoutErrorCodes((scoped, { leader, value }) => proclaim(scoped, leader, value)),
-      complete,
     ),
     scopedUnary(
       member,
       Election.leader,
       withoutErrorCodes(async (scoped, { name }) => {
-        const found = await findLeader(scoped, name);
-        if (found === undefined) throw EtcdError.from(EtcdErrors.electionNoLeader);
-        return toLeaderResponse(headers, found);
+        const leader = await findLeader(scoped, name);
+        if (leader === undefined) throw EtcdError.from(EtcdErrors.electionNoLeader);
+        return toLeaderResponse(headers, leader);
       }),
     ),
     scopedServerStream(member, Election.observe, (scoped, { name }, stream) =>
       observe(observeLeader(scoped, Buffer.from(name), stream.call.signal), headers, stream),
     ),
-    scopedUnary(
-      member,
+    handle(
       Election.resign,
       withoutErrorCodes((scoped, { leader }) => resign(scoped, leader)),
-      complete,
     ),
   ];
 }

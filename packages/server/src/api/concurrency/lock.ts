@@ -9,17 +9,16 @@ import {
 } from "@kvorum/proto";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
-import { ResponseHeaders } from "../response-headers.ts";
-import { scopedUnary } from "../caller-scope.ts";
+import { unaryWithHeader } from "../caller-scope.ts";
 import { WaitQueue } from "./wait-queue.ts";
 import { withoutErrorCodes } from "./without-error-codes.ts";
 
 /** The Lock service. `lock` returns a key; the caller holds the lock for as long as that key exists. */
 export function lockMethods(member: MemberInterface): MethodRegistration[] {
-  const { complete } = new ResponseHeaders(member);
+  const handle = unaryWithHeader(member);
   return [
-    openEnded(scopedUnary(member, Lock.lock, withoutErrorCodes(lock), complete)),
-    scopedUnary(member, Lock.unlock, withoutErrorCodes(unlock), complete),
+    openEnded(handle(Lock.lock, withoutErrorCodes(lock))),
+    handle(Lock.unlock, withoutErrorCodes(unlock)),
   ];
 }
 

@@ -157,12 +157,8 @@ export interface ForceOptions {
  * file would remove newly joined members on every restart. A marker file in the data directory records that
  * the last start had the flag. Starting without the flag deletes the marker, so that it can be used again.
  */
-export async function forceOnce({
-  env,
-  isRequested,
-  directory,
-  force,
-}: ForceOptions): Promise<void> {
+export async function forceOnce(options: ForceOptions): Promise<void> {
+  const { env, isRequested, directory, force } = options;
   const { fs, log } = env;
   const path = `${directory}/${MARKER_FILE}`;
   const wasRequested = (await tryStat(fs, path)) !== undefined;

@@ -55,13 +55,8 @@ export class LeaderTransfer {
       lastIndex: () => wal.last.index,
       matches,
     });
-    const candidates = new Candidates({
-      memberId,
-      voters,
-      transport,
-      matches,
-      lagTracker: this.#lagTracker,
-    });
+    const lagTracker = this.#lagTracker;
+    const candidates = new Candidates({ memberId, voters, transport, matches, lagTracker });
     this.#candidates = candidates;
     this.#stallTransfer = new DiskStallTransfer({
       disk: this.#stallDetector,

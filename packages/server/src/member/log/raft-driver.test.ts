@@ -103,7 +103,6 @@ class TestLeader {
       wal,
       transport: { send } as Transport,
       clock: this.#clock,
-      log,
       proposals,
       reads,
       tickMs: 100,

@@ -8,7 +8,7 @@
  *
  * Any write failure is fatal: `onFatal` is called and nothing more is acknowledged.
  */
-import type { Clock, Log } from "../../env/env.ts";
+import type { Clock } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import { coalesceMessages } from "../../raft/coalesce-messages.ts";
 import { isRaftError } from "../../raft/errors.ts";
@@ -40,7 +40,6 @@ export interface RaftDriverOptions {
   readonly wal: Wal;
   readonly transport: Transport;
   readonly clock: Clock;
-  readonly log: Log;
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
   readonly tickMs: number;

@@ -17,16 +17,11 @@ import type { Passwords } from "../../auth/passwords.ts";
 import type { KeyRangeRequest } from "../../auth/request-permissions.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
-import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { Proposals } from "../log/proposals.ts";
+import type { ServiceOptions } from "../member-services.ts";
 import type { Credentials } from "../interfaces.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../raft-request.ts";
 
-export interface AuthServiceOptions {
-  readonly state: StateMachine;
-  readonly proposals: Proposals;
-  readonly reads: LinearizableReads;
+export interface AuthServiceOptions extends ServiceOptions {
   readonly passwords: Passwords;
   readonly tokens: TokenProvider;
   /** True if a client certificate authenticates the user named in it. */

@@ -27,21 +27,13 @@ import { HistoryReader } from "../../history/query/history-reader.ts";
 import { assert } from "../../lib/assert.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { toKeyInterval } from "../../mvcc/key-interval.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
-import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { Proposals } from "../log/proposals.ts";
-
-export interface HistoryServiceOptions {
-  readonly state: StateMachine;
-  readonly proposals: Proposals;
-  readonly reads: Pick<LinearizableReads, "wait">;
-}
+import type { ServiceOptions } from "../member-services.ts";
 
 export class HistoryService {
-  readonly #options: HistoryServiceOptions;
+  readonly #options: ServiceOptions;
   readonly #largeQueries = new LargeQuerySlots();
 
-  constructor(options: HistoryServiceOptions) {
+  constructor(options: ServiceOptions) {
     this.#options = options;
   }
 
@@ -82,20 +74,15 @@ export class HistoryService {
     const revision = await this.#resolveRevision(history, request);
     const time = await history.getTimestamp(revision);
     const first = { ...(await this.#commonFields(history)), revision, time };
-    const { limit, keysOnly, countOnly, origins: withOrigins } = request;
+    const { keysOnly, countOnly, origins: withMeta } = request;
+    const limit = request.limit > 0 ? request.limit : Infinity;
     const keys = toKeyInterval(request.key, request.rangeEnd);
-    const query = {
-      keys,
-      revision,
-      limit: limit > 0 ? limit : Infinity,
-      countOnly,
-      withMeta: withOrigins,
-    };
+    const query = { keys, revision, limit, countOnly, withMeta };
     for await (const { items, unknown, end } of history.rangeAt(query, check)) {
       yield RangeAtResponse.create({
         ...(unknown !== undefined && { ...first, unknown: unknown.map(toProtoKeyRange) }),
         kvs: items.map(({ record }) => decodeKeyValue(record, keysOnly)),
-        origins: withOrigins ? items.map(({ meta }) => toOrigin(meta)) : [],
+        origins: withMeta ? items.map(({ meta }) => toOrigin(meta)) : [],
         more: end?.hasMore ?? false,
         count: end?.count ?? 0,
       });

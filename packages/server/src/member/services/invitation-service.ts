@@ -24,8 +24,7 @@ import { parseUrlList } from "../../lib/member-url.ts";
 import { quote, ValueError } from "../../lib/value-error.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
-import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { Proposals } from "../log/proposals.ts";
+import type { ServiceOptions } from "../member-services.ts";
 import type { Identity } from "../member-options.ts";
 import type { IssueCredentials } from "../interfaces.ts";
 import type { MembershipService } from "./membership-service.ts";
@@ -40,11 +39,8 @@ const UNINVITED_ID_PREFIX = "open-";
 /** The maximum clock skew. Certificates and leases are unreliable beyond it. */
 const CLOCK_SKEW_MS_MAX = 10 * 60 * 1000;
 
-export interface InvitationServiceOptions {
+export interface InvitationServiceOptions extends ServiceOptions {
   readonly identity: Identity;
-  readonly state: StateMachine;
-  readonly proposals: Proposals;
-  readonly reads: LinearizableReads;
   readonly membership: MembershipService;
   readonly env: Pick<Env, "clock" | "random">;
 }
@@ -71,22 +67,13 @@ export class InvitationService {
     await reads.wait();
     const name = requestedName === "" ? this.#nextUnusedName() : requestedName;
     this.#checkName(name);
-    const time = env.clock.wallMs();
-    const expires = Math.floor(time) + (ttl === 0 ? TTL_SECONDS : ttl) * 1000;
+    const time = Math.floor(env.clock.wallMs());
+    const expires = time + (ttl === 0 ? TTL_SECONDS : ttl) * 1000;
     const id = Buffer.from(env.random.bytes(ID_BYTES)).toString("hex");
     const credentials = await issue(expires);
-    const change = {
-      id,
-      name,
-      expires,
-      time: Math.floor(time),
-      secretHash: hashSecret(credentials.secret),
-    };
-    const { header } = await proposals.submit(
-      "invitation",
-      InvitationChange.create(change),
-      getCaller(),
-    );
+    const secretHash = hashSecret(credentials.secret);
+    const change = InvitationChange.create({ id, name, expires, time, secretHash });
+    const { header } = await proposals.submit("invitation", change, getCaller());
     const token = encodeJoinToken({
       endpoints: this.#endpoints(),
       clusterId: identity.clusterId,

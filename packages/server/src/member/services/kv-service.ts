@@ -31,18 +31,13 @@ import {
 } from "../../mvcc/txn/txn-check.ts";
 import { estimateTxn, mayReadManyKeys, measureTxn } from "../../mvcc/txn/txn-size.ts";
 import { hasPut, putCost, txnCost } from "../apply/quota.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
-import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { Proposals } from "../log/proposals.ts";
+import type { ServiceOptions } from "../member-services.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
 /** Target chunk size for a streamed range, chosen so that the data is still in the CPU cache when it is sent. */
 const STREAM_CHUNK_BYTES = 512 * 1024;
 
-export interface KvServiceOptions {
-  readonly state: StateMachine;
-  readonly proposals: Proposals;
-  readonly reads: LinearizableReads;
+export interface KvServiceOptions extends ServiceOptions {
   readonly space: SpaceGuard;
   /** The local `--max-txn-ops`, which applies unless a cluster setting overrides it. */
   readonly txnOpsMax: number;

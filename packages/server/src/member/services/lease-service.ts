@@ -22,18 +22,13 @@ import { bytesToKey } from "../../lib/bytes.ts";
 import { type AsyncResult, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
 import { NONE } from "../../raft/messages.ts";
 import { leaseGrantCost } from "../apply/quota.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
-import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { Proposals } from "../log/proposals.ts";
+import type { ServiceOptions } from "../member-services.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { PeerRequests, Transport } from "../interfaces.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
-export interface LeaseServiceOptions {
-  readonly state: StateMachine;
+export interface LeaseServiceOptions extends ServiceOptions {
   readonly driver: RaftDriver;
-  readonly proposals: Proposals;
-  readonly reads: LinearizableReads;
   readonly space: SpaceGuard;
   readonly transport: Transport;
   readonly random: Random;

@@ -26,9 +26,7 @@ import {
   type VersionId,
 } from "../../mvcc/records/corrupt-records.ts";
 import { NONE } from "../../raft/messages.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
-import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { Proposals } from "../log/proposals.ts";
+import type { ServiceOptions } from "../member-services.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { SnapshotFile } from "../member-options.ts";
@@ -37,12 +35,9 @@ import { etcdBuckets, hashBuckets } from "../snapshots/etcd-buckets.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
-export interface MaintenanceServiceOptions {
-  readonly state: StateMachine;
+export interface MaintenanceServiceOptions extends ServiceOptions {
   readonly measurements: Measurements;
   readonly driver: RaftDriver;
-  readonly proposals: Proposals;
-  readonly reads: Pick<LinearizableReads, "wait">;
   readonly space: SpaceGuard;
   readonly disk: Pick<LowDiskMonitor, "isLow" | "freeBytes">;
   readonly clock: Clock;

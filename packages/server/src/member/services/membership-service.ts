@@ -101,11 +101,8 @@ export class MembershipService implements ClusterInterface {
     if (!existing.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
     if (!driver.isCaughtUp(id, READY_FRACTION)) throw EtcdError.from(EtcdErrors.learnerNotReady);
     guard.checkPromote();
-    const members = await this.#change(
-      "ConfChangeAddNode",
-      { ...existing, isLearner: false },
-      true,
-    );
+    const voter = { ...existing, isLearner: false };
+    const members = await this.#change("ConfChangeAddNode", voter, true);
     this.#promotedTotal += 1;
     return members;
   }

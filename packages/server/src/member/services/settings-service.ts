@@ -7,16 +7,11 @@ import {
   SettingState,
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
-import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { Proposals } from "../log/proposals.ts";
+import type { ServiceOptions } from "../member-services.ts";
 import { checkChange } from "../settings/check-change.ts";
 import { type SettingValues, formatSettings } from "../settings/setting-values.ts";
 
-export interface SettingsServiceOptions {
-  readonly state: StateMachine;
-  readonly proposals: Proposals;
-  readonly reads: Pick<LinearizableReads, "wait">;
+export interface SettingsServiceOptions extends ServiceOptions {
   readonly flags: SettingValues;
 }
 

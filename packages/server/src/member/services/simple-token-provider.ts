@@ -3,14 +3,9 @@ import { hashToken, createSimpleToken } from "../../auth/simple-tokens.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { Random } from "../../env/env.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
-import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { Proposals } from "../log/proposals.ts";
+import type { ServiceOptions } from "../member-services.ts";
 
-export interface SimpleTokenProviderOptions {
-  readonly state: StateMachine;
-  readonly proposals: Proposals;
-  readonly reads: LinearizableReads;
+export interface SimpleTokenProviderOptions extends ServiceOptions {
   readonly random: Random;
 }
 

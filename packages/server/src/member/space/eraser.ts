@@ -30,6 +30,7 @@ const POLL_MS = 20;
 /** A longer interval, because each poll for obsolete files flushes the engine. */
 const FILES_POLL_MS = 250;
 
+const DISK_REASON = "its disk is full or too slow";
 const PINNED_REASON = "a backup, a snapshot transfer or a long read pins its files";
 
 export class Eraser {
@@ -60,11 +61,7 @@ export class Eraser {
       PROGRESS_TIMEOUT_MS,
       "its compaction has not finished",
     );
-    await this.#withTimeout(
-      state.checkpoint(),
-      PROGRESS_TIMEOUT_MS,
-      "its disk is full or too slow",
-    );
+    await this.#withTimeout(state.checkpoint(), PROGRESS_TIMEOUT_MS, DISK_REASON);
   }
 
   async #erase(step: EraseStep): Promise<void> {
@@ -89,11 +86,7 @@ export class Eraser {
   async #eraseLog(index: number): Promise<void> {
     const { wal } = this.#options.opened;
     const { checkpointer } = this.#options.core;
-    const last = await this.#withTimeout(
-      wal.cut(),
-      PROGRESS_TIMEOUT_MS,
-      "its disk is full or too slow",
-    );
+    const last = await this.#withTimeout(wal.cut(), PROGRESS_TIMEOUT_MS, DISK_REASON);
     // The old segments may end with uncommitted or unapplied entries that exist nowhere else.
     const isCovered = (): boolean => checkpointer.durableIndex >= Math.max(index, last);
     await this.#waitUntil(isCovered, PROGRESS_TIMEOUT_MS, "its log has uncommitted entries");

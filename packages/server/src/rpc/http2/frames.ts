@@ -24,6 +24,8 @@ export const Flag = {
 } as const;
 
 export const STREAM_ID_MAX = 0x7fff_ffff;
+/** The largest flow-control window (RFC 9113, section 6.9.1). */
+export const WINDOW_BYTES_MAX = 0x7fff_ffff;
 
 export const PREFACE: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 

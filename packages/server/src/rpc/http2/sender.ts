@@ -7,7 +7,7 @@ import type { Clock } from "../../env/env.ts";
 import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import { ConnectionError, Http2Code } from "./error-codes.ts";
-import { Flag, FRAME_HEADER_BYTES, FrameType, putFrameHeader, STREAM_ID_MAX } from "./frames.ts";
+import { Flag, FRAME_HEADER_BYTES, FrameType, putFrameHeader, WINDOW_BYTES_MAX } from "./frames.ts";
 import { HpackEncoder, type OutgoingField } from "./hpack/encoder.ts";
 import type { PeerSettings } from "./settings.ts";
 import type { SocketWriter } from "./socket-writer.ts";
@@ -181,7 +181,7 @@ export class Sender {
   /** Applies a connection-level WINDOW_UPDATE. */
   addWindow(bytes: number): void {
     this.#window += bytes;
-    if (this.#window > STREAM_ID_MAX) {
+    if (this.#window > WINDOW_BYTES_MAX) {
       throw new ConnectionError(Http2Code.FLOW_CONTROL_ERROR, "connection window overflow");
     }
     this.pump();
@@ -190,7 +190,7 @@ export class Sender {
   /** Adjusts the stream's window after WINDOW_UPDATE or SETTINGS. Returns false if the window overflows. */
   addStreamWindow(stream: Http2Stream, bytes: number): boolean {
     stream.sendWindow += bytes;
-    if (stream.sendWindow > STREAM_ID_MAX) return false;
+    if (stream.sendWindow > WINDOW_BYTES_MAX) return false;
     this.#makeReady(stream);
     this.pump();
     return true;

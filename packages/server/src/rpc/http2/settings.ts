@@ -6,7 +6,7 @@ import {
   Http2Code,
   protocolError,
 } from "./error-codes.ts";
-import { readUint32, STREAM_ID_MAX } from "./frames.ts";
+import { readUint32, WINDOW_BYTES_MAX } from "./frames.ts";
 import { SETTINGS_ENTRIES_MAX } from "./limits.ts";
 
 export const Setting = {
@@ -42,7 +42,7 @@ function applySetting(settings: PeerSettings, id: number, value: number): void {
       if (value > 1) throw protocolError(`ENABLE_PUSH is ${value}`);
       break;
     case Setting.INITIAL_WINDOW_SIZE:
-      if (value > STREAM_ID_MAX) {
+      if (value > WINDOW_BYTES_MAX) {
         throw new ConnectionError(Http2Code.FLOW_CONTROL_ERROR, `INITIAL_WINDOW_SIZE is ${value}`);
       }
       settings.initialWindowSize = value;

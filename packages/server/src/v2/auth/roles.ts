@@ -99,12 +99,8 @@ export class Roles {
   }
 
   async #getPermissions(name: string): Promise<readonly Permission[]> {
-    const { perm } = await mapError(
-      EtcdErrors.roleNotFound,
-      unknownRole(name),
-      this.#member.roleGet(name),
-    );
-    return perm;
+    const role = this.#member.roleGet(name);
+    return (await mapError(EtcdErrors.roleNotFound, unknownRole(name), role)).perm;
   }
 
   /** Updates the permissions of the paths whose access changes, and leaves all others untouched. */

@@ -66,11 +66,8 @@ export class Users {
     await this.#checkRolesExist(allRoles);
     const exists = new V2AuthError(409, `auth: User ${name} already exists.`);
     const request = AuthUserAddRequest.create({ name, password });
-    await mapError(
-      EtcdErrors.userAlreadyExists,
-      exists,
-      this.#member.changeAuth("authUserAdd", request),
-    );
+    const added = this.#member.changeAuth("authUserAdd", request);
+    await mapError(EtcdErrors.userAlreadyExists, exists, added);
     await this.#grant(name, allRoles);
     return { user: name, roles: allRoles };
   }

@@ -95,11 +95,7 @@ export function toIndexFields({ modRevision, createRevision }: Revisions): TreeN
 
 export type WriteBackend = Pick<MemberInterface, "txn" | "deleteRange">;
 
-/**
- * Commits a planned change and builds its response.
- *
- * Returns undefined if a concurrent write invalidated the change.
- */
+/** Commits a planned change and builds its response. Returns undefined if a concurrent write invalidated it. */
 export async function commit(
   member: WriteBackend,
   change: Change,

@@ -47,11 +47,8 @@ export async function listDirectory(
   const remainingSeconds = await ttls.secondsLeft(listing.leases);
   const getTtlFields = (ownLease: bigint): TtlFields =>
     ttls.toTtlFields(remainingSeconds.get(ownLease)!);
-  return new NodeBuilder(getTtlFields, () => snapshot.yieldToEventLoop()).buildNodes(
-    listing.root,
-    path,
-    lease,
-  );
+  const builder = new NodeBuilder(getTtlFields, () => snapshot.yieldToEventLoop());
+  return builder.buildNodes(listing.root, path, lease);
 }
 
 /** Groups keys into directories. */
@@ -137,11 +134,7 @@ class NodeBuilder {
     const first = directory.first!;
     const ownLease = isMarkerOf(path, first) ? first.lease : lease;
     const nodes = await this.buildNodes(directory, path, ownLease);
-    return directoryNode(
-      path,
-      first,
-      this.#getTtlFields(ownLease === lease ? 0n : ownLease),
-      nodes,
-    );
+    const ttlFields = this.#getTtlFields(ownLease === lease ? 0n : ownLease);
+    return directoryNode(path, first, ttlFields, nodes);
   }
 }

@@ -71,14 +71,8 @@ async function toNodeChange(
   const topmostPath = isDeletion ? await directories.findTopmostRemoved(path) : path;
   const isDirectory = isMarker || topmostPath !== path;
   const before = event.prevKv && { kv: event.prevKv, isDirectory };
-  return {
-    path: topmostPath,
-    revision,
-    isDirectory,
-    after: isDeletion ? undefined : kv,
-    before,
-    isExpiry,
-  };
+  const after = isDeletion ? undefined : kv;
+  return { path: topmostPath, revision, isDirectory, after, before, isExpiry };
 }
 
 /**
