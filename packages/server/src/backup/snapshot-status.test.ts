@@ -6,9 +6,8 @@ import { gunzipSync } from "node:zlib";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { type BucketEntry, memoryBucket } from "./bolt/bucket-source.ts";
 import { DigestSource } from "./digest.ts";
-import { bytesSource } from "./testing/images.ts";
+import { bytesSource, buildImage } from "./testing/images.ts";
 import { readSnapshotStatus, type SnapshotStatus } from "./snapshot-status.ts";
-import { buildImage } from "./testing/images.ts";
 
 function readStatus(file: Uint8Array): Promise<SnapshotStatus> {
   return readSnapshotStatus(bytesSource("snapshot.db", file));

@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { DigestSource } from "./digest.ts";
-import { bytesSource } from "./testing/images.ts";
+import { bytesSource, collect, numberedBucket, readImage } from "./testing/images.ts";
 import { openSnapshotStream } from "./snapshot-stream.ts";
-import { collect, numberedBucket, readImage } from "./testing/images.ts";
 
 const buckets = [
   numberedBucket("key", 1000, { key: 17, value: 200 }),

@@ -5,8 +5,7 @@
 import { grpcCodeName } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
-import type { Interceptor } from "../rpc/interceptor.ts";
-import type { Call } from "../rpc/service.ts";
+import type { Call, Interceptor } from "../rpc/service.ts";
 import type { HttpDocument } from "./client-http.ts";
 
 /**
@@ -54,13 +53,9 @@ export class RecentRequests implements Interceptor {
     const { active, finished } = this.#getService(call);
     active.delete(call);
     const { path, peer } = call;
+    const startedAtMs = this.#clock.wallMs() - durationMs;
     // Do not retain the call itself, because it references the request.
-    const record = {
-      call: { path, peer },
-      code,
-      durationMs,
-      startedAtMs: this.#clock.wallMs() - durationMs,
-    };
+    const record = { call: { path, peer }, code, durationMs, startedAtMs };
     for (const [index, calls] of finished.entries()) {
       const belongs = index === FAILED ? code !== 0 : durationMs >= BUCKETS_MS[index]!;
       if (!belongs) continue;
@@ -109,12 +104,8 @@ export class RecentRequests implements Interceptor {
     const now = { wallMs: this.#clock.wallMs(), monotonicMs: this.#clock.monotonicMs() };
     return [...active].slice(0, ACTIVE_LISTED_MAX).map(([call, startMs]) => {
       const durationMs = now.monotonicMs - startMs;
-      return formatCall({
-        call,
-        code: undefined,
-        durationMs,
-        startedAtMs: now.wallMs - durationMs,
-      });
+      const startedAtMs = now.wallMs - durationMs;
+      return formatCall({ call, code: undefined, durationMs, startedAtMs });
     });
   }
 }

@@ -13,8 +13,7 @@ import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";
 import { StateMachine } from "./apply/state-machine.ts";
 import { continueLog, checkStoreNotStale } from "./continue-log.ts";
-import { forceNewCluster } from "./bootstrap/force-new-cluster.ts";
-import { forceOnce, type ForceOptions } from "./bootstrap/force-once.ts";
+import { forceNewCluster, forceOnce, type ForceOptions } from "./bootstrap/force-new-cluster.ts";
 import { bootstrap, StartError } from "./bootstrap/bootstrap.ts";
 import { checkNotFenced } from "./bootstrap/rescue-fence.ts";
 import { isUnusedRestore, checkNoEarlierRestore } from "./bootstrap/repeated-restore.ts";
@@ -31,11 +30,8 @@ import {
   type MemberDeps,
 } from "./member-options.ts";
 
-export interface OpenedMember {
-  readonly measurements: Measurements;
+export interface OpenedMember extends LoadedMember {
   readonly identity: Identity;
-  readonly store: MemberStore;
-  readonly state: StateMachine;
   readonly wal: Wal;
   readonly stableLog: StableLog;
   /** Peers to connect to before they appear in the log. */
@@ -141,7 +137,7 @@ async function openExistingWal(
   return undefined;
 }
 
-interface LoadedMember {
+export interface LoadedMember {
   readonly measurements: Measurements;
   readonly store: MemberStore;
   readonly state: StateMachine;
@@ -208,13 +204,8 @@ async function restart(
     force: async () => {
       if (isLogEmpty) return;
       const log = { wal, stableLog };
-      await forceNewCluster({
-        identity,
-        state: loaded.state,
-        log,
-        env: deps.env,
-        fetchMembership,
-      });
+      const { state } = loaded;
+      await forceNewCluster({ identity, state, log, env: deps.env, fetchMembership });
     },
   });
   return { identity, ...loaded, wal, stableLog, remotes };

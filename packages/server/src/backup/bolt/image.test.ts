@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { bytesSource } from "../testing/images.ts";
 import {
+  bytesSource,
   anyBuckets,
   buildImage,
   numberedBucket,

@@ -24,11 +24,9 @@ import { parseUrlList } from "../../lib/member-url.ts";
 import { quote, ValueError } from "../../lib/value-error.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
-import type { LinearizableReads } from "../log/linearizable-reads.ts";
-import type { Proposals } from "../log/proposals.ts";
+import type { ServiceOptions } from "../member-services.ts";
 import type { Identity } from "../member-options.ts";
 import type { IssueCredentials } from "../interfaces.ts";
-import { findUnstartedLearner, withLearnerLimitHint } from "./unstarted-learners.ts";
 import type { MembershipService } from "./membership-service.ts";
 
 const TTL_SECONDS = 60 * 60;
@@ -41,11 +39,8 @@ const UNINVITED_ID_PREFIX = "open-";
 /** The maximum clock skew. Certificates and leases are unreliable beyond it. */
 const CLOCK_SKEW_MS_MAX = 10 * 60 * 1000;
 
-export interface InvitationServiceOptions {
+export interface InvitationServiceOptions extends ServiceOptions {
   readonly identity: Identity;
-  readonly state: StateMachine;
-  readonly proposals: Proposals;
-  readonly reads: LinearizableReads;
   readonly membership: MembershipService;
   readonly env: Pick<Env, "clock" | "random">;
 }
@@ -72,22 +67,13 @@ export class InvitationService {
     await reads.wait();
     const name = requestedName === "" ? this.#nextUnusedName() : requestedName;
     this.#checkName(name);
-    const time = env.clock.wallMs();
-    const expires = Math.floor(time) + (ttl === 0 ? TTL_SECONDS : ttl) * 1000;
+    const time = Math.floor(env.clock.wallMs());
+    const expires = time + (ttl === 0 ? TTL_SECONDS : ttl) * 1000;
     const id = Buffer.from(env.random.bytes(ID_BYTES)).toString("hex");
     const credentials = await issue(expires);
-    const change = {
-      id,
-      name,
-      expires,
-      time: Math.floor(time),
-      secretHash: hashSecret(credentials.secret),
-    };
-    const { header } = await proposals.submit(
-      "invitation",
-      InvitationChange.create(change),
-      getCaller(),
-    );
+    const secretHash = hashSecret(credentials.secret);
+    const change = InvitationChange.create({ id, name, expires, time, secretHash });
+    const { header } = await proposals.submit("invitation", change, getCaller());
     const token = encodeJoinToken({
       endpoints: this.#endpoints(),
       clusterId: identity.clusterId,
@@ -269,4 +255,41 @@ function failedPrecondition(reason: string): EtcdError {
 
 function invalidArgument(reason: string): EtcdError {
   return new EtcdError(GrpcCode.InvalidArgument, reason);
+}
+
+type MembershipState = Pick<StateMachine, "cluster" | "invitations">;
+
+function unstartedLearners({ cluster, invitations }: MembershipState): Member[] {
+  const isInvited = (id: bigint): boolean =>
+    invitations.all.some(({ memberId }) => memberId === id);
+  return cluster
+    .members()
+    .filter(({ id, name, isLearner }) => isLearner && name === "" && !isInvited(id));
+}
+
+/** Learners that were added by `member add`, as `kvorumctl member replace` does, but have not started yet. */
+function findUnstartedLearner(
+  state: MembershipState,
+  peerURLs: readonly string[],
+): Member | undefined {
+  return unstartedLearners(state).find((learner) => learner.peerURLs.join() === peerURLs.join());
+}
+
+/**
+ * Runs `check` for a joining member. If the learner limit is reached, adds the unstarted learner's URL to the error.
+ * The joining host may be that learner, started without the peer URL it was added with.
+ */
+function withLearnerLimitHint(state: MembershipState, check: () => void): void {
+  try {
+    check();
+  } catch (error) {
+    const isFull = error instanceof EtcdError && error.is(EtcdErrors.tooManyLearners);
+    const [waiting] = isFull ? unstartedLearners(state) : [];
+    if (!isFull || waiting === undefined) throw error;
+    const urls = waiting.peerURLs.join(",");
+    const reason =
+      `${error.message}: the cluster is waiting for the learner at ${urls}; ` +
+      `if that is this machine, start it with --initial-advertise-peer-urls=${urls}`;
+    throw new EtcdError(error.code, reason, { cause: error });
+  }
 }
