@@ -128,10 +128,10 @@ quota-backend-bytes: 2GiB
 # Serve the etcd v2 API on the same keyspace.
 #enable-v2: false
 
-# Close an inbound peer connection that is idle for this long. Minimum 5s.
+# Close an inbound peer connection that is idle for this long. Lower values count as 5s.
 #raft-read-timeout: 5s
 
-# Timeout for a peer to respond to outbound messages. Minimum 5s.
+# Timeout for a peer to respond to outbound messages. Lower values count as 5s.
 #raft-write-timeout: 5s
 
 # --- Clustering ---
@@ -308,7 +308,7 @@ quota-backend-bytes: 2GiB
 # Auth token type: 'simple' or 'jwt,…'.
 #auth-token: simple
 
-# bcrypt cost for password hashes, from 4 to 31.
+# bcrypt cost for password hashes, from 4 to 31. Other values select the default.
 #bcrypt-cost: 10
 
 # Seconds of inactivity after which a simple token expires.
