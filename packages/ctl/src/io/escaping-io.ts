@@ -9,7 +9,7 @@ export interface EscapePolicy {
   escapesInPipes: boolean;
 }
 
-/** A string is treated as one line, with an optional trailing newline. Use `multiline` for multi-line text. */
+/** A string is treated as one line, with an optional trailing newline. Use `markLineBreaks` for multi-line text. */
 function finalize(text: string, shouldEscape: boolean): string {
   if (!shouldEscape) return renderMarkers(text);
   const end = text.endsWith("\n") ? "\n" : "";

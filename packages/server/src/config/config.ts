@@ -39,7 +39,7 @@ export interface Config {
   readonly listenClientHttpUrls: readonly MemberUrl[];
   readonly advertisePeerUrls: readonly MemberUrl[];
   readonly advertiseClientUrls: readonly MemberUrl[];
-  /** The raw flag value, parsed by `parseClusterUrls`. Ignored if a WAL exists. */
+  /** The raw flag value, parsed by `parseInitialCluster`. Ignored if a WAL exists. */
   readonly initialCluster: string;
   readonly initialClusterState: "new" | "existing";
   readonly initialClusterToken: string;
