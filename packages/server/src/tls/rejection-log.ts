@@ -63,7 +63,7 @@ const REASONS: Readonly<Record<string, string>> = {
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
   CERT_HAS_EXPIRED: "x509: certificate has expired or is not yet valid",
   CERT_NOT_YET_VALID: "x509: certificate has expired or is not yet valid",
-  // Node has no names for these errors.
+  // Node reports all of the causes in this message as UNSPECIFIED.
   UNSPECIFIED:
     "x509: certificate has a key that is too short, a weak signature, a forbidden name or an unknown critical extension",
   INVALID_PURPOSE: "x509: certificate specifies an incompatible key usage",

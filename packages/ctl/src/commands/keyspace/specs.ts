@@ -219,7 +219,7 @@ const INPUT_FORMAT_FLAG: FlagSpec = {
 const INPUT_FILES_HELP = `The file may be a pipe, or "-" for stdin. The whole input is validated before the first write.
 The format is detected automatically, or set with --format:
 
-  jsonl, json, yaml   the syntax only, as for the output of "export"; the structure is still detected
+  jsonl, json, yaml   any file in that syntax, such as the output of "export"; its layout is detected
   get                 the output of "get -o json" or "get -o yaml"
   etcdctl             the output of "etcdctl get -w json"
   etcdctl-keys        etcdctl JSON whose values are all empty
@@ -294,7 +294,7 @@ writes in the file's first entry.`,
     {
       name: "force",
       kind: "bool",
-      usage: "let --prune use --prefix even if the file has no exported prefix",
+      usage: "with --prune, skip the checks that --prefix matches the keys in the file",
     },
     IGNORE_LEASES_FLAG,
   ],

@@ -184,7 +184,7 @@ class FileSummary {
   #exceededLimit(): string | undefined {
     if (this.index.size > KEYS_MAX) return `${formatCount(KEYS_MAX)} keys`;
     if (this.leases.size > LEASES_MAX) return `${formatCount(LEASES_MAX)} leases`;
-    const hasLongNames = this.index.nameBytes > KEY_NAME_BYTES_MAX;
+    const hasLongNames = this.index.allocatedKeyBytes > KEY_NAME_BYTES_MAX;
     return hasLongNames ? `${formatSizeLimit(KEY_NAME_BYTES_MAX)} of key names` : undefined;
   }
 }

@@ -34,7 +34,7 @@ export class KeyIndex {
     return this.#log.length;
   }
 
-  get nameBytes(): number {
+  get allocatedKeyBytes(): number {
     return this.#log.bytes;
   }
 

@@ -153,7 +153,7 @@ export class WatchSync {
   #catchUpFromWindow(watchers: readonly Watcher[]): void {
     const slicer = new TimeSlicer(this.#options.clock);
     const cohorts = new Cohorts();
-    // Sort by ID, because watchers with the same ID share encoded bytes if they are served consecutively.
+    // Sort by watch ID: watchers on different streams often have the same ID, and then share an encoded response.
     for (const watcher of watchers.toSorted((a, b) => a.id - b.id)) {
       cohorts.add(watcher);
     }
@@ -200,7 +200,7 @@ export class WatchSync {
         this.#deliver([watcher], accepted, throughRevision);
         await slicer.pause();
       }
-      // A watcher that did not receive this whole batch must skip the next one, even if its stream has capacity again.
+      // Drop watchers that missed part of this batch, since later batches would leave a gap. They resume next round.
       remaining = remaining.filter((watcher) => watcher.nextRevision > throughRevision);
       if (remaining.length === 0) return;
     }

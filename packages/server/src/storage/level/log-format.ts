@@ -46,7 +46,7 @@ function encodeFragment(kind: number, content: Buffer): Buffer {
 export interface RecordFile {
   readonly path: string;
   readonly bytes: Buffer;
-  /** True if a later record in the file could start with these bytes. A cheap filter that runs before the checksum. */
+  /** True if these bytes could start a record. A cheap filter for the search for records after a corrupt one. */
   readonly mayFollow: (start: Buffer) => boolean;
   /** True if a record may be used despite a checksum mismatch. */
   readonly isHarmless?: (record: Buffer) => boolean;
