@@ -72,7 +72,7 @@ const JOINING: FlagSection = {
       "join",
       "string",
       "",
-      "Join a cluster using a token from 'kvorumctl member invite' or a member's client URL. Ignored once joined.",
+      "Join a cluster. The value is a member's client URL, or an invitation from 'kvorumctl member invite'. Ignored once joined.",
       { extension: true },
     ),
     supported(

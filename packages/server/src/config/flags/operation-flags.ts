@@ -41,7 +41,7 @@ const LOGGING: FlagSection = {
       "log-rotation-config-json",
       "string",
       ROTATION,
-      "Rotation settings: maxsize (MiB), maxage (days) and maxbackups (0 is unlimited), localtime (in file names), compress (gzip).",
+      "Rotation settings: maxsize (MiB), maxage (days; 0 is unlimited), maxbackups (0 is unlimited), localtime (local time in file names), compress (gzip).",
     ),
     supported(
       "warning-apply-duration",
