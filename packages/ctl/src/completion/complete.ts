@@ -64,7 +64,7 @@ function findTarget(root: CommandSpec, words: readonly string[]): CompletionTarg
   };
 }
 
-/** Returns a host with empty stdin that discards all output. */
+/** Returns an `Io` with empty stdin that discards all output. */
 const quietIo = (io: Io): Io => ({
   args: io.args,
   env: io.env,

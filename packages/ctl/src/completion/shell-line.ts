@@ -10,8 +10,8 @@ export interface ShellLine {
   /** The quote that is open at the end of the line. */
   readonly quote: Quote;
   /**
-   * The start of the last word, which bash does not replace. It ends at the open quote or, without one, at the last
-   * word break.
+   * The leading part of the last word, which bash keeps when it inserts a completion. It ends at the open quote or,
+   * without one, at the last word break.
    */
   readonly keptPrefix: string;
 }
@@ -84,5 +84,5 @@ export function bashReply(candidate: string, { quote, keptPrefix }: ShellLine): 
   return `${reply.startsWith(mark) ? mark : ""}${reply}${reply.endsWith(mark) ? mark : ""}`;
 }
 
-/** Shells print candidates verbatim, and escaping would change the name, so unprintable names are not offered. */
+/** Unprintable names are not offered: shells print candidates verbatim, and escaping would change the name. */
 export const isPrintable = (name: string): boolean => escapeCell(name) === name;

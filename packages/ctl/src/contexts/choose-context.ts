@@ -54,7 +54,7 @@ export function targetsOtherCluster(flags: FlagValues, context: Context): boolea
     flags.changed(name) && flags.string(name) !== context.flags.get(name);
   if (differs("discovery-srv")) return true;
   if (context.flags.has("discovery-srv")) {
-    // Passing the domain explicitly discards the context's service name.
+    // An explicit --discovery-srv discards the context's --discovery-srv-name.
     const service = withContextDefaults(flags, context).string("discovery-srv-name");
     const isDiscovered = flags.changed("discovery-srv") || !flags.changed("endpoints");
     if (isDiscovered) return service !== (context.flags.get("discovery-srv-name") ?? "");

@@ -65,7 +65,7 @@ export class ClusterWriteGuard implements WriteGuard {
     let check = this.#checks.get(endpoint);
     if (check === undefined) {
       check = this.#verifyEndpoint(endpoint).catch((error: unknown) => {
-        // A rejection is cached, but an endpoint that did not respond is probed again.
+        // Keep a refusal to write cached, but probe an endpoint again if it did not respond.
         if (!(error instanceof CtlError)) this.#checks.delete(endpoint);
         throw error;
       });

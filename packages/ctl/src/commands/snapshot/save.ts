@@ -112,7 +112,7 @@ async function save(context: CommandContext, path: string, stream?: OutputStream
   if (skipped !== "") io.err(`Skipped corrupt records: ${skipped}\n`);
 }
 
-/** Returns a host whose output, including the password prompt, cannot end up in the snapshot stream. */
+/** Returns an `Io` whose output, including the password prompt, cannot end up in the snapshot stream. */
 function divertOutput(io: Io, stream: OutputStream): Io {
   const err = (text: string): void => (stream.isStderr ? undefined : io.err(text));
   const out: Io["out"] = (data) =>
