@@ -31,7 +31,10 @@ function failureMessage(error: unknown): string {
   return error instanceof StartError ? "discovery failed" : "failed to start etcd";
 }
 
-/** Re-raises the signal, as the parent process expects. PID 1 cannot be killed that way, so it exits instead. */
+/**
+ * Re-raises the signal, so that the parent process sees it as the cause of death. PID 1 cannot be killed that way, so
+ * it exits instead.
+ */
 function exitWithSignal(signal: NodeJS.Signals): void {
   if (process.pid === 1) process.exit(0);
   process.removeAllListeners(signal);

@@ -1,6 +1,6 @@
 /**
- * Converts a 64-bit integer between two 32-bit halves and a bigint with one allocation, because both arrays
- * view the same eight bytes. Shifts and ORs of bigints would need three.
+ * Converts a 64-bit integer between two 32-bit halves and a bigint with one allocation, because these three arrays view
+ * the same eight bytes. Shifts and ORs of bigints would need three.
  */
 const halves = new Uint32Array(2);
 const signed = new BigInt64Array(halves.buffer);

@@ -43,7 +43,10 @@ function writeLarge(bytes: Uint8Array, start: number, value: number): number {
   return writeVarint(bytes, pos, rest);
 }
 
-/** The second result of `readVarint`, stored here so that a read allocates nothing. */
+/**
+ * The end offset of the last `readVarint`. It is stored here so that a read need not allocate an object for two
+ * results.
+ */
 const lastRead = { end: 0 };
 
 /** Reads the varint at `start`. Returns -1 if it is truncated or longer than `VARINT_BYTES_MAX`. */

@@ -15,7 +15,7 @@ const TWO_POW_32 = 4294967296;
 const TWO_POW_63 = 2 ** 63;
 const TWO_POW_64 = 2 ** 64;
 const SLAB_BYTES = 16 * 1024;
-/** A larger buffer is not kept for the next message. */
+/** The largest scratch buffer that is kept for reuse. */
 const SCRATCH_BYTES_MAX = 256 * 1024;
 /** A slab with less free space than this is replaced before the next message. */
 const SLAB_FREE_MIN = 512;

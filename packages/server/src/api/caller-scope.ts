@@ -47,7 +47,7 @@ export function scopedUnary<Request, Response>(
   return unary(method, handle, complete);
 }
 
-/** Binds `scopedUnary` to a member, for methods whose response header needs completing. */
+/** Binds `scopedUnary` to a member and fills in the header of every response. */
 export function unaryWithHeader(member: MemberInterface) {
   const { complete } = new ResponseHeaders(member);
   return <Request, Response extends WithHeader>(

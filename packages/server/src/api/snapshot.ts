@@ -11,7 +11,9 @@ import { waitForWritable } from "./wait-for-writable.ts";
 
 /** etcd sends 32 KiB. Larger blobs are faster, because per-message overhead dominates on the client. */
 const BLOB_BYTES = 128 * 1024;
-/** How many bytes to queue ahead of the socket, since a busy event loop refills the queue infrequently. */
+/**
+ * How many bytes to queue ahead of the socket, to keep it supplied when a busy event loop is slow to refill the queue.
+ */
 const WRITE_AHEAD_BYTES = 1024 * 1024;
 const DIGEST_BYTES = 32;
 /** Protobuf tag of the `blob` field. */

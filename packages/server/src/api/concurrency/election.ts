@@ -64,7 +64,7 @@ function campaign(
     .then(toCampaignResponse);
 }
 
-/** As in etcd, the header comes from the transaction that entered the election. */
+/** As in etcd, the header comes from the transaction that added the candidate's key. */
 function toCampaignResponse({ name, key, lease, entry }: HeldKey): CampaignResponse {
   const leader = { name, key, rev: entry.createRevision, lease };
   return CampaignResponse.create({ header: entry.header, leader });

@@ -103,8 +103,8 @@ export class WaitQueue {
       return { name, key, lease, entry, header };
     } catch (error) {
       await ignoreFailure(this.#member.txn(leaveQueue(key, entry.createRevision)));
-      // This call shared its key with an earlier call, whose cleanup has deleted it. That happens when a client retries
-      // right after canceling, so enqueue this call again.
+      // The key already existed, so an earlier call with the same lease may have deleted it while cleaning up. That
+      // happens when a client retries right after canceling. Enqueue this call again.
       const wasSharedKey = entry.existing !== undefined && this.#isLostError(error);
       if (wasSharedKey && !signal.aborted) return this.#acquire(params, signal);
       throw error;
