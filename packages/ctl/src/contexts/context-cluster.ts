@@ -162,8 +162,8 @@ export class ContextCluster {
   }
 
   /**
-   * Reports whether another member of the target's cluster advertises one of the context's endpoints. Skips the target
-   * itself: it is reachable, and those endpoints are not.
+   * Reports whether another member of the target's cluster advertises one of the context's endpoints. The target's own
+   * URLs are ignored: it responds, so it cannot be the server behind the context's unresponsive endpoints.
    */
   async #hasListedPeer(target: Probe, { memberId }: Identity): Promise<boolean> {
     const members = (await orUndefined(target.members(PROBE_TIMEOUT_MS))) ?? [];

@@ -46,7 +46,7 @@ const FRACTION_MIN = 0.01;
 
 export interface SlowSeries {
   readonly labels: Sample["labels"];
-  /** The bucket bound. `slow` of the `total` samples exceeded it. */
+  /** The upper bound of a histogram bucket. `slow` of the `total` samples exceeded it. */
   readonly seconds: number;
   readonly slow: number;
   readonly total: number;

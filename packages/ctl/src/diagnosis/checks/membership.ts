@@ -101,7 +101,7 @@ function serviceName({ members }: ClusterState): string {
   return isEtcd ? "etcd" : "kvorum";
 }
 
-/** Detects members that their peers reject because their release would skip part of the log. */
+/** Detects members that their peers reject for running a release too old to apply every log entry. */
 export const rejectedMembers: Check = {
   name: "refused",
   isQuick: true,

@@ -21,7 +21,7 @@ import { processStartTime } from "../metrics.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import { canSetClusterWide, hasAutoCompaction } from "./configuration.ts";
 
-/** Members log warnings at the same thresholds. */
+/** Fractions of the quota in use. Members log warnings at the same thresholds. */
 const WARNING_RATIO = 0.75;
 const CRITICAL_RATIO = 0.9;
 
