@@ -11,7 +11,7 @@ export interface AuthRecord {
 
 export interface AuthState {
   readonly enabled: boolean;
-  /** The auth revision, which counts changes to users, roles and this record. */
+  /** The auth revision. It increases when a user or role changes, and when authentication is disabled. */
   readonly revision: number;
 }
 

@@ -25,7 +25,7 @@ const NEW_PASSWORD_QUEUE = Symbol("new passwords");
  */
 export class Passwords {
   readonly #hasher: PasswordHasher;
-  /** Pending operations by user, in round-robin order. No queue is empty. */
+  /** Pending operations by user, in round-robin order. Empty queues are removed. */
   readonly #queues = new Map<string | symbol, Deferred<void>[]>();
   #isBusy = false;
 

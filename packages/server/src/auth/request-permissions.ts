@@ -37,7 +37,7 @@ export class RequestPermissions {
     this.#auth.checkKeys(caller, "read", toKeyInterval(key, rangeEnd));
   }
 
-  /** A key is deleted with its lease, so the caller must also have permission to revoke the lease. */
+  /** A put with a lease also needs write permission on all keys already attached to that lease, as revoking it does. */
   put(caller: Caller, request: PutRequest): void {
     this.#checkPutKey(caller, request);
     if (request.lease !== 0n) this.lease(caller, "write", request.lease);

@@ -61,7 +61,8 @@ export class DigestSource implements RandomAccessSource {
   }
 
   async read(offset: number, length: number, into?: Buffer): Promise<Uint8Array> {
-    // Hash across a short gap, because later reads often cover the rest of the file sequentially.
+    // If this read skips a few bytes, read and hash them too. Otherwise none of the sequential reads that often follow
+    // could be hashed.
     if (offset > this.#hashedBytes && offset - this.#hashedBytes <= GAP_BYTES_MAX) {
       await this.#hashUpTo(offset);
     }

@@ -40,7 +40,7 @@ export class PageSlabs {
     return this.takeFull();
   }
 
-  /** Releases a slab returned by `takeFull`, so that later pages can reuse its memory. */
+  /** Releases a slab returned by `takeFull` or `takeRemaining`, so that later pages can reuse its memory. */
   release({ buffer }: Buffer): void {
     this.#pool.release(Buffer.from(buffer));
   }

@@ -9,8 +9,8 @@ const STREAMS_MAX = 4;
 type FileLayout = Pick<Meta, "highWater" | "pageSize">;
 
 /**
- * Reads several regions of a file sequentially at once, as a tree traversal requires. Each stream has its own
- * readahead. Scattered pages, as in the file of a long-running etcd, are read one at a time.
+ * Reads pages through several sequential streams, each with its own readahead, because a tree traversal alternates
+ * between regions of the file. Scattered pages, as in the file of a long-running etcd, are read one at a time.
  */
 export class PageStreams {
   readonly #source: RandomAccessSource;
