@@ -20,7 +20,10 @@ export interface Goal {
   readonly of: "value" | "p99Ms" | "cpuMicros" | "peakMiB";
   readonly atLeast?: number;
   readonly atMost?: number;
-  /** The baseline: etcd's result, Kvorum's own result in `base`, or 1 in the metric's unit. Default: "etcd". */
+  /**
+   * The baseline: etcd's result, Kvorum's own result in `Metric.base`, or "unit" for absolute limits in the metric's
+   * unit. Default: "etcd".
+   */
   readonly comparedWith?: "etcd" | "base" | "unit";
 }
 

@@ -48,7 +48,7 @@ const STYLE = `
 interface Bar {
   readonly label: string;
   readonly winner: "kvorum" | "etcd";
-  /** At least 1. */
+  /** How many times better the winner is. At least 1. */
   readonly factor: number;
 }
 

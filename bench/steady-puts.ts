@@ -17,7 +17,7 @@ const CONNS = 10;
 export interface SteadyReport extends LoadReport {
   /** Number of puts that returned an error. */
   readonly failed: number;
-  /** Number of keys without their last acknowledged value, plus watchers that missed events. */
+  /** Number of keys whose last acknowledged put was lost, plus watchers that missed events. */
   readonly lost: number;
   /** The latency of every put that received a response. */
   readonly latenciesMs: readonly number[];

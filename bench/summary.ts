@@ -3,7 +3,7 @@ import type { ServerKind } from "../test/harness/server-kind.ts";
 import type { Metric, Sample } from "./benchmark.ts";
 import { type Spread, computeSpread } from "./statistics.ts";
 
-/** The metrics that a sample may have in addition to its main value. */
+/** The fields that a sample may have in addition to its main value. */
 export const DETAILS = ["p50Ms", "p99Ms", "cpuMicros", "loadCpuMicros", "peakMiB"] as const;
 export type Detail = (typeof DETAILS)[number];
 

@@ -18,7 +18,10 @@ const KEYS = 10_000;
 const PAGE_KEYS = 500;
 /** Number of warm-up lists. Both servers speed up over their first few lists. */
 const WARM_UP = 10;
-/** Lists per second of target run time. Low enough for the slowest benchmark. */
+/**
+ * A run makes this many list requests per second of `RunConfig.seconds`. The rate is low enough for the slowest
+ * benchmark.
+ */
 const LISTS_PER_SECOND = 3;
 const FILL_TIMEOUT_MS = 300_000;
 
