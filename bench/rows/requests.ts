@@ -1,4 +1,4 @@
-/** Request throughput benchmarks. Most use etcd's `benchmarkToolLoad` tool as the load generator. */
+/** Request throughput benchmarks. Most use etcd's `benchmark` tool as the load generator. */
 import { type LoadBenchmarkOptions, createLoadBenchmark } from "../load-benchmark.ts";
 import { type Load, runLoad } from "../load.ts";
 import type { Benchmark } from "../benchmark.ts";
@@ -60,7 +60,7 @@ const fanOut: Load = {
   args: (total) => ["fan-out", "--watchers=1000", `--total=${total}`],
 };
 
-/** The same load from etcd's `benchmarkToolLoad` tool, which spends more time per event than either server. */
+/** The same load from etcd's `benchmark` tool, which spends more time per event than either server. */
 const fanOutWithEtcdTool: Load = {
   tool: "benchmark",
   conns: 10,

@@ -86,7 +86,7 @@ export class KeyCleaner {
       }
       this.#evictIfIdle();
     } catch {
-      // The key then remains until the session requeues or expires.
+      // Cleanup failed or was stopped. The key may remain until the session enters the queue again or expires.
     }
   }
 

@@ -19,11 +19,11 @@ const NUMBER_DIGITS = 10;
 export interface GroupMember {
   readonly name: string;
   readonly value: Uint8Array;
-  /** The member's session. */
+  /** The lease of the member's session. */
   readonly leaseId: bigint;
   /** The revision at which it joined. */
   readonly createRevision: number;
-  /** The revision of its value. */
+  /** The revision at which its value was last written. */
   readonly modRevision: number;
 }
 

@@ -178,8 +178,8 @@ function isSameVersion(current: KeyValue, previous: KeyValue | undefined): boole
 }
 
 /**
- * Reads the leader's key and yields its versions until it is deleted. Without a leader, yields the key of
- * the first candidate.
+ * Reads the leader's key and yields its versions until it is deleted. If there is no leader, waits for the first
+ * candidate and yields only its key.
  */
 async function* observeCurrentLeader(
   client: KeyspaceClient,
@@ -197,7 +197,7 @@ async function* observeCurrentLeader(
   yield* putsUntilDelete(watch(client, { key: leader.key, startRevision, signal }));
 }
 
-/** A member without a leader receives no events. `hasLeader` makes the watch fail instead of blocking. */
+/** A cluster member without a Raft leader receives no events. `hasLeader` makes the watch fail instead of blocking. */
 function watch(client: KeyspaceClient, options: WatchOptions): Watcher {
   return client.watch({ ...options, hasLeader: true });
 }
