@@ -124,7 +124,6 @@ async function requireNoData(fs: FileSystem, memberDir: string): Promise<void> {
   }
 }
 
-/** Returns the names of the non-empty stores. */
 async function listNonEmptyStores(fs: FileSystem, memberDir: string): Promise<string[]> {
   const stores: string[] = [];
   for (const name of await fs.readdir(memberDir)) {

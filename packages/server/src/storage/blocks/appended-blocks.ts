@@ -94,7 +94,7 @@ export class AppendedBlocks implements EngineBatch {
     let low = 0;
     let high = this.#starts.length;
     if (high === 0 || this.#compare(0, key) > 0) {
-      // A fast path: most lookups are for older records, because compactions delete them in large numbers.
+      // Fast path: most lookups come from compactions, which delete many records older than those held here.
       return undefined;
     }
     while (low < high) {

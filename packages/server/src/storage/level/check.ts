@@ -25,8 +25,9 @@ export interface LiveFile {
 
 const CURRENT = "CURRENT";
 /**
- * A marker file that exists if the last write failed with ENOSPC. LevelDB still assigns sequence numbers to
- * that write and may record them in the manifest. Clones do not include this file.
+ * A marker file that exists if the last write failed with ENOSPC. LevelDB still assigns sequence numbers to that write
+ * and may record them in the manifest, so without the marker the log would look truncated. Clones do not include this
+ * file.
  */
 export const ENOSPC_MARKER = "refused-write.tmp";
 const TABLE = /^(\d+)\.(?:ldb|sst)$/;
