@@ -52,7 +52,7 @@ async function writeCompletionScript(shell: string): Promise<string> {
   return path;
 }
 
-/** Pairs of the text typed after the command name and the expected last argument. */
+/** Each case is the text to type after the command name, and the last argument that the command must receive. */
 const CASES: readonly (readonly [string, string])[] = [
   ["get /my\\ dir/k\t", "/my dir/key"],
   ['get "/my d\tk\t', "/my dir/key"],

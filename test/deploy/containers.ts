@@ -91,7 +91,7 @@ export interface ContainerOptions {
   /** Additional host names by which other containers can reach this one. */
   readonly aliases?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** See `commandLine` for how these two combine with those of the image. */
+  /** See `commandLine` for how `entrypoint` and `command` combine with those of the image. */
   readonly entrypoint?: readonly string[] | undefined;
   readonly command?: readonly string[] | undefined;
   readonly user?: string;
