@@ -32,7 +32,8 @@ export class PeerRejectionLog {
   add({ headers }: Pick<IncomingMessage, "headers">, status: number): void {
     const { identity, log, host } = this.#options;
     const from = String(headers[HEADERS.from]);
-    // While it replays the log, a replacement member dials its predecessor's URL, which may now be its own.
+    // Do not log requests from ourselves. While replaying the log, a replacement member dials the URL of the member it
+    // replaced, which may now be its own URL.
     if (parseHex(from) === identity.memberId && !isOtherCluster(headers, identity)) return;
     const clusterId = String(headers[HEADERS.clusterId]);
     const to = parseHex(headers[HEADERS.to]);

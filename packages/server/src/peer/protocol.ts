@@ -22,7 +22,7 @@ export const STREAM_PROTOCOL = "kvorum-raft-1";
 
 export const HEADERS = {
   clusterId: "x-etcd-cluster-id",
-  /** Hexadecimal; see `PeerIdentity`. */
+  /** The sender's origin id (see `PeerIdentity`), in hexadecimal. */
   originId: "x-cluster-origin",
   /** The sender's member id, in hexadecimal. */
   from: "x-server-from",

@@ -23,7 +23,7 @@ export async function fetchRemoteCluster(
   try {
     return await queryRemoteCluster(dialer, peerURL, timeoutMs);
   } catch {
-    // The caller tries the next URL whether the member is unreachable or the server is not a member.
+    // The URL is unreachable, or the server there is not a member. Either way, the caller tries the next URL.
     return undefined;
   }
 }

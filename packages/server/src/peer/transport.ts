@@ -187,8 +187,8 @@ export class PeerTransport implements Transport {
   }
 
   /**
-   * False until the peer has reported its release. This delays nothing, because the release arrives on the connection
-   * that also carries the peer's Raft responses.
+   * True if the peer's release supports every request type in the log. Waiting for the peer to report its release does
+   * not delay replication, because the release arrives on the connection that also carries its Raft responses.
    */
   #supportsLog(id: NodeId): boolean {
     return this.#releases.supportsLog(this.release(id));

@@ -8,7 +8,7 @@
 import { payloadsSize } from "./log/entry-size.ts";
 import { createMessage, type Message, type NodeId } from "./messages.ts";
 
-/** The last message to a receiver, and the payload bytes of its entries. */
+/** The last message to a receiver: its position in the output, and the payload bytes of its entries. */
 interface LastMessage {
   index: number;
   bytes: number;

@@ -54,8 +54,8 @@ export class Raft {
   isLearner = false;
   tracker: ProgressTracker;
   /**
-   * The configuration being replaced while a received snapshot is installed. Changes that were returned for
-   * applying before the snapshot arrived apply to this tracker.
+   * The old tracker, kept while a received snapshot is being installed. Membership changes that a Ready returned before
+   * the snapshot arrived are applied to it instead of `tracker`.
    */
   supersededTracker: ProgressTracker | undefined;
   /** Messages that can be sent immediately. Never addressed to this member. */
@@ -226,7 +226,8 @@ export class Raft {
     assert(selfProgress !== undefined, `leader(${this.id}) is not in its configuration`);
     selfProgress.becomeReplicate();
     selfProgress.recentActive = true;
-    // The tail may hold a membership change. Waiting for the whole tail is cheaper than searching it.
+    // The unapplied entries may include a membership change. Waiting until all of them are applied is cheaper than
+    // searching them.
     this.pendingConfIndex = this.log.lastIndex();
     const accepted = appendEntries(this, [
       { term: 0, index: 0, type: "EntryNormal", data: EMPTY_BYTES },
