@@ -119,7 +119,7 @@ export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
       // LevelDB flushes its memtable at this size, and may hold twice as much in memory.
       writeBufferSize: 16 * MIB,
       cacheSize: 16 * MIB,
-      // Tables are kept small, because each is synced at once and WAL writes wait for that sync.
+      // Tables are kept small, because LevelDB syncs a whole table in one call and WAL writes wait for that sync.
       maxFileSize: MIB,
       // Small tables mean many open files. Each keeps its index, about ten kilobytes, in memory.
       maxOpenFiles: 8000,

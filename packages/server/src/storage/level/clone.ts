@@ -34,7 +34,8 @@ export function createLevelEngines(options: ClassicLevelOptions): Engines {
       throw (await isInUse(fs, from, into)) ? inUseError(from) : error;
     }
     const engine = await openVerified(into);
-    // Another process may have been using the database until the lock was acquired.
+    // The files were linked before the lock was acquired. If the listing has changed since, another process was using
+    // the database.
     if ((await fs.readdir(from)).join() === names.join()) return engine;
     await engine.close();
     throw inUseError(from);

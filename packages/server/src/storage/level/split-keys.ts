@@ -17,8 +17,8 @@ const DELETIONS_PER_GENERATION = 32_768;
 export class SplitKeys {
   readonly #engine: Pick<Engine, "iterate">;
   /**
-   * Recently deleted keys, in two generations. LevelDB cannot be asked about these keys: if the snapshot was
-   * short-lived, it may drop the tombstone before the split is detected.
+   * Recently deleted keys, in two generations. Reading one from LevelDB could return an old value: if the snapshot was
+   * short-lived, LevelDB may drop the tombstone before the split is detected.
    */
   #deleted = [new Set<string>(), new Set<string>()] as const;
   /** Split keys that have not been repaired yet. */

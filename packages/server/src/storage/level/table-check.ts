@@ -33,8 +33,8 @@ interface Handle {
   /** Excludes the trailer. */
   readonly bytes: number;
   /**
-   * Set only if the block holds nothing but key-value records. It is ≥ the block's last key and below the next block's
-   * first.
+   * A key that is ≥ the block's last key and below the next block's first. Set only if the block holds nothing but
+   * key-value records.
    */
   readonly recordsKey?: Uint8Array | undefined;
 }

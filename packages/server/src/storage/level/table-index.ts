@@ -80,7 +80,8 @@ export class TableIndex {
 
   /** Returns the position of the first entry ≥ `key`. `key` must not be below `first`. */
   #findEntry(key: Uint8Array): number {
-    // Any key between the first and the last one shares their common prefix.
+    // Rule out keys above the last entry. All other keys start with the common prefix, so the search can skip those
+    // bytes.
     if (this.#compare(this.#count - 1, key, 0) < 0) return this.#count;
     const from = this.#commonPrefixLength;
     let low = this.#firstEntry;
@@ -163,7 +164,7 @@ export function findValueInBlock(
   return undefined;
 }
 
-/** Returns the length of the common prefix of `bytes` from `start` and `key` from `pos`. */
+/** Returns the length of the common prefix of `bytes` from `start` and `key` from `offset`. */
 function commonPrefixLength(
   bytes: Uint8Array,
   start: number,
