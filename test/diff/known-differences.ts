@@ -98,7 +98,7 @@ const UNMARSHAL_ERRORS = [
   "grpc: failed to unmarshal the received message: ",
 ];
 
-/** Total bytes of all strings in a tree. Long strings are stored as their length. */
+/** Returns the total bytes of all strings in a tree. A long string, abbreviated to `<N bytes …>`, counts as N. */
 function bytesOf(tree: Tree): number {
   if (typeof tree === "string") return Number(/^<(\d+) bytes/.exec(tree)?.[1] ?? tree.length);
   if (typeof tree !== "object") return 0;

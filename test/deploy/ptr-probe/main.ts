@@ -12,7 +12,7 @@ const NAMES = ["pod.clients.test", "m1.Peers.test", "m1.metrics.test"];
 const HEADER_BYTES = 12;
 const PTR = 12;
 
-/** RFC 1035, section 4.1.3. The owner name points to the question. */
+/** Encodes a PTR record (RFC 1035, section 4.1.3). Its owner name is a pointer to the name in the question. */
 function ptrRecord(name: string): Buffer {
   const data = [...name.split("."), ""].flatMap((label) => [label.length, ...Buffer.from(label)]);
   return Buffer.of(0xc0, HEADER_BYTES, 0, PTR, 0, 1, 0, 0, 0, 0, 0, data.length, ...data);

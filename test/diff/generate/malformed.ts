@@ -44,7 +44,7 @@ function corruptStep(random: Random): CallStep {
   return call(name, { $bytes: bytes.toString("hex") });
 }
 
-/** Unknown fields of every wire type, including groups and empty fields. */
+/** Unknown fields of every wire type, including groups and empty fields. Most use field number 31. */
 const UNKNOWN_FIELDS = [
   "f80101", // 31: varint
   "f9010102030405060708", // 31: 64 bit
