@@ -83,8 +83,8 @@ function stepDownIfConfigured(raft: Raft): void {
 }
 
 /**
- * A smaller quorum may commit more entries, a new member needs its first probe, and the transferee may have
- * been removed.
+ * Updates the leader after a configuration change: a smaller quorum may commit more entries, a new member needs its
+ * first probe, and the transferee may have been removed.
  */
 function updateLeaderForConfig(raft: Raft): void {
   if (maybeCommit(raft)) {

@@ -44,8 +44,8 @@ export function maybeSendAppend(raft: Raft, progress: Progress, sendIfEmpty: boo
   const prevIndex = progress.next - 1;
   const prevTerm = log.maybeTerm(prevIndex);
   if (prevTerm === undefined) return maybeSendSnapshot(raft, progress);
-  // If the window is full, the append is empty. If all in-flight messages were lost, the response to this
-  // append restarts replication.
+  // If the in-flight window is full, send an append without entries. Its response restarts replication in case all
+  // in-flight messages were lost.
   const throttled = progress.state === "StateReplicate" && progress.inflights.isFull();
   const entries = throttled ? NO_ENTRIES : log.entries(progress.next, raft.config.maxSizePerMsg);
   if (entries.length === 0 && !sendIfEmpty) return false;
