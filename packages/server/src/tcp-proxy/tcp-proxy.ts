@@ -54,7 +54,7 @@ export class TcpProxy {
     await closed;
   }
 
-  /** Tries the endpoints in order, and closes the client's connection if none is reachable. */
+  /** Tries the endpoints in round-robin order, and closes the client's connection if none is reachable. */
   async #serve(client: Socket): Promise<void> {
     for (;;) {
       const endpoint = this.#endpoints.next();

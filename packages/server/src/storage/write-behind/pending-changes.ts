@@ -20,7 +20,7 @@ export class PendingChanges {
   #lastBlock: string | undefined = undefined;
   /** Approximate memory held. */
   bytes = 0;
-  /** Size of the appended records and packed entries in the engine. */
+  /** Bytes that the appended records and packed entries will occupy in the engine. */
   appendedBytes = 0;
 
   constructor(pool: SlabPool) {
