@@ -274,7 +274,8 @@ export class RandomCluster {
     const { term, vote, snapshot } = message;
     // A local snapshot may be ahead of the commit index being written.
     const commit = Math.max(message.commit, member.storage.snapshot().metadata.index);
-    // A crash may lose a commit index. Only the term, the vote and entries are always persisted.
+    // Randomly skip a hard state write that changes only the commit index, because a crash may lose such a write. The
+    // term, the vote and entries are always persisted.
     const recorded = member.storage.initialState().hardState;
     const isForced = term !== recorded.term || vote !== recorded.vote || this.#chance(50);
     if (term !== 0 && isForced) member.storage.setHardState({ term, vote, commit });

@@ -91,7 +91,7 @@ export class Progress {
         this.next += count;
         this.inflights.add(this.next - 1, bytes);
       }
-      // A full window makes this message a probe: the next one waits for a response.
+      // Once the in-flight window is full, the next append must wait for a response.
       this.appendFlowPaused = this.inflights.isFull();
     } else if (this.state === "StateProbe") {
       this.appendFlowPaused ||= count > 0;
