@@ -117,7 +117,7 @@ export class InvitationService {
   ): Promise<bigint> {
     const { env, membership, proposals, state } = this.#options;
     const unstarted = findUnstartedLearner(state, peerURLs);
-    // An earlier attempt may have used the invitation but failed to add the member.
+    // An earlier attempt may have used the invitation but failed to add the member. If so, reuse the ID it recorded.
     const memberId = unstarted?.id ?? invitation?.memberId ?? membership.newId(peerURLs);
     if (unstarted === undefined) {
       withLearnerLimitHint(state, () => membership.checkLearner(memberId, peerURLs));
@@ -267,7 +267,10 @@ function unstartedLearners({ cluster, invitations }: MembershipState): Member[] 
     .filter(({ id, name, isLearner }) => isLearner && name === "" && !isInvited(id));
 }
 
-/** Learners that were added by `member add`, as `kvorumctl member replace` does, but have not started yet. */
+/**
+ * Finds the learner with these peer URLs that was added by `member add` (as in `kvorumctl member replace`) and has not
+ * started yet.
+ */
 function findUnstartedLearner(
   state: MembershipState,
   peerURLs: readonly string[],

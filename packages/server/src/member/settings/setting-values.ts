@@ -90,9 +90,8 @@ function formatCompaction(compaction: AutoCompaction | undefined): CompactionFla
 }
 
 /**
- * Sizes, durations and counts as the log stores them, in a form that every release can parse.
- *
- * Formats a size in the largest binary unit that divides it evenly.
+ * Formats a size in the largest binary unit that divides it evenly. The log stores sizes, durations and counts as text,
+ * so every release must be able to parse their formats.
  */
 export function formatSize(bytes: number): string {
   const units = ["TiB", "GiB", "MiB", "KiB"];

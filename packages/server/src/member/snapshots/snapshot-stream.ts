@@ -29,9 +29,9 @@ function stateBuckets(): Bucket[] {
 }
 
 /**
- * Encodes the whole view in bucket and key order. Corrupt records are omitted and reported to `onCorrupt`;
- * the receiver detects that they are missing from the key metadata. All chunks share one buffer, so each is
- * valid only until the next is requested. Does not close the view.
+ * Encodes the whole view in bucket and key order. Corrupt records are omitted and reported to `onCorrupt`; the receiver
+ * detects the omission because the key metadata still lists them. All chunks share one buffer, so each is valid only
+ * until the next is requested. Does not close the view.
  */
 export async function* encodeSnapshot(
   view: FrozenView,
