@@ -74,7 +74,8 @@ function suggestions(root: CommandSpec, name: string): string[] {
     (known) => distance(typed, known) <= SUGGESTION_DISTANCE_MAX || known.startsWith(typed),
   );
   if (similar !== undefined && similar.length > 0) return similar;
-  // The limit scales with the length, because any typo is within two edits of a name such as `ls`.
+  // The distance limit scales with the name's length, because almost any short word is within two edits of a name such
+  // as `ls`.
   return (extensions ?? []).filter((known) => distance(typed, known) <= known.length / 3);
 }
 

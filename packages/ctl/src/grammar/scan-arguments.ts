@@ -102,7 +102,8 @@ function parse(grammar: Grammar, words: readonly string[]): ParseResult {
   for (const [name, values] of Object.entries(argv)) {
     const flag = flags.find((candidate) => candidate.name === name);
     if (flag === undefined) continue;
-    // A boolean inside a group of shorthands, like the i of -iw, has the value `true`.
+    // For a boolean inside a group of shorthands, like the i of -iw, yargs-parser returns `true` instead of a string
+    // token.
     for (const token of [values as unknown].flat()) {
       if (token === END) {
         incomplete = flag;

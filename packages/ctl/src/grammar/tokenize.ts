@@ -56,7 +56,7 @@ function parseLongFlag({ flags }: Grammar, word: string): FlagWord {
   return { flag, head, value: head === word ? undefined : word.slice(head.length + 1) };
 }
 
-/** Finds the last flag in a group of shorthands. All flags before it are booleans. */
+/** Finds the last flag in a group of shorthands such as `-iw`. All flags before it are booleans. */
 function parseShortFlag({ flags }: Grammar, word: string): FlagWord {
   for (let pos = 1; ; pos++) {
     const [letter = ""] = word.slice(pos);
@@ -98,7 +98,7 @@ export function tokenize(grammar: Grammar, words: readonly string[]): Tokens {
     if (!isPrefixSwitch || parseBool(value).error === undefined || (dash >= 0 && index > dash)) {
       return substitute(`${head}=${tag}=${value}`, word);
     }
-    // An unset variable must not select all keys.
+    // `--prefix=$VAR` with an unset variable must not select all keys.
     if (value === "") {
       return reject("--prefix= is empty; give a prefix, or --prefix '' for all keys");
     }

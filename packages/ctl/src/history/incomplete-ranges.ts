@@ -39,7 +39,7 @@ export class IncompleteRanges {
   /** Reports whether a key from a later revision may have existed at this one, although the pages omit it. */
   mayHaveExisted({ key, createRevision }: KeyValue): boolean {
     if (createRevision <= this.#revision) return true;
-    // A key created in the very next revision cannot have existed in this one.
+    // A key created in the very next revision cannot have existed in this one: it would first have had to be deleted.
     return createRevision > this.#revision + 1 && this.covers(key);
   }
 

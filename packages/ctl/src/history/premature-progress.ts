@@ -61,7 +61,7 @@ async function waitForSyncRound(store: Store, range: KeyRange): Promise<void> {
   }
 }
 
-/** True if a key of the range was written after the last event. */
+/** True if a key in the range was last modified after the last received event, at or before revision `to`. */
 async function hasPendingEvents({ store, range, to, progress }: BoundedWatch): Promise<boolean> {
   const bounds = { minModRevision: progress.revision + 1, maxModRevision: to };
   const request = { ...range, ...bounds, limit: 1, keysOnly: true };

@@ -138,7 +138,8 @@ export function parseTimeSpec(
     const candidates = timestamps.map((timestamp) => quote(formatZonedTime(timestamp, clock.zone)));
     return fail(`is ambiguous: specify ${candidates.join(" or ")}`);
   }
-  // A timestamp copied from recent output comes from a member's clock, which may be ahead of the local one.
+  // A time with fractional seconds was probably copied from output, and so comes from a member's clock, which may be
+  // ahead of the local one.
   const skewMs = /:\d\d\.\d/.test(text) ? MINUTE_MS : 0;
   if (time > clock.now + skewMs) {
     return fail(`is in the future: the current time is ${formatZonedTime(clock.now, clock.zone)}`);
