@@ -113,12 +113,12 @@ export class Cluster {
     this.#backend.put(buckets.meta, ORIGIN_KEY, value);
   }
 
-  /** The first Kvorum release that supports every request that has ever been in the cluster's log. */
+  /** The oldest Kvorum release that supports every request that has ever been in the cluster's log. */
   get neededRelease(): string {
     return this.#neededRelease;
   }
 
-  /** Raises the minimum release. Call for each request, with the first release that supports it. */
+  /** Raises `neededRelease` if necessary. Call for each request, with the oldest release that supports it. */
   requireRelease(release: string): void {
     if (!isReleaseBefore(this.#neededRelease, release)) return;
     this.#neededRelease = release;

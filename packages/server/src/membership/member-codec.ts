@@ -32,7 +32,10 @@ function toMember(value: unknown): Member {
   };
 }
 
-/** etcd and Kvorum write the ID first in each object, so the pattern never matches inside a string. */
+/**
+ * Relies on etcd and Kvorum writing the ID first in each object. The pattern never matches inside a string, where
+ * quotes are escaped.
+ */
 function quoteIds(text: string): string {
   return text.replaceAll(/\{\s*"id"\s*:\s*(\d+)/g, '{"id":"$1"');
 }

@@ -9,7 +9,7 @@ import { SpaceAlarm } from "./space-alarm.ts";
 
 const HOUR_MS = 3_600_000;
 const HOURS_MAX = 24;
-/** The minimum number of samples for an estimate. */
+/** `HourlyGrowth` needs this many hours of samples for an estimate. */
 const HOURS_MIN = 6;
 
 /** Warning thresholds, in percent of the quota. */
