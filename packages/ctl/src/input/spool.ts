@@ -38,7 +38,8 @@ export class Spool {
   }
 
   /**
-   * Yields all records in order, one block at a time. Each record references its block, so copy any that you retain.
+   * Yields all records in order, one block at a time. Each record keeps its whole block in memory, so copy any that you
+   * retain.
    */
   async *read(): AsyncGenerator<Buffer[], void, void> {
     for (const block of this.#blocks) yield splitRecords(block);

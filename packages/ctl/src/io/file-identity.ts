@@ -10,7 +10,9 @@ export function tryStat(path: string): Promise<BigIntStats | undefined> {
   return stat(path, { bigint: true }).catch(() => undefined);
 }
 
-/** True if `fd` is open on the file with these stats. File systems without inode numbers report 0. */
+/**
+ * True if `fd` is open on the file with these stats. False on file systems without inode numbers, which report inode 0.
+ */
 export function isSameFile(fd: number, stats: BigIntStats | undefined): boolean {
   if (stats === undefined || stats.ino === 0n) return false;
   const { dev, ino } = fstatSync(fd, { bigint: true });

@@ -9,7 +9,7 @@ export function removeOnExit(path: string): () => void {
     try {
       unlinkSync(path);
     } catch {
-      // The process is exiting, and its exit status must reflect the original cause.
+      // Ignore the error, so that the exit status reflects why the process is exiting.
     }
   };
   const onSignal = (signal: NodeJS.Signals): void => {

@@ -83,7 +83,7 @@ function signalGroup(pgid: number, signal: NodeJS.Signals | 0): boolean {
   }
 }
 
-/** Blocks until EOF on stdin, which occurs when the parent process dies. */
+/** Waits for EOF on stdin, which occurs when the parent process dies, then terminates the process group. */
 const WATCHDOG_SCRIPT = 'read -r end; kill -s TERM -- "-$1"; sleep "$2"; kill -s KILL -- "-$1"';
 
 /**

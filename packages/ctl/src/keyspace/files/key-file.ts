@@ -60,7 +60,7 @@ export interface KeyFile {
   readonly isRelative: boolean;
   readonly leases: ReadonlySet<bigint>;
   has(key: Uint8Array): boolean;
-  /** Yields batches in file order. Each record references its whole batch, so copy any that you retain. */
+  /** Yields batches in file order. Each record keeps its whole batch in memory, so copy any that you retain. */
   records(): AsyncGenerator<readonly LocatedRecord[], void, void>;
   close(): Promise<void>;
 }
