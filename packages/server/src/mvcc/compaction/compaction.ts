@@ -28,7 +28,10 @@ const KEYS_PER_SLICE = 256;
 export interface CompactionJob {
   readonly revision: number;
   readonly previousRevision: number;
-  /** True if the hash covers everything since the last compaction, so that members can compare it. */
+  /**
+   * True to compute a hash for members to compare. False if this compaction is resumed, or was requested before the
+   * previous one finished.
+   */
   readonly isHashed: boolean;
   /** True if resumed after a restart. The disk may then hold revisions that are missing from the index. */
   readonly isResumed?: boolean;

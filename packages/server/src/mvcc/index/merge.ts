@@ -128,10 +128,7 @@ class VersionReader {
 
 export type AddVersion = (keyIndex: KeyIndex, meta: KeyMetaReader) => void;
 
-/**
- * Adds the next stored version of a key. A corrupt version may be missing before it, which must not discard
- * the key's earlier history.
- */
+/** Adds the next stored version of a key. Keeps the earlier history even if a corrupt version is missing in between. */
 export function addVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
   const { main, sub, created, version } = meta;
   if (keyIndex.length === 0) {

@@ -94,7 +94,7 @@ export class PackedLeaf implements BlockStats {
     const entries = start + TABLE_BYTES;
     let low = 0;
     let high = this.size;
-    // All keys between `low` and `high` share a prefix with `key` of at least the smaller of these lengths.
+    // Every key between `low` and `high` shares at least min(lowCommon, highCommon) leading bytes with `key`.
     let lowCommon = 0;
     let highCommon = 0;
     while (low < high) {
