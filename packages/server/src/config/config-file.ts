@@ -79,7 +79,9 @@ const COMMAND_LINE_ONLY: ReadonlySet<string> = new Set([
   "version",
 ]);
 
-/** etcd names the wrong setting in this error, and Kvorum keeps its text. */
+/**
+ * The setting name to use in a URL error, by flag. etcd names the wrong setting here, and Kvorum matches its message.
+ */
 const URL_ERROR_NAMES: Readonly<Record<string, string>> = {
   "advertise-client-urls": "advertise-peer-urls",
 };

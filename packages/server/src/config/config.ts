@@ -99,7 +99,7 @@ export interface Config {
   readonly compactionBatchLimit: number;
   readonly compactionSleepMs: number;
   readonly watchProgressNotifyMs: number;
-  /** 0 disables the check. */
+  /** The interval between corruption checks. 0 disables them. */
   readonly corruptCheckMs: number;
   /** Used only with the feature gate CompactHashCheck. */
   readonly compactHashCheckMs: number;
@@ -366,9 +366,8 @@ const SHARED = [
 ];
 
 /**
- * Settings that should be identical on all members. A joining member receives them from an existing one.
- *
- * Returns the shared settings that differ from their defaults.
+ * Returns the non-default settings that should be identical on all members. A joining member receives them from an
+ * existing one.
  */
 function sharedSettings(flags: FlagSet): SharedSetting[] {
   return SHARED.filter((flag) => !flags.isDefault(flag)).map((flag) => {

@@ -30,8 +30,7 @@ const CONFLICTING_FLAGS = [
 ];
 
 /**
- * Returns the value of `--join` or `ETCD_JOIN`. It applies even with a configuration file, which replaces all other
- * flags.
+ * Returns the value of `--join` or `ETCD_JOIN`. Unlike other flags, it applies even when a configuration file is used.
  */
 export function getJoinArgument(commandLine: FlagSet, env: Environment): string {
   return commandLine.get("join", "string") || (env["ETCD_JOIN"] ?? "");

@@ -73,7 +73,7 @@ function validateField(name: keyof RotationJson, value: unknown): unknown {
     if (isBoolean) throw typeMismatchError(value, `${field} bool`);
     throw typeMismatchError(value, `${field} int`, typeof value === "number" ? ` ${value}` : "");
   }
-  // Lumberjack accepts a negative size and then writes nothing at all.
+  // Go's lumberjack library accepts a negative size and then writes nothing at all.
   if (Number(value) < 0) throw new ValueError(`invalid log rotation config: ${name} is negative`);
   return value;
 }

@@ -142,9 +142,8 @@ function opensslName(suite: string): string {
 }
 
 /**
- * Maps Go's (IANA) cipher suite names to OpenSSL's.
- *
- * Returns the list in OpenSSL's syntax, or an empty string for none. Throws `ValueError` with etcd's message.
+ * Converts Go's (IANA) cipher suite names to an OpenSSL cipher list, or to an empty string if there are none. Throws
+ * `ValueError` with etcd's message.
  */
 function toOpensslCiphers(suites: readonly string[]): string {
   if (suites.length === 0) return "";

@@ -74,12 +74,14 @@ function checkSide(tls: TlsSettings): void {
   }
 }
 
-/** `missingCertError` is the message for a missing certificate. A joining member may get one from the cluster. */
+/**
+ * Throws `missingCertError` if there is no certificate, unless the member is joining and may get one from the cluster.
+ */
 function checkListener(tls: TlsSettings, join: Config["join"], missingCertError: string): void {
   if (!hasCertificate(tls) && !tls.isSelfSigned && join === undefined) {
     throw new ValueError(missingCertError);
   }
-  // etcd would accept a certificate from any CA that the host trusts.
+  // Without a trusted CA file, etcd would accept a certificate from any CA that the host trusts.
   if (tls.clientCertAuth && tls.trustedCaFile === "" && !tls.isSelfSigned) {
     throw new ValueError(
       `${flagName(tls, "client-cert-auth")} requires ${flagName(tls, "trusted-ca-file")}`,
