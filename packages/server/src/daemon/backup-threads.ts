@@ -116,7 +116,8 @@ export class BackupThreads implements EngineSharing {
     const thread = { worker, exited, mayHaveOpen, isIdle: false };
     const unregister = onProcessExit(() => stopThreadSync(thread));
     threads.add(thread);
-    // The reader of the file gets the error. Without a reader, it must not crash the process.
+    // Whoever is reading the snapshot file gets the error. This listener keeps it from crashing the process if nobody
+    // is.
     worker.on("error", () => undefined);
     worker.on("exit", () => {
       unregister();
@@ -177,7 +178,10 @@ class ThreadSnapshotFile implements SnapshotFile {
     this.chunks = this.#read();
   }
 
-  /** A chunk returned after close would be credited to the thread's next file, so it is dropped. */
+  /**
+   * Returns a chunk to the thread. After `close` it is dropped, because the thread would count it as a chunk of its
+   * next file.
+   */
   release({ buffer }: Buffer): void {
     if (this.#isClosed) return;
     this.#thread.worker.postMessage(new Uint8Array(buffer), [buffer as ArrayBuffer]);

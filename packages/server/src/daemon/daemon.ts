@@ -195,7 +195,8 @@ export class Daemon {
       "initial-cluster-state": config.initialClusterState,
       "snapshot-count": settings.snapshotCount,
       "snapshot-catchup-entries": settings.catchupEntries,
-      // `--v2-deprecation` is ignored. Scripts read this field to confirm that.
+      // Always the same value, because `--v2-deprecation` is ignored. Scripts read this field to confirm that the flag
+      // has no effect.
       "v2-deprecation": "write-only",
     });
     return Member.start(settings, deps);

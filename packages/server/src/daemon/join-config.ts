@@ -77,7 +77,10 @@ function credentialIssuer(
   };
 }
 
-/** Returns this member's TLS file flags with their paths. Private keys are specific to each member. */
+/**
+ * Returns this member's TLS file flags with their paths. They include the private key flags, whose files are specific
+ * to each member.
+ */
 function fileFlags({ clientTls, peerTls }: Config): [flag: string, file: string][] {
   const all: [string, string][] = [
     ["cert-file", clientTls.certFile],

@@ -129,7 +129,7 @@ export class FlagSet {
 
   /**
    * Reports whether `next` is a flag that would be misread as the value of `flag`. Go's `flag` accepts any argument as
-   * a value, and so does Kvorum unless either flag is a Kvorum extension. Otherwise, with `NAME` unset,
+   * a value, and so does Kvorum unless either flag is a Kvorum extension. Without this check, with `NAME` unset,
    * `--name $NAME --join=TOKEN` would bootstrap a new cluster instead of joining one.
    */
   #isMistakenForValue(next: string, flag: FlagDefinition): boolean {

@@ -1,6 +1,6 @@
 /**
- * Converts values with units to etcd's syntax before the flags parse them. A member passes its flag values to
- * joining members and stores them in the data directory, where an earlier release may read them.
+ * Converts values with units to etcd's syntax before the flags parse them. The converted values are passed to joining
+ * members and stored in the data directory, so an earlier release must be able to read them.
  *
  * Each function returns unrecognized input unchanged, so that the flag reports etcd's error.
  */
