@@ -37,7 +37,7 @@ export class KvClient {
     this.#prefix = prefix;
   }
 
-  /** Returns the latest version of a key, or undefined if it does not exist. */
+  /** Returns a key at `options.revision` (default: the latest), or undefined if it does not exist. */
   async get(
     key: Bytes,
     options?: CallOptions & Pick<RangeInput, "revision" | "serializable">,

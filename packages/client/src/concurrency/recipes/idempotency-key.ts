@@ -59,7 +59,7 @@ export class IdempotencyKey {
     if (!this.#wasRetried) this.release();
   }
 
-  /** Deletes the key in the background even after a retry, because other consumers are waiting for it. */
+  /** Deletes the key in the background, even after a retry. For claim keys, whose deletion other consumers wait for. */
   release(): void {
     void this.#delete();
   }

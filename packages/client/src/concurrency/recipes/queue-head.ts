@@ -62,7 +62,10 @@ export class QueueHead {
     return retryTransient(scope, (options) => this.#client.kv.get(key, options));
   }
 
-  /** Rereads in the other order if the first item shows that the assumed kind of queue was wrong. */
+  /**
+   * Reads the first `limit` items. If the first key shows that the wrong order was assumed (by key or by create
+   * revision), rereads in the other order.
+   */
   async #read(limit: number, scope: CallScope): Promise<HeadPage> {
     const contents = await this.#readInOrder(limit, scope);
     const [first] = contents.items;

@@ -255,7 +255,7 @@ async function enqueue(
       compare: [keyMissing(slot.key), ...slot.compare],
       success: [putOp(slot.key, value), ...slot.success],
     };
-    // This fails if another client has claimed the key or the sequence number.
+    // This fails if another client has already used the key or the sequence number.
     if (await idempotencyKey.applyOnce(request, scope)) {
       idempotencyKey.discard();
       return slot.key;
