@@ -20,7 +20,10 @@ export class SilentExit extends Error {
   }
 }
 
-/** The cause of an error whose message must match etcdctl's. It is printed on the line before that message. */
+/**
+ * Explains an error whose own message must match etcdctl's. It is set as that error's `cause`, and is printed on the
+ * line before the message.
+ */
 export class Explanation extends Error {
   override readonly name: string = "Explanation";
 }

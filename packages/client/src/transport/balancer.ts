@@ -1,5 +1,5 @@
 /**
- * Orders endpoints for load balancing. It tracks names, not connections: the pool picks the first connected
+ * Orders endpoints for load balancing. It tracks endpoint strings, not connections: the pool picks the first connected
  * endpoint in `order` and reports it with `markUsed`.
  */
 export type Balancing = "roundRobin" | "pinned";
@@ -24,7 +24,7 @@ export class Balancer {
     return this.#endpoints;
   }
 
-  /** Returns the names in the order in which to try them. */
+  /** Returns the endpoints in the order in which to try them. */
   order(now: number): string[] {
     const all = [...this.#endpoints.slice(this.#next), ...this.#endpoints.slice(0, this.#next)];
     if (this.#avoidedUntil.size === 0) return all;
@@ -51,7 +51,7 @@ export class Balancer {
     if (index === this.#next) this.#next = (index + 1) % this.#endpoints.length;
   }
 
-  /** Replaces the names, of which there must be at least one. Names that stay keep their state. */
+  /** Replaces the endpoints, of which there must be at least one. Endpoints that remain keep their state. */
   replace(endpoints: readonly string[]): void {
     const current = this.#endpoints[this.#next] ?? "";
     this.#endpoints = endpoints;

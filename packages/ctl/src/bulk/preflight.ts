@@ -19,7 +19,10 @@ const SIZE_CHECK_MIN_BYTES = 512;
 
 const alwaysFalse = (key: Uint8Array): Compare => compare(key, "modRevision", "=", -1);
 
-/** The delete sends the probe through Raft, where the size limit applies. A put would count against the quota. */
+/**
+ * Builds a transaction of about `bytes` bytes that changes nothing. It contains a delete so that it goes through Raft,
+ * where the size limit applies. A put would count against the quota.
+ */
 function buildSizeProbe(key: Uint8Array, bytes: number): TxnRequest {
   const padded = (padding: number): TxnRequest =>
     TxnRequest.create({
