@@ -2,7 +2,7 @@
  * Runs the suites of one or more tiers (see suites.ts), each in its own process. The last line is `N passed, N failed`,
  * followed by `, N skipped` if something could not be tested on this machine.
  *
- * A part of a path selects suites from any tier. The extended tier repeats a few suites on the other supported Node.js
+ * A path substring selects suites from any tier. The extended tier repeats a few suites on the other supported Node.js
  * releases, where a deprecation warning fails the test. `--node 24` runs the selection on that release only. With the
  * long tier, randomized tests try more cases.
  *

@@ -1,9 +1,9 @@
 /**
- * Builds the `kvorum` npm package into `dist/`: both executables and the library, bundled with all
- * pure-JavaScript dependencies. Only the native ones, classic-level and bcrypt, are installed separately.
+ * Builds the `kvorum` npm package into `dist/`: both executables and the library, bundled with all pure-JavaScript
+ * dependencies. Only native dependencies, such as classic-level and bcrypt, are installed separately.
  *
- * `npm pack` runs this first, as does `npm install` of the repository URL. In a checkout, `bin/kvorum` also
- * runs the bundle, unless a module has changed since it was built.
+ * `npm pack` runs this first, as does `npm install` of the repository URL. In a checkout, `bin/kvorum` also runs the
+ * bundle, unless a module has changed since it was built.
  */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

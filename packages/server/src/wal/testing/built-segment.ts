@@ -19,7 +19,7 @@ export interface BuiltSegment {
 
 const FREE_BYTES = 8192;
 
-/** Builds a segment with one entry per data element, followed by zeros after the last group. */
+/** Builds a segment from `groups`, each a list of entry payloads. Zeros follow the last group. */
 export function buildSegment(
   groups: readonly (readonly Uint8Array[])[],
   build: Build,
@@ -50,7 +50,8 @@ export function buildSegment(
 }
 
 /**
- * Converts a group to the format of the first release, which wrote zeros instead of seals. Returns its last checksum.
+ * Converts a group to the format of the first release, which wrote zeros instead of header seals (see header-seal.ts).
+ * Returns its last checksum.
  */
 function unseal(group: Uint8Array, chain: number): number {
   let last = chain;

@@ -5,7 +5,7 @@ import type { Entry } from "../../raft/messages.ts";
 import type { WalEnv } from "../open-wal.ts";
 
 export const metadata = { clusterId: 0xabcdn, nodeId: 0xffff_ffff_ffff_fff0n };
-/** Small segments, so that short scripts span several. */
+/** Small segments, so that short tests span several. */
 export const sizes = { segmentBytes: 8192, firstSegmentBytes: 4096 };
 export const sync = { sync: true };
 
