@@ -19,7 +19,7 @@ export class Http1Delivery implements Delivery {
 
   /** Returns false if the caller should wait for `drain`. */
   write(text: string, onSent?: () => void): boolean {
-    // An unsent string would be held twice: as the string and as the socket's copy.
+    // Write bytes, not the string: until it is sent, a string would be held twice, as itself and as the socket's copy.
     const bytes = Buffer.from(text);
     const { length } = bytes;
     const isWritable = this.#response.write(bytes, (error) => {

@@ -40,7 +40,7 @@ export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: 
 
 /** Charges the response's unsent bytes to the memory budget. Call it after any write that may be large. */
 export function trackUnsentBytes({ socket }: ServerResponse): void {
-  // Without a later `drain` or `close` event, the bytes would never be released.
+  // Charge the bytes only if a `drain` or `close` event will follow to release them.
   if (socket?.writableNeedDrain !== true) return;
   ACCOUNTS.get(socket)?.set(socket.writableLength, socket.writableLength);
 }

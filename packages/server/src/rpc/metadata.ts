@@ -4,8 +4,8 @@ import { type RpcError, StatusCode } from "./status.ts";
 
 const STATUS_CODES = 17;
 /**
- * The third argument is the `pin`, an id that lets a field enter the HPACK dynamic table. Content-type has pin 0, and
- * the status codes follow.
+ * The third argument is the `pin`, a unique id that lets a field enter the HPACK dynamic table. Content-type has pin 0,
+ * and each `grpc-status` field has its code plus 1.
  */
 const CONTENT_TYPE = new OutgoingField("content-type", "application/grpc", 0);
 const HTTP_OK = new OutgoingField(":status", "200");
