@@ -229,7 +229,7 @@ async function membership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
   }
   const added = await cluster.newMember("m3");
   t.maskUrls("m3");
-  // A member counts as connected to the others only after five seconds.
+  // Retry, because the cluster rejects additions until its members have been connected for five seconds.
   const response = await waitFor(async () => {
     const add = ["member", "add", "m3", "--learner", `--peer-urls=${added.peerUrl}`];
     const attempt = await ctl.run(add);

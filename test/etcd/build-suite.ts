@@ -43,7 +43,7 @@ async function fetchSources(): Promise<void> {
   await mkdir(copy, { recursive: true });
   await cp(dir, copy, { recursive: true });
   await makeWritable(copy);
-  // These replace directives point to sibling directories in etcd's repository.
+  // Drop the `replace` directives, which point to sibling directories in etcd's repository.
   const { Replace: replaced } = JSON.parse(await go(["mod", "edit", "-json"], copy)) as {
     Replace: { Old: { Path: string } }[];
   };

@@ -50,8 +50,8 @@ export function txnRequest(random: Random, depth = 0): Fields {
 }
 
 /**
- * Removes a combination that crashes etcd: a put with ignore_value or ignore_lease on a key that the same
- * transaction has deleted. etcd accepts that only after an open-ended range deletion.
+ * Removes a combination that crashes etcd: a put with ignore_value or ignore_lease on a key that the same transaction
+ * has deleted. etcd's validation lets such a put through only if the deleted range is open-ended.
  */
 function withoutEtcdCrash(request: Fields): Fields {
   const deletesOpenRange = /"request_delete_range":\{[^{}]*"range_end":"\\u0000"/;

@@ -3,7 +3,10 @@ import { Random } from "../random.ts";
 
 /** A reference to an index, because each server numbers its indexes differently. */
 export interface IndexReference {
-  /** The server's index after the step with this number, or after the nearest earlier step if it was removed. */
+  /**
+   * The server's index after the step with this number, or after the nearest earlier step if shrinking removed that
+   * step.
+   */
   readonly $after: number;
   /** Added to the index. */
   readonly plus: number;
@@ -28,7 +31,7 @@ type Action =
   /** Creates a node with a one-second TTL and waits until it expires. */
   | { readonly do: "expire"; readonly path: string };
 
-/** A step keeps its number when other steps are removed. */
+/** A step keeps its number when shrinking removes other steps. */
 export type Step = Action & { readonly number: number };
 
 export interface Sequence {
