@@ -124,7 +124,7 @@ export class ConnectionLoad {
     if (!this.#isClosed) {
       bytes += writer.unsentBytes;
       responseBytes = sender.retainedBytes + writer.output.borrowedBytes;
-      // Admitted reads have their own budget.
+      // Subtract the memory reserved through read admission, which has its own budget.
       if (responseBytes > 0) responseBytes = Math.max(0, responseBytes - this.#reservedBytes());
       for (let index = 0; index < this.#inputBuffers.length; index++) {
         bytes += this.#inputBuffers[index]!.retainedBytes;

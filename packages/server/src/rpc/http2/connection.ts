@@ -335,7 +335,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
       this.onError(error);
       return;
     }
-    // The client is not reading our replies to its control frames, which are not flow-controlled.
+    // Stop reading from a client that does not read our output. Otherwise replies to its control frames, which are not
+    // flow-controlled, would pile up.
     if (this.load.isBlocked) this.#socket.pause();
     this.load.updateMemoryUsage();
   }
@@ -350,7 +351,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #onDrain(): void {
     const { sender, writer } = this.#parts;
     writer.onDrained();
-    // Release finished reads before further reads hand their buffers to the socket.
+    // Release the reservations of sent responses now, before `pump` hands more buffers to the socket.
     this.load.updateMemoryUsage();
     sender.onFlushed();
     sender.pump();

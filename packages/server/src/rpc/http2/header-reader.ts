@@ -89,7 +89,8 @@ export class HeaderReader {
   #addToCache(bytes: Buffer, start: number, end: number, head: RequestHead): void {
     const { version } = this.#decoder;
     if (version !== this.#tableVersion) {
-      // This block may itself have changed the table, so the same bytes may decode differently next time.
+      // The table has changed, so clear the cache. Do not cache this block either: it may have made the change itself,
+      // and then the same bytes may decode differently next time.
       this.#tableVersion = version;
       if (this.#cache.length > 0) this.#cache = [];
       this.#nextCacheSlot = 0;
