@@ -12,7 +12,9 @@ import { invocationCount, type Scenario } from "./scenario.ts";
 import { type Combination, runScenario } from "./session.ts";
 
 const REFERENCE: Combination = { ctl: "etcdctl", server: "etcd" };
-/** kvorumctl runs as a subprocess only against Kvorum, because process startup is slow. */
+/**
+ * Against etcd, kvorumctl runs in-process, because process startup is slow. Against Kvorum, it runs as a subprocess.
+ */
 const OTHERS: readonly Combination[] = [
   { ctl: "etcdctl", server: "kvorum" },
   { ctl: "kvorumctl", server: "etcd", inProcess: true },

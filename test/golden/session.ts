@@ -24,7 +24,7 @@ import {
 export interface Combination {
   readonly ctl: "etcdctl" | "kvorumctl";
   readonly server: ServerKind;
-  /** Runs kvorumctl in-process wherever that makes no difference. */
+  /** Runs kvorumctl in-process, except for invocations that set `pty` or `process` and for background commands. */
   readonly inProcess?: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Bundles both binaries as in the npm package. A bundle starts with half the work of the unbundled compiler output,
- * which matters because a test run starts the binaries thousands of times.
+ * Bundles both binaries as in the npm package. Starting a bundle takes half as much work as starting the unbundled
+ * compiler output, which matters because a test run starts the binaries thousands of times.
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";

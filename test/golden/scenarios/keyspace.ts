@@ -57,7 +57,6 @@ export const browsing: Scenario = {
   ],
 };
 
-/** cp and mv. */
 export const moving: Scenario = {
   name: "moving",
   members: 1,
@@ -95,7 +94,6 @@ const EXPORTED = `{"prefix":"/app/"}
 {"key":"/app/name","value":"shop2"}
 `;
 
-/** export, import and apply. */
 export const files: Scenario = {
   name: "files",
   members: 1,
