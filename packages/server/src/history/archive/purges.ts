@@ -56,7 +56,7 @@ export class Purges {
 
   /** True if the key was purged individually. Repeating such a purge must not treat the key as a prefix. */
   wasPurged(key: string): boolean {
-    // Release 0.2.0 does not store key names, but the purge itself may still be pending.
+    // Release 0.2.0 does not store key names, so also check the purges that are still tracked.
     const isPending = this.#all.some((purge) => purge.start === key && isSingleKey(purge));
     return isPending || this.#names.includes(key);
   }

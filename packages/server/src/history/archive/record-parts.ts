@@ -23,7 +23,7 @@ const FIRST_BATCH = 16;
 const BATCH_MAX = 128;
 /** The batch size is halved when a batch exceeds this many bytes. */
 const BATCH_BYTES = 512 * 1024;
-/** The number of slots to initialize between yields. This many take a fraction of a millisecond. */
+/** The number of record slots to initialize between yields, which takes a fraction of a millisecond. */
 const YIELD_INTERVAL = 4096;
 
 /** An indexed list of versions. */

@@ -108,7 +108,7 @@ export function decodeFooter(path: string, footer: Uint8Array): PartHandle {
   return [getUint64(footer, 0), getUint32(footer, 8), getUint32(footer, 12)];
 }
 
-/** Yields the compressed directory in consecutive parts, because encoding a large one at once would block. */
+/** Yields the compressed directory in consecutive chunks, because encoding a large one at once would block. */
 export function* directoryParts(directory: SegmentDirectory): Generator<Buffer> {
   let text = "";
   let separator = "{";

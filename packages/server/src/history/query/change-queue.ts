@@ -27,7 +27,10 @@ export class ChangeQueue {
   readonly #segments: readonly SegmentReader[];
   #fields = new Float64Array(INITIAL_ROWS * ROW_FIELDS);
   readonly #keys: string[] = [];
-  /** Row numbers. Until `sort`, they form a heap with the last change on top; afterward they are sorted. */
+  /**
+   * Row numbers. Until `sort`, they form a heap whose top is the change that would be returned last. Afterward they are
+   * sorted.
+   */
   readonly #rows: number[] = [];
   #consumed = 0;
 

@@ -161,7 +161,8 @@ export class ChangeReader {
     const queue = new ChangeQueue(capacity, newestFirst, view.readers);
     const upTo = newestFirst ? Math.min(to, this.#after?.main ?? to) : to;
     let last: HistoryVersion | undefined;
-    // A version written at revision R can only be dropped by a compaction to R or later.
+    // Skip segments that end before `from`: a version written at revision R can only be dropped by a compaction to R or
+    // later.
     for await (const versions of mergeVersions(view.sources(keys, from - 1, upTo))) {
       for (const version of versions) {
         // The placeholder for a corrupt record is not a change, because the key was never deleted.

@@ -65,7 +65,10 @@ export class HistoryReader {
     });
   }
 
-  /** Like `revisionAt`, but falls back to the newest revision known to be at or before `timeMs`, or 0. */
+  /**
+   * Like `revisionAt`, but if the history does not go back to `timeMs`, returns the newest revision known to be at or
+   * before it, or 0.
+   */
   lastKnownAt(timeMs: number): Promise<number> {
     return this.#read(async (view) => {
       const match = await lastRevisionUpTo(view, timeMs, this.#sources().clock.wallMs());

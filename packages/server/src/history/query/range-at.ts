@@ -32,7 +32,9 @@ export class RangeAtReader {
   #remaining: number;
   /** The first key of the next batch; undefined when done. */
   #next: string | undefined;
-  /** The unknown ranges reported to the client, and the purge count at which they were last validated. */
+  /**
+   * The unknown ranges reported to the client (see `begin`), and the view's `purgeCount` when they were last validated.
+   */
   #unknown: readonly KeyInterval[] = [];
   #purgeCount = 0;
 

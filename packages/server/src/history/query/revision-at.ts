@@ -53,7 +53,8 @@ export async function lastRevisionUpTo(
     await view.slicer.pause();
   }
   if (match !== undefined || view.oldestRevision > 0) return match;
-  // The first write creates revision 2.
+  // Revision 1 is the empty store. It is the answer if nothing was written, or if the first write (revision 2) has a
+  // timestamp, which must then be after `timeMs`.
   const isBeforeAll = view.state.currentRevision === 1 || (await view.getTimestamp(2)) > 0;
   return isBeforeAll ? { revision: 1, timeMs: 0, laterMs: Infinity } : undefined;
 }
