@@ -11,7 +11,7 @@ import { ringEnd, ringStart, verifyRing } from "./write-behind/applied-record.ts
 import { WriteBehindBackend } from "./write-behind/write-behind-backend.ts";
 
 /**
- * Creates a backend that takes ownership of an open engine. If the engine is missing a durable checkpoint,
+ * Creates a backend that takes ownership of an open engine. If the engine has lost a checkpoint that was durable,
  * closes it and throws `CorruptionError`.
  */
 export async function openBackend(engine: Engine): Promise<Backend> {

@@ -87,7 +87,7 @@ function buildTable(tree: readonly number[]): Int32Array {
   return table;
 }
 
-/** Nodes at which a string may end: the root, and up to seven one-bits below it. */
+/** Nodes at which a string may end: the root, and the nodes reached from it by up to seven 1 bits of padding. */
 function buildAccepting(tree: readonly number[]): Uint8Array {
   const accepting = new Uint8Array(tree.length / 2);
   let node = 0;
