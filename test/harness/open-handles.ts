@@ -78,7 +78,7 @@ function projectFrames(stack: string): string[] {
     .filter((site) => !site.startsWith("test/harness/"));
 }
 
-/** Returns the current test's name and file. */
+/** Formats a test's name and file. Defaults to the current test. */
 export function currentTest(name: string = current): string {
   const file = tests.find((test) => test.name === name)?.loc?.file;
   return file === undefined ? `"${name}"` : `"${name}" in ${relative(root, file)}`;

@@ -41,7 +41,7 @@ export async function openPython(): Promise<Python> {
     if (!(await run(pythonPath(tempVenv), ...install))) {
       return { skip: "the Python packages cannot be installed", path: "" };
     }
-    // Another process may have created the environment first and may already be using it.
+    // Remove only an outdated environment: another process may have just created a current one and be using it.
     if (existsSync(venvDir) && !(await isUpToDate())) await rm(venvDir, { recursive: true });
     await rename(tempVenv, venvDir).catch(() => undefined);
     return { skip: false, path };

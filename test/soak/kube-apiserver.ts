@@ -125,7 +125,10 @@ export class KubeApiserver {
     assert.ok(await check(""), "kube-apiserver's list differs from what it acknowledged");
   }
 
-  /** Resolves to the stored object. After a conflict, it must come from an earlier attempt whose response was lost. */
+  /**
+   * Writes the object and resolves to the stored version. After a conflict, the stored version must come from an
+   * earlier attempt whose response was lost.
+   */
   async #store(object: ConfigMap): Promise<ConfigMap> {
     const path = `${CONFIG_MAPS}/${object.metadata.name}`;
     const isNew = object.metadata.resourceVersion === undefined;

@@ -32,7 +32,7 @@ export function measureResources({ pid }: Member): Resources {
 
 /**
  * Compares the medians of the second and last quarters of a run. The first quarter is skipped because caches warm up in
- * it. A steady leak would double the median.
+ * it. With a steady leak, the last median would be about twice the earlier one.
  */
 export function assertNoLeak(samples: readonly Resources[]): void {
   const quarter = Math.floor(samples.length / 4);
