@@ -7,7 +7,7 @@ import { contextTag, encode, encodeInteger, encodeObjectId, encodeSequence, Tag 
 export interface CertificateFields {
   /** Positive, at most 20 bytes, and unique among the certificates of an issuer. */
   readonly serial: Uint8Array;
-  /** A Buffer holds a DER-encoded name. */
+  /** The issuer's name, or a Buffer with its DER encoding. */
   readonly issuer: CertificateName | Buffer;
   readonly subject: CertificateName;
   /** Milliseconds since the Unix epoch, truncated to whole seconds. */

@@ -70,9 +70,8 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Maps handshake failures to the error messages that etcd logs.
- *
- * Returns the reason to log, or undefined if the client simply disconnected.
+ * Returns the reason to log for a failed handshake, in etcd's wording where possible, or undefined if the client simply
+ * disconnected.
  */
 function failureReason(socket: TLSSocket, error: Error): string | undefined {
   // When Node rejects a client's certificate, it closes the connection and stores the code in this property.

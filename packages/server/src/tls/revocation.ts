@@ -39,8 +39,9 @@ function reachesTrustedCa(
 }
 
 /**
- * `revoked` contains serial numbers. If `caCertificates` is empty, the system CAs are trusted. A certificate
- * whose full chain Node does not expose is rejected, because the missing part may be revoked.
+ * Returns an error if a certificate in the chain has a serial number in `revoked`. A certificate whose full chain Node
+ * does not expose is rejected too, because the missing part may be revoked. If `caCertificates` is empty, the system
+ * CAs are trusted.
  */
 export function checkRevocation(
   certificate: ChainLink,
@@ -64,7 +65,7 @@ function isTime(element: Element | undefined): boolean {
   return element?.tag === Tag.UtcTime || element?.tag === Tag.GeneralizedTime;
 }
 
-/** Formats a serial number like `X509Certificate.serialNumber`: hexadecimal, upper case, no leading zeros. */
+/** Formats a serial number like `X509Certificate.serialNumber`: hexadecimal, upper case, no leading zero bytes. */
 function formatSerial(content: Buffer): string {
   return content
     .toString("hex")
@@ -91,10 +92,9 @@ function readSerials(list: Element): string[] {
 }
 
 /**
- * Reads the serial numbers in certificate revocation lists (RFC 5280, section 5).
- *
- * Returns the serial numbers of all lists in a file. Throws `RangeError` if the file contains no list, or
- * contains other data. As in etcd, the operator's file is trusted: signatures and dates are not checked.
+ * Returns the serial numbers of all certificate revocation lists (RFC 5280, section 5) in a file. Throws `RangeError`
+ * if the file contains no list, or contains other data. As in etcd, the operator's file is trusted: signatures and
+ * dates are not checked.
  */
 export function readRevokedSerials(file: Buffer): Set<string> {
   const lists = readLists(file);
