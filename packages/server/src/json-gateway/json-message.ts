@@ -28,7 +28,7 @@ export function toJson(type: MessageType<unknown>, message: unknown): Fields {
   return json;
 }
 
-/** Yields the serialized form of `toJson` in chunks of at most one key-value pair each. */
+/** Yields the serialized form of `toJson` in chunks. A chunk holds at most one flat message, such as a `KeyValue`. */
 export function* jsonChunks(type: MessageType<unknown>, message: unknown): Generator<string> {
   const schema = getSchema(type);
   if (schema.every(({ kind }) => kind !== "message")) {

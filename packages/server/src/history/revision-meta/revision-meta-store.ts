@@ -22,7 +22,7 @@ const PREFIX = revisionMetaPrefix;
 /** A full page is about 4 KiB. On average, a checkpoint writes half a page. */
 const PAGE_REVISIONS = 1500;
 const LOAD_KEYS = 1000;
-/** This many sparsely used pages are tolerated before pruning. */
+/** The number of pages beyond the estimated need that are tolerated before pruning. */
 const SPARSE_PAGES_MAX = 32;
 /** Number of decoded pages to cache. */
 const CACHED_PAGES = 8;
@@ -32,7 +32,7 @@ const CACHED_PAGES = 8;
  * then wait for a leader until its default timeout.
  */
 export const REORDERING_MS = 7000;
-/** An earlier timestamp comes from a clock that was reset and would contradict all previous revisions. */
+/** A timestamp before this date comes from a clock that was reset, and would contradict all previous revisions. */
 const PLAUSIBLE_FROM_MS = 1_735_689_600_000; // 2025-01-01
 const OBSERVER: Author = { user: "", address: "", leaseExpired: false, isObserved: true };
 
@@ -82,7 +82,10 @@ export class RevisionMetaStore {
     }
   }
 
-  /** Records the metadata of a revision. A timestamp slightly before the previous one is clamped to it. */
+  /**
+   * Records the metadata of a revision. A timestamp that goes backward is raised to the previous one if the difference
+   * is small or the date is implausible.
+   */
   record(revision: number, timeMs: number, author: Author): void {
     if (this.#openPage.length >= PAGE_REVISIONS) this.#sealPage();
     const isClockStep = this.#lastMs - timeMs > REORDERING_MS && timeMs >= PLAUSIBLE_FROM_MS;
@@ -169,7 +172,8 @@ export class RevisionMetaStore {
   }
 
   /**
-   * True if roughly half or more of the stored revisions cannot be in use, given that the store has `keysTotal` keys.
+   * True if the metadata covers more than about twice as many revisions as a store with `keysTotal` keys can still
+   * refer to.
    */
   shouldPrune(keysTotal: number): boolean {
     return this.#firstRevisions.length > SPARSE_PAGES_MAX + (2 * keysTotal) / PAGE_REVISIONS;
