@@ -111,7 +111,10 @@ class SoakRun {
     await cluster.dispose();
   }
 
-  /** The store size limit. Just before a compaction, a store holds the current values and two intervals of writes. */
+  /**
+   * The store size limit. Just before a compaction, a store holds the current values and the writes of two compaction
+   * intervals.
+   */
   get #storeBytesMax(): number {
     return (
       3 * (this.#peakLiveBytes + (2 * this.#options.quotaBytes) / COMPACTIONS_PER_QUOTA) + 64e6

@@ -90,7 +90,9 @@ export async function readContent(
   };
 }
 
-/** Must precede `writeContent`, whose compaction moves these versions from the store into history files. */
+/**
+ * Must precede `writeContent`, whose compaction moves the key versions written here from the store into history files.
+ */
 export async function writeExtensions(client: Client): Promise<void> {
   await client.cluster.changeSettings({ set: { "max-txn-ops": "333" } });
   for (const key of ["past/kept", "past/purged"]) {

@@ -46,7 +46,8 @@ async function upgrade(): Promise<void> {
   const from = await releaseCommand(LAST_RELEASE);
   await compareRestored(from, to);
   log("members of both releases report the same hash for a restored store");
-  // Only the first release lacks some request types, so only a cluster that includes it exercises the version gate.
+  // Only the first release lacks some request types, so only a cluster that includes it exercises the version gate,
+  // which rejects requests that some member does not support.
   for (const release of [LAST_RELEASE, RELEASES[0]]) {
     log(`rolling upgrade from ${release.version}`);
     await rollingUpgrade({

@@ -197,7 +197,7 @@ async function checkVersionGate(
   await old.start();
 }
 
-/** Once all members are upgraded, the log records that, so a settings change succeeds even while a member is down. */
+/** Once the log records that all members are upgraded, a settings change succeeds even while a member is down. */
 async function checkVersionGateOpen(
   { client }: UpgradeContext,
   [down, last]: readonly [Member, Member],
