@@ -127,7 +127,7 @@ interface RoleRequest extends RoleChange {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Parses the users and roles that clients send. Fields may be missing or null. */
+/** Parses the body of a user request. Fields may be missing or null. */
 function readUser(body: string): UserRequest {
   const fields = toFields(parse(body));
   return {

@@ -13,7 +13,7 @@ import type { Snapshot } from "./snapshot.ts";
 
 const DIGITS = 20;
 const NUMBER = new RegExp(`^\\d{${DIGITS}}(?=/|$)`);
-/** Sorts after every safe JavaScript integer. */
+/** Sorts after every safe JavaScript integer that is zero-padded to `DIGITS` digits. */
 const UPPER_BOUND = "00001";
 /** The number of keys to scan for a sequence number, because keys with other names may sort among the numbered ones. */
 const SCAN_KEYS_MAX = 16;

@@ -137,7 +137,6 @@ interface Span {
   readonly end: string;
 }
 
-/** A directory outlives its last child, so deleting that child must write a directory marker. */
 function keySpan(key: string): Span {
   return { start: key, end: `${key}\0` };
 }
@@ -152,7 +151,10 @@ function toDeleteOp({ start, end }: Span): RequestOp {
   return deleteOp(end === `${start}\0` ? key : keyRange(key, keyToBytes(end)));
 }
 
-/** Returns the guards and writes that keep the parent directory in existence when `deleted` is removed. */
+/**
+ * Returns the guards and writes that keep the parent directory in existence when `deleted` is removed. A directory
+ * outlives its last child, so deleting that child must write a directory marker.
+ */
 async function preserveParent(
   path: string,
   deleted: readonly Span[],

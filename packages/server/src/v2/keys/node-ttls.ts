@@ -13,7 +13,7 @@ import type { MemberInterface } from "../../member/interfaces.ts";
 import { isNodeLease } from "./lease-id.ts";
 import { ignorePermissionDenied, ignoreLeaseExists } from "./member-errors.ts";
 
-/** The TTL fields of a node. Empty if it never expires; `ttl` is omitted when less than a second remains. */
+/** The TTL fields of a node. Empty if it never expires; `ttl` is omitted if it would be 0. */
 export interface TtlFields {
   readonly expiration?: string;
   readonly ttl?: number;
