@@ -21,7 +21,7 @@ const scripts = new Map<string, Script>();
 
 export function formatCaller(site: CallSite | undefined): string {
   const name = site?.getFileName();
-  // zap prints the same for an unknown caller.
+  // etcd's logger, zap, prints the same for an unknown caller.
   if (site === undefined || !name) return "undefined";
   let script = scripts.get(name);
   if (script === undefined) {

@@ -14,7 +14,7 @@ const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
 
 const RESERVE_BYTES_MAX = 64 * MIB;
-/** The reserve grows by this many MiB per measurement, to limit the impact on other I/O. */
+/** The reserve file grows by at most this many MiB per measurement, to limit the impact on other I/O. */
 const RESERVE_STEPS = 8;
 /** The reserve starts to grow after this many measurements, so that short-lived members do not write one. */
 const MEASUREMENTS_BEFORE_RESERVE = 5;
@@ -120,8 +120,8 @@ export class DiskSpaceMonitor {
   }
 
   /**
-   * Retries `attempt` as long as it fails because the disk is full. Other errors propagate. For
-   * `spuriousErrorsMax`, see `SPURIOUS_ERRORS_MAX`.
+   * Retries `attempt` as long as it fails because the disk is full. Other errors propagate. Gives up after more than
+   * `spuriousErrorsMax` consecutive failures while the disk shows plenty of free space.
    */
   async retryWhileFull<T>(
     attempt: () => Promise<T>,

@@ -18,7 +18,7 @@ export interface FileStat {
 export interface OpenOptions {
   /** Default `read`. */
   readonly access?: "read" | "read-write";
-  /** `must` fails with `EEXIST` if the file exists; `may` creates it if needed. Default: never create. */
+  /** `exclusive` fails with `EEXIST` if the file exists; `if-missing` creates it if needed. Default: never create. */
   readonly create?: "exclusive" | "if-missing";
   /** Truncates an existing file to length 0. */
   readonly truncate?: boolean;

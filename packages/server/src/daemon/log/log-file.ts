@@ -26,7 +26,7 @@ export class LogFile {
   readonly #backups: LogBackups | undefined;
   readonly #errorLog: Log;
   #fd: number;
-  /** Size of the file, or bytes written since the last attempt to rotate it. */
+  /** The size of the file, reset to 0 by every attempt to rotate it, even a failed one. */
   #bytes: number;
   #isFailing = false;
 

@@ -11,7 +11,7 @@ export interface JoinerKey {
   readonly request: Pick<JoinRequest, "publicKey" | "hosts">;
 }
 
-/** Included for clients on the same host. */
+/** Added to the certificate's hosts, for clients on the same machine. */
 const LOCAL_HOSTS = ["127.0.0.1", "localhost"];
 
 export async function createJoinerKey({ clients, peers }: JoinerUrls): Promise<JoinerKey> {
