@@ -56,8 +56,8 @@ export function* splitGraphemes(text: string): Generator<Grapheme, void, void> {
       segmenter.segment(text.slice(start, start + size)),
       ({ segment }) => segment,
     );
-    // Leave the last two clusters for the next window: this one may end inside a surrogate pair that extends the
-    // preceding cluster.
+    // Leave the last two clusters for the next window: this window may end in the middle of a surrogate pair, whose
+    // character may belong to the cluster before it.
     const complete = isLast ? clusters : clusters.slice(0, -2);
     size = complete.length === 0 ? 2 * size : WINDOW;
     for (const cluster of complete) {

@@ -99,7 +99,10 @@ export function drawTable(rows: TableData, output: Output): void {
   output.line(style.dim(`${count} not fit here; -o yaml shows all`));
 }
 
-/** tablewriter's default tab width. It may also infer other widths from the environment and the working directory. */
+/**
+ * A tab at tablewriter's default width. tablewriter itself may infer another width from the environment and the working
+ * directory.
+ */
 const TAB = " ".repeat(8);
 /** Go's white space differs from that of JavaScript's `trim`. */
 const OUTER_SPACE = /^\p{White_Space}+|\p{White_Space}+$/gu;

@@ -84,7 +84,10 @@ export class JsonParser {
     return { kind: "list", line, items };
   }
 
-  /** Appends the remaining members of a map. Returns true if it stopped inside the list named `stopAt`. */
+  /**
+   * Appends the remaining members of a map. If it reaches a list named `stopAt`, it stops after the opening bracket and
+   * returns true.
+   */
   members(members: Member[], depth: number, stopAt?: string): boolean {
     while (this.hasNext("}", members.length === 0)) {
       if (this.peek() !== '"') throw this.syntaxError();
