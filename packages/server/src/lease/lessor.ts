@@ -201,7 +201,8 @@ export class Lessor {
   }
 
   /**
-   * Call before clearing a remaining TTL. Otherwise the next checkpoint could follow the clear in the log and undo it.
+   * Call before proposing to clear a checkpointed TTL. Otherwise the next periodic checkpoint could follow that
+   * proposal in the log and undo it.
    */
   postponeCheckpoint(id: bigint): void {
     const lease = this.#leases.get(id);
@@ -370,7 +371,7 @@ class ExpirySpread {
   readonly #perSecond: number;
   /** Number of expirations scheduled in each second. */
   readonly #counts = new Map<number, number>();
-  /** Maps each full second to a later one, such that all seconds in between are also full. */
+  /** Maps each second that has reached its limit to a later second. All seconds in between have reached it too. */
   readonly #skipTo = new Map<number, number>();
 
   constructor(perSecond: number) {

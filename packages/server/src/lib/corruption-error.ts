@@ -1,6 +1,6 @@
 /**
- * Data on disk differs from the data that was written. Corruption is never repaired silently: the member
- * refuses to start, or stops.
+ * Data on disk differs from the data that was written. Corruption is never repaired silently: the member refuses to
+ * start, or stops, unless it can do without the data (such as history).
  */
 export class CorruptionError extends Error {
   override readonly name = "CorruptionError";

@@ -14,7 +14,7 @@ const NATIVE_BYTES_MIN = 1024;
 
 /** The minimum input length at which creating a `DataView` pays off. */
 const DATA_VIEW_BYTES_MIN = 192;
-/** A view of a larger buffer is not cached, because it would keep the buffer alive. */
+/** Views of buffers larger than this are not cached, because the cache would keep the buffer alive. */
 const CACHED_VIEW_BYTES_MAX = 1024 * 1024;
 
 const table: Int32Array = buildTable();

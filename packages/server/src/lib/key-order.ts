@@ -91,7 +91,6 @@ class KeySorter {
     await forEachChunk(run, maybeYield, (from, to) => {
       common = this.#runSorter.commonPrefixLength(start, from, to, depth, common);
     });
-    // Round down to a multiple of two bytes.
     return { start, end, depth: depth + common - (common % 2) };
   }
 

@@ -1,4 +1,4 @@
-/** Sorts runs of up to a few thousand keys by packing the next bytes of each key into a number. */
+/** Sorts short runs of keys by packing the next bytes of each key into a number. */
 
 /** Key `i` is `bytes[starts[i], ends[i])`. */
 export interface PackedKeys {
