@@ -10,9 +10,9 @@ export type RecordVisitor = (record: WalRecord, offset: number) => void;
 
 export interface SegmentContent {
   /**
-   * The bytes from this offset to `end` may exist only in the page cache (see `open-wal.ts`). This is the start of
-   * the last good record's group. If the first release wrote that record, it is the start of the segment's records,
-   * because that release never rewrote a group.
+   * The bytes from this offset to `end` may exist only in the page cache (see `open-wal.ts`). This is the start of the
+   * last good record's group. If that record has no seal, it is the start of the segment's records, because builds
+   * without seals never rewrote a group at startup.
    */
   readonly maybeUnsyncedStart: number;
   /** The end of the last good record, including its group's padding. */

@@ -166,7 +166,8 @@ class LogAssembler {
       return `entry ${entry.index} follows entry ${this.last.index}`;
     }
     if (entry.index <= this.previous.index) {
-      // The overwritten entry was in a released segment, so the new entry must have been committed later on.
+      // The overwritten entry was in a released segment, so this index has since been committed. Keep only the new
+      // entry's position.
       this.previous = { index: entry.index, term: entry.term };
       this.entries = [];
       return undefined;

@@ -49,7 +49,7 @@ export async function setNode(
     previousLease: before?.lease === lease.id ? 0n : before?.lease,
     ...written,
     guards: [...node.guards, ...written.guards, ...parents.guards],
-    // A node with its own TTL may leave its directory empty when it expires.
+    // A node with its own TTL may leave its directory empty when it expires, so the directory needs a marker.
     parentMarker:
       lease.id === parents.lease || written.writes.length === 0 ? [] : parents.parentMarker,
     ...previous,
@@ -93,7 +93,7 @@ async function checkNode(
 
 type WritePlan = Pick<Change, "guards" | "writes" | "node">;
 
-/** Plans the write of a new node, or of one that replaces a file. */
+/** Plans the write of a directory that is new or replaces a file. */
 function writeDirectory(path: string, before: KeyValue | undefined, lease: NodeLease): WritePlan {
   const marker = putOp(keyToBytes(markerKey(path)), "", { lease: lease.id });
   return {
