@@ -13,7 +13,7 @@ const NO_DIRECTORY_SYNC: ReadonlySet<string | undefined> = new Set(["EPERM", "EI
  */
 const MODE_BITS = process.platform === "win32" ? 0o700 : 0o7777;
 
-/** If `f_bsize` is at most this value, `f_frsize` is the same. */
+/** If `f_bsize` is at most this value, `f_frsize` is assumed to equal it (see `fragmentSize`). */
 const USUAL_BLOCK_BYTES = 4096;
 const STAT_TIMEOUT_MS = 5_000;
 
@@ -156,7 +156,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   link(from: string, to: string): Promise<void> {
-    // On Windows, no link to a file can be removed while LevelDB has it open, so the store must work without links.
+    // Hard links are disabled on Windows, because none of a file's links can be removed while LevelDB has it open.
     if (this.#platform === "win32") {
       const error = new Error("hard links are not used on Windows");
       return Promise.reject(Object.assign(error, { code: "ENOTSUP" }));

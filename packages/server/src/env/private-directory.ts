@@ -7,7 +7,10 @@ import type { FileStat, FileSystem } from "./file-system.ts";
 const PRIVATE_MODE = 0o700;
 const GROUP_AND_OTHERS = 0o077;
 
-/** The parent of an existing directory may be unreadable, or on a read-only file system without fsync. */
+/**
+ * Errors to ignore when syncing the parent of an existing directory. It may be unreadable, or on a read-only file
+ * system without fsync.
+ */
 const UNSYNCABLE: ReadonlySet<string | undefined> = new Set(["EACCES", "EPERM", "EROFS", "EINVAL"]);
 
 /** The path exists but is not a directory. */

@@ -43,7 +43,10 @@ export class RootFileSystem extends NodeFileSystem {
     }
   }
 
-  /** Without hard links, the storage engine would open the member's store in place and leave root-owned files there. */
+  /**
+   * Turns "hard links are not supported" into a fatal error. Otherwise the storage engine would fall back to opening
+   * the member's store in place, and leave root-owned files there.
+   */
   override async link(from: string, to: string): Promise<void> {
     try {
       await super.link(from, to);

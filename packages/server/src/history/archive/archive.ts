@@ -329,7 +329,8 @@ export class Archive implements VersionArchive {
     context: CompactionContext,
   ): Promise<DroppedRevisionSink> {
     await this.#started.promise;
-    // The compaction deletes the purge records, which a restart needs to resume an interrupted rewrite.
+    // Wait for pending purges. The compaction deletes their records, which a restart needs to finish an interrupted
+    // purge.
     await this.#purging;
     const guard = await this.#lock.acquire();
     await guard.upgrade();

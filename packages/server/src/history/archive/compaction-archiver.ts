@@ -109,7 +109,8 @@ export class CompactionArchiver implements DroppedRevisionSink {
       revisionMeta,
     } = this.#options;
     const { revision } = job;
-    // A timestamp in the future would keep this segment, and all later ones, beyond the retention.
+    // Cap at the current time: a future timestamp would keep this segment, and all later ones, past the retention
+    // period.
     const timeMs = Math.min(
       revisionMeta.highWaterFrom(revision) ?? Infinity,
       Math.floor(clock.wallMs()),
