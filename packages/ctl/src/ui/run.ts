@@ -54,7 +54,10 @@ export async function runUi(options: UiOptions): Promise<void> {
   }
 }
 
-/** Repeats `task` until it fails or `signal` aborts. After each run it sleeps `sleepFactor` times the run's duration. */
+/**
+ * Repeats `task` until it fails or `signal` aborts. After each run it sleeps `sleepFactor` times the run's duration,
+ * but at least `POLL_INTERVAL_MS` and at most `MAX_POLL_INTERVAL_MS`.
+ */
 async function poll(
   task: () => Promise<void>,
   sleepFactor: number,

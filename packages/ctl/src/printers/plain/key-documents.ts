@@ -47,7 +47,7 @@ export function getDocument({ response, holds = "pairs" }: ReportOf<"get">): Doc
       return rows.map(withExactValue);
     },
   };
-  // Tables and templates read `rows`, which lacks `valueText`. It is non-enumerable, so JSON and YAML omit it.
+  // Tables and templates read `rows`, which lacks `valueText`. `rows` is non-enumerable, so JSON and YAML omit it.
   return { fields: Object.defineProperty(fields, "rows", { value: rows }), listField: "rows" };
 }
 
