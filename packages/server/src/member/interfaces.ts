@@ -275,7 +275,7 @@ export interface MemberInterface
 
 /** One member's step in erasing purged values from all members' files. */
 export interface EraseStep {
-  /** `settle` applies the log and finishes compactions. `erase` rewrites the files. */
+  /** `settle` waits until the log is applied and compactions have finished. `erase` rewrites the files. */
   readonly phase: "settle" | "erase";
   /** The log index that covers both the purge and the compaction. */
   readonly index: number;

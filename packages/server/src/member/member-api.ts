@@ -94,7 +94,7 @@ export class MemberApi implements MemberInterface {
   withCredentials(credentials: Credentials, connection?: ClientConnection): MemberInterface {
     const { auth } = this.#member;
     const client = { address: getClientIp(connection), name: "" };
-    // This runs several times per request, and an object spread would dominate its cost.
+    // List the fields instead of spreading: this runs several times per request, and a spread would dominate its cost.
     const getCaller = (): Caller => {
       const { user, authRevision } = auth.resolveCaller(credentials);
       return { user, authRevision, client };

@@ -348,7 +348,7 @@ export class Member {
   #fail(error: unknown): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    // Shutdown does not wait for free disk space.
+    // ENOSPC is expected during shutdown, which does not wait for free disk space.
     if (this.#stopping !== undefined && isOutOfSpace(error)) return;
     this.#stopWith(
       error instanceof LostEntriesError ? this.#lostEntriesError(error) : toError(error),
