@@ -39,7 +39,10 @@ export interface Ready {
   readStates: ReadState[];
   /** Entries to append to stable storage, overwriting everything from the first entry's index on. */
   entries: Entry[];
-  /** A snapshot that replaces stable storage and the state machine. Any `entries` in the same Ready follow it. */
+  /**
+   * A snapshot that replaces stable storage and the state machine. Never set together with `entries`, provided that the
+   * owner calls `ready` right after it steps a MsgSnap.
+   */
   snapshot: Snapshot | undefined;
   /** Committed entries, to be applied in order. */
   committedEntries: Entry[];
