@@ -1,2 +1,2 @@
-// The address that the client had in the first release.
+// The import path of the client in the first release.
 export * from "@kvorum/client";

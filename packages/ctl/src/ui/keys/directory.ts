@@ -252,7 +252,7 @@ const itemId = ({ name, isDirectory }: DirectoryItem): string =>
 const equalsPrefix = (name: Uint8Array, key: Uint8Array, end: number): boolean =>
   Buffer.compare(name, key.subarray(0, end)) === 0;
 
-/** Target bounds for the number of keys that follow the returned position. */
+/** `seekNearEnd` aims for a position that is followed by this many keys. */
 const [FOLLOWING_MIN, FOLLOWING_MAX] = [100, 2000];
 
 export interface RangeQueries {
@@ -276,7 +276,8 @@ export async function seekNearEnd(
   while (sample !== undefined && startsWith(sample, position)) {
     const sampleByte: number = sample[position.length] ?? 0;
     let [low, high, following] = [sampleByte, 256, Infinity];
-    // Keys usually share long prefixes, so one request per byte is usually enough.
+    // Probe just above the sample's byte first: keys usually share long prefixes, so that one request is usually
+    // enough.
     let probe = sampleByte + 1;
     while (high - low > 1) {
       const keyCount = await count(Buffer.concat([position, Buffer.of(probe)]));
