@@ -138,8 +138,8 @@ function handleCompaction(state: StateMachine, request: CompactionRequest): Comp
 }
 
 /**
- * Removes all overwritten and deleted versions in the range from the history. Versions that are still in the store are
- * never archived.
+ * Removes all overwritten and deleted versions in the range from the history. Those that are still in the store are
+ * left out of the archive when they are compacted.
  */
 function handlePurge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeResult {
   checkCorruptAlarm(state);

@@ -297,7 +297,7 @@ export class StateMachine {
   #attachBackend(backend: Backend): LiveBackend {
     const live = { backend, applied: loadAppliedPosition(backend) };
     backend.onFatal((error) => {
-      // A replaced backend may fail while it waits for free disk space.
+      // Ignore errors from a replaced backend, which may fail while it waits for free disk space.
       if (live === this.#live) this.#options.onFatal(error);
     });
     return live;
@@ -339,8 +339,8 @@ function formatCounts({ lessor, cluster, alarms, auth }: RecordCountSource): str
 
 /**
  * Every checkpoint records the number of leases, members, alarms, users and roles, so that missing records can be
- * detected. Record checksums cannot detect them, and the storage engine neither verifies its blocks nor reports the
- * unreadable ones that it skips.
+ * detected. Checksums cannot reveal a missing record, and the storage engine neither verifies its blocks nor reports
+ * the unreadable ones that it skips.
  *
  * Call synchronously when a checkpoint starts. `source` is undefined if the counts are unknown.
  */

@@ -70,7 +70,7 @@ export const BOOTSTRAP_TERM = 1;
 
 /**
  * Writes nothing to disk. Rejects with StartError. `hasLog` is true if the member already has a log, even an empty one.
- * In that case it has not lost data, even if its peers have seen it start.
+ * Such a member has not lost its data directory, so it may join although its peers have seen it start.
  */
 export async function bootstrap(
   options: BootstrapOptions,

@@ -43,7 +43,7 @@ export interface ForcedMember extends SurvivingMember {
 
 /**
  * Does nothing if this is already the only member. Rejects with StartError if this member was removed or if another
- * member still responds. A running member would either carry on with the same cluster ID or stop as a removed member.
+ * member still responds. That member would either carry on under the same cluster ID or stop because it was removed.
  */
 export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const { identity, state, log } = member;
@@ -72,8 +72,9 @@ export async function removeOthers({ identity, state, log, env }: SurvivingMembe
   if (local.isLearner) changes.unshift(createConfChange("ConfChangeAddNode", local));
   const stored = stableLog.initialState().hardState;
   const last = stableLog.lastIndex();
-  // The log may already contain the removals, uncommitted for lack of quorum. That happens if an operator requested
-  // them after the members were lost, or if an earlier forced start was interrupted.
+  // Even without changes to append, the commit index may need to advance: the log may already contain the removals,
+  // uncommitted for lack of quorum. That happens if an operator requested them after the members were lost, or if an
+  // earlier forced start was interrupted.
   if (changes.length === 0 && stored.commit === last) return;
   const term = stored.term + 1;
   const entries = changes.map(

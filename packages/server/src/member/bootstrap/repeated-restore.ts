@@ -41,8 +41,9 @@ export function isUnusedRestore(log: StableLog): boolean {
 }
 
 /**
- * Returns this member's record in the peer's cluster, if that cluster has seen it start. If the local restore is
- * unused, such a peer belongs to an earlier restore. Its longer log would win the election and undo this restore.
+ * Returns this member's record in the peer's cluster, if that cluster has seen it start. If this member has neither
+ * voted nor followed a leader since its restore, such a peer belongs to an earlier restore. Its longer log would win
+ * the election and undo this restore.
  */
 function findSelfInEarlierRestore(
   { memberId, clusterId }: Identity,

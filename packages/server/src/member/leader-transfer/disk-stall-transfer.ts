@@ -65,7 +65,7 @@ export class DiskStallTransfer {
     if (stalledWrite === undefined) return;
     const caughtUp = candidates.list().filter(({ match }) => match >= stalledWrite.lastIndex);
     if (!candidates.isQuorum(caughtUp.length) || !this.#mayTransfer(stalledWrite, nowMs)) return;
-    // Try the next candidate, in case the previous transferee has just failed.
+    // Try each candidate only once, because the previous transferee may have just failed.
     const transferee = caughtUp.find(({ id }) => !this.#attempted.has(id));
     if (transferee === undefined) return;
     this.#attempted.add(transferee.id);

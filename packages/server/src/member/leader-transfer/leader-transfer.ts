@@ -103,8 +103,8 @@ export class LeaderTransfer {
   }
 
   /**
-   * Transfers leadership so that another member sends snapshots. Returns false if there is no eligible transferee. Runs
-   * only once, because leadership would cycle forever if the other members were also corrupt.
+   * Transfers leadership so that another member sends the snapshots that this one cannot. Returns false if there is no
+   * eligible transferee. Runs only once, because leadership would cycle forever if the other members were also corrupt.
    */
   delegateSnapshots(): boolean {
     if (this.#hasDelegatedSnapshots || this.#pickTransferee() === undefined) return false;
