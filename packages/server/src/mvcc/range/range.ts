@@ -155,7 +155,8 @@ export class Selection {
       return Math.ceil(this.size * STORED_KEY_BYTES + this.buffer.fieldBytes + unreadBytes);
     }
     const { limit, request } = this.#plan;
-    // If the limit applies after sorting or filtering, the records are read but few are encoded.
+    // `decodedBytes` counts each record twice, once as read and once as encoded. If the limit applies after sorting or
+    // filtering, few records are encoded, so count them once.
     const isLimitDeferred = limit === 0 && request.limit > 0;
     return decodedBytes(this.size, (this.#recordBytes + unreadBytes) / (isLimitDeferred ? 2 : 1));
   }

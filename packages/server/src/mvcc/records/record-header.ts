@@ -63,7 +63,7 @@ export class RecordHeader implements PutMeta {
   }
 
   #varint(): number {
-    // Inlined: with `readVarint`, reading a head takes 40% longer.
+    // Inlined: with `readVarint`, reading a header takes 40% longer.
     let value = 0;
     let scale = 1;
     for (let i = 0; i < VARINT_BYTES_MAX; i++) {
