@@ -17,7 +17,7 @@ export interface WriteOptions {
   readonly onProgress?: (count: number) => void;
 }
 
-/** Never rejects. */
+/** Applies the plan's changes. Never rejects: an error is returned as `failure`. */
 export async function writePlan(
   store: Store,
   plan: Plan,

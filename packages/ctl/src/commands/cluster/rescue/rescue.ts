@@ -38,8 +38,8 @@ function checkOwner(directory: string): void {
     statSync(join(directory, path), { throwIfNoEntry: false })?.uid;
   const uid = getOwnerUid("member") ?? currentUid;
   if (currentUid === undefined || currentUid === 0 || currentUid === uid) return;
-  // The member may access the directory through group permissions. The STORE file is owned by the user who last ran the
-  // member.
+  // The member may run as a user that accesses the directory through group permissions. Accept that user too: the STORE
+  // file is owned by whoever last ran the member.
   if (existsSync(join(directory, "member/STORE")) && getOwnerUid("member/STORE") === currentUid) {
     return;
   }
