@@ -1,8 +1,8 @@
 /**
  * Limits the number of connections, and thus file descriptors, for a group of listeners. A new connection is always
  * accepted, because it may be the operator's. At the limit, existing connections are evicted instead: first those that
- * never sent a request, then idle ones, then busy ones. Within each group, the host with the most connections is
- * evicted from first.
+ * never sent a request, then idle ones, then busy ones. Among equals, those of the host with the most connections go
+ * first.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
