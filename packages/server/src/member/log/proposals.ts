@@ -22,7 +22,7 @@ import type { RequestIds } from "./request-ids.ts";
 
 export interface PendingProposal {
   readonly id: bigint;
-  /** The entry's data. An entry that never leaves this process references this same object. */
+  /** The entry's data. If this member is the leader, the log entry references this same object. */
   readonly data: Uint8Array;
   /** Undefined if the caller proposes the entry itself. */
   readonly request: RaftRequest | undefined;

@@ -103,7 +103,7 @@ export class RaftDriver {
     return this.#leaderChanges;
   }
 
-  /** The number of heartbeats that this member, as the leader, sent a full interval late. */
+  /** The number of heartbeats, one per follower, that this member sent a full interval late as the leader. */
   get lateHeartbeats(): number {
     return this.#lateHeartbeats;
   }

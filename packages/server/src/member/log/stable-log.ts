@@ -17,8 +17,8 @@ import type { LogStorage } from "../../raft/storage.ts";
 import { PackedEntries } from "./packed-entries.ts";
 
 /**
- * The maximum number of recent entries that stay unpacked. Packing leaves at least half as many. Unapplied entries
- * should stay unpacked, because the original objects can be applied without decoding.
+ * The maximum number of recent entries that stay unpacked. Packing leaves at least half of this number unpacked.
+ * Unapplied entries should stay unpacked, because the original objects can be applied without decoding.
  */
 const RECENT_MAX = 4096;
 /** Maximum bytes copied per event-loop iteration, which takes about a millisecond. */

@@ -59,7 +59,7 @@ export class AutoCompactor {
     }
   }
 
-  /** Restarts the schedule if the policy has changed, as on process startup. */
+  /** If the policy has changed, restarts the schedule as if the process had just started. */
   #updatePolicy(compaction: AutoCompaction): void {
     if (compaction === this.#compaction) return;
     const isSame = JSON.stringify(compaction) === JSON.stringify(this.#compaction);

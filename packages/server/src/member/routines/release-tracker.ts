@@ -60,7 +60,7 @@ export class ReleaseTracker {
     if (nowMs < this.#backoffUntilMs || !hasLeader()) return;
     for (const { id, clientURLs, release = FIRST_VERSION } of state.cluster.members()) {
       const reported = transport.release(id);
-      // A member that has just started for the first time is about to publish its own release.
+      // Skip a member without client URLs: it is starting for the first time and is about to publish its own release.
       const hasChanged = reported !== undefined && reported !== release && clientURLs.length > 0;
       if (hasChanged && !this.#publishing.has(id)) this.#publish(id, reported, nowMs);
     }

@@ -80,7 +80,7 @@ export class ErasureService {
       });
       void finished.then(resolve, reject).finally(() => {
         timer.cancel();
-        // Once a failure has been reported, repeating the request restarts the step.
+        // Discard a result that this poll delivered, so that repeating the request after a failure restarts the step.
         if (!hasResponded) this.#discard(key, running);
       });
     });
@@ -136,7 +136,7 @@ export class ErasureService {
     }
   }
 
-  /** Runs a step on a member. Resolves to undefined if it succeeds, and never rejects. */
+  /** Runs a step on a member. Resolves to the reason for a failure, or to undefined on success. Never rejects. */
   async #runStep(member: Member, step: EraseStep): Promise<string | undefined> {
     const { memberId, transport } = this.#options;
     const isLocal = member.id === memberId;
