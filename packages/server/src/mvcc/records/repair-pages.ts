@@ -1,7 +1,7 @@
 /**
  * Rebuilds corrupt pages of the key-meta bucket. A running member rebuilds them from its index and the records. At
- * startup only the records are available. Tombstones have no record, so this works only below the last compaction,
- * which has removed them.
+ * startup only the records are available. Tombstones have no record, so startup can repair only pages below the last
+ * compaction, which has removed their tombstones.
  */
 import { KeyValue } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
@@ -76,7 +76,8 @@ export async function repairPages(state: StoreState, ctx: CompactionContext): Pr
     const { currentRevision } = state;
     const view = await ctx.freeze();
     try {
-      // A concurrently written version is either in the last page or in a page outside the view.
+      // A version written during `freeze` is either in the view's last page or outside the view. If there was such a
+      // write and the last page is corrupt, start over.
       const isRevisionUnchanged = currentRevision === state.currentRevision;
       const corruptPages = await findCorruptPages(view, slicer);
       if (corruptPages.length === 0 || ctx.isCanceled()) return false;

@@ -61,7 +61,7 @@ export class MvccModel {
     if (sub > 0) this.revision = main;
   }
 
-  /** Returns the events of a range starting at revision `from`, formatted like `describeEvent`. */
+  /** Returns the events of a range starting at revision `from`, formatted like `formatEvent`. */
   events(start: string, end: string | undefined, from: number, withPrevious: boolean): string[] {
     return this.changes
       .filter(({ key, main }) => main >= from && key >= start && (end === undefined || key < end))

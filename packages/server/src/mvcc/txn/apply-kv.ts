@@ -55,7 +55,8 @@ export function checkPut(store: Store, request: PutRequest, leases: LeaseTable):
 export function putInTxn(txn: WriteTxn, request: PutRequest): PutResponse {
   const { ignoreValue, ignoreLease, prevKv } = request;
   const previous = prevKv ? txn.getPrevKv(request.key) : undefined;
-  // As in etcd, a transaction may delete all keys from \0 and then put one of them, leaving no value to keep.
+  // As in etcd, a transaction may delete a range that ends in `\0` and then put one of its keys, leaving no value to
+  // keep.
   const value = ignoreValue ? (txn.get(request.key)?.value ?? request.value) : request.value;
   const lease = ignoreLease ? txn.getLease(request.key) : request.lease;
   txn.put(request.key, value, lease);

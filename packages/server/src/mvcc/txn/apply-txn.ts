@@ -90,7 +90,9 @@ function checkBranch(store: Store, branch: Branch, leases: LeaseTable): void {
   }
 }
 
-/** Stricter than a standalone range: a revision below −1 is treated as compacted. */
+/**
+ * Stricter than a standalone range: a negative revision is treated as compacted, except −1 before the first compaction.
+ */
 function checkRevision(store: Store, { revision }: RangeRequest): void {
   if (revision > store.currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);
   if (revision !== 0 && revision < store.compactRevision) {

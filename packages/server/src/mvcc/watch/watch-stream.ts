@@ -40,7 +40,7 @@ export class WatchStream implements Throttled {
   readonly blocked: FifoQueue<Watcher> = new FifoQueue();
   /** When the next periodic progress notifications are due. Managed by the store. */
   progressDue: DueEntry<WatchStream> | undefined = undefined;
-  /** Number of unsynced watchers. Updated by `Watcher.moveTo`. */
+  /** Number of unsynced or blocked watchers. Updated by `Watcher.setState`. */
   unsyncedCount = 0;
   readonly #store: WatchableStore;
   readonly #sink: WatchSink;
