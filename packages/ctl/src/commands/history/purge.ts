@@ -57,7 +57,8 @@ export const historyPurge: Command = async (context) => {
   const report = purgeReport({ scope, response, erasure, mustErase });
   if (!mustErase || isComplete(erasure!)) return report;
   await print(report);
-  // Members of older releases do not record that a purged name was an exact key.
+  // Members of older releases do not record that a purged name was an exact key, so a rerun without --exact could treat
+  // it as a prefix.
   const exactHint = scope.isExact && !flags.bool("exact") ? ", with --exact," : "";
   const text = `${erasureErrors(erasure!).join("; ")}; run this command again${exactHint} once that is resolved`;
   throw new CtlError(ExitCode.error, text);

@@ -71,7 +71,7 @@ export const undo: Command = async (context) => {
   const { args, flags, io, session } = context;
   const range = keyRangeArgument("undo", context);
   const isOneKey = !flags.bool("prefix");
-  // An unset, unquoted shell variable expands to no argument.
+  // Require an explicit '' for all keys: a missing argument may be an unset, unquoted shell variable.
   if (args.length === 0) {
     throw badArguments("undo --prefix requires a prefix; for all keys, pass ''");
   }

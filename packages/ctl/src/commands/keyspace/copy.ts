@@ -20,7 +20,8 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
   if (hasEmptyKey) throw badArguments("a key must not be empty");
   checkPreviewFlags(context);
   const isMove = name === "mv";
-  // Moving `/app` would also move `/app2/`, and an unset variable as the destination would strip the prefix.
+  // Catches two mistakes: moving `/app` instead of `/app/` would also move `/app2/`, and an unset variable as the
+  // destination would strip the prefix.
   const hasSlashMismatch =
     isPrefix && source !== "" && source.endsWith("/") !== destination.endsWith("/");
   if (isMove && hasSlashMismatch && !flags.bool("yes")) {
