@@ -169,7 +169,7 @@ async function writeBootstrapState(
   const changes = bootstrap.entries.map((entry) =>
     decodeMemberChange(decodeConfChangeV1(entry.data).context),
   );
-  // The first leader sets the cluster version, and its request also assigns the cluster's origin id.
+  // Leave the cluster version unset. The first leader sets it, and that request also assigns the cluster's origin id.
   const cluster = await Cluster.load(backend);
   bumpRevision(backend, options, revision);
   for (const change of changes) {

@@ -21,7 +21,9 @@ export class IdleDetector {
     this.#receivedMs = this.#clock.monotonicMs();
   }
 
-  /** Reports whether the timeout has passed since data last arrived. Call this on every heartbeat. */
+  /**
+   * Reports whether the timeout has passed since data last arrived. Call this each time a heartbeat is due to be sent.
+   */
   hasTimedOut(): boolean {
     const nowMs = this.#clock.monotonicMs();
     const wasPaused = nowMs - this.#checkedMs > 2 * LINK_HEARTBEAT_INTERVAL_MS;

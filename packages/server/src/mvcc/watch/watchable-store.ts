@@ -45,7 +45,7 @@ export interface WatchableOptions {
 export interface WatchCounts {
   readonly streams: number;
   readonly watchers: number;
-  /** Number of unsynced watchers. */
+  /** Number of watchers that are not synced. */
   readonly slowWatchers: number;
 }
 
