@@ -20,7 +20,7 @@ export async function withUnsupportedMessage<T>(
     if (error.code === GrpcCode.Unimplemented) {
       throw new CtlError(ExitCode.badFeature, unsupportedMessage, { cause: error });
     }
-    // Errors of the etcd API keep the form that scripts expect.
+    // Known etcd errors (those with a `status`) are rethrown unchanged, because scripts expect their usual form.
     const exitCode = error.status === undefined ? EXIT_CODES.get(error.code) : undefined;
     throw exitCode === undefined ? error : new CtlError(exitCode, error.message, { cause: error });
   }
