@@ -23,8 +23,7 @@ const { values: options, positionals: filters } = parseArgs({
 const tiers = options.tiers.split(",");
 const isCoreOnly = options.tiers === "core" && filters.length === 0;
 const isLong = tiers.includes("long");
-/** Core suites mostly wait for elections and lease expiry, so concurrency can exceed the CPU count. */
-const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? (isCoreOnly ? 3 : 2));
+const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? 2);
 
 const outcomes: Outcome[] = [];
 

@@ -39,14 +39,24 @@ const THIRD_PARTY = [
   "e2e/tls.",
 ];
 
-/** Randomized searches and fault injection that take 20 seconds or more each. */
+/** Randomized searches, and failure and recovery scenarios that restart whole clusters. */
 const STRESS = [
   "unit, slow",
-  "ctl/bulk-model.",
-  "ctl/doctor-data.",
   "corruption/corruption.",
+  "ctl/bulk",
+  "ctl/config.",
+  "ctl/doctor-data.",
+  "e2e/bad-invitations.",
+  "e2e/corrupt-record.",
+  "e2e/force-new-cluster.",
+  "e2e/learner.",
   "e2e/overload.",
+  "e2e/paused-member.",
+  "e2e/replace.",
+  "e2e/rescue.",
+  "e2e/restore.",
   "e2e/small-disk.",
+  "e2e/undo.",
   "harness/left-open.",
 ];
 

@@ -133,7 +133,6 @@ async function checkIntactKeys(client: Etcd3, content: Content): Promise<void> {
     found.push(...kvs.map(toStoredKey));
   }
   const expected = content.keys.filter(([key]) => !lost.includes(key));
-  assert.ok(expected.length >= content.keys.length - lost.length);
   assert.deepEqual(found, expected);
 }
 

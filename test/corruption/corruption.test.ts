@@ -1,4 +1,4 @@
-/** A small subset of `pnpm test:damage`. */
+/** A small subset of `pnpm test:corruption`. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";

@@ -50,7 +50,6 @@ const COMMON_MASKS: readonly (readonly [RegExp, string])[] = [
   [RETRY_LOG, ""],
   [CAUSE_LINES, ""],
   [/etcdctl/g, "kvorumctl"],
-  [/ETCDCTL/g, "ETCDCTL"],
   [/took(:?"?[ :="]*)[\d.hmnµs]+/g, "took$1DURATION"],
   [/"Took" : [\d.hmnµs]+/g, '"Took" : DURATION'],
   [/"ts":"[^"]*"/g, '"ts":"TIME"'],

@@ -34,10 +34,10 @@ export async function getDoctorReport(
     ...options,
   });
   assert.equal(stderr, "");
-  const listFindings = JSON.parse(stdout) as Report;
-  assert.equal(code, listFindings.healthy ? 0 : 7);
-  for (const { next, problem } of listFindings.findings) assert.ok(next.length > 0, problem);
-  return listFindings;
+  const report = JSON.parse(stdout) as Report;
+  assert.equal(code, report.healthy ? 0 : 7);
+  for (const { next, problem } of report.findings) assert.ok(next.length > 0, problem);
+  return report;
 }
 
 /** Returns each finding as "<where> <check>". */

@@ -79,8 +79,8 @@ class Interner {
 
   /** Returns the id of `name`. Calls `onNew` if the id was just assigned. */
   intern(name: string, onNew: (number: number) => void = () => undefined): number {
-    const mappingFlags = this.#ids.get(name);
-    if (mappingFlags !== undefined) return mappingFlags;
+    const id = this.#ids.get(name);
+    if (id !== undefined) return id;
     const number = this.#ids.size + 1;
     this.#ids.set(name, number);
     onNew(number);

@@ -79,8 +79,8 @@ class PageStream {
   }
 
   async read(offset: number, length: number): Promise<Buffer> {
-    const readBuffered = this.readBuffered(offset, length);
-    if (readBuffered !== undefined) return readBuffered;
+    const buffered = this.readBuffered(offset, length);
+    if (buffered !== undefined) return buffered;
     const readLength = Math.max(length, Math.min(this.#readAheadBytes, this.#end - offset));
     const previousWindow = this.#window;
     this.#window = asBuffer(await this.#readWindow(offset, readLength));

@@ -91,9 +91,9 @@ export class SegmentReader {
     if (block === undefined) throw this.#corrupt(recordStart, "no such record");
     if (this.#block?.pos !== pos) this.#block = { pos, bytes: await this.#readPart(block.place) };
     const start = recordStart - block.start;
-    const readRecord = this.#block.bytes.subarray(start, start + recordBytes);
-    if (readRecord.length !== recordBytes) throw this.#corrupt(recordStart, "truncated record");
-    return copyBytes(readRecord);
+    const record = this.#block.bytes.subarray(start, start + recordBytes);
+    if (record.length !== recordBytes) throw this.#corrupt(recordStart, "truncated record");
+    return copyBytes(record);
   }
 
   /** Verifies the checksum of every part. */

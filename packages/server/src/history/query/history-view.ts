@@ -93,7 +93,7 @@ export class HistoryView {
 
   /** Reads the encoded `mvccpb.KeyValue` of each version. Throws `CorruptRecordError`. */
   async readRecords(versions: readonly HistoryVersion[]): Promise<Map<HistoryVersion, Uint8Array>> {
-    const readRecords = new Map<HistoryVersion, Uint8Array>();
+    const records = new Map<HistoryVersion, Uint8Array>();
     const live = versions.filter(({ segment }) => segment === undefined);
     const stored = await this.state.readRecords(
       live.map(({ main }) => main),
@@ -102,15 +102,15 @@ export class HistoryView {
     for (const [index, version] of live.entries()) {
       const record = stored[index];
       if (record === undefined) throw this.state.corruptRecords.report(version);
-      readRecords.set(version, copyBytes(record));
+      records.set(version, copyBytes(record));
     }
     // Read in offset order, because adjacent records share a block.
     const archived = versions.filter(({ segment }) => segment !== undefined);
     for (const version of archived.sort((a, b) => a.recordStart - b.recordStart)) {
-      readRecords.set(version, await version.segment!.readRecord(version));
+      records.set(version, await version.segment!.readRecord(version));
       await this.slicer.pause();
     }
-    return readRecords;
+    return records;
   }
 
   /** Returns the timestamp of a revision, or 0 if it is unknown. */
