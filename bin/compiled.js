@@ -22,12 +22,12 @@ const SERVING = 2;
  * Returns the cache locations in order of preference, with their directory modes. The package's is
  * world-readable.
  */
-function placesFor(folder, name) {
+function cacheLocations(directory, name) {
   const { XDG_CACHE_HOME: cache, HOME: home, LOCALAPPDATA: windowsCache } = process.env;
-  const places = [{ file: path.join(folder, ".compiled", name), mode: 0o755 }];
+  const locations = [{ file: path.join(directory, ".compiled", name), mode: 0o755 }];
   const own = cache || (home && path.join(home, ".cache")) || windowsCache;
-  if (own) places.push({ file: path.join(own, "kvorum", name), mode: 0o700 });
-  return places;
+  if (own) locations.push({ file: path.join(own, "kvorum", name), mode: 0o700 });
+  return locations;
 }
 
 /** Reports whether only the current user or root can write the file. Other cached code is never run. */
@@ -83,17 +83,17 @@ function removePart(file) {
  * kill the process.
  */
 exports.run = function run(program) {
-  const folder = path.dirname(program);
+  const directory = path.dirname(program);
   const source = readProgram(program);
   const content = /^\/\/ ([0-9a-f]+)\n/.exec(source)?.[1];
-  const places = placesFor(folder, `${process.version}-${process.arch}-${content}`);
-  const { script, coverage } = compile(source, program, places);
+  const locations = cacheLocations(directory, `${process.version}-${process.arch}-${content}`);
+  const { script, coverage } = compile(source, program, locations);
   let kept = coverage;
   const keep = (reached) => {
     if (content === undefined || kept >= reached) return;
     kept = reached;
     const data = script.createCachedData();
-    places.some((place) => write(place, reached, data));
+    locations.some((location) => write(location, reached, data));
   };
   process.once("exit", () => {
     const hasConnected = process.moduleLoadList.includes("NativeModule http2");
@@ -117,9 +117,9 @@ function readProgram(program) {
 }
 
 /** Keeps no reference to the cached data, which would otherwise stay in memory until the process exits. */
-function compile(source, filename, places) {
+function compile(source, filename, locations) {
   let kept;
-  for (const place of places) kept ??= read(place);
+  for (const location of locations) kept ??= read(location);
   const script = new vm.Script(source, { filename, cachedData: kept?.data });
   const isUsed = kept !== undefined && script.cachedDataRejected === false;
   return { script, coverage: isUsed ? kept.coverage : NOTHING };

@@ -295,6 +295,9 @@ quota-backend-bytes: 2GiB
 #self-signed-cert-validity: 1
 
 # Private key of the trusted CA, used to sign certificates for invited members (not in etcd).
+#ca-key-file: ""
+
+# Alias of --ca-key-file (not in etcd).
 #authority-key-file: ""
 
 # Allowed TLS cipher suites, using Go's names.

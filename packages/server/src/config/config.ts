@@ -305,7 +305,7 @@ function securityPart(flags: FlagSet): SecurityPart {
   return {
     clientTls: clientTlsSettings(flags),
     peerTls: peerTlsSettings(flags),
-    caKeyFile: flags.get("authority-key-file", "string"),
+    caKeyFile: flags.get("ca-key-file", "string") || flags.get("authority-key-file", "string"),
     bcryptCost: isValidCost ? cost : BCRYPT_COST_DEFAULT,
     authToken: authTokenSettings(flags),
     enableGateway: flags.get("enable-grpc-gateway", "bool"),

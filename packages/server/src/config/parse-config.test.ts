@@ -162,6 +162,11 @@ test("command line: accepts one or two dashes, and values after = or as the next
   assert.equal(config.snapshotCount, 16);
 });
 
+test("--authority-key-file is an alias of --ca-key-file, which takes precedence", () => {
+  assert.equal(run(["--authority-key-file=a"]).caKeyFile, "a");
+  assert.equal(run(["--ca-key-file=b", "--authority-key-file=a"]).caKeyFile, "b");
+});
+
 test("command line: accepts booleans bare or after =, never as the next argument", () => {
   assert.equal(run(["--pre-vote=false"]).preVote, false);
   assert.equal(run(["--unsafe-no-fsync"]).unsafeNoFsync, true);

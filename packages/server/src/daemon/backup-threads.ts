@@ -116,8 +116,7 @@ export class BackupThreads implements EngineSharing {
     const thread = { worker, exited, mayHaveOpen, isIdle: false };
     const unregister = onProcessExit(() => stopThreadSync(thread));
     threads.add(thread);
-    // Whoever is reading the snapshot file gets the error. This listener keeps it from crashing the process if nobody
-    // is.
+    // The reader of the snapshot file gets the error. This listener prevents a crash if there is no reader.
     worker.on("error", () => undefined);
     worker.on("exit", () => {
       unregister();

@@ -6,7 +6,7 @@ import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 const UNSUPPORTED_MESSAGE =
   "etcd does not support invitations: use member add; Kvorum supports them since 0.2.0";
 const CERTIFICATES_HINT =
-  "The responding member cannot sign certificates (see its --authority-key-file flag), so the new host needs its own: " +
+  "The responding member cannot sign certificates (see its --ca-key-file flag), so the new host needs its own: " +
   "replace each FILE with the path of the corresponding file.\n";
 
 export const memberInvite: Command = async ({ args, flags, io, session }) => {

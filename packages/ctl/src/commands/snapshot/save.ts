@@ -40,7 +40,8 @@ async function receive(
   const timeoutMs = hasTimeout ? flags.number("command-timeout") / MILLISECOND : 0;
   const received: SnapshotInfo = { version: "", skipped: "" };
   const onSkipped = (names: string): void => void (received.skipped = names);
-  const skipOptions = flags.bool("skip-damaged") ? { onSkipped } : {};
+  const skipsCorrupt = flags.bool("skip-corrupt") || flags.bool("skip-damaged");
+  const skipOptions = skipsCorrupt ? { onSkipped } : {};
   const start = process.hrtime.bigint();
   const digest = new DigestVerifier();
   for await (const part of client.maintenance.snapshot(endpoint, { timeoutMs, ...skipOptions })) {
@@ -98,7 +99,7 @@ async function save(context: CommandContext, path: string, stream?: OutputStream
   } catch (error) {
     const isCorrupt = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
     const hint = isCorrupt
-      ? "; use --skip-damaged to save everything except the corrupt records"
+      ? "; use --skip-corrupt to save everything except the corrupt records"
       : "";
     throw new CtlError(ExitCode.interrupted, `${formatError(error)}${hint}`, { cause: error });
   } finally {

@@ -93,11 +93,12 @@ export const snapshot: CommandSpec = {
       short: "Download a snapshot from a member to a file",
       flags: [
         {
-          name: "skip-damaged",
+          name: "skip-corrupt",
           extension: true,
           kind: "bool",
           usage: "omit and report corrupt records instead of failing",
         },
+        { name: "skip-damaged", extension: true, kind: "bool", usage: "alias of --skip-corrupt" },
       ],
       load: async () => (await import("./save.ts")).snapshotSave,
     },

@@ -116,12 +116,15 @@ const TLS_AND_AUTH: FlagSection = {
       "Lifetime of generated self-signed certificates, in years.",
     ),
     supported(
-      "authority-key-file",
+      "ca-key-file",
       "string",
       "",
       "Private key of the trusted CA, used to sign certificates for invited members (not in etcd).",
       { extension: true },
     ),
+    supported("authority-key-file", "string", "", "Alias of --ca-key-file (not in etcd).", {
+      extension: true,
+    }),
     supported("cipher-suites", "strings", "", "Allowed TLS cipher suites, using Go's names."),
     supported(
       "tls-min-version",
