@@ -58,7 +58,7 @@ for (const { release, build } of builds) {
         to: injectFormatChange(),
         isKilled: true,
       });
-      await assert.rejects(upgrade, /found leases 0, .* there were leases 1/);
+      await assert.rejects(upgrade, /found leases 0, .* expected leases 1/);
     });
   });
 }
