@@ -396,7 +396,7 @@ quota-backend-bytes: 2GiB
 
 # --- History (not in etcd) ---
 
-# How long to retain compacted versions. 0 disables history.
+# How long to keep the key versions that compaction removes, for 'kvorumctl history' and 'undo'. 0 keeps none.
 #history-retention: 24h
 
 # Disk space limit for history. The oldest history is evicted first.

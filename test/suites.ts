@@ -1,5 +1,5 @@
 /**
- * Assigns each suite to a tier. `core` (`pnpm test`) needs only Node.js and npm, and takes about five minutes.
+ * Assigns each suite to a tier. `core` (`pnpm test`) needs only Node.js and npm, and takes five to seven minutes.
  * `extended` (`pnpm test:extended`) has the rest of what CI runs. `long` runs only on request.
  */
 import { readdirSync } from "node:fs";
@@ -49,6 +49,8 @@ const STRESS = [
   "e2e/bad-invitations.",
   "e2e/corrupt-record.",
   "e2e/force-new-cluster.",
+  "e2e/invite.",
+  "e2e/kill.",
   "e2e/learner.",
   "e2e/overload.",
   "e2e/paused-member.",

@@ -8,6 +8,7 @@ const DISPLAY_CHARS_MAX = 2_000;
 
 export interface SeedResult {
   readonly seed: number;
+  /** How often each known difference occurred, by name. */
   readonly known: ReadonlyMap<string, number>;
   /** The shortest sequence that reproduces a difference, and that difference. Undefined if the servers agree. */
   readonly found: { readonly sequence: Sequence; readonly difference: Difference } | undefined;

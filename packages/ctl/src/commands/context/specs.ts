@@ -74,9 +74,9 @@ export const context: CommandSpec = {
 A context is a named set of endpoints, certificates and a user. Commands use the context selected by
 --context or $KVORUMCTL_CONTEXT, or else the current context.
 
-Flags and ETCDCTL_* variables override a context. If they name other endpoints, the current context's settings
-are not used. However, if that context is read-only and the endpoints belong to its cluster, writes are still
-rejected. An explicitly selected context can be combined only with endpoints of its own cluster.
+Flags and ETCDCTL_* variables override a context's settings. If they name endpoints that it does not list:
+  - With --context or $KVORUMCTL_CONTEXT, the endpoints must belong to that context's cluster.
+  - Otherwise the current context is ignored, but a read-only one still blocks writes to its cluster.
 
 Contexts are stored in $KVORUMCTL_CONTEXTS, or in kvorumctl/contexts.json under $XDG_CONFIG_HOME or ~/.config.`,
   example: `  kvorumctl context add prod --endpoints=10.0.0.1:2379 --user=ops --read-only

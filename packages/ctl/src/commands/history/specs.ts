@@ -15,8 +15,8 @@ const purge: CommandSpec = {
   long: `Permanently remove overwritten and deleted versions from the history on all members. Current values are not
 affected. Prompts for confirmation on a terminal. Not supported by etcd servers.
 
-Without --exact or --prefix, the argument is a single key if that key exists in the store or the history and
-does not end in "/". Otherwise it is a prefix.
+Without --exact or --prefix, an argument that ends in "/" is a prefix. Any other argument is a single key if
+that key exists in the store or the history, and a prefix if it does not.
 
 Until the next compaction, purged values remain readable through the etcd API and remain on disk. --erase
 compacts the store if necessary, makes each member rewrite its whole store, and succeeds only when no

@@ -21,7 +21,7 @@ const formatPrefix = (prefix: Uint8Array): string =>
   prefix.length === 0 ? '""' : formatKey(prefix);
 const FORCE_HINT = "if this is intended, add --force";
 
-/** `prefixFlag` is the value of `--prefix`. `force` skips the checks that it matches the keys in the file. */
+/** `prefixFlag` is the value of `--prefix`. `force` accepts it even if it does not fit the keys in the file. */
 export async function resolvePruneScope(
   file: KeyFile,
   prefixFlag: Uint8Array | undefined,

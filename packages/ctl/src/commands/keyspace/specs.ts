@@ -222,7 +222,7 @@ The format is detected automatically, or set with --format:
   jsonl, json, yaml   any file in that syntax, such as the output of "export"; its layout is detected
   get                 the output of "get -o json" or "get -o yaml"
   etcdctl             the output of "etcdctl get -w json"
-  etcdctl-keys        etcdctl JSON whose values are all empty
+  etcdctl-keys        like etcdctl, but accepts a file without values (--keys-only) and writes empty values
   consul              the output of "consul kv export"
   map                 a nested JSON or YAML map (requires --prefix)
   env                 a .env file (requires --prefix)`;
@@ -294,7 +294,8 @@ writes in the file's first entry.`,
     {
       name: "force",
       kind: "bool",
-      usage: "with --prune, skip the checks that --prefix matches the keys in the file",
+      usage:
+        "with --prune, delete even if --prefix looks too broad or unrelated to the file's keys",
     },
     IGNORE_LEASES_FLAG,
   ],

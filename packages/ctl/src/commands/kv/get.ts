@@ -148,8 +148,8 @@ export const get: Command = async (context) => {
   const response = !isHistorical
     ? await read(request)
     : await (await import("./read-at.ts")).readAt(context, request, read);
-  const isPlain = printer.isStructured === true;
-  if (flags.bool("count-only") && printer.format !== "fields" && !isPlain) {
+  const isStructured = printer.isStructured === true;
+  if (flags.bool("count-only") && printer.format !== "fields" && !isStructured) {
     throw badArguments("--count-only is only for `--write-out=fields`");
   }
   const valueOnly = flags.bool("print-value-only");

@@ -158,7 +158,7 @@ const HISTORY: FlagSection = {
       "history-retention",
       "duration",
       "24h",
-      "How long to retain compacted versions. 0 disables history.",
+      "How long to keep the key versions that compaction removes, for 'kvorumctl history' and 'undo'. 0 keeps none.",
       {
         extension: true,
       },
