@@ -193,7 +193,7 @@ async function checkVersionGate(
   await upgraded.stop();
   await upgraded.start();
   const change = client.cluster.changeSettings(SETTINGS_CHANGE, { endpoint: upgraded.endpoint });
-  await assert.rejects(change, new RegExp(`"${old.name}" .* is down, .* remove it`));
+  await assert.rejects(change, new RegExp(`"${old.name}" .* is down .* remove it`));
   await old.start();
 }
 
