@@ -6,21 +6,25 @@
  * releases, where a deprecation warning fails the test. `--node 24` runs the selection on that release only. With the
  * long tier, randomized tests try more cases.
  *
- * Usage: `node --conditions=source --import tsx test/run.ts [--tiers core,extended,long] [--node MAJOR] [part-of-a-path
- * …]`
+ * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR] [part-of-a-path …]`
  */
 import { parseArgs } from "node:util";
 import { bundlePrograms } from "./harness/bundled-programs.ts";
 import { goTools } from "./harness/go-tools.ts";
 import { NODE_MAJORS, fetchNodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
 import { type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
-import { allSuites, ON_EVERY_NODE, ON_NEWEST_NODE, tierOf, UNIT } from "./suites.ts";
+import { allSuites, ON_EVERY_NODE, ON_NEWEST_NODE, TIERS, tierOf, UNIT } from "./suites.ts";
 
 const { values: options, positionals: filters } = parseArgs({
   allowPositionals: true,
   options: { node: { type: "string" }, tiers: { type: "string", default: "core" } },
 });
 const tiers = options.tiers.split(",");
+const unknownTier = tiers.find((tier) => !TIERS.some((known) => known === tier));
+if (unknownTier !== undefined) {
+  console.error(`unknown tier "${unknownTier}": use ${TIERS.join(", ")}`);
+  process.exit(2);
+}
 const isCoreOnly = options.tiers === "core" && filters.length === 0;
 const isLong = tiers.includes("long");
 const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? 2);

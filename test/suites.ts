@@ -6,7 +6,8 @@ import { readdirSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { Suite } from "./harness/suite-process.ts";
 
-export type Tier = "core" | "extended" | "long";
+export const TIERS = ["core", "extended", "long"] as const;
+type Tier = (typeof TIERS)[number];
 
 const root = join(import.meta.dirname, "..");
 const SIMULATION_SEEDS = 30;
